@@ -4,7 +4,7 @@
  */
 import type { InformerCaches } from '#protocol/cache'
 import { type ApiObject, objectKey } from '#protocol/objects'
-import { GATEWAY_CLASSES, GATEWAYS, type Gateway } from './gateway-api.ts'
+import { findGateway, GATEWAY_CLASSES, GATEWAYS } from './gateway-api.ts'
 import { INGRESS_NAMESPACE } from './manifests.ts'
 
 export const KNOWN_GATEWAYS_ANNOTATION = 'orrery.dev/known-gateways'
@@ -25,7 +25,7 @@ export const listRecordedIds = (caches: InformerCaches): string[] =>
 
 /** Whether the Gateway with the key `namespace/name`, or its GatewayClass, has existed and no longer does. */
 export function isGatewayOrClassDeleted(caches: InformerCaches, key: string): boolean {
-  const gateway = caches[GATEWAYS]?.objects.get(key) as Gateway | undefined
+  const gateway = findGateway(caches, key)
   const id = gateway === undefined ? toGatewayId(key) : toClassId(gateway.spec?.gatewayClassName)
   return listRecordedIds(caches).includes(id) && !listExistingIds(caches).includes(id)
 }

@@ -1,7 +1,7 @@
 /** Applies the proxy rules to a new connection, which reaches an endpoint or is refused or dropped. */
 
 import { isIpInCidr } from '#base/net/ranges'
-import type { Connection, Endpoint } from '#protocol/network'
+import { type Connection, describeMissingEndpoints, type Endpoint } from '#protocol/network'
 import type { PacketFailure } from '#protocol/packet'
 import { type BalancerState, type EndpointSelectionInput, selectEndpoint } from './balancer.ts'
 import type { NetfilterConfig } from './config.ts'
@@ -36,7 +36,8 @@ export function routeConnection(
   const ranges = kind === 'loadbalancer IP' ? service.sourceRanges : []
   if (ranges.length > 0 && !ranges.some((range) => isIpInCidr(range, sourceIp)))
     return fail(frontend, 'dropped', `${sourceIp} is not in the loadBalancerSourceRanges of Service ${service.name}`)
-  if (!service.hasAnyEndpoints) return fail(frontend, 'refused', `Service ${service.name} has no ready endpoints`)
+  if (!service.hasAnyEndpoints)
+    return fail(frontend, 'refused', describeMissingEndpoints(service.name, service.missingTargetPort))
   const endpoints = listUsableEndpoints(tables, frontend, sourceIp)
   if (endpoints.length === 0) {
     const policy = kind === 'cluster IP' ? 'internalTrafficPolicy' : 'externalTrafficPolicy'

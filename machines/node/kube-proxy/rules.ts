@@ -5,7 +5,7 @@
  */
 
 import { formatIpNetwork, getNetworkBaseAddress, parseIpNetwork } from '#base/net/ip-address'
-import type { Protocol } from '#protocol/network'
+import { findMissingTargetPort, type Protocol } from '#protocol/network'
 import type { EndpointSlice, Service } from '#protocol/objects'
 import { SortedMap } from '#runtime/sorted-map'
 import { type CategorizedEndpoints, categorizeEndpoints, type ProxyNodeTopology } from './endpoints.ts'
@@ -25,6 +25,8 @@ export interface ServicePortInfo extends CategorizedEndpoints {
   readonly internalPolicyLocal: boolean
   readonly externalPolicyLocal: boolean
   readonly affinitySeconds: number | undefined
+  /** The named `targetPort`, if no selected pod has it. It only explains failures. */
+  readonly missingTargetPort?: string | undefined
 }
 /** One address of a Service port. */
 export interface ServiceFrontend {
@@ -88,7 +90,7 @@ function buildServicePorts(
   const ingress = (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, ipMode }) =>
     ip && ipMode !== 'Proxy' ? ip : [],
   )
-  return (spec.ports ?? []).map(({ name = '', protocol = 'TCP', port, nodePort }) => ({
+  return (spec.ports ?? []).map(({ name = '', protocol = 'TCP', port, nodePort, targetPort = port }) => ({
     name: name === '' ? key : `${key}:${name}`,
     protocol: protocol as Protocol,
     port,
@@ -104,6 +106,7 @@ function buildServicePorts(
       spec.sessionAffinity === 'ClientIP'
         ? (spec.sessionAffinityConfig?.clientIP?.timeoutSeconds ?? 10_800)
         : undefined,
+    missingTargetPort: findMissingTargetPort(spec, { name, port, targetPort }, familySlices),
     ...categorizeEndpoints(familySlices, name, protocol as Protocol, topology),
   }))
 }

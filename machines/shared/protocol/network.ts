@@ -1,7 +1,7 @@
 /** DNS records, connection headers, and direct HTTP calls to an actor. The data path is in `packet.ts`. */
 
 import type { Callee } from '#runtime/contract'
-import type { core } from './objects.ts'
+import type { core, EndpointSlice, Service } from './objects.ts'
 
 export type DnsRecordType = 'A' | 'AAAA' | 'SRV' | 'CNAME' | 'PTR' | 'TXT'
 export interface DnsQuery {
@@ -96,4 +96,24 @@ export interface ResolverConfig {
   readonly searches: readonly string[]
   readonly ndots: number
   readonly hosts: readonly (readonly [ip: string, ...names: string[]])[]
+}
+
+/**
+ * Returns a named `targetPort` if the Service selects pods, but none with a port of that name. The EndpointSlice
+ * controller puts such pods into a slice without the port.
+ */
+export function findMissingTargetPort(
+  { selector }: Service['spec'],
+  { name = '', targetPort }: core.ServicePort,
+  slices: readonly EndpointSlice[],
+): string | undefined {
+  if (typeof targetPort !== 'string' || selector === undefined) return undefined
+  const populated = slices.filter(({ endpoints }) => endpoints?.length)
+  const hasPort = populated.some(({ ports }) => ports?.some((port) => (port.name ?? '') === name))
+  return populated.length === 0 || hasPort ? undefined : targetPort
+}
+
+export function describeMissingEndpoints(service: string, missingTargetPort: string | undefined): string {
+  if (missingTargetPort === undefined) return `Service ${service} has no ready endpoints`
+  return `no endpoint of Service ${service} has a port named ${missingTargetPort}, its targetPort`
 }

@@ -206,7 +206,11 @@ const HTTP_ROUTE = `
 
 test.each([
   ['delete ingress shop', toIngress('shop', '/'), /kubectl delete.*deleted Ingress default\/shop/s],
-  [`patch ingress shop -p '{"spec":{"ingressClassName":"typo"}}'`, toIngress('shop', '/'), /kubectl patch/],
+  [
+    `patch ingress shop --type=json -p '[{"op":"add","path":"/spec/rules/0/host","value":"a.io"}]'`,
+    toIngress('shop', '/'),
+    /kubectl patch/,
+  ],
   ['delete gateway shop', HTTP_ROUTE, /kubectl delete.*deleted Gateway default\/shop/s],
   ['delete gatewayclass nginx', HTTP_ROUTE, /deleted GatewayClass .*nginx/],
   ['delete httproute shop', HTTP_ROUTE, /deleted HTTPRoute default\/shop/],

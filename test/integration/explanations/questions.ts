@@ -571,7 +571,7 @@ export const QUESTIONS: Readonly<Record<string, Question>> = {
       patch('svc/web', { spec: { ports: [{ port: 80, targetPort: 'htpp' }] } }),
       patch('svc/web', { spec: { sessionAffinity: 'ClientIP' } }),
     ),
-    question: /no ready endpoints\?$/,
+    question: /not reach its pods\?$/,
     lines: [/changed spec\.ports/, /port named htpp/],
     never: /sessionAffinity/,
   },
@@ -748,7 +748,7 @@ export const QUESTIONS: Readonly<Record<string, Question>> = {
   },
   'a Service with a misspelled port': {
     script: askAbout('service/web', web() + service('web', 'htpp')),
-    question: /no ready endpoints\?$/,
+    question: /not reach its pods\?$/,
     lines: [/port named htpp.*the nearest is http$/],
   },
   'a Service with unready pods': {

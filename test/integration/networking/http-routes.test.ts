@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { type Cluster, createCluster } from '#machines/index'
+import { type Cluster, createCluster, scenario } from '#machines/index'
+import { executeScenario } from '#testing/scenario/scenario'
 
 const apiVersion = 'gateway.networking.k8s.io/v1'
 const backend = (name: string, namespace = 'default') => [
@@ -182,4 +183,88 @@ test('a Gateway serves routes without its GatewayClass, unless that was deleted'
   cluster.kubectl('delete gatewayclass edge')
   cluster.run('1s')
   expect(get(cluster, 'open.example.com')).toBe(404)
+})
+
+test.each([
+  ['c.other.svc.cluster.local', { server: 'other/c' }],
+  ['c.other', { server: 'other/c' }],
+  ['example.org', { server: '192.0.2.1' }],
+  [
+    'gone.other.svc',
+    { status: 503, failure: { reason: expect.stringContaining('externalName gone.other.svc does not resolve') } },
+  ],
+])('an ExternalName for %s is a backend of both APIs', (externalName, expected) => {
+  const cluster = fork()
+  cluster.kubectl(`create service externalname alias --external-name ${externalName}`)
+  cluster.kubectl('create ingress shop --class traefik --rule shop.example.com/=alias:80')
+  cluster.apply(route('alias', [{ backendRefs: [to('alias')] }]))
+  cluster.run('2s')
+  expect(cluster.request('http://shop.example.com')).toMatchObject(expected)
+  expect(cluster.request('http://alias.example.com')).toMatchObject(expected)
+  expect(cluster.assumptions.some(({ feature }) => feature === 'external-host')).toBe(externalName === 'example.org')
+  cluster.faults.stop('coredns/network')
+  for (const timeout of ['1s', '10s'] as const)
+    expect(cluster.request('http://shop.example.com', { timeout }).failure?.reason).toContain('gets no answer from DNS')
+})
+
+test('a targetPort that no pod has is named, inside the cluster and behind the proxy', () => {
+  const cluster = fork()
+  cluster.kubectl(`patch service a -p '{"spec":{"ports":[{"port":80,"targetPort":"htpp"}]}}'`)
+  cluster.run('3s')
+  for (const url of ['http://a', 'http://open.example.com'])
+    expect(cluster.request(url).failure?.reason).toContain('no endpoint of Service default/a has a port named htpp')
+})
+
+function forkWithRedirect(): Cluster {
+  const cluster = fork()
+  const listeners = [
+    { name: 'http', protocol: 'HTTP', port: 80 },
+    { name: 'https', protocol: 'HTTPS', port: 443 },
+    { name: 'admin', protocol: 'HTTPS', port: 8443 },
+  ].map((listener) => ({ ...listener, hostname: 'shop.local' }))
+  const attach = (sectionName: string, rule: object) =>
+    route(sectionName, [rule], { hostnames: [], parentRefs: [{ name: 'edge', sectionName }] })
+  cluster.apply([
+    { apiVersion, kind: 'Gateway', metadata: { name: 'edge' }, spec: { listeners } },
+    attach('http', { filters: [{ type: 'RequestRedirect', requestRedirect: { scheme: 'https' } }] }),
+    attach('https', { backendRefs: [to('a')] }),
+    attach('admin', { backendRefs: [to('b')] }),
+  ])
+  cluster.run('2s')
+  return cluster
+}
+
+test("the URL's scheme and port select the listener", () => {
+  const cluster = forkWithRedirect()
+  expect(cluster.request('https://shop.local').server).toBe('default/a')
+  expect(cluster.request('https://shop.local:8443').server).toBe('default/b')
+  expect(() => cluster.request('https://shop.local:9443')).toThrow('does not expose port 9443')
+})
+
+test.each([
+  ['http://shop.local', 'get gateways', true],
+  [
+    'http://shop.local',
+    `patch httproute http --type=merge -p '{"spec":{"rules":[{"backendRefs":[{"name":"a","port":80}]}]}}'`,
+    false,
+  ],
+  ['https://shop.local', 'get gateways', false],
+  ['tcp://shop.local:80', 'get gateways', false],
+  ['http://closed.example.com', 'get gateways', false],
+])('traffic to %s around kubectl %s was only redirected: %s', (url, command, isWarned) => {
+  const definition = scenario('serves', {}, ({ traffic, request, kubectl, run, assert }) => {
+    const requests = traffic(url, { perSecond: 2 })
+    assert.equal(request('http://shop.local').status, 302)
+    run('1s')
+    kubectl(command)
+    run('2s')
+    assert.ok(requests.succeeded + requests.failed > 0)
+  })
+  const { status, warnings } = executeScenario(definition, { cluster: forkWithRedirect() })
+  const warning = {
+    id: 'redirected-traffic:shop.local',
+    message: expect.stringContaining('HTTPRoute default/http rule 0'),
+  }
+  expect(status).toBe('passed')
+  expect(warnings.filter(({ id }) => id.startsWith('redirected-traffic'))).toMatchObject(isWarned ? [warning] : [])
 })

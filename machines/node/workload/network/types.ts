@@ -65,8 +65,14 @@ export interface RequestFailure {
   readonly object?: string
   /** Set if the request, or the last call of `dependency`, reached a port on which nothing listened. */
   readonly refusedPort?: number
-  /** The host and path of the request, if the ingress controller had no rule for them. */
-  readonly unrouted?: { readonly host: string; readonly path: string }
+  /** What was requested, if the ingress controller had no rule for it. */
+  readonly unrouted?: {
+    readonly host: string
+    readonly path: string
+    readonly protocol: 'HTTP' | 'HTTPS'
+    readonly port: number
+    readonly method: string
+  }
   /**
    * Set if the server has failed, or was still waiting, because of a call from its `dependsOn`. `hop` is then
    * `container`, and `reason` starts with the calls, as in `web → api → db:5432: …`.

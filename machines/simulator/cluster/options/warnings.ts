@@ -96,6 +96,13 @@ export const WARNINGS = {
     cure: 'Send it from a workload that keeps running.',
     subject: 'the host of the URL',
   },
+  'redirected-traffic': {
+    group: 'Conditions',
+    meaning:
+      'The only successes of some traffic were redirects from an HTTPRoute. Redirects are not followed, so it has checked no pod.',
+    cure: 'Send the traffic to the URL that the redirect leads to. To test the redirect itself, check the `status` of a `request`.',
+    subject: 'the host of the URL',
+  },
   'unchecked-guards': {
     group: 'Conditions',
     meaning: 'The machine of `conformsTo` or `orrery conform` has guards, which a history of objects cannot decide.',

@@ -64,6 +64,7 @@ function askAbout(snapshot: TraceSnapshot, { object, reason, message }: Blocker)
       return `Why is ${name} ${phase === 'Running' ? 'not ready' : phase}?`
     }
     case 'Service':
+      if (reason === 'WrongTargetPort') return `Why does ${name} not reach its pods?`
       return `Why does ${name} have no ${reason === 'NoLoadBalancer' ? 'external address' : 'ready endpoints'}?`
     case 'CronJob':
       return `Why does ${name} skip runs?`

@@ -59,7 +59,7 @@ export function findRequestCause(
 function traceFailure(snapshot: TraceSnapshot, failure: RequestFailure): History | undefined {
   if (failure.faultId !== undefined) return toHistory([snapshot.findFault(failure.faultId)])
   const { unrouted } = failure
-  if (unrouted !== undefined) return toHistory([findRouteLoss(snapshot, unrouted.host, unrouted.path)])
+  if (unrouted !== undefined) return toHistory([findRouteLoss(snapshot, unrouted)])
   const key = findKeyOfObjectId(snapshot.trace, failure.object ?? '')
   if (key === undefined) return undefined
   const object = snapshot.read(key)

@@ -2,7 +2,8 @@
 import { GATEWAY_CLASSES, GATEWAYS, HTTP_ROUTES } from '#addons/ingress/gateway-api'
 import { findHttpRouteEntry } from '#addons/ingress/http-routing'
 import { INGRESS_NAMESPACE } from '#addons/ingress/manifests'
-import { findIngressRoute, INGRESSES } from '#addons/ingress/routing'
+import type { RoutedRequest } from '#addons/ingress/request'
+import { findIngressRoute, INGRESS_CLASSES, INGRESSES } from '#addons/ingress/routing'
 import type { InformerCache, InformerCaches } from '#protocol/cache'
 import { type ApiObject, objectKey } from '#protocol/objects'
 import { SortedMap } from '#runtime/sorted-map'
@@ -10,7 +11,7 @@ import type { Change } from '../changes/types.ts'
 import { TraceSnapshot } from './trace-snapshot.ts'
 
 /** A Gateway may admit routes by the labels of their namespace. */
-const ROUTING_RESOURCES = [INGRESSES, HTTP_ROUTES, GATEWAYS, GATEWAY_CLASSES, 'namespaces']
+const ROUTING_RESOURCES = [INGRESSES, INGRESS_CLASSES, HTTP_ROUTES, GATEWAYS, GATEWAY_CLASSES, 'namespaces']
 
 function toCache(resource: string, items: readonly ApiObject[]): InformerCache {
   let objects: SortedMap<ApiObject> = SortedMap.of()
@@ -19,7 +20,7 @@ function toCache(resource: string, items: readonly ApiObject[]): InformerCache {
 }
 
 /** The list of known Gateways comes from `latest`, because it may be written after the deletion that is to blame. */
-function hasRoute(snapshot: TraceSnapshot, latest: TraceSnapshot, host: string, path: string): boolean {
+function hasRoute(snapshot: TraceSnapshot, latest: TraceSnapshot, request: RoutedRequest): boolean {
   const ingressNamespace = latest.read(`namespaces/${INGRESS_NAMESPACE}`)
   const entries = ROUTING_RESOURCES.map((resource) => {
     const objects: ApiObject[] = snapshot.list(resource)
@@ -27,14 +28,14 @@ function hasRoute(snapshot: TraceSnapshot, latest: TraceSnapshot, host: string, 
     return [resource, toCache(resource, objects)]
   })
   const caches = Object.fromEntries(entries) as InformerCaches
-  return (findIngressRoute(caches, host, path) ?? findHttpRouteEntry(caches, host, path)) !== undefined
+  return (findIngressRoute(caches, request.host, request.path) ?? findHttpRouteEntry(caches, request)) !== undefined
 }
 
 /** Returns undefined if a rule matches, or if none ever has. */
-export function findRouteLoss(snapshot: TraceSnapshot, host: string, path: string): Change | undefined {
-  if (hasRoute(snapshot, snapshot, host, path)) return undefined
+export function findRouteLoss(snapshot: TraceSnapshot, request: RoutedRequest): Change | undefined {
+  if (hasRoute(snapshot, snapshot, request)) return undefined
   return snapshot.changes.findLast(({ key, revision }) => {
     if (revision === undefined || !ROUTING_RESOURCES.some((resource) => key.startsWith(`${resource}/`))) return false
-    return hasRoute(new TraceSnapshot(snapshot.trace, revision.step - 1), snapshot, host, path)
+    return hasRoute(new TraceSnapshot(snapshot.trace, revision.step - 1), snapshot, request)
   })
 }

@@ -1,7 +1,7 @@
 /** Follows one run of the client script, and counts its requests as the `traffic` actor does. */
 import { decodeBase64 } from '#base/encoding/base64'
-import { createClusterResolverConfig } from '#node/workload/network/resolver'
 import { createTrafficContext, measureResult, type TrafficContext } from '#node/workload/network/traffic'
+import { createClusterResolverConfig } from '#protocol/dns'
 import type { PacketPayload } from '#protocol/packet'
 import { formatElapsedTime } from '#runtime/options/duration'
 import type { ClusterClock } from '../../clock.ts'

@@ -23,11 +23,11 @@ const rules = [
   rule('web', '/', 'Prefix', 'web'),
 ]
 const metadata = { namespace: 'a', name: 'shop', labels: { 'kubernetes.io/service-name': 'web' } }
-const start = (spec: object = {}) =>
+const start = (spec: object = {}, status = {}) =>
   startMachine(ingressControllerMachine, { apiserver: 'kube-apiserver/cp-1', network: { ip: '10.244.0.2' } })
     .on(
       changed('services', {
-        'a/web': { spec: { ports: [{ port: 80 }] } },
+        'a/web': { metadata: { namespace: 'a', name: 'web' }, spec: { ports: [{ port: 80 }] } },
         'ingress-nginx/ingress-nginx-controller': { spec: { clusterIP: '10.96.0.5' } },
       }),
     )
@@ -40,15 +40,15 @@ const start = (spec: object = {}) =>
         },
       }),
     )
-    .on(changed('ingresses.networking.k8s.io', { 'a/shop': { metadata, spec: { rules, ...spec } } }))
+    .on(changed('ingresses.networking.k8s.io', { 'a/shop': { metadata, spec: { rules, ...spec }, status } }))
 
 test.each([
   ['a.io', '/api', 'Service api:'],
-  ['a.io', '/apis', 'no Ingress rule'],
+  ['a.io', '/apis', 'no route takes'],
   ['a.io', '/api/v2', 'Service exact:'],
   ['a.io', '/api/v2/', 'Service v2:'],
   ['x.a.io', '/api', 'Service wildcard:'],
-  ['y.x.a.io', '/', 'no Ingress rule'],
+  ['y.x.a.io', '/', 'no route takes'],
 ])('%s%s matches %s', (host, path, reason) => {
   expect(getPacketOutcome(start().on(createTestPacket('', 80, { kind: 'http', host, path })))).toMatchObject({
     cause: { reason: expect.stringContaining(reason) },
@@ -100,9 +100,23 @@ test('repeats the status update until the cache shows it', () => {
     { event: { body: { status: { loadBalancer: { ingress: [{ ip: '10.96.0.5' }] } } } } },
   ])
 })
-test('ignores and reports another class', () => {
-  const actor = start({ ingressClassName: 'alb' })
-  expect(actor.effectsOfType('note')).toMatchObject([{ topic: 'ingress-feature' }])
-  expect(getPacketOutcome(actor.on(createTestPacket('')))).toMatchObject({ status: 404 })
+test.each([
+  ['alb', [], 1],
+  ['alb', [{ ip: '192.0.2.9' }], 0],
+  ['nginx', [{ ip: '192.0.2.9' }], 1],
+])('the class %s with the addresses %j gets %i status updates', (ingressClassName, ingress, count) => {
+  expect(start({ ingressClassName }, { loadBalancer: { ingress } }).effectsOfType('call')).toHaveLength(count)
+})
+test.each([
+  ['/(a)', []],
+  ['/(?!a)', [{ topic: 'ingress-feature' }]],
+])('the regular expression %s is reported as %j', (path, notes) => {
+  const annotations = { 'nginx.ingress.kubernetes.io/use-regex': 'true' }
+  const ingress = { metadata: { ...metadata, annotations }, spec: { rules: [rule('web', path, 'Prefix', 'web')] } }
+  expect(
+    start()
+      .on(changed('ingresses.networking.k8s.io', { 'a/shop': ingress }))
+      .effectsOfType('note'),
+  ).toMatchObject(notes)
 })
 expectFullCoverage(ingressControllerMachine)

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { isIngressBackendPort } from '#addons/ingress/routing'
+import { INGRESS_CLASSES, INGRESSES, isIngressBackendPort } from '#addons/ingress/routing'
+import { createService, sendRequest, store } from './fixtures.ts'
 
 test.each([
   [{ number: 80 }, 8080, true],
@@ -10,4 +11,112 @@ test.each([
   [{ number: 81 }, 8080, false],
 ])('the backend port %o selects the port web:80 with the target %s: %s', (port, targetPort, expected) => {
   expect(isIngressBackendPort({ name: 'web', port: 80, targetPort }, { name: 'web', port })).toBe(expected)
+})
+
+const USE_REGEX = { 'nginx.ingress.kubernetes.io/use-regex': 'true' }
+const rewrite = (target: string) => ({ 'nginx.ingress.kubernetes.io/rewrite-target': target })
+const CLASSES = Object.entries({
+  public: 'k8s.io/public-ingress-nginx',
+  'nginx-plus': 'nginx.org/ingress-controller',
+}).map(([name, controller]) => store(INGRESS_CLASSES, name, { spec: { controller } }))
+
+interface IngressOptions {
+  annotations?: object
+  className?: string
+  host?: string
+  pathType?: string
+  port?: object
+}
+function ingress(name: string, path: string, options: IngressOptions = {}) {
+  const { annotations, className, host = 'x.io', pathType = 'ImplementationSpecific', port = { number: 80 } } = options
+  const rules = [{ host, http: { paths: [{ path, pathType, backend: { service: { name, port } } }] } }]
+  return store(INGRESSES, `app/${name}`, { spec: { ingressClassName: className, rules } }, { annotations })
+}
+
+test.each([
+  ['nginx', false],
+  ['nginx-internal', false],
+  ['public', false],
+  ['nginx-plus', true],
+  ['traefik', true],
+])('the class %s is served, with an assumption: %s', (className, isAssumed) => {
+  const assumptions = isAssumed ? [`ingress-class Ingress/app/a spec.ingressClassName ${className}`] : []
+  expect(sendRequest([...CLASSES, ingress('a', '/', { className })], 'x.io')).toMatchObject({
+    answer: 'app/a',
+    assumptions,
+  })
+})
+
+test.each<[string, IngressOptions, string, string]>([
+  ['/v[0-9]', { annotations: USE_REGEX }, '/V1/more', '/old/v1'],
+  ['/api(/|$)(.*)', { annotations: rewrite('/$2') }, '/api', '/apis'],
+  ['/v.', { annotations: rewrite('/v.') }, '/v.', '/v1'],
+  ['/v.', { annotations: { 'nginx.ingress.kubernetes.io/use-regex': 'false' } }, '/v.', '/v1'],
+  ['/v.', { annotations: USE_REGEX, className: 'public' }, '/v1', '/v'],
+  ['/v.', { annotations: USE_REGEX, className: 'unknown' }, '/v1', '/v'],
+  ['/v.', { annotations: USE_REGEX, className: 'nginx-plus' }, '/v.1', '/v1'],
+  ['/*', {}, '/*', '/a'],
+  ['/*', { className: 'alb', pathType: 'Prefix' }, '/*', '/a'],
+  ['/api/*', { className: 'alb' }, '/api/a/b', '/apis'],
+  ['/*.png', { className: 'alb' }, '/a.png', '/a.png/apng'],
+  ['/api/.*', { className: 'contour' }, '/api/a', '/v1/api/a'],
+  ['/~/v[0-9]', { className: 'kong' }, '/v1', '/va'],
+])('%s with %j matches %s, and not %s', (path, options, ...requested) => {
+  const objects = [...CLASSES, ingress('a', path, options)]
+  expect(requested.map((each) => sendRequest(objects, `x.io${each}`).answer)).toEqual(['app/a', 404])
+})
+
+test.each([
+  [{}, 'app/a'],
+  [{ host: 'y.io' }, 404],
+  [{ className: 'public' }, 404],
+])('use-regex in another Ingress with %j gives %s for more than an exact path', (options, expected) => {
+  const objects = [
+    ingress('a', '/a', { pathType: 'Exact' }),
+    ingress('b', '/b', { annotations: USE_REGEX, ...options }),
+  ]
+  expect(sendRequest(objects, 'x.io/ab').answer).toBe(expected)
+})
+
+test.each([
+  [
+    'the longer expression',
+    ingress('a', '/ab', { pathType: 'Exact' }),
+    ingress('b', '/[a-z]', { annotations: USE_REGEX }),
+  ],
+  ['the later of equally long expressions', ingress('a', '/.*', { annotations: USE_REGEX }), ingress('b', '/ab')],
+  ['an exact path', ingress('a', '/ab/', { pathType: 'Prefix' }), ingress('b', '/ab', { pathType: 'Exact' })],
+  ['a Service beside an action', ingress('a', '/a', { port: { name: 'use-annotation' } }), ingress('b', '/')],
+])('%s wins', (_, ...objects) => {
+  expect(sendRequest(objects, 'x.io/ab').answer).toBe('app/b')
+})
+
+test.each([
+  ['no Ingress has a rule for the host x.io; there are rules for y.io', 404, ingress('a', '/', { host: 'y.io' })],
+  ["GET /p is not among the host's paths Exact /", 404, ingress('a', '/', { pathType: 'Exact' })],
+  ['/(?!a) (which is not simulated)', 404, ingress('a', '/(?!a)', { annotations: USE_REGEX })],
+  ['Service app/gone does not exist', 503, ingress('gone', '/')],
+  ['Service app/a has no port web; it has 80', 503, ingress('a', '/', { port: { name: 'web' } })],
+  ['a backend other than a Service is not simulated', 503, ingress('a', '/', { port: { name: 'use-annotation' } })],
+])('a failure says: %s', (reason, answer, object) => {
+  expect(sendRequest([object], 'x.io/p')).toMatchObject({ answer, reason: expect.stringContaining(reason) })
+})
+
+test.each([
+  [{}, { ports: [{ name: 'metrics', port: 9090 }] }, 'no endpoint of Service app/a has a port named http'],
+  [{}, { ports: [], endpoints: [] }, 'no ready endpoints'],
+  [{}, { endpoints: [{ addresses: ['10.0.0.1'], conditions: { ready: false } }] }, 'no ready endpoints'],
+  [{ selector: undefined }, { ports: [] }, 'no ready endpoints'],
+  [{ ports: [{ port: 80, targetPort: 8080 }] }, { ports: [] }, 'no ready endpoints'],
+])('a Service with %o and the slice %j has %s', (spec, slice, reason) => {
+  expect(sendRequest([...createService('app/a', spec, slice), ingress('a', '/')], 'x.io').reason).toContain(reason)
+})
+
+test.each([
+  [{ name: 'web' }, 8080],
+  [{ number: 81 }, 81],
+  [{ name: 'other' }, undefined],
+])('the port %j of an ExternalName is %s', (port, expected) => {
+  const spec = { type: 'ExternalName', externalName: '192.0.2.7', ports: [{ name: 'web', port: 80, targetPort: 8080 }] }
+  expect(sendRequest([...createService('app/a', spec), ingress('a', '/', { port })], 'x.io').port).toBe(expected)
 })

@@ -179,13 +179,9 @@ test.each<[feature: SimulationGapId, reported: string, unreported: string, templ
   ],
   [
     'ingress-feature',
-    'type: ExternalName, externalName: a.io',
-    'ports: [{port: 80}]',
-    manifest(
-      'networking.k8s.io/v1',
-      'Ingress',
-      'spec: {ingressClassName: nginx, defaultBackend: {service: {name: a, port: {number: 80}}}}',
-    ) + manifest('v1', 'Service', 'spec: {%}'),
+    'resource: {kind: Bucket, name: a}',
+    'service: {name: a, port: {number: 80}}',
+    manifest('networking.k8s.io/v1', 'Ingress', 'spec: {defaultBackend: {%}}'),
   ],
 ])('%s is reported for "%s", and not for "%s"', (feature, reported, unreported, template) => {
   expect(deploy(template.replace('%', reported))).toContain(feature)

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { networkClientMachine } from '#node/workload/network/client'
-import { createClusterResolverConfig } from '#node/workload/network/resolver'
 import type { RequestFinished } from '#node/workload/network/types'
+import { createClusterResolverConfig } from '#protocol/dns'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { createTestPacket, findSentEvent } from '#test/support/packets'
 

@@ -1,0 +1,41 @@
+/** Finds where the requests for the backend of an Ingress or an HTTPRoute go, or why they go nowhere. */
+import type { InformerCaches } from '#protocol/cache'
+import { describeMissingEndpoints, type Endpoint, findMissingTargetPort, toEndpointTarget } from '#protocol/network'
+import { type core, type EndpointSlice, objectKey, type Service } from '#protocol/objects'
+
+export type Upstream =
+  | { readonly kind: 'endpoints'; readonly endpoints: readonly Endpoint[] }
+  | { readonly kind: 'external-name'; readonly host: string; readonly port: number }
+  | { readonly kind: 'error'; readonly status: 500 | 503; readonly reason: string }
+
+export interface Backend {
+  /** Names the Ingress or HTTPRoute and its backend. */
+  readonly description: string
+  /** The backend as `Service/namespace/name`, unless it is another resource. */
+  readonly service: string | undefined
+  readonly upstream: Upstream
+}
+
+function listReadyEndpoints({ ports, endpoints }: EndpointSlice, portName: string): Endpoint[] {
+  const port = ports?.find(({ name = '' }) => name === portName)?.port
+  if (port === undefined) return []
+  return (endpoints ?? [])
+    .filter(({ conditions }) => conditions?.ready !== false)
+    .flatMap(({ addresses, targetRef }) => addresses.map((ip) => ({ ip, port, ...toEndpointTarget(targetRef) })))
+}
+
+export function resolveEndpoints(caches: InformerCaches, service: Service, port: core.ServicePort): Upstream {
+  const { namespace, name } = service.metadata
+  const slices = (caches['endpointslices.discovery.k8s.io']?.objects.values() ?? []).filter(
+    ({ metadata }) => metadata.namespace === namespace && metadata.labels?.['kubernetes.io/service-name'] === name,
+  )
+  const endpoints = slices.flatMap((slice) => listReadyEndpoints(slice, port.name ?? ''))
+  if (endpoints.length > 0) return { kind: 'endpoints', endpoints }
+  const reason = describeMissingEndpoints(objectKey(service), findMissingTargetPort(service.spec, port, slices))
+  return { kind: 'error', status: 503, reason }
+}
+
+export function describeMissingPort(service: Service, wanted: number | string | undefined): string {
+  const ports = (service.spec.ports ?? []).map(({ name, port }) => (name ? `${port} (${name})` : port))
+  return `Service ${objectKey(service)} has no port ${wanted}; it has ${ports.join(', ') || 'none'}`
+}
