@@ -29,6 +29,7 @@ type KeyValues = Readonly<Record<string, string | null>>
  * Every command takes `within`, after which it fails with the reason `WaitTimeout`. The default is ten minutes beyond
  * the command's own `--timeout`. Until then, a request that fails only because of a random fault is retried every five
  * seconds. A warning of the API server, such as an unknown field in a patch, becomes a warning of the test.
+ * Without `within`, `rollout status` waits up to an hour longer for a Deployment whose progress deadline is running.
  */
 export interface Kubectl {
   /**

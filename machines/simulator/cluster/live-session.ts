@@ -52,7 +52,7 @@ export class LiveSession {
   private readonly cluster: Cluster
   private readonly setSpeed: (factor: number) => void
   private recorder: TraceRecorder
-  private commands: { entry: TerminalEntry; readonly id: number; readonly deadlineMs: number }[] = []
+  private commands: { entry: TerminalEntry; readonly id: number; readonly startMs: number; isExtended?: true }[] = []
 
   /** @param setSpeed Sets the ratio of virtual to real time; 0 pauses. */
   constructor(cluster: Cluster, setSpeed: (factor: number) => void) {
@@ -92,8 +92,14 @@ export class LiveSession {
     const { runner } = this.cluster.kubectl
     const redact = (text: string) => this.recorder.redactor.redactText(text)
     for (const command of this.commands.filter(({ entry }) => entry.exitCode === undefined)) {
-      const { id, entry, deadlineMs } = command
-      const isLate = this.cluster.now >= deadlineMs
+      const { id, startMs } = command
+      let { entry } = command
+      const { now } = this.cluster
+      if (now >= startMs + entry.limitMs && !command.isExtended) {
+        entry = { ...entry, limitMs: entry.limitMs + runner.getLimitExtensionMs(id) }
+        command.isExtended = true
+      }
+      const isLate = now >= startMs + entry.limitMs
       const result = runner.getResult(id) ?? (isLate ? runner.interrupt(id, entry.limitMs) : undefined)
       const { stdout, stderr } = result ?? runner.inspect(id).output
       const output = { text: redact(entry.text), stdout: redact(stdout), stderr: redact(stderr) }
@@ -112,7 +118,7 @@ export class LiveSession {
     const entry = { text: redactCommandLine(command), stdout: '', stderr: '', limitMs }
     const { runner } = this.cluster.kubectl
     const id = runner.start(runner.withContext(command))
-    this.commands.push({ entry, id, deadlineMs: this.cluster.now + limitMs })
+    this.commands.push({ entry, id, startMs: this.cluster.now })
   }
 
   private restartTrace(note: string): void {

@@ -94,12 +94,12 @@ describe("the inspector's command line", () => {
     const cluster = base.fork()
     cluster.apply(STORED_SECRET)
     const session = new LiveSession(cluster, () => undefined)
-    return (duration: `${number}s`) => {
+    return (duration: `${number}s`, index = -1) => {
       const line = lines.shift()
       if (line !== undefined) session.execute({ type: 'kubectl', line })
       cluster.run(duration)
       session.takeChunk()
-      return session.terminal.at(-1)
+      return session.terminal.at(index)
     }
   }
 
@@ -107,6 +107,21 @@ describe("the inspector's command line", () => {
     const advance = start('wait node/node-1 --for=delete --timeout=-1s')
     expect(advance('599s')).not.toHaveProperty('exitCode')
     expect(advance('1s')).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('timed out after 10m') })
+  })
+
+  test.each([
+    [600, 'exceeded its progress deadline'],
+    [9_000, 'timed out after 1h10m'],
+  ])('waits for a progress deadline of %d s, within a limit', (progressDeadlineSeconds, message) => {
+    const advance = start(
+      'create deployment web --image=registry.invalid/web',
+      `patch deployment web -p '${JSON.stringify({ spec: { progressDeadlineSeconds } })}'`,
+      'rollout status deployment/web',
+      'scale deployment/web --replicas=2',
+    )
+    for (const duration of ['1s', '1s', '60s'] as const) advance(duration)
+    expect(advance('550s', -2)).not.toHaveProperty('exitCode')
+    expect(advance('3600s', -2)?.stderr).toContain(message)
   })
 
   test('redacts Secret values', () => {
@@ -122,5 +137,30 @@ describe("the inspector's command line", () => {
 
   test("cannot read the host's files", () => {
     expect(() => start('create -f package.json')('1s')).toThrow('the inspector has no files')
+  })
+})
+
+describe('rollout status of a stuck Deployment', () => {
+  function startRollout(spec = {}): Cluster {
+    const cluster = base.fork()
+    cluster.kubectl('create deployment web --image=registry.invalid/web')
+    cluster.kubectl.patch('deployment/web', { spec })
+    return cluster
+  }
+
+  test.each<(cluster: Cluster) => unknown>([
+    ({ kubectl }) => kubectl.rolloutStatus('deployment/web'),
+    ({ kubectl }) => kubectl('rollout status deploy -l app=web --timeout=0'),
+  ])('reaches the progress deadline: %s', (wait) => {
+    expect(() => wait(startRollout())).toThrow('exceeded its progress deadline')
+  })
+
+  test.each([
+    [{ progressDeadlineSeconds: 1_200 }, {}, 'exceeded its progress deadline'],
+    [{ progressDeadlineSeconds: 1_200 }, { within: '10m' }, 'timed out after 10m'],
+    [{ progressDeadlineSeconds: 9_000 }, {}, 'timed out after 1h10m'],
+    [{ paused: true }, {}, 'timed out after 10m'],
+  ] as const)('with %j and %j has %s', (spec, options, message) => {
+    expect(startRollout(spec).kubectl.attempt('rollout status deployment/web', options).stderr).toContain(message)
   })
 })
