@@ -44,7 +44,11 @@ function report(body: ScenarioBody) {
   const verdict = runScenario(scenario('test', {}, body), { cluster: base.fork() })
   expect(verdict.status, formatDiagnostics(verdict)).toBe('failed')
   const { explanation, reads } = verdict.failures[0] ?? {}
-  return { text: explanation ? formatExplanation(explanation) : '', object: reads?.requests?.[0]?.failure.object }
+  return {
+    verdict,
+    text: explanation ? formatExplanation(explanation) : '',
+    object: reads?.requests?.[0]?.failure.object,
+  }
 }
 
 const toPolicy = (name: string, rules: string): string =>
@@ -231,6 +235,22 @@ test.each([
   })
   expect(text).toMatch(explanation)
   expect(text).not.toMatch(/unrelated|Ingress default\/web/)
+})
+
+test.each([
+  ['[{ name: shop }]', '[{ name: shop, sectionName: typo }]', 'Gateway default/shop refuses HTTPRoute default/shop'],
+  ['name: web, port: 80', 'name: typo, port: 80', 'Service default/typo does not exist'],
+  ['name: web, port: 80', 'name: web, port: 81', 'Service default/web has no port 81'],
+])('the report names the cause if a route has never had %s, but %s', (right, wrong, cause) => {
+  const { verdict } = report(({ apply, kubectl, traffic, assert, run }) => {
+    kubectl('delete ingress web')
+    apply(HTTP_ROUTE.replace(right, wrong))
+    run('5s')
+    const requests = traffic('http://shop.example.com')
+    run('1s')
+    assert.equal(requests.failed, 0)
+  })
+  expect(formatDiagnostics(verdict)).toContain(cause)
 })
 
 test('a 404 in traffic leads back to the deleted Ingress', () => {

@@ -35,7 +35,7 @@ function ingress(name: string, path: string, options: IngressOptions = {}) {
 
 test.each([
   ['nginx', false],
-  ['nginx-internal', false],
+  ['nginx-internal', true],
   ['public', false],
   ['nginx-plus', true],
   ['traefik', true],
@@ -56,6 +56,7 @@ test.each<[string, IngressOptions, string, string]>([
   ['/v.', { annotations: USE_REGEX, className: 'unknown' }, '/v1', '/v'],
   ['/v.', { annotations: USE_REGEX, className: 'nginx-plus' }, '/v.1', '/v1'],
   ['/*', {}, '/*', '/a'],
+  ['/*', { className: 'nginx-internal' }, '/*', '/a'],
   ['/*', { className: 'alb', pathType: 'Prefix' }, '/*', '/a'],
   ['/api/*', { className: 'alb' }, '/api/a/b', '/apis'],
   ['/*.png', { className: 'alb' }, '/a.png', '/a.png/apng'],
