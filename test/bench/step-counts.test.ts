@@ -31,6 +31,7 @@ import {
   measureRolloutWithAlways,
   runWithAlways,
   WORKLOADS,
+  withPolicy,
 } from './workloads.ts'
 
 const COUNTS_FILE = new URL('step-counts.json', import.meta.url)
@@ -49,6 +50,7 @@ const SMALL_WORKLOADS: Readonly<Record<string, () => unknown>> = {
   'pods-100': () => measureRollout(createCluster(), 10),
   'pods-5000': () => measureRollout(createLargeCluster({ fakeNodes: 10 }), 50),
   'pods-5000-kubelets': () => measureRollout(createLargeCluster({ nodes: 1 }), 50),
+  'pods-5000-policy': () => measureRollout(withPolicy(createLargeCluster({ nodes: 1 })), 50),
   'pods-150000': () => measureRollout(createLargeCluster({ fakeNodes: 2 }), 60),
   'pods-200-always': () => measureRolloutWithAlways(10),
   'pods-800-always': () => measureRolloutWithAlways(40),
@@ -132,4 +134,10 @@ test.each([
     return (await countComputedSteps(() => measureRollout(cluster, pods))) / pods
   }
   expect(await countPerPod(6)).toBeLessThan((await countPerPod(1)) * TOLERANCE)
+})
+
+test('a policy adds few steps to a rollout on many nodes', async () => {
+  const plain = createLargeCluster({ nodes: 30 })
+  const count = (cluster: typeof plain) => countComputedSteps(() => measureRollout(cluster, 60))
+  expect(await count(withPolicy(plain.fork()))).toBeLessThan((await count(plain)) * TOLERANCE)
 })

@@ -8,6 +8,7 @@ import type { ClusterOptions } from '#cluster-core/options/options'
 import { isReady } from '#cluster-core/queries/views'
 import type { ApiObject, Pod } from '#protocol/objects'
 import type { Duration } from '#runtime/options/duration'
+import { ingressPolicy, namespaces } from '#test/support/network-policies'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario, scenario } from '#testing/scenario/scenario'
 import { createCallChain, createDependentProbes, sendThroughChain } from './dependencies.ts'
@@ -54,6 +55,7 @@ export const WORKLOADS = new Map<string, () => Measurement | Promise<Measurement
   ['pods-100', () => measureRollout(createCluster(), 100)],
   ['pods-5000', () => measureRollout(createLargeCluster({ fakeNodes: 1_000 }), 5_000)],
   ['pods-5000-kubelets', () => measureRollout(createLargeCluster({ nodes: 100 }), 5_000)],
+  ['pods-5000-policy', () => measureRollout(withPolicy(createLargeCluster({ nodes: 100 })), 5_000)],
   ['pods-200-always', () => measureRolloutWithAlways(200)],
   ['pods-800-always', () => measureRolloutWithAlways(800)],
   ['pods-250-service', () => measureRolloutBehindService(250)],
@@ -135,6 +137,11 @@ function measureCpu(work: () => unknown): number {
 
 export const createLargeCluster = (options: ClusterOptions): Cluster =>
   createCluster({ nodes: 0, capacity: CAPACITY, controllerRate: RATE, schedulerRate: RATE, ...options })
+
+export function withPolicy(cluster: Cluster): Cluster {
+  cluster.apply(ingressPolicy({ from: [namespaces('default'), namespaces('traefik')] }))
+  return cluster
+}
 
 /** Times one Deployment from its creation until it is available. */
 export function measureRollout(cluster: Cluster, replicas: number): number {

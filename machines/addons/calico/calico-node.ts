@@ -4,6 +4,9 @@
  */
 import { setup } from 'xstate'
 import { toServiceAccountUser } from '#api/authentication/service-account-token'
+import { CRD_RESOURCE } from '#api/crd/crd'
+import { watchVendorPolicies } from '#client/network-policy/table'
+import { POD_IP_ANNOTATION, usesPodNetwork } from '#client/network-policy/workload-endpoints'
 import {
   buildCreateRequest,
   buildPatchRequest,
@@ -13,7 +16,12 @@ import {
 } from '#client/requests'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import { type InformerCacheChanged, type InformerCaches, type ReflectorInput, reflectorActor } from '#protocol/cache'
-import type { CalicoNodeInput, CalicoNodeProtocol, CniAddressesAssigned } from '#protocol/cni'
+import {
+  type CalicoNodeInput,
+  type CalicoNodeProtocol,
+  type CniAddressesAssigned,
+  NETWORK_POLICIES,
+} from '#protocol/cni'
 import type { Pod } from '#protocol/objects'
 import {
   type ActionResult,
@@ -33,7 +41,6 @@ import {
 import { birdActor } from './bgp-session.ts'
 import { BLOCK_SIZE, buildUnclaimedBlock, IPAM_BLOCKS, listNodeBlocks } from './blocks.ts'
 import { felixActor } from './felix.ts'
-import { POD_IP_ANNOTATION, usesPodNetwork } from './workload-endpoints.ts'
 
 interface CalicoNodeContext extends CalicoNodeInput, Pick<CniAddressesAssigned, 'ipByPodUid'> {
   readonly caches: InformerCaches
@@ -48,29 +55,33 @@ const USER = toServiceAccountUser('kube-system', 'calico-node')
 /** The next block is claimed while this many addresses are still free, so that no sandbox has to wait for it. */
 const SPARE_ADDRESSES = 8
 
-function spawnChildren({ node, apiserver }: CalicoNodeContext, _: unknown, { self }: EventDeliveryMetadata): Effects {
+const spawnReflector = (
+  { node, apiserver }: CalicoNodeContext,
+  resource: string,
+  subscribers: readonly Recipient<InformerCacheChanged>[],
+  options: Partial<ReflectorInput> = {},
+) =>
+  spawn(reflectorActor.at(node, 'calico-node', resource), 'reflector', {
+    apiserver,
+    user: USER,
+    resource,
+    indexes: [],
+    subscribers: subscribers.map((to) => ({ to })),
+    ...options,
+  })
+
+function spawnChildren(context: CalicoNodeContext, _: unknown, { self }: EventDeliveryMetadata): Effects {
+  const { node } = context
   const [felix, bird] = [felixActor.at(node), birdActor.at(node)]
-  const watch = (
-    resource: string,
-    subscribers: readonly Recipient<InformerCacheChanged>[],
-    options: Partial<ReflectorInput> = {},
-  ) =>
-    spawn(reflectorActor.at(node, 'calico-node', resource), 'reflector', {
-      apiserver,
-      user: USER,
-      resource,
-      indexes: [],
-      subscribers: subscribers.map((to) => ({ to })),
-      ...options,
-    })
   return [
     spawn(felix, 'felix', { node }),
     spawn(bird, 'bird', { node }),
-    watch('nodes', [self], { fieldSelector: `metadata.name=${node}` }),
-    watch(IPAM_BLOCKS, [self, bird]),
-    watch('pods', [self, felix], { indexes: ['node'] }),
-    watch('namespaces', [felix]),
-    watch('networkpolicies.networking.k8s.io', [felix]),
+    spawnReflector(context, 'nodes', [self], { fieldSelector: `metadata.name=${node}` }),
+    spawnReflector(context, IPAM_BLOCKS, [self, bird]),
+    spawnReflector(context, 'pods', [self, felix], { indexes: ['node'] }),
+    spawnReflector(context, 'namespaces', [felix]),
+    spawnReflector(context, NETWORK_POLICIES, [felix]),
+    spawnReflector(context, CRD_RESOURCE, [self]),
   ]
 }
 
@@ -139,6 +150,10 @@ export const calicoNodeMachine = setup({
     'store cache': update('cache.changed', ({ caches }, { resource, cache }) => ({
       caches: { ...caches, [resource]: cache } as InformerCaches,
     })),
+    'watch vendor policies': effect('cache.changed', (context, { resource, deltas }) => {
+      if (resource !== CRD_RESOURCE) return []
+      return watchVendorPolicies(deltas, (policies) => spawnReflector(context, policies, [felixActor.at(context.node)]))
+    }),
     'store assigned addresses': update('cni.assigned', (_, { ipByPodUid }) => ({ ipByPodUid })),
     'pass blocks to the runtime': updateWithEffects(configureRuntime),
     'mark runtime unconfigured': update(() => ({ configuredBlocks: '' })),
@@ -160,7 +175,7 @@ export const calicoNodeMachine = setup({
   entry: 'start Felix, BIRD and the reflectors',
   initial: 'idle',
   on: {
-    'cache.changed': { actions: ['store cache', 'pass blocks to the runtime'] },
+    'cache.changed': { actions: ['store cache', 'watch vendor policies', 'pass blocks to the runtime'] },
     'cni.assigned': { actions: 'store assigned addresses' },
     'send.refused': { target: '.backingOff', actions: 'mark runtime unconfigured' },
   },

@@ -1,11 +1,12 @@
 /**
  * The network around the cluster. Nodes, flannel and load balancers announce their addresses to it, and it shares them
- * with every node, so packets between nodes do not pass through it.
+ * with every node, so packets between nodes do not pass through it. It also runs kindnet's policy agent.
  */
 import { setup } from 'xstate'
 import { isIpInCidr } from '#base/net/ranges'
 import { findNextHop, type RouteTable } from '#base/net/route-table'
-import { nodeNetworkActor } from '#protocol/cni'
+import type { ApiServerAddress } from '#protocol/api'
+import { nodeNetworkActor, POLICY_AGENT_ADDRESS } from '#protocol/cni'
 import { EXTERNAL_HOST_IP, respondAsExternalHost } from '#protocol/external-hosts'
 import {
   forwardPacket,
@@ -23,15 +24,18 @@ import {
   initialContext,
   type ProtocolEvent,
   send,
+  spawn,
   writeDisk,
 } from '#runtime/contract'
 import { SortedMap } from '#runtime/sorted-map'
 
 interface RouterContext extends Pick<RouterInput, 'internalCIDRs'> {
   readonly routes: RouteTable
+  /** Where the policy agent reaches the API. It is undefined until the first NetworkPolicy. */
+  readonly apiserver: ApiServerAddress | undefined
 }
 type Events = ProtocolEvent<RouterProtocol>
-const { effect, updateWithEffects } = createActionHelpers<RouterContext, Events, RouterProtocol>()
+const { effect, updateWithEffects, when } = createActionHelpers<RouterContext, Events, RouterProtocol>()
 
 function routePacket({ routes, internalCIDRs }: RouterContext, packet: Packet): Effects {
   const { destinationIp, payload } = packet
@@ -46,17 +50,35 @@ function routePacket({ routes, internalCIDRs }: RouterContext, packet: Packet): 
   return isInternal || isFromOutside ? drop(`no route to ${destination}`) : respondAsExternalHost(packet)
 }
 
-function distributeRoutes({ routes: table }: RouterContext): Effects {
-  const routes = table.values().flat()
-  const nodes = new Set(routes.map(({ via }) => via).filter((via) => nodeNetworkActor.matches(via)))
-  const event: RoutesWritten = { type: 'routes.written', owner: 'router', routes }
-  return [...nodes].map((node) => send(nodeNetworkActor.at(getAddressHost(node)), event))
+function listNodes({ routes }: RouterContext): string[] {
+  const nextHops = new Set(routes.values().flatMap((owned) => owned.map(({ via }) => via)))
+  return [...nextHops].filter((via) => nodeNetworkActor.matches(via)).map(getAddressHost)
+}
+
+function distributeRoutes(context: RouterContext): Effects {
+  const event: RoutesWritten = { type: 'routes.written', owner: 'router', routes: context.routes.values().flat() }
+  const nodes = listNodes(context)
+  const writes = nodes.map((node) => send(nodeNetworkActor.at(node), event))
+  if (context.apiserver === undefined) return writes
+  return [...writes, send(POLICY_AGENT_ADDRESS, { type: 'nodes.announced', nodes })]
+}
+
+function spawnPolicyAgent(context: RouterContext): Effects {
+  const { apiserver } = context
+  if (apiserver === undefined) return []
+  return spawn(POLICY_AGENT_ADDRESS, 'policy-agent', { apiserver, nodes: listNodes(context) })
 }
 
 export const routerMachine = setup({
   types: { context: {} as RouterContext, events: {} as Events, input: {} as RouterInput },
   delays: { 'route propagation time': 100 },
+  guards: { 'policy agent is disabled': when(({ apiserver }) => apiserver === undefined) },
   actions: {
+    'enable policy agent': updateWithEffects('policy.stored', (_, { apiserver }) => [
+      { apiserver },
+      writeDisk('apiserver', apiserver),
+    ]),
+    'start policy agent if enabled': effect(spawnPolicyAgent),
     'store routes': updateWithEffects('routes.written', (context, { owner, routes: announced }) => {
       const routes = announced.length === 0 ? context.routes.delete(owner) : context.routes.set(owner, announced)
       return [{ routes }, writeDisk('routes', routes)]
@@ -69,10 +91,18 @@ export const routerMachine = setup({
   description: 'Distributes routes between nodes, and carries traffic to and from the outside.',
   context: initialContext(({ internalCIDRs, staticRoutes }: RouterInput, { disk }) => ({
     internalCIDRs,
+    apiserver: disk?.get('apiserver') as ApiServerAddress | undefined,
     routes: (disk?.get('routes') as RouteTable | undefined) ?? SortedMap.of([['static', staticRoutes]]),
   })),
   initial: 'converged',
-  on: { packet: { actions: 'route packet' } },
+  entry: 'start policy agent if enabled',
+  on: {
+    packet: { actions: 'route packet' },
+    'policy.stored': {
+      guard: 'policy agent is disabled',
+      actions: ['enable policy agent', 'start policy agent if enabled'],
+    },
+  },
   states: {
     converged: {
       description: 'The current routes have been sent to every node.',

@@ -19,11 +19,13 @@ export const kubeApiserverMachine = kubeApiserverSetup.createMachine({
   context: initialContext(
     ({ customResources, ...input }: ApiserverInput, delivery): ApiserverContext => ({
       flags: DEFAULT_APISERVER_FLAGS,
+      policyAgentEndpoint: undefined,
       ...input,
       initialApi: toServedApi(getFeatures(delivery), customResources),
       servedApi: toServedApi(getFeatures(delivery), customResources),
       crdControllersStarted: false,
       apiServiceControllerStarted: false,
+      policyAgentStarted: false,
       member: 0,
       membersTried: 0,
       hasRedialled: false,
@@ -40,6 +42,8 @@ export const kubeApiserverMachine = kubeApiserverSetup.createMachine({
   ),
   initial: 'starting',
   on: {
+    'message.lost': { actions: 'retry policy agent at next write' },
+    'send.refused': { actions: 'retry policy agent at next write' },
     'api.route': { actions: 'reset connection', description: 'Without a watch cache, no token can be verified.' },
     'api.discover': { actions: 'reset connection', description: 'Without a watch cache, the CRDs are unknown.' },
     'storage.waitForReady': [
@@ -91,6 +95,7 @@ export const kubeApiserverMachine = kubeApiserverSetup.createMachine({
                 'start bootstrap and compactor',
                 'update served custom resources',
                 'start APIService controller if needed',
+                'start policy agent if needed',
               ],
             },
             'etcd.failed': 'connectionFailed',
@@ -151,6 +156,7 @@ export const kubeApiserverMachine = kubeApiserverSetup.createMachine({
                   'restore deleted bootstrap objects',
                   'update served custom resources',
                   'start APIService controller if needed',
+                  'start policy agent if needed',
                 ],
               },
             ],
@@ -181,7 +187,12 @@ export const kubeApiserverMachine = kubeApiserverSetup.createMachine({
         'api.health': { actions: 'respond unhealthy' },
         'etcd.response': {
           target: 'ready',
-          actions: ['fill watch cache', 'update served custom resources', 'start APIService controller if needed'],
+          actions: [
+            'fill watch cache',
+            'update served custom resources',
+            'start APIService controller if needed',
+            'start policy agent if needed',
+          ],
         },
         'etcd.failed': 'waitingToRelist',
         'call.lost': 'waitingToRelist',

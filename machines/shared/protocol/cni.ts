@@ -1,6 +1,6 @@
-/** Messages between Calico, the container runtime and the node's netfilter tables. */
+/** Messages between the pod network's agents, the container runtime and the node's netfilter tables. */
 
-import { defineActor } from '#runtime/contract'
+import { defineActor, type LossTracking } from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
 import type { ApiServerAddress } from './api.ts'
 import type { InformerCacheChanged } from './cache.ts'
@@ -8,6 +8,7 @@ import type { RuntimeAddress } from './container-runtimes.ts'
 import type { ApiObject, networking, Pod } from './objects.ts'
 import type { ConnectionClosed, Packet, RoutesWritten, SocketBound } from './packet.ts'
 
+export const NETWORK_POLICIES = 'networkpolicies.networking.k8s.io'
 export type NetworkPolicyObject = ApiObject & { readonly spec?: networking.NetworkPolicySpec }
 
 /** What a node knows when it evaluates NetworkPolicies. */
@@ -17,9 +18,15 @@ export interface NetworkPolicyTable {
   readonly namespaces: SortedMap<ApiObject>
   /** The pods on the pod network, from all nodes. */
   readonly podsByIp: SortedMap<Pod>
+  /** All pods, keyed by `namespace/name`. */
+  readonly pods: SortedMap<Pod>
+  /** Cilium's and Calico's own kinds of policy, by resource. */
+  readonly vendorPolicies?: Readonly<Record<string, SortedMap<ApiObject>>>
+  /** Set by kindnet, which keeps only the node's own pods current. Other pods identify themselves in their packets. */
+  readonly isNodeLocal?: boolean
 }
 /** Replaces the policy rules of `netfilter/<node>`. They stay in effect when their writer exits. */
-export interface NetworkPolicyWritten {
+export interface NetworkPolicyWritten extends LossTracking {
   readonly type: 'policy.written'
   /** A short label that is logged instead of this large value. */
   readonly view: string
@@ -46,6 +53,19 @@ export interface CalicoNodeProtocol {
   readonly events: InformerCacheChanged | CniAddressesAssigned
 }
 export const calicoNodeActor = defineActor<CalicoNodeProtocol>('calico-node')
+
+export interface PolicyAgentInput {
+  readonly apiserver: ApiServerAddress
+  /** The nodes that have announced a route. */
+  readonly nodes: readonly string[]
+}
+
+export interface PolicyAgentProtocol {
+  readonly machine: 'policy-agent'
+  readonly input: PolicyAgentInput
+  readonly events: InformerCacheChanged | { readonly type: 'nodes.announced'; readonly nodes: readonly string[] }
+}
+export const POLICY_AGENT_ADDRESS = defineActor<PolicyAgentProtocol>('policy-agent').at('network')
 
 /** A node's network stack, as the programs on the node see it. kube-proxy's `netfilter` machine implements it. */
 export interface NodeNetworkProtocol {

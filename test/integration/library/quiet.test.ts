@@ -42,11 +42,11 @@ function runScenario(file: string, check: ScenarioBody = ({ waitForReady }) => v
     context.run('20s')
     check(context)
   }
-  return assertScenario({ name: 'x', file, options: { nodes: 1 }, body }, {})
+  return assertScenario({ name: 'x', file, options: { nodes: 1, cni: 'flannel' }, body }, {})
 }
 
 function startPod() {
-  const cluster = createCluster({ nodes: 1 })
+  const cluster = createCluster({ nodes: 1, cni: 'flannel' })
   cluster.apply(POD)
   cluster.run('20s')
   return cluster
@@ -129,8 +129,8 @@ test('orrery test prints one line, and lists them with --verbose', async () => {
     file,
     `import { scenario } from 'kube-orrery'
     const body = (s) => { s.apply(${JSON.stringify(POD)}); s.waitForReady({ stableFor: 0 }) }
-    export const one = scenario('one', { nodes: 1 }, body)
-    export const two = scenario('two', { nodes: 1 }, body)`,
+    export const one = scenario('one', { nodes: 1, cni: 'flannel' }, body)
+    export const two = scenario('two', { nodes: 1, cni: 'flannel' }, body)`,
   )
   const run = (...flags: string[]) =>
     runCliCommand(testCommand() as never, file, '--seeds=1', '--faults=none', '--workers=0', ...flags)

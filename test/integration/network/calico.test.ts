@@ -2,15 +2,14 @@ import { describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { RequestOptions } from '#cluster/traffic'
+import { namespaces, pods } from '#test/support/network-policies'
 import { applyInShop, deployShop, findShopPod, IN_SHOP } from './shop.ts'
 
-const pods = (app: string) => ({ podSelector: { matchLabels: { app } } })
-const namespaces = (name: string) => ({ namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': name } } })
 const findFailedHop = (cluster: Cluster, url = 'http://api', from: RequestOptions['from'] = 'deployment/web') =>
   cluster.request(url, { ...IN_SHOP, from }).failure?.hop
 const deploy = () => deployShop({ cni: 'calico' })
 
-describe('NetworkPolicy', () => {
+describe.each(['kindnet', 'calico'] as const)('NetworkPolicy with %s', (cni) => {
   test.each([
     [{}, true],
     [{ from: [pods('web')] }, true],
@@ -32,14 +31,14 @@ describe('NetworkPolicy', () => {
     [{ ports: [{ port: 8000, endPort: 8079 }] }, false],
     [{ from: [pods('cart')], ports: [{ port: 8080 }] }, false],
   ])('beside a default denial, the ingress rule %j lets web reach api: %s', (rule, isAllowed) => {
-    const cluster = deploy()
+    const cluster = deployShop({ cni })
     applyInShop(cluster, 'NetworkPolicy', 'deny', { podSelector: {} })
     applyInShop(cluster, 'NetworkPolicy', 'api', { ...pods('api'), ingress: [rule] })
     expect(findFailedHop(cluster)).toBe(isAllowed ? undefined : 'network-policy')
   })
 
   test.each([{}, { systemPods: true }])('an egress policy must allow DNS (%j)', (options) => {
-    const cluster = deployShop({ cni: 'calico', ...options })
+    const cluster = deployShop({ cni, ...options })
     const toApi = { to: [pods('api')] }
     applyInShop(cluster, 'NetworkPolicy', 'web', { ...pods('web'), egress: [toApi] })
     expect(cluster.request('http://api', { ...IN_SHOP, from: 'deployment/web' }).failure?.reason).toContain(
@@ -58,7 +57,7 @@ describe('NetworkPolicy', () => {
     ['shop', 'Succeeded'],
     ['default', 'Failed'],
   ])('the first request of a new pod in %s has %s', (namespace, phase) => {
-    const cluster = deploy()
+    const cluster = deployShop({ cni })
     applyInShop(cluster, 'NetworkPolicy', 'api', { ...pods('api'), ingress: [{ from: [pods('once')] }] })
     const containers = [{ name: 'nc', image: 'busybox', command: ['nc', '-z', '-w1', 'api.shop', '80'] }]
     cluster.apply(
@@ -74,7 +73,7 @@ describe('NetworkPolicy', () => {
   })
 
   test("a denial spares established connections and the pod's own node", () => {
-    const cluster = deploy()
+    const cluster = deployShop({ cni })
     const open = cluster.traffic('http://api', { ...IN_SHOP, from: 'deployment/web', keepAlive: true })
     cluster.run('1s')
     applyInShop(cluster, 'NetworkPolicy', 'deny', { podSelector: {} })
@@ -86,7 +85,7 @@ describe('NetworkPolicy', () => {
   })
 
   test('an ipBlock does not see the client behind a node port on another node', () => {
-    const cluster = deploy()
+    const cluster = deployShop({ cni })
     applyInShop(cluster, 'Service', 'exposed', {
       type: 'NodePort',
       selector: { app: 'cart' },
@@ -100,16 +99,17 @@ describe('NetworkPolicy', () => {
     expect(findFailedHop(cluster, `tcp://${node}:30001`, 'outside')).toBeUndefined()
     expect(findFailedHop(cluster, `tcp://${otherNode}:30001`, 'outside')).toBe('network-policy')
   })
+})
 
-  test.each([
-    ['flannel', true],
-    ['calico', false],
-  ] as const)('%s ignores policies and reports that: %s', (cni, isIgnored) => {
-    const cluster = deployShop({ cni })
-    applyInShop(cluster, 'NetworkPolicy', 'deny', { podSelector: {} })
-    expect(findFailedHop(cluster) === undefined).toBe(isIgnored)
-    expect(cluster.assumptions.some(({ feature }) => feature === 'network-policy')).toBe(isIgnored)
-  })
+test.each([
+  ['flannel', true],
+  ['kindnet', false],
+  ['calico', false],
+] as const)('%s ignores policies and reports that: %s', (cni, isIgnored) => {
+  const cluster = deployShop({ cni })
+  applyInShop(cluster, 'NetworkPolicy', 'deny', { podSelector: {} })
+  expect(findFailedHop(cluster) === undefined).toBe(isIgnored)
+  expect(cluster.assumptions.some(({ feature }) => feature === 'network-policy')).toBe(isIgnored)
 })
 
 test('peers keep the routes of a stopped calico-node for two minutes, and learn them again', () => {

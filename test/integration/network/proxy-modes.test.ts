@@ -94,7 +94,7 @@ test('trafficDistribution keeps requests in the zone of the client', () => {
 })
 
 test.each([
-  [{ cni: 'weave' }, 'Choose from flannel, calico'],
+  [{ cni: 'weave' }, 'Choose from kindnet, flannel, calico'],
   [{ proxyMode: 'userspace' }, 'Choose from iptables, ipvs, nftables'],
   [{ proxyMode: 'ipvs', ipvsScheduler: 'wrr' }, 'Choose from rr, lc, sh'],
   [{ ipvsScheduler: 'lc' }, 'set proxyMode to "ipvs"'],

@@ -136,8 +136,6 @@ function printResult(
   { failure, kubectl: finished }: RequestResult,
 ): ShellCommandOutcome {
   const { run, process, argv } = invocation
-  // A NetworkPolicy may allow the address that the API server has in the real cluster.
-  if (failure?.policies !== undefined && run.isClusterPartial) return assumeSuccess(invocation)
   if (failure !== undefined) return fail(invocation, `Unable to connect to the server: ${formatSocketError(failure)}`)
   if (finished === undefined || finished.failures.some(({ reason }) => reason === 'NotSimulated'))
     return assumeSuccess(invocation)

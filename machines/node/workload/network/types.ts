@@ -27,6 +27,8 @@ export interface NetworkRequest {
   readonly port: number
   /** The Service whose external address `host` is, as `Service/namespace/name`. It only explains failures. */
   readonly service?: string
+  /** The namespace of the default client, which NetworkPolicies see as an unlabelled pod. */
+  readonly clientNamespace?: string
   /** Without a payload, the request ends once the host name is resolved. */
   readonly payload?: PacketPayload
   /** Default `A`. */

@@ -110,7 +110,7 @@ export const isModelledWithOptions = (
   // Without a cloud, `load-balancer` covers these two. A user's provider reads its own annotations.
   (feature === 'load-balancer-controller' && cloud === undefined) ||
   (feature === 'load-balancer-annotation' && typeof cloud !== 'string') ||
-  (feature === 'network-policy' && cni === 'calico')
+  (feature === 'network-policy' && cni !== 'flannel')
 
 /** Combines the assumptions of several runs, keeping each once. */
 export const mergeSimulatorAssumptions = (

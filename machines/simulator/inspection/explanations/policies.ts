@@ -1,11 +1,11 @@
 /** Finds the changes for which a NetworkPolicy denies a request. */
 import { matchesLabelSelector } from '#api/selectors/selector'
 import type { RequestFailure } from '#node/workload/network/types'
+import { NETWORK_POLICIES } from '#protocol/cni'
 import { type ApiObject, type networking, objectKey } from '#protocol/objects'
 import { findKeyOfObjectId } from './object-reference.ts'
 import { type History, isIntent, type TraceSnapshot } from './trace-snapshot.ts'
 
-const POLICIES = 'networkpolicies.networking.k8s.io'
 type NetworkPolicy = ApiObject & Pick<networking.NetworkPolicy, 'spec'>
 
 /**
@@ -21,12 +21,12 @@ export function traceDenial(snapshot: TraceSnapshot, failure: RequestFailure): H
   const { namespace, labels } = pod.metadata
   const selectsPod = (policy: NetworkPolicy | undefined): boolean =>
     policy !== undefined && matchesLabelSelector(policy.spec?.podSelector ?? {}, labels)
-  const writes = (snapshot.list(POLICIES, namespace) as NetworkPolicy[])
+  const writes = (snapshot.list(NETWORK_POLICIES, namespace) as NetworkPolicy[])
     .filter((policy) => names?.includes(objectKey(policy)) ?? selectsPod(policy))
     .map((policy) => snapshot.findChange(policy, isIntent))
   if (writes.length === 0) return undefined
   const withdrawal = snapshot.changes.slice(Math.min(...writes.map((write) => write?.id ?? 0))).findLast((change) => {
-    if (!change.key.startsWith(`${POLICIES}/${namespace}/`)) return false
+    if (!change.key.startsWith(`${NETWORK_POLICIES}/${namespace}/`)) return false
     const { before, after } = snapshot.readVersions<NetworkPolicy>(change)
     return selectsPod(before) && !selectsPod(after)
   })

@@ -17,11 +17,11 @@ const [manifests, scenario] = [join(directory, 'web.yaml'), join(directory, 'idl
 writeFileSync(manifests, `${WEB_DEPLOYMENT_YAML}\n---\n${POLICY}`)
 writeFileSync(
   scenario,
-  "import { scenario } from 'kube-orrery'\nexport default scenario('idle', { nodes: 1 }, (s) => { s.always('true', (c) => c.now > 0) })",
+  "import { scenario } from 'kube-orrery'\nexport default scenario('idle', { nodes: 1, cni: 'flannel' }, (s) => { s.always('true', (c) => c.now > 0) })",
 )
 
 const run = (...flags: string[]) =>
-  runCliCommand(runCommand() as never, manifests, '--nodes', '1', '--stable-for', '1s', ...flags)
+  runCliCommand(runCommand() as never, manifests, '--cni', 'flannel', '--nodes', '1', '--stable-for', '1s', ...flags)
 const check = (...flags: string[]) =>
   runCliCommand(testCommand() as never, scenario, manifests, '--seeds', '2', '--faults', 'none', ...flags)
 const replay = async (...flags: string[]) =>
@@ -46,7 +46,7 @@ test.each(Object.entries({ run, check, replay }))(
 )
 
 test('the server log and the report list each assumption once', async () => {
-  const cluster = createCluster({ nodes: 0 })
+  const cluster = createCluster({ nodes: 0, cni: 'flannel' })
   const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
   vi.useFakeTimers()
   onTestFinished(() => {
@@ -68,7 +68,7 @@ test('the server log and the report list each assumption once', async () => {
 })
 
 test('a strict server that exits between two polls fails', () => {
-  const cluster = createCluster({ nodes: 0 })
+  const cluster = createCluster({ nodes: 0, cni: 'flannel' })
   const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
   const on = vi.spyOn(process, 'on').mockReturnValue(process)
   vi.useFakeTimers()

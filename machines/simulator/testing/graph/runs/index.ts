@@ -10,6 +10,7 @@ import {
 import { runDataPathScenario } from './data-path.ts'
 import {
   runCloudScenario,
+  runNetworkPolicyScenario,
   runNodeBootstrapScenario,
   runNodePressureScenario,
   runStorageScenario,
@@ -52,6 +53,7 @@ export const BUILT_IN_SAMPLE_RUNS: readonly BuiltInSampleRun[] = [
   },
   { machines: /webhook|api-(request|service|connect|converting)/, options: { nodes: 1 }, run: runWebhooksScenario },
   { machines: /node-process|in-cluster-request/, options: PROGRAM_OPTIONS, run: runProgramScenario },
+  { machines: /policy-agent/, options: { nodes: 1 }, run: runNetworkPolicyScenario },
   { machines: /job/, options: { nodes: 1 }, run: runJobsScenario },
   { machines: /pod-resize|resource-?claim/, options: { nodes: 1 }, run: runPodResourcesScenario },
   { machines: /^host|\/node-|pod-(eviction|garbage)/, run: runNodeFailureScenario },

@@ -76,12 +76,16 @@ export function runNodePressureScenario(cluster: Cluster): void {
   cluster.run('40s')
 }
 
-export function runSystemPodsScenario(cluster: Cluster): void {
+export function runNetworkPolicyScenario(cluster: Cluster): void {
   cluster.apply([
     buildPod('web', { image: 'busybox', command: ['sh', '-c', 'echo started; sleep 999'] }),
     buildObject('networking.k8s.io/v1', 'NetworkPolicy', 'deny', { spec: { podSelector: {} } }),
   ])
   cluster.run('20s')
+}
+
+export function runSystemPodsScenario(cluster: Cluster): void {
+  runNetworkPolicyScenario(cluster)
   cluster.kubectl.rolloutRestart('deployment/coredns', { namespace: 'kube-system' })
   cluster.kubectl.delete('pod/etcd-cp-1', { namespace: 'kube-system', wait: false })
   cluster.run('20s')

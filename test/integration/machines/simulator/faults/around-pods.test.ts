@@ -61,7 +61,7 @@ const explain = (cluster: Cluster, reference: string, run: () => void): string =
 
 describe('a partition between pods', () => {
   test.each([
-    ['flannel', forkShop],
+    ['kindnet', forkShop],
     ['calico', forksOfShop({ cni: 'calico' })],
   ])('cuts every path between them with %s, and no other', (_, fork) => {
     const cluster = fork()

@@ -27,4 +27,15 @@ test.each([
 ])('without a route, the outcome for %s is %s', (ip, kind) => {
   expect(getPacketOutcome(start().on(createTestPacket(ip)))?.kind).toBe(kind)
 })
+test('starts the policy agent once, and tells it of the nodes', () => {
+  const stored = { type: 'policy.stored', apiserver: 'api/cp' }
+  const nodes = ['node-1', 'node-2']
+  const router = start().on(stored)
+  expect(router.effectsOfType('spawn')).toMatchObject([{ input: { apiserver: 'api/cp', nodes } }])
+  expect(router.on(stored).effects).toEqual([])
+  expect(router.after('route propagation time').effectsOfType('send').at(-1)?.event).toEqual({
+    type: 'nodes.announced',
+    nodes,
+  })
+})
 expectFullCoverage(routerMachine)

@@ -3,6 +3,7 @@ import { kubeApiserverMachine } from '#control-plane/kube-apiserver/apiserver'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { KeyValue } from '#protocol/etcd'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
+import { ingressPolicy } from '#test/support/network-policies'
 import { GEAR_CRD_KV } from './webhooks/fixtures.ts'
 
 const members = ['etcd/cp-1', 'etcd/cp-2']
@@ -365,6 +366,18 @@ describe('etcd watch recovery', () => {
     expect(startReadyServer().on(progress).context.cache.revision).toBe(15)
     expect(startReadyServer().on({ ...progress, revision: 9 }).context.cache.revision).toBe(10)
   })
+})
+
+test('asks for the policy agent at the first NetworkPolicy, and again only if that fails', () => {
+  const input = { etcd: members, customResources: [], ip: '192.0.2.1', policyAgentEndpoint: 'load-balancer/lb' }
+  const ready = startMachine(kubeApiserverMachine, input).on(rangeResponse(1)).on(rangeResponse(10))
+  const policy = { ...nodeKv('p', 11), key: '/registry/networkpolicies/default/p', value: ingressPolicy() }
+  const countSends = (actor: ServerHarness) => actor.effectsOfType('send').length
+  const asked = ready.on(watchResponse(11, policy))
+  const withoutKindnet = startReadyServer().on(watchResponse(11, policy))
+  expect([ready, asked, asked.on(watchResponse(12)), withoutKindnet].map(countSends)).toEqual([0, 1, 0, 0])
+  for (const type of ['message.lost', 'send.refused'])
+    expect(countSends(asked.on({ type }).on(watchResponse(12)))).toBe(1)
 })
 
 expectFullCoverage(kubeApiserverMachine)

@@ -6,7 +6,7 @@ import { formatSimulatorAssumptions } from '#cluster-core/queries/assumptions'
 import { type Cluster, createCluster, UnmodelledFeatureError } from '#machines/index'
 import type { Duration } from '#runtime/options/duration'
 
-const base = createCluster({ nodes: 1 })
+const base = createCluster({ nodes: 1, cni: 'flannel' })
 const manifest = (apiVersion: string, kind: string, body: string, name = 'a') =>
   `{apiVersion: ${apiVersion}, kind: ${kind}, metadata: {name: ${name}}, ${body}}`
 const pod = (container: string, spec = '') =>
@@ -176,7 +176,7 @@ test('a script cannot fill memory with assumptions or crowd out other features',
 })
 
 test('unmodelled: "error" rejects unmodelled features and allows assumed behaviour', () => {
-  const cluster = createCluster({ nodes: 1, unmodelled: 'error' })
+  const cluster = createCluster({ nodes: 1, cni: 'flannel', unmodelled: 'error' })
   cluster.apply(deployment('image: app'))
   cluster.run('20s')
   expect(cluster.assumptions).toMatchObject([{ category: 'assumed' }])

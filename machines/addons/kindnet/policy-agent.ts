@@ -1,0 +1,124 @@
+/**
+ * Programs NetworkPolicies on all nodes. It stands for sigs.k8s.io/kube-network-policies, which kindnetd runs on each
+ * node. One agent serves the whole cluster, because a pod informer on every node costs nodes × pods (decision 59).
+ */
+import { setup } from 'xstate'
+import { toServiceAccountUser } from '#api/authentication/service-account-token'
+import { CRD_RESOURCE } from '#api/crd/crd'
+import { isPolicyTableSynced, updatePolicyTable, watchVendorPolicies } from '#client/network-policy/table'
+import { type InformerCacheChanged, reflectorActor } from '#protocol/cache'
+import {
+  NETWORK_POLICIES,
+  type NetworkPolicyTable,
+  nodeNetworkActor,
+  POLICY_AGENT_ADDRESS,
+  type PolicyAgentInput,
+  type PolicyAgentProtocol,
+} from '#protocol/cni'
+import {
+  createActionHelpers,
+  getAddressHost,
+  initialContext,
+  type MessageLostEvent,
+  type ProtocolEvent,
+  send,
+  spawn,
+} from '#runtime/contract'
+import { listStaleNodes } from './stale-nodes.ts'
+
+interface PolicyAgentContext extends PolicyAgentInput {
+  readonly table: Partial<NetworkPolicyTable>
+  /** The nodes that get the table with the next batch. */
+  readonly staleNodes: readonly string[]
+}
+type Events = ProtocolEvent<PolicyAgentProtocol> | MessageLostEvent
+const { update, effect, updateWithEffects, when } = createActionHelpers<
+  PolicyAgentContext,
+  Events,
+  PolicyAgentProtocol
+>()
+
+const USER = toServiceAccountUser('kube-system', 'kindnet')
+
+const spawnReflector = ({ apiserver }: PolicyAgentInput, resource: string) =>
+  spawn(reflectorActor.at(getAddressHost(POLICY_AGENT_ADDRESS), 'policy-agent', resource), 'reflector', {
+    apiserver,
+    user: USER,
+    resource,
+    indexes: [],
+    subscribers: [{ to: POLICY_AGENT_ADDRESS }],
+  })
+
+const markStale = ({ staleNodes }: PolicyAgentContext, nodes: readonly string[]) => ({
+  staleNodes: [...new Set([...staleNodes, ...nodes])],
+})
+
+function updateTable(context: PolicyAgentContext, event: InformerCacheChanged): Partial<PolicyAgentContext> {
+  const table = updatePolicyTable(context.table, event)
+  if (!isPolicyTableSynced(context.table)) return { table }
+  return {
+    table,
+    ...markStale(context, listStaleNodes(context.nodes, context.table, table as NetworkPolicyTable, event)),
+  }
+}
+
+export const policyAgentMachine = setup({
+  types: { context: {} as PolicyAgentContext, events: {} as Events, input: {} as PolicyAgentInput },
+  delays: { 'rule write time': 10 },
+  guards: {
+    'informer caches synced': when(({ table }) => isPolicyTableSynced(table)),
+    'a node has stale rules': when(({ staleNodes }) => staleNodes.length > 0),
+    'CRDs changed': when('cache.changed', (_, { resource }) => resource === CRD_RESOURCE),
+  },
+  actions: {
+    'start reflectors': effect((context) =>
+      [CRD_RESOURCE, NETWORK_POLICIES, 'namespaces', 'pods'].map((resource) => spawnReflector(context, resource)),
+    ),
+    'watch vendor policies': effect('cache.changed', (context, { deltas }) =>
+      watchVendorPolicies(deltas, (resource) => spawnReflector(context, resource)),
+    ),
+    'update policy table': update('cache.changed', updateTable),
+    'mark all nodes stale': update('nodes.announced', (_, { nodes }) => ({ nodes, staleNodes: nodes })),
+    'mark node stale': update('message.lost', (context, _, { from }) => markStale(context, [getAddressHost(from)])),
+    'write policy rules': updateWithEffects(({ staleNodes, table }, _, { at, self }) => [
+      { staleNodes: [] },
+      staleNodes.map((node) =>
+        send(nodeNetworkActor.at(node), {
+          type: 'policy.written',
+          view: `policy@${at}`,
+          policy: table as NetworkPolicyTable,
+          ifLost: { notify: self, id: 0 },
+        }),
+      ),
+    ]),
+  },
+}).createMachine({
+  id: 'policy-agent',
+  description: 'Enforces NetworkPolicies on all nodes of a cluster with kindnet.',
+  context: initialContext((input: PolicyAgentInput) => ({
+    ...input,
+    table: { isNodeLocal: true },
+    staleNodes: input.nodes,
+  })),
+  entry: 'start reflectors',
+  initial: 'waitingForCaches',
+  on: {
+    'cache.changed': [{ guard: 'CRDs changed', actions: 'watch vendor policies' }, { actions: 'update policy table' }],
+    'nodes.announced': { actions: 'mark all nodes stale', description: 'A node that has booted has no rules.' },
+    'message.lost': { actions: 'mark node stale', description: 'The notice comes once the node is reachable again.' },
+  },
+  states: {
+    waitingForCaches: {
+      description: 'Existing rules stay in effect until the informers have synced.',
+      always: { guard: 'informer caches synced', target: 'programming' },
+    },
+    programming: {
+      description: 'Changes are batched and written together.',
+      after: { 'rule write time': { target: 'inSync', actions: 'write policy rules' } },
+    },
+    inSync: {
+      description: 'Each node has been sent the changes that concern it.',
+      always: { guard: 'a node has stale rules', target: 'programming' },
+    },
+  },
+})

@@ -1,0 +1,136 @@
+import { expect, test } from 'vitest'
+import { evaluatePolicies } from '#api/selectors/network-policy'
+import type { PolicyFlow } from '#api/selectors/network-policy-rules'
+import { getHostIp } from '#cluster-core/topology/addresses'
+import { EXTERNAL_HOST_IP } from '#protocol/external-hosts'
+import {
+  appPod,
+  block,
+  buildPolicyTable,
+  byKey,
+  egressPolicy,
+  ingressPolicy,
+  namespaces,
+  pods,
+} from '#test/support/network-policies'
+
+const FLOW: PolicyFlow = {
+  protocol: 'TCP',
+  sourceIp: '10.244.0.2',
+  destinationIp: '10.244.1.2',
+  port: 80,
+  source: appPod('client'),
+  destination: appPod('web'),
+  standIn: undefined,
+  clusterCIDR: '10.244.0.0/16',
+}
+const coredns = {
+  ...appPod('coredns'),
+  metadata: { namespace: 'kube-system', name: 'coredns', labels: { 'k8s-app': 'kube-dns' } },
+}
+const TARGETS = {
+  pod: {},
+  dns: { destination: coredns, destinationIp: '10.96.0.10', port: 53 },
+  'system pod': { destination: appPod('metrics', 'kube-system') },
+  api: { destination: undefined, destinationIp: getHostIp('cp-3'), port: 6443 },
+  kubelet: { destination: undefined, destinationIp: getHostIp('cp-1'), port: 10_250 },
+  'literal address': { destination: undefined, destinationIp: '203.0.113.1', port: 6443 },
+  external: { destination: undefined, destinationIp: EXTERNAL_HOST_IP },
+}
+function summarize(...args: Parameters<typeof evaluatePolicies>): string {
+  const { denial, assumptions: [first] = [] } = evaluatePolicies(...args)
+  return denial ? 'denied' : (first?.detail ?? first?.feature ?? 'allowed')
+}
+
+test.each<[keyof typeof TARGETS, object, string]>([
+  ['pod', { to: [block('172.16.0.0/16'), namespaces('other')] }, 'denied'],
+  ['pod', { to: [pods('db'), pods('web')], ports: [{ port: 1 }, { port: 79, endPort: 80 }] }, 'allowed'],
+  ['pod', { ports: [{ port: 79 }, { port: 81 }, { port: 'http' }, { protocol: 'UDP' }] }, 'denied'],
+  ['system pod', { to: [namespaces('other')] }, 'denied'],
+  ['dns', { to: [pods('db'), namespaces('other')] }, 'cluster DNS'],
+  ['dns', { to: [pods('db')] }, 'denied'],
+  ['dns', { to: [block('0.0.0.0/0', '10.0.0.0/8'), block('::/0')] }, 'denied'],
+  ['api', { ports: [{ port: 6443 }] }, 'allowed'],
+  ['api', { ports: [{ port: 443 }] }, 'API server'],
+  ['api', { ports: [{ port: 444 }] }, 'denied'],
+  ['api', { to: [block('10.0.0.0/8')] }, 'API server'],
+  ['api', { to: [block('10.244.0.0/16')] }, 'denied'],
+  ['api', { to: [block('10.245.0.0/16')], ports: [{ port: 6443 }] }, 'API server'],
+  ['api', { to: [namespaces('other')] }, 'denied'],
+  ['kubelet', { to: [block('172.16.0.0/16')] }, 'denied'],
+  ['literal address', { to: [block('172.16.0.0/16')] }, 'denied'],
+  ['external', { ports: [{ port: 443 }] }, 'denied'],
+  ['external', { to: [block('10.0.0.0/8')] }, 'denied'],
+  ['external', { to: [block('10.0.0.0/8')], ports: [{ port: 80 }] }, 'external host'],
+  ['external', { to: [block('10.0.0.0/8', '10.244.0.0/16')] }, 'external host'],
+])('egress to %s under %j: %s', (target, rule, expected) => {
+  expect(summarize(buildPolicyTable(egressPolicy(rule)), { ...FLOW, ...TARGETS[target] }, 'egress')).toBe(expected)
+})
+
+const withImage = (image: string, namespace = 'other') => appPod('a', namespace, { containers: [{ name: 'a', image }] })
+test.each([
+  [namespaces('other'), [appPod('a')], 'ingress proxy'],
+  [namespaces('other'), [appPod('a', 'other')], 'denied'],
+  [{ ...namespaces('other'), ...pods('b') }, [appPod('a', 'other')], 'ingress proxy'],
+  [{ ...namespaces('other'), ...pods('b') }, ['a', 'b', 'c'].map((app) => appPod(app, 'other')), 'denied'],
+  [namespaces('kube-system'), [coredns, appPod('kube-proxy', 'kube-system', { hostNetwork: true })], 'ingress proxy'],
+  [namespaces('other'), [withImage('docker.io/traefik:v3'), appPod('b', 'other')], 'ingress proxy'],
+  [namespaces('other'), [withImage('traefik/whoami')], 'denied'],
+  [namespaces('other'), [withImage('hongkong')], 'denied'],
+  [pods('a'), [withImage('traefik', 'default')], 'ingress proxy'],
+  [pods('a'), [withImage('traefik')], 'denied'],
+])('the proxy under %j, case %#', (peer, knownPods, expected) => {
+  const table = buildPolicyTable(ingressPolicy({ from: [peer] }), ...knownPods)
+  expect(summarize(table, { ...FLOW, standIn: 'proxy' }, 'ingress')).toBe(expected)
+  expect(summarize(table, FLOW, 'ingress')).toBe('denied')
+})
+
+test('an assumption names its rule, and is made only if no other rule suffices', () => {
+  const flow = { ...FLOW, standIn: 'default-client' } as const
+  const rules = [{ from: [pods('db')] }, { from: [{ podSelector: {} }] }]
+  expect(evaluatePolicies(buildPolicyTable(ingressPolicy(...rules)), flow, 'ingress').assumptions).toEqual([
+    { feature: 'policy-client', object: 'NetworkPolicy/default/p', field: 'spec.ingress[1]' },
+  ])
+  expect(summarize(buildPolicyTable(ingressPolicy(...rules, {})), flow, 'ingress')).toBe('allowed')
+  expect(summarize(buildPolicyTable(ingressPolicy()), flow, 'ingress')).toBe('denied')
+  expect(summarize(buildPolicyTable(ingressPolicy()), flow, 'egress')).toBe('allowed')
+  expect(summarize(buildPolicyTable(egressPolicy()), flow, 'egress')).toBe('egress')
+})
+
+test.each([
+  ['CiliumNetworkPolicy', 'default', 'CiliumNetworkPolicy/default/v'],
+  ['CiliumNetworkPolicy', 'other', 'denied'],
+  ['CiliumClusterwideNetworkPolicy', '', 'CiliumClusterwideNetworkPolicy/v'],
+  ['GlobalNetworkPolicy', '', 'GlobalNetworkPolicy/v'],
+])('beside a %s in "%s": %s', (kind, namespace, expected) => {
+  const vendorPolicies = { any: byKey([{ apiVersion: 'v1', kind, metadata: { namespace, name: 'v' } }]) }
+  expect(summarize({ ...buildPolicyTable(ingressPolicy()), vendorPolicies }, FLOW, 'ingress')).toBe(expected)
+})
+
+test.each([
+  [true, 'allowed'],
+  [false, 'denied'],
+])('an unknown pod with isNodeLocal=%s is %s', (isNodeLocal, expected) => {
+  const table = { ...buildPolicyTable(ingressPolicy()), isNodeLocal }
+  expect(summarize(table, { ...FLOW, destination: undefined }, 'ingress')).toBe(expected)
+})
+
+test.each([
+  [[], 'nothing'],
+  [[{ ports: [{ port: 1, endPort: 2 }, { protocol: 'UDP' }] }], '1-2/TCP or any UDP port to anywhere'],
+  [
+    [{ to: [pods('a'), namespaces('b', 'team')] }],
+    'any port to pods with app=a in default or pods in namespaces with team=b',
+  ],
+  [
+    [{ to: [{ namespaceSelector: {} }], ports: [{ port: 1 }] }, { to: [block('1.0.0.0/8')] }],
+    '1/TCP to pods in any namespace; any port to 1.0.0.0/8',
+  ],
+  [[{ to: [block('0.0.0.0/0', '10.0.0.0/8')] }], 'any port to 0.0.0.0/0 except 10.0.0.0/8'],
+])('a denial says what %j allows', (rules, allowed) => {
+  expect(evaluatePolicies(buildPolicyTable(egressPolicy(...rules)), FLOW, 'egress').denial).toEqual({
+    reason: `no egress rule of NetworkPolicy default/p allows 80/TCP from pod default/client to pod default/web (allowed: ${allowed})`,
+    policies: ['default/p'],
+    object: 'Pod/default/client',
+  })
+})
