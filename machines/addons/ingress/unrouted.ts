@@ -16,6 +16,7 @@ import {
   resolveParents,
 } from './gateway-api.ts'
 import { getPathMatch, isSupportedMatch, listMatches, listRules, matchesRequest } from './http-matches.ts'
+import { toOtherControllerPattern } from './ingress-paths.ts'
 import { isGatewayOrClassDeleted } from './known-gateways.ts'
 import { getArrivalProtocol, selectListeners } from './listeners.ts'
 import type { RoutedRequest } from './request.ts'
@@ -74,6 +75,9 @@ function explainDetachedRoute(caches: InformerCaches, route: HttpRoute, request:
 
 function formatIngressPath(route: IngressRoute): string {
   const text = `${route.pathType} ${route.path}`
+  const isUnreadPattern = route.pattern === undefined && toOtherControllerPattern(route.path) !== undefined
+  if (route.isNginx && isUnreadPattern)
+    return `${text} (which ingress-nginx takes literally; add use-regex, or name another ingressClassName)`
   return hasUnsupportedPath(route) ? `${text} ${UNSUPPORTED}` : text
 }
 

@@ -192,6 +192,18 @@ describe("the platform's Gateway", () => {
   ])('a redirect on %j with %j also takes HTTPS', (parents, fields) => {
     expect(sendRequest([route('a', { ...parents, ...redirect(fields) })], 'https://x.io').answer).toBe(301)
   })
+  test.each([
+    [{ sectionName: 'two' }, 301],
+    [{ port: 443 }, 301],
+    [{ sectionName: 'one' }, 'app/b'],
+    [{ port: 80 }, 'app/b'],
+    [{}, 'app/b'],
+    [{ name: 'second', sectionName: 'two' }, 'app/b'],
+  ])('beside a redirect for every host, a more specific route on %j gives %s over HTTP', (parent, expected) => {
+    const parentRefs = [...on('one', { port: 80 }).parentRefs, ...on('three').parentRefs]
+    const specific = { parentRefs: [{ name: 'edge', ...parent }], hostnames: ['x.io'] }
+    expect(sendRequest([route('a', { parentRefs, ...redirect() }), route('b', specific)], 'x.io').answer).toBe(expected)
+  })
   test('the port of a parentRef chooses among routes', () => {
     const objects = [route('a', on('one', { port: 80 })), route('b', on('two', { port: 443 }))]
     expect(listAnswers(objects, 'x.io', 'https://x.io')).toEqual(['app/a', 'app/b'])

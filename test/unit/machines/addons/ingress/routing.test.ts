@@ -23,6 +23,7 @@ const CLASSES = Object.entries({
 interface IngressOptions {
   annotations?: object
   className?: string
+  creationTimestamp?: string
   host?: string
   pathType?: string
   port?: object
@@ -30,7 +31,12 @@ interface IngressOptions {
 function ingress(name: string, path: string, options: IngressOptions = {}) {
   const { annotations, className, host = 'x.io', pathType = 'ImplementationSpecific', port = { number: 80 } } = options
   const rules = [{ host, http: { paths: [{ path, pathType, backend: { service: { name, port } } }] } }]
-  return store(INGRESSES, `app/${name}`, { spec: { ingressClassName: className, rules } }, { annotations })
+  return store(
+    INGRESSES,
+    `app/${name}`,
+    { spec: { ingressClassName: className, rules } },
+    { annotations, creationTimestamp: options.creationTimestamp },
+  )
 }
 
 test.each([
@@ -82,12 +88,23 @@ test.each([
 test.each([
   [
     'the longer expression',
-    ingress('a', '/ab', { pathType: 'Exact' }),
+    ingress('c', '/ab', { pathType: 'Exact' }),
     ingress('b', '/[a-z]', { annotations: USE_REGEX }),
   ],
-  ['the later of equally long expressions', ingress('a', '/.*', { annotations: USE_REGEX }), ingress('b', '/ab')],
-  ['an exact path', ingress('a', '/ab/', { pathType: 'Prefix' }), ingress('b', '/ab', { pathType: 'Exact' })],
-  ['a Service beside an action', ingress('a', '/a', { port: { name: 'use-annotation' } }), ingress('b', '/')],
+  ['the later of equally long expressions', ingress('c', '/.*', { annotations: USE_REGEX }), ingress('b', '/ab')],
+  ['an exact path', ingress('c', '/ab/', { pathType: 'Prefix' }), ingress('b', '/ab', { pathType: 'Exact' })],
+  ['a Service beside an action', ingress('c', '/a', { port: { name: 'use-annotation' } }), ingress('b', '/')],
+  ['the later name', ingress('a', '/'), ingress('b', '/')],
+  [
+    'the older Ingress',
+    ingress('b', '/', { creationTimestamp: '2024' }),
+    ingress('c', '/', { creationTimestamp: '2025' }),
+  ],
+  [
+    'the main Ingress beside an older canary',
+    ingress('a', '/', { annotations: { 'nginx.ingress.kubernetes.io/canary': 'true' } }),
+    ingress('b', '/', { creationTimestamp: '2025' }),
+  ],
 ])('%s wins', (_, ...objects) => {
   expect(sendRequest(objects, 'x.io/ab').answer).toBe('app/b')
 })
@@ -120,4 +137,24 @@ test.each([
 ])('the port %j of an ExternalName is %s', (port, expected) => {
   const spec = { type: 'ExternalName', externalName: '192.0.2.7', ports: [{ name: 'web', port: 80, targetPort: 8080 }] }
   expect(sendRequest([...createService('app/a', spec), ingress('a', '/', { port })], 'x.io').port).toBe(expected)
+})
+
+test.each([
+  ['traefik', 'traefik', '', 'app/b'],
+  ['traefik', 'traefik', '*.io', 'app/b'],
+  ['nginx', 'nginx', '*.io', 404],
+  ['nginx', 'traefik', '', 404],
+  ['traefik', 'nginx', '', 404],
+])('a path that a host of %s lacks, but %s has for the host "%s", gives %s', (className, other, host, expected) => {
+  const objects = [ingress('a', '/a', { className }), ingress('b', '/', { className: other, host })]
+  expect(['x.io/a', 'x.io/b'].map((url) => sendRequest(objects, url).answer)).toEqual(['app/a', expected])
+})
+
+test.each([
+  ['/*', {}, true],
+  ['/a', {}, false],
+  ['/a.*', { annotations: USE_REGEX }, false],
+  ['/*', { className: 'alb', pathType: 'Prefix' }, false],
+])('a failure says that ingress-nginx takes %s with %j literally: %s', (path, options, expected) => {
+  expect(sendRequest([ingress('a', path, options)], 'x.io/p').reason?.includes('takes literally')).toBe(expected)
 })
