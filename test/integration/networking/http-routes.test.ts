@@ -215,6 +215,18 @@ test('a targetPort that no pod has is named, inside the cluster and behind the p
     expect(cluster.request(url).failure?.reason).toContain('no endpoint of Service default/a has a port named htpp')
 })
 
+test('a file server under a prefix needs a rewrite', () => {
+  const cluster = fork()
+  cluster.kubectl('run docs --image nginx --port 80')
+  cluster.kubectl('expose pod docs')
+  cluster.kubectl('create ingress docs --rule shop.example.com/docs=docs:80')
+  cluster.run('20s')
+  expect(get(cluster, 'shop.example.com/docs')).toBe(404)
+  cluster.kubectl('annotate ingress docs nginx.ingress.kubernetes.io/rewrite-target=/')
+  cluster.run('1s')
+  expect(get(cluster, 'shop.example.com/docs')).toBe('default/docs')
+})
+
 function forkWithRedirect(): Cluster {
   const cluster = fork()
   const listeners = [

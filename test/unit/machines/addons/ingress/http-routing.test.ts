@@ -135,6 +135,33 @@ describe('matches and precedence', () => {
   })
 })
 
+describe('URLRewrite', () => {
+  const rewrite = (urlRewrite: object | null) => ({ type: 'URLRewrite', urlRewrite })
+  const other = { type: 'RequestMirror' }
+  test.each([
+    ['/api', { replacePrefixMatch: '/v1/' }, '/api/a', '/v1/a'],
+    ['/api/', { replacePrefixMatch: '/v1' }, '/api/', '/v1/'],
+    ['/api', { replacePrefixMatch: '/' }, '/api', '/'],
+    ['/api', { replacePrefixMatch: '' }, '/api/a', '/a'],
+    ['/', { replacePrefixMatch: '/v1' }, '/a', '/v1/a'],
+    ['/api', { replaceFullPath: '/b' }, '/api/a', '/b'],
+    ['/api', { replaceFullPath: '' }, '/api/a', '/'],
+    ['/api', null, '/api/a', '/api/a'],
+  ])('the prefix %s with %j forwards %s as %s', (prefix, modifier, requested, expected) => {
+    const rules = [{ ...to('a', path(prefix)), filters: [other, rewrite({ path: modifier })] }]
+    expect(sendRequest([route('a', { rules })], `x.io${requested}`).payload).toMatchObject({ path: expected })
+  })
+  test('a new host name and other filters are unmodelled', () => {
+    const rules = [[rewrite({ path: {} })], [rewrite({ hostname: 'y.io' })], [rewrite(null), other]].map((filters) => ({
+      filters,
+    }))
+    expect(listUnmodelledRouteFields(route('a', { rules })[1])).toEqual([
+      'spec.rules[1].filters',
+      'spec.rules[2].filters',
+    ])
+  })
+})
+
 describe('namespaces and grants', () => {
   const selecting = (team: string) => ({ namespaces: { from: 'Selector', selector: { matchLabels: { team } } } })
   test.each([

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { isUnmodelledAnnotation } from '#addons/ingress/ingress-paths'
 import { INGRESS_CLASSES, INGRESSES, isIngressBackendPort } from '#addons/ingress/routing'
 import { createService, sendRequest, store } from './fixtures.ts'
 
@@ -157,4 +158,27 @@ test.each([
   ['/*', { className: 'alb', pathType: 'Prefix' }, false],
 ])('a failure says that ingress-nginx takes %s with %j literally: %s', (path, options, expected) => {
   expect(sendRequest([ingress('a', path, options)], 'x.io/p').reason?.includes('takes literally')).toBe(expected)
+})
+
+test.each([
+  ['/api(/|$)(.*)', '/$2', 'nginx', '/a'],
+  ['/API/(x)?(.*)', '/v1/$1$2$3', 'nginx', '/v1/a'],
+  ['/api', '/', 'nginx', '/'],
+  ['/', '/', 'nginx', '/api/a'],
+  ['/api', '/$host', 'nginx', '/api/a'],
+  ['/api', '/', 'nginx-plus', '/api/a'],
+])('%s with the rewrite-target %s and the class %s forwards /api/a as %s', (pattern, target, className, path) => {
+  const objects = [...CLASSES, ingress('a', pattern, { annotations: rewrite(target), className })]
+  expect(sendRequest(objects, 'x.io/api/a?q=1').payload).toMatchObject({ path, query: '?q=1' })
+})
+
+test.each([
+  ['rewrite-target', '/v1/$1', false],
+  ['rewrite-target', '/$host', true],
+  ['rewrite-target', '/?q=$1', true],
+  ['rewrite-target', 'https://y.io/', true],
+  ['use-regex', 'true', false],
+  ['app-root', '/a', true],
+])('the annotation %s: %s is unmodelled: %s', (name, value, expected) => {
+  expect(isUnmodelledAnnotation(`nginx.ingress.kubernetes.io/${name}`, value)).toBe(expected)
 })

@@ -8,6 +8,8 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { toNginxPattern } from '#addons/ingress/ingress-paths'
+import { applyRewriteTarget } from '#addons/ingress/rewrites'
 import { createTextFile, emptyFileSystem } from '#node/workload/files'
 import { formatAccessLine } from '#node/workload/web/access-log'
 import { type FileServer, serveStaticFile } from '#node/workload/web/static-files'
@@ -57,6 +59,15 @@ async function start(program: string, args: readonly string[], port: number) {
   return vi.waitFor(() => send(port, 'GET', '/'), { timeout: 20_000 })
 }
 
+/** Writes a configuration with one server, and returns the arguments that make nginx use it. */
+function configureNginx(folder: string, port: number, directives: string): string[] {
+  const caches = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path ${name};`)
+  const http = `include /etc/nginx/mime.types; access_log access.log; ${caches.join(' ')}`
+  const config = `daemon off; pid pid; error_log error.log; events {} http { ${http} server { listen 127.0.0.1:${port}; ${directives} } }`
+  writeFileSync(join(folder, 'nginx.conf'), config)
+  return ['-p', folder, '-c', 'nginx.conf', '-e', 'error.log']
+}
+
 async function compareResponses(server: FileServer, port: number) {
   for (const { method, target } of REQUESTS) {
     // BusyBox sends a body even then, which the client of Node.js rejects.
@@ -78,11 +89,7 @@ test("BusyBox's httpd gives the same responses", async (context) => {
 test('nginx gives the same responses, access log and errors for a taken port', async (context) => {
   skipUnlessInstalled(context, 'nginx', spawnSync(NGINX, ['-v']).status === 0)
   const { folder, port } = await prepare()
-  const caches = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path ${name};`)
-  const http = `include /etc/nginx/mime.types; access_log access.log; ${caches.join(' ')}`
-  const config = `daemon off; pid pid; error_log error.log; events {} http { ${http} server { listen 127.0.0.1:${port}; root www; } }`
-  writeFileSync(join(folder, 'nginx.conf'), config)
-  const args = ['-p', folder, '-c', 'nginx.conf', '-e', 'error.log']
+  const args = configureNginx(folder, port, 'root www;')
   vi.stubEnv('TZ', 'UTC')
   onTestFinished(() => void vi.unstubAllEnvs())
   const { headers } = await start(NGINX, args, port)
@@ -102,5 +109,20 @@ test('nginx gives the same responses, access log and errors for a taken port', a
     const response = { ...serveStaticFile(server, FILES, each), ...(each.method === 'HEAD' && { body: '' }) }
     // The image's format is the default one plus X-Forwarded-For.
     expect(formatAccessLine(server, logged, response, atMs)).toBe(`${lines[i]} "-"\n`)
+  }
+})
+
+test.for([
+  ['/api(/|$)(.*)', '/$2'],
+  ['/api/(x)?(.*)', '/v1/$1$20$3'],
+  ['/api', '/'],
+] as const)('nginx rewrites %s to %s as the ingress controller does', async ([pattern, target], context) => {
+  skipUnlessInstalled(context, 'nginx', spawnSync(NGINX, ['-v']).status === 0)
+  const { folder, port } = await prepare()
+  const location = `location ~* "^${pattern}" { rewrite "(?i)${pattern}" ${target} break; }`
+  await start(NGINX, configureNginx(folder, port, `root none; add_header x-path $uri always; ${location}`), port)
+  for (const path of ['/api', '/api/', '/API/a/B', '/api/xy', '/apis', '/old/api/a']) {
+    const { headers } = await send(port, 'GET', path)
+    expect(applyRewriteTarget(path, toNginxPattern(pattern), target), path).toBe(headers['x-path'])
   }
 })
