@@ -1,6 +1,7 @@
 /** Reports what a test's conditions and its script read. Nothing in the simulation depends on it. */
 import type { ActorReads } from './actor-reads.ts'
 import type { ActorSystemState } from './actor-system/state.ts'
+import { UsageError } from './options/usage-error.ts'
 
 /** Higher layers extend this with the kinds of reads that they report. */
 export interface ReadListener {
@@ -51,8 +52,14 @@ function findScriptListener(system: object): ReadListener | undefined {
 export const findListener = (system: object): ReadListener | undefined =>
   evaluation?.listener ?? findScriptListener(system)
 
+interface Evaluation {
+  readonly listener: ReadListener
+  /** The error for a wait that the condition has tried. */
+  refusal?: UsageError
+}
+
 /** A new object for each evaluation, by which a view recognizes the evaluation that has made it. */
-let evaluation: { readonly listener: ReadListener } | undefined
+let evaluation: Evaluation | undefined
 
 export const getEvaluation = (): typeof evaluation => evaluation
 
@@ -61,7 +68,10 @@ export function withReadListener<T>(listener: ReadListener, evaluate: () => T): 
   const outer = evaluation
   evaluation = { listener }
   try {
-    return evaluate()
+    const result = evaluate()
+    // A condition that catches the timeout of its wait would take the refusal for an answer.
+    if (evaluation.refusal !== undefined) throw evaluation.refusal
+    return result
   } finally {
     evaluation = outer
   }
@@ -71,6 +81,20 @@ export function withReadListener<T>(listener: ReadListener, evaluate: () => T): 
 export const withoutReportingReads = <T>(work: () => T): T => withReadListener({}, work)
 
 export const isEvaluatingCondition = (): boolean => evaluation !== undefined
+
+/**
+ * A call of a condition is one sample, so a wait inside it would hide the time for which the condition is false.
+ *
+ * @param wait The name of the function or command that is about to wait.
+ * @throws {UsageError} When a condition is running.
+ */
+export function rejectWaitInCondition(wait: string): void {
+  if (evaluation === undefined) return
+  evaluation.refusal = new UsageError(
+    `a condition must not wait, as ${wait} does. Wait in the script or in a model's action, or read the present state, as in cluster.deployment('web').rolledOut`,
+  )
+  throw evaluation.refusal
+}
 
 /** Reports that the present state of `system` is read, and returns it. */
 export function reportRead<System extends object>(system: System): System {

@@ -22,7 +22,7 @@ for (const application of selected) {
   if (diagnostics !== '') soundModelDiagnostics.push(`${application.name}: ${diagnostics}`)
 
   for (const mistake of application.mistakes) {
-    const outcome = await runMistake(application, mistake)
+    const outcome = await runMistake(application, mistake, verdict)
     printRow(application.name, mistake.name, mistake.effect, outcome)
     if (outcome !== 'missed') caught += 1
   }

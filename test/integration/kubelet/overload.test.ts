@@ -331,19 +331,4 @@ describe('starting or stopping traffic', () => {
     })
     expect(executeScenario(story, { cluster: booted.fork() }).result.failures).toEqual([])
   })
-
-  test.each([
-    ['requestCpu: 50ms', 20_000],
-    ['requestCpu: 0ms', 0],
-    ['cpu: 50m', 0],
-  ])('with %s waits for %i ms', (behaviour, expectedMs) => {
-    const story = scenario('story', {}, ({ cluster, eventually, traffic }) => {
-      deploy({ behaviour }, cluster)
-      eventually('ready', (c) => c.pod('api').ready, { stableFor: '20s' })
-      const startMs = cluster.now
-      traffic('http://api', { requests: 1 })
-      expect(cluster.now - startMs).toBe(expectedMs)
-    })
-    expect(executeScenario(story, { cluster: booted.fork() }).result.failures).toEqual([])
-  })
 })

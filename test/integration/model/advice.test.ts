@@ -11,8 +11,12 @@ type Model = ModelTest<AnyStateMachine, Cluster>
 const booted = createCluster({ nodes: 0 })
 const create = (name: string) => (c: Cluster) => c.kubectl(`create configmap ${name}`)
 const exists = (name: string) => (c: Cluster) => c.exists('configmaps', name)
-const awaitCreation = (name: string) => (c: Cluster) =>
-  c.kubectl(`wait configmap/${name} --for=create --timeout=5m`) !== undefined
+/** Stands for a call that is slow while the ConfigMap is missing. */
+const awaitCreation = (name: string) => (c: Cluster) => {
+  if (c.kubectl.attempt(`get configmap ${name}`).exitCode === 0) return true
+  c.clock.run(300_000)
+  return false
+}
 const hasNamespace = (c: Cluster) => c.exists('namespaces', 'default')
 const hang = () => new Promise<never>(() => undefined)
 const options = { setup: () => booted.fork(), stableFor: '1s', lookAhead: 0 } as const

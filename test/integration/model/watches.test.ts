@@ -41,7 +41,22 @@ test.each([
   expect(warnings.map(({ property }) => property)).toEqual(expected)
 })
 
-test.each([{}, 'up', { target: 'up', reenter: true }])('the transition %j lets a state lapse', async (restart) => {
+test.each([
+  [{}, true],
+  [{ actions: () => undefined }, true],
+  ['.inner', false],
+])('the transition %j keeps its state, and a target is suggested: %s', async (restart, isSuggested) => {
+  const machine = createMachine({
+    initial: 'up',
+    states: { up: { initial: 'inner', states: { inner: {} }, on: { restart } } },
+  })
+  const model = { ...options, machine, events: { restart: recreateNote }, states: { up: hasNote }, lookAhead: 0 }
+  const { warnings } = await runModel(model)
+  expect(warnings).toMatchObject([{ id: 'state-lapse:up' }])
+  expect(warnings[0]?.details.join().includes('make "up" itself the target')).toBe(isSuggested)
+})
+
+test.each(['up', { target: 'up', reenter: true }])('the transition %j lets a state lapse', async (restart) => {
   const machine = createMachine({ initial: 'up', states: { up: { on: { restart } } } })
   const model = { ...options, machine, events: { restart: recreateNote }, states: { up: hasNote }, lookAhead: 0 }
   expect(await runModel(model)).toMatchObject({ status: 'passed', warnings: [] })

@@ -17,10 +17,11 @@ export type Query =
   /** Whether no request of the traffic has failed recently. */
   | { readonly type: 'recent'; readonly periodMs: number }
 
-/** The first two block until their answer is true. */
+/** Each answers at once, except `blockingWait`, which a condition must not call. */
 const CALLS = {
-  rolloutStatus: "c.kubectl('rollout status deployment/web').includes('successfully')",
-  wait: "c.kubectl('wait --for=condition=Available deployment/web').includes('condition met')",
+  rolloutStatus: "c.kubectl('rollout status deployment/web --watch=false').includes('successfully')",
+  wait: "c.kubectl.attempt('wait --for=condition=Available deployment/web --timeout=0').exitCode === 0",
+  blockingWait: "c.kubectl('wait --for=condition=Available deployment/web').includes('condition met')",
   get: "c.kubectl('get deployment web -o jsonpath={.status.availableReplicas}') === '1'",
   request: "c.request('http://web').status === 200",
 }

@@ -20,6 +20,8 @@ export interface Expectation {
   readonly rules: ReadonlySet<Rule>
 }
 
+const USAGE_ERRORS: readonly Rule[] = ['a view is out of date', 'a condition waits']
+
 /** A run, judged under each of the readings. */
 export type OracleRun = readonly JudgedRun[]
 
@@ -59,7 +61,7 @@ function combineRuns(runs: readonly JudgedRun[], search: OracleCase | undefined)
   if (failed !== undefined)
     return {
       outcomes: failed.failures.map(({ property, object, rule }) =>
-        rule === 'a view is out of date' ? { status: 'invalid' } : { status: 'failed', property, object },
+        USAGE_ERRORS.includes(rule) ? { status: 'invalid' } : { status: 'failed', property, object },
       ),
       rules: new Set([...failed.failures.map(({ rule }) => rule), ...failed.notes]),
     }

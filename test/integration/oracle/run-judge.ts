@@ -48,6 +48,7 @@ export const RULES = [
   'a condition that takes time holds',
   'a condition that takes time is late',
   'a condition that takes time is unstable',
+  'a condition waits',
   'a block is not true yet',
   'a block lacks passes',
   'an actor passes through a state',
@@ -55,6 +56,7 @@ export const RULES = [
   'a wait or an assertion has no data',
   'a view is out of date',
   'an action waits for a window',
+  'traffic waits for a window',
   'a scheduled fault restarts the window',
   'a random fault is left out',
   'the window outlasts a lost node',
@@ -125,6 +127,7 @@ type EventuallyStep = PropertyStep & { readonly type: 'eventually' }
 const hasUnmarkedNode = (state: State): boolean => state.silentNodes.some((node) => isNodeReady(state, node))
 const readsObjects = ({ query }: Condition): boolean => !['power', 'time', 'call', 'recent'].includes(query.type)
 const takesTime = ({ query }: Condition): boolean => query.type === 'call'
+const waits = ({ query }: Condition): boolean => query.type === 'call' && query.call === 'blockingWait'
 const getStartMs = ({ start }: Fault): number => Number(start)
 
 export class RunJudge {
@@ -269,7 +272,8 @@ export class RunJudge {
 
   private playAction(step: Step): boolean {
     if (this.windowsEndMs > this.now.atMs) {
-      this.notes.push('an action waits for a window')
+      const isTraffic = step.type === 'startTraffic' || step.type === 'stopTraffic'
+      this.notes.push(isTraffic ? 'traffic waits for a window' : 'an action waits for a window')
       this.advanceTo(this.windowsEndMs)
     }
     if (this.brokenAtMs <= this.now.atMs) return false
@@ -288,6 +292,10 @@ export class RunJudge {
 
   /** Random faults end first, and those that would start before the window is complete are left out. */
   private playEventually(step: EventuallyStep, index: number): boolean {
+    if (waits(step.condition)) {
+      this.fail(this.now.atMs, 'a condition waits')
+      return false
+    }
     const cancelled = this.recorder.cancelGenerated()
     const unblocked = this.findState(this.now.index, Infinity, (state) => !state.timedFaults.includes('generated'))
     const { reached, endMs, outcome } = this.judgeEventually(step, index, this.getMoment(unblocked ?? 0, this.now.atMs))

@@ -69,6 +69,21 @@ test("the namespace's name is restored only after the length of a response has b
   expect(start.mock.calls[0]?.at(-1)).toEqual({ streams: true, isEncoded: true })
 })
 
+test('starting and stopping traffic each complete a stability window', () => {
+  print(...SUCCESS, 8_000, 'stopped')
+  const elapsedMs: number[] = []
+  play(({ eventually }) => {
+    const startMs = cluster.now
+    eventually('first', (c) => c.now >= startMs, { stableFor: '10s' })
+    const traffic = cluster.traffic('web')
+    elapsedMs.push(cluster.now - startMs)
+    eventually('second', (c) => c.now >= startMs, { stableFor: '10s' })
+    traffic.stop()
+    elapsedMs.push(cluster.now - startMs)
+  })
+  expect(elapsedMs.map((ms) => Math.floor(ms / 10_000))).toEqual([1, 2])
+})
+
 test('traffic has the ordinary statistics', () => {
   print(
     ...SUCCESS,

@@ -178,8 +178,9 @@ export const WARNINGS = {
   },
   'state-lapse': {
     group: 'Models',
-    meaning: 'The condition of a state was false during a step between its children, or during an ignored event.',
-    cure: 'To fail on that, add the condition to `always`.',
+    meaning:
+      'The condition of a state was false during a step between its children, a transition without a target, or an ignored event.',
+    cure: 'To fail on that, add the condition to `always`. For an intended recovery, make the state itself the target of the transition.',
     subject: STATE,
   },
   'short-lived-state': {

@@ -12,6 +12,8 @@ export interface StepClaims {
   readonly isChange: boolean
   /** Whether the step reenters a state, and changes nothing else. */
   readonly isReentry?: boolean
+  /** Whether the step takes a transition that has no target. */
+  readonly isTargetless?: boolean
   /** The paths of the states that the step happens inside, whose conditions should hold throughout it. */
   readonly keptStates: readonly string[]
 }
@@ -28,6 +30,9 @@ export function getStepClaims(machine: AnyStateMachine, from: PlannedStep, step:
   const isKept = (state: AnyStateNode): boolean => {
     // A transition of an ancestor reenters the state, even if an eventless transition inside it follows.
     if (transitions.some(({ source, target }) => target?.length && isWithin(state.parent, source))) return false
+    const related = transitions.filter(({ source }) => isWithin(source, state) || isWithin(state, source))
+    // A transition without a target leaves neither its source nor the states above and below that.
+    if (related.length > 0 && related.every(lacksTarget)) return true
     const inner = transitions.filter(({ source }) => isWithin(source, state))
     // The step says nothing about another parallel region. A transition to itself claims only that a state returns.
     const involvesChild = inner.some(({ source, target = [] }) => [source, ...target].some((end) => end !== state))
@@ -39,6 +44,7 @@ export function getStepClaims(machine: AnyStateMachine, from: PlannedStep, step:
   return {
     isChange: !isSameState || isReentry,
     isReentry,
+    isTargetless: transitions.some(lacksTarget),
     keptStates: stillActive.filter(isKept).map(formatStatePath),
   }
 }
@@ -60,6 +66,8 @@ function staysIn(state: AnyStateNode, { source, target = [], reenter }: AnyTrans
   // XState exits and reenters a target that is an ancestor of the source.
   return source === state ? !reenter : !target.includes(state)
 }
+
+const lacksTarget = ({ target = [] }: AnyTransitionDefinition): boolean => target.length === 0
 
 const isWithin = (state: AnyStateNode | undefined, ancestor: AnyStateNode): boolean =>
   state !== undefined && (state === ancestor || isWithin(state.parent, ancestor))

@@ -175,7 +175,7 @@ function playScenario({ body, setup }: Scenario, run: TestRun, options: RunScena
       'the scenario returned false, which is not a check. Use always(), eventually() or an assertion.',
     )
   if (run.hasEnded) return
-  stopOperations(cluster)
+  stopOperations(cluster, () => run.conditions.completeWindows())
   const { checksInForks = typeof faults !== 'function' && faults.length === 0 } = options
   if (checksInForks) {
     warnOfEarlyAssertion(run, reads.lastAction, reads.listForFinalAssertion())

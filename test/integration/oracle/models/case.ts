@@ -22,6 +22,7 @@ export type Feature =
   | { readonly type: 'load'; readonly bug?: 'wrong port' }
   | { readonly type: 'outage'; readonly bug?: 'lasts' }
   | { readonly type: 'job'; readonly bug?: 'early' | 'late' }
+  | { readonly type: 'note' }
   | { readonly type: 'gate'; readonly delayMs: number }
 
 /** A list of event types. */

@@ -43,6 +43,8 @@ export function createRegion(feature: Feature): Region {
       return createOutage(feature)
     case 'job':
       return createJob(feature)
+    case 'note':
+      return createNote()
     case 'gate':
       return createGate(feature)
   }
@@ -281,14 +283,20 @@ function createJob({ bug }: FeatureOf<'job'>): Region {
   }
 }
 
-/** The conditions block. Before its action, that of a state would wait for longer than any limit. */
+/** The conditions retry, and so block. Before its action, that of a state would wait for longer than any limit. */
 function createGate({ delayMs }: FeatureOf<'gate'>): Region {
   const spec = {
     terminationGracePeriodSeconds: 1,
     containers: [{ name: 'main', image: 'gate:1', readinessProbe: { tcpSocket: { port: 80 }, periodSeconds: 1 } }],
   }
-  const succeeds = (...commands: string[]): StateCheck => ({
-    condition: (c) => commands.every((command) => c.kubectl(command) !== undefined),
+  const succeeds = (command: string): StateCheck => ({
+    condition(c) {
+      for (let attempt = 0; attempt < 40; attempt++) {
+        if (c.kubectl.attempt(command).exitCode === 0) return true
+        c.clock.run(1_000)
+      }
+      return false
+    },
   })
   return {
     chart: createToggle('shut', 'unlock', 'open', 'lock'),
@@ -299,12 +307,26 @@ function createGate({ delayMs }: FeatureOf<'gate'>): Region {
     },
     states: {
       gate: succeeds('get namespace default'),
-      'gate.shut': succeeds('wait pod/gate --for=delete --timeout=40s'),
-      'gate.open': succeeds(
-        'wait pod/gate --for=create --timeout=40s',
-        'wait pod/gate --for=condition=Ready --timeout=40s',
-      ),
+      'gate.shut': succeeds('wait pod/gate --for=delete --timeout=0'),
+      'gate.open': succeeds('wait pod/gate --for=condition=Ready --timeout=0'),
     },
+  }
+}
+
+/** Every action makes the condition false for a while. Only `recover` has a target, and so may do that. */
+function createNote(): Region {
+  const create = (cluster: Cluster) => cluster.kubectl('create configmap note')
+  const recreate = (cluster: Cluster): void => {
+    cluster.kubectl('delete configmap note')
+    cluster.run('1s')
+    create(cluster)
+  }
+  const stay = { actions: () => undefined }
+  return {
+    chart: { initial: 'kept', on: { sweep: stay }, states: { kept: { on: { renew: stay, recover: 'kept' } } } },
+    setup: create,
+    events: { sweep: recreate, renew: recreate, recover: recreate },
+    states: { 'note.kept': { condition: (c) => c.exists('configmaps', 'note') } },
   }
 }
 

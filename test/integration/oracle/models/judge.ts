@@ -159,8 +159,9 @@ class PathJudge {
     const { machine } = this.model
     if (!isDeepStrictEqual(source.context, target.context)) return
     for (const key of this.seenFalse) {
-      const children = Object.values<AnyStateNode>(machine.getStateNodeById(`${machine.id}.${key}`).states)
-      if (children.some(({ events }) => events.includes(type))) this.warnings.add(`lapse of ${key} during ${type}`)
+      const state: AnyStateNode = machine.getStateNodeById(`${machine.id}.${key}`)
+      const isInside = Object.values<AnyStateNode>(state.states).some(({ events }) => events.includes(type))
+      if (isInside || handlesWithoutTarget(state, type)) this.warnings.add(`lapse of ${key} during ${type}`)
     }
   }
 
@@ -274,4 +275,11 @@ class PathJudge {
     if (system.due !== undefined && system.due <= limitMs) system.step()
     else system.sleep(limitMs)
   }
+}
+
+/** Whether the state, or else an ancestor, has a transition for the event that leaves no state. */
+function handlesWithoutTarget(state: AnyStateNode | undefined, type: string): boolean {
+  if (state === undefined) return false
+  const [transition] = state.transitions.get(type) ?? []
+  return transition === undefined ? handlesWithoutTarget(state.parent, type) : transition.target === undefined
 }

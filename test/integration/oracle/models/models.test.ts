@@ -8,6 +8,7 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { createTempDirectory } from '#test/support/cli'
 import { IS_SOAK } from '#test/support/soak'
+import type { ModelCase } from './case.ts'
 import {
   type EngineResult,
   expectAgreement,
@@ -55,6 +56,19 @@ describe.each(indexes)('model %i', (index) => {
 
   for (const [name, expectSame] of frontEnds.filter((_, turn) => hasTurn(index, turn)))
     test(`each path has the same verdict ${name}`, async () => expectSame(modelCase, await getResult(index), directory))
+})
+
+test('the judge agrees on transitions with and without a target', async () => {
+  const modelCase: ModelCase = {
+    name: 'targets',
+    seed: 1,
+    features: [{ type: 'note' }],
+    within: 5_000,
+    stableFor: 2_000,
+    lookAhead: 0,
+    paths: [['sweep'], ['renew'], ['recover']],
+  }
+  expectAgreement(modelCase, await runEngine(modelCase))
 })
 
 // These models share one command, because each thread loads the simulator.

@@ -146,7 +146,7 @@ describe('a condition that reads an earlier view', () => {
       scale(s, 2)
       s.eventually('x', (c) => {
         const web = c.deployment('web')
-        c.kubectl('rollout status deployment/web')
+        c.exec('deployment/web', 'sleep 4')
         return web.availableReplicas === 2 && web.pods.length === 2
       })
     })

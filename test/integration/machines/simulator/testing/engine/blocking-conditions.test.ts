@@ -20,15 +20,22 @@ interface Time {
 type TimedCondition = (time: Time) => boolean
 type State = WaitOptions & { readonly condition: TimedCondition }
 
-const toTime = (c: Cluster): Time => ({ now: () => c.now - booted.now, block: (durationMs) => c.run(durationMs) })
+const toTime = (c: Cluster): Time => ({ now: () => c.now - booted.now, block: (durationMs) => c.clock.run(durationMs) })
 
-/** Like `kubectl wait`, it always returns true, but only once the present one of `lapses` is over. */
+/** Like a client that retries, it always returns true, but only once the present one of `lapses` is over. */
 const waitOut =
   (...lapses: readonly (readonly [fromMs: number, toMs: number])[]): TimedCondition =>
   ({ now, block }) => {
     const [, toMs = 0] = lapses.find(([from, to]) => now() >= from && now() < to) ?? []
     block(Math.max(100, toMs - now()))
     return true
+  }
+
+const failSlowly =
+  (fromMs: number, toMs: number): TimedCondition =>
+  (time) => {
+    const isTrue = time.now() < fromMs || time.now() >= toMs
+    return waitOut([fromMs, toMs])(time) && isTrue
   }
 
 const toStates = <S>(states: Record<string, State>, getTime: (system: S) => Time) =>
@@ -90,18 +97,18 @@ describe.each(WAITS_WITH_WINDOW)('the window of %s', (_, check) => {
   const wait = { within: '8s', stableFor: '4s' } as const
 
   test.each<[string, TimedCondition, RegExp]>([
-    ['restarts after a call that had to wait', waitOut([2_000, 7_000]), /^passed/],
-    ['cannot restart after the limit', waitOut([2_000, 10_000]), /^failed.*did not stay true.*restarts the stability/s],
-    ['is not filled by calls that all had to wait', waitOut([0, 4_000], [4_250, 7_000], [7_250, 10_000]), /^failed/],
+    ['goes on through a slow call that ends after the limit', waitOut([2_000, 10_000]), /^passed/],
+    ['restarts after a slow call that is false', failSlowly(2_000, 7_000), /^passed/],
+    ['cannot restart after the limit', failSlowly(2_000, 10_000), /^failed.*did not stay true/s],
     [
       'holds if only false calls are quick',
       (time) => time.now() > 500 && waitOut([0, time.now() + 3_000])(time),
       /^passed/,
     ],
     [
-      'is not filled by calls that all wait equally long',
+      'holds if the calls become slower',
       (time) => time.now() < 500 || waitOut([0, time.now() + 1_500])(time),
-      /^failed/,
+      /^passed/,
     ],
     ['holds if every call is slow', (time) => waitOut([0, time.now() + 3_000])(time), /^passed/],
   ])('%s', async (_name, condition, expected) => {
@@ -113,6 +120,7 @@ describe('the window of a condition that sends requests', () => {
   const LONG = { timeout: '5s' } as const
   const served = createCluster({ nodes: 1, images: [{ image: 'slow', requestMs: 2_000 }] })
   for (const name of ['quick', 'slow']) served.kubectl(`run ${name} --image=${name} --port=80 --expose`)
+  served.kubectl('run client --image=busybox -- sleep 99999')
   served.waitForReady({ stableFor: '5s' })
 
   /** Every second call sends its requests to the slow pod. */
@@ -139,17 +147,15 @@ describe('the window of a condition that sends requests', () => {
     expect(judgeRequests(failTwice)).toMatch(/^passed/)
   })
 
-  test.each(['/', '/?attempt=2', '/attempt/2'])('restarts when a failed request is repeated with %s', (path) => {
-    const retry = (c: Cluster, host: string) =>
-      c.request(`http://${host}/`, { timeout: '1500ms' }).status === 200 ||
-      c.request(`http://${host}${path}`, LONG).status === 200
-    expect(judgeRequests(retry)).toMatch(/did not stay true/)
+  test('does not restart when a command in a container is slow', () => {
+    const download = (c: Cluster, host: string) => c.exec('client', `wget -q -T 5 -O- http://${host}`).exitCode === 0
+    expect(judgeRequests(download)).toMatch(/^passed/)
   })
 
-  test('restarts when requests are sent until one is quick', () => {
-    const retry = (c: Cluster, host: string) =>
-      [host, 'quick'].some((each) => c.request(`http://${each}`, LONG).durationMs < 500)
-    expect(judgeRequests(retry)).toMatch(/did not stay true/)
+  test('restarts when a request fails, unless the condition itself retries', () => {
+    const send = (c: Cluster, host: string) => c.request(`http://${host}`, { timeout: '1500ms' }).status === 200
+    expect(judgeRequests(send)).toMatch(/did not stay true/)
+    expect(judgeRequests((c, host) => send(c, host) || send(c, 'quick'))).toMatch(/^passed/)
   })
 })
 
@@ -201,18 +207,13 @@ describe("a timer's state whose condition blocks", () => {
     summarize(await runSimulated({ on: { condition, stableFor: 0 }, done }, timed))
 
   test.each([
-    [30_000, /^failed.*the state ended after 3/s],
+    [35_000, /^failed.*the state ended after 37s/s],
     [60_000, /^passed/],
-  ])('has ended when a call begins at %i ms that fails at its timeout', async (endMs, expected) => {
-    const timeOutAfterEnd: TimedCondition = ({ now, block }) => {
-      const isOn = now() < endMs
-      block(isOn ? 100 : 40_000)
-      return isOn
-    }
-    expect(await runWith(timeOutAfterEnd)).toMatch(expected)
+  ])('has ended when a false call returns, at %i ms', async (endMs, expected) => {
+    expect(await runWith((time) => waitOut([30_000, endMs])(time) && time.now() < endMs)).toMatch(expected)
   })
 
-  test('has ended when a call has to wait, even if it then returns true', async () => {
-    expect(await runWith(waitOut([30_000, 40_000]))).toMatch(/^failed.*the state ended after 3/s)
+  test('lasts through a slow call that is true', async () => {
+    expect(await runWith((time) => waitOut([30_000, 40_000])(time) && time.now() < 60_000)).toMatch(/^passed/)
   })
 })

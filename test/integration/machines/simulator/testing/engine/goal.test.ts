@@ -86,6 +86,7 @@ describe('the window', () => {
     ['patch', (s) => s.kubectl.label('deployment/web', { a: 'b' })],
     ['exec', (s) => void s.exec('deployment/web', ['true'])],
     ['a fault', (s) => s.faults.crash('kubelet/node-1')],
+    ['traffic', (s) => void s.traffic('http://web', { requests: 1 })],
     ['addNode', (s) => void s.addNode()],
     ['spawn', (s) => void s.spawn(createMachine({}))],
   ])('is completed before %s', (_, act) => {
@@ -95,10 +96,31 @@ describe('the window', () => {
   test.each<[string, ScenarioBody]>([
     ['rolloutStatus', (s) => s.kubectl.rolloutStatus('deployment/web')],
     ['logs', (s) => void s.logs('deployment/web')],
-    ['traffic', (s) => s.traffic('http://web').stop()],
     ['a command on a fork', (s) => s.fork().apply(configMap('a'))],
   ])('goes on during %s', (_, observe) => {
     expect(measureAfterWait(observe)).toBe(0)
+  })
+
+  test('does not use up the requests that are meant to observe the next command', () => {
+    const verdict = runBody((s) => {
+      s.kubectl('expose deployment web --name=front --port=80')
+      s.eventually('web is up', (c) => c.deployment('web').available, { stableFor: '20s' })
+      s.run('5s')
+      const requests = s.traffic('http://front', { perSecond: 2, requests: 10 })
+      s.kubectl('delete service front')
+      s.run('15s')
+      s.assert.equal(requests.failed, 0)
+    })
+    expect(verdict.failures).toMatchObject([{ kind: 'assertion' }])
+  })
+
+  test('is completed before traffic stops, so that a condition on its totals can still fail', () => {
+    const verdict = runBody((s) => {
+      const requests = s.traffic('http://absent', { perSecond: 1 })
+      s.eventually('few fail', () => requests.failed < 3, { within: '1s', stableFor: '10s' })
+      requests.stop()
+    })
+    expect(verdict.failures).toMatchObject([{ kind: 'eventually' }])
   })
 
   test('counts the time of other waits', () => {
@@ -212,7 +234,7 @@ describe('the condition', () => {
     const attemptsAtSeconds: number[] = []
     const condition = (c: Cluster): boolean => {
       attemptsAtSeconds.push(getSeconds(c))
-      c.run('5s')
+      c.clock.run(5_000)
       return c.deployment('web').available && getSeconds(c) > 20
     }
     const { failures } = runBody((s) => s.eventually('x', condition, { within: '8s', stableFor: 0 }))

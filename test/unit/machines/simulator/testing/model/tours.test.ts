@@ -169,6 +169,7 @@ describe('the claims of a statechart', () => {
   const machine = createMachine({
     type: 'parallel',
     context: { n: 0 },
+    on: { rootTargetless: { actions: () => undefined } },
     states: {
       app: {
         initial: 'up',
@@ -176,7 +177,7 @@ describe('the claims of a statechart', () => {
           up: {
             id: 'up',
             initial: 'v1',
-            on: { toChild: '.v2' },
+            on: { toChild: '.v2', parentTargetless: { actions: () => undefined } },
             states: {
               v1: {
                 on: {
@@ -208,12 +209,14 @@ describe('the claims of a statechart', () => {
     ['toChild', true, ['app', 'app.up']],
     ['siblingReenter', true, ['app', 'app.up']],
     ['self', false, ['app', 'app.up']],
-    ['targetless', false, ['app', 'app.up']],
+    ['targetless', false, ['app', 'app.up', 'app.up.v1']],
+    ['parentTargetless', false, ['app', 'app.up', 'app.up.v1']],
+    ['rootTargetless', false, ['app', 'app.up', 'app.up.v1', 'other']],
     ['selfReenter', true, ['app', 'app.up']],
     ['toParent', false, ['app']],
     ['viaTransient', false, ['app']],
     ['count', true, []],
-    ['both', true, ['app', 'app.up']],
+    ['both', true, ['app', 'app.up', 'other']],
     ['refused', false, ['app', 'app.up', 'app.up.v1', 'other']],
   ])('%s', (type, isChange, keptStates) => {
     const claims = getStepClaims(machine, ...(follow(type) as [PlannedStep, PlannedStep]))
