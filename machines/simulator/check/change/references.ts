@@ -14,6 +14,7 @@ import {
   findDependencies,
   findServiceByHost,
   losesHost,
+  mayResolveWithoutService,
   mentionsHost,
 } from '#cluster-core/queries/dependencies'
 import { getId, getNamespace, getTemplatePod, selectsPod } from '#cluster-core/queries/pod-templates'
@@ -66,9 +67,7 @@ const isKept = ({ change }: DeployedApplication, service: Service): boolean =>
 /** Whether no Service, pod, host alias, search domain or external host gives the client an address for the host. */
 function isUnknownHost(input: DeployedApplication, client: ApiObject, { host, service }: Dependency): boolean {
   const { cluster, change } = input
-  const { hostAliases = [], dnsConfig } = getTemplatePod(client).spec
-  const otherHosts = [...cluster.options.externalHosts, ...hostAliases.flatMap(({ hostnames = [] }) => hostnames)]
-  if (otherHosts.includes(host) || dnsConfig?.searches?.length || dnsConfig?.nameservers?.length) return false
+  if (mayResolveWithoutService(getTemplatePod(client), host, cluster.options.externalHosts)) return false
   // A lookup would not settle this, because a name with a dot might pass for an external host.
   if (service === undefined) {
     const kept = change?.base?.cluster.get('services').filter((each) => isKept(input, each)) ?? []

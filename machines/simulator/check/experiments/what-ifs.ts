@@ -11,6 +11,7 @@ import { listWorkloads } from '#cluster/readiness'
 import { toSimulatorAssumption } from '#cluster-core/queries/assumptions'
 import { listConfiguration } from '#cluster-core/queries/configuration'
 import { getId, getNamespace, getPodSpec, getTemplatePod, selectsPod } from '#cluster-core/queries/pod-templates'
+import { declaresPort, declaresTargetPort, getTargetPort, listProbedPorts } from '#cluster-core/queries/ports'
 import { getUserProfile } from '#cluster-core/queries/user-profile'
 import { isHook, listHookEvents } from '#manifests/hooks'
 import type { ApiObject, CronJob, core, Deployment, Job, Service, StatefulSet } from '#protocol/objects'
@@ -19,17 +20,8 @@ import { findRefusingBackends } from '../observation/connectivity.ts'
 import { isInformational } from '../observation/facts.ts'
 import { isDown } from '../observation/monitor.ts'
 import { findUnpublishedPeerService } from '../queries/dependencies.ts'
-import {
-  declaresPort,
-  findUnprobedServer,
-  getDesiredReplicas,
-  isServing,
-  listProbedPorts,
-  supportsRollouts,
-  toReference,
-} from '../queries/objects.ts'
+import { findUnprobedServer, getDesiredReplicas, isServing, supportsRollouts, toReference } from '../queries/objects.ts'
 import { hasBuiltInStartupTime, hasUnknownStartupTime, isAssumed } from '../queries/programs.ts'
-import { declaresTargetPort, getTargetPort } from '../queries/selectors.ts'
 import { listExclusiveVolumes, usesDefaultStorage } from '../queries/volumes.ts'
 import type { WhatIf } from '../resolve.ts'
 import { rolloutRestart } from './releases.ts'

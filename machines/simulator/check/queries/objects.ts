@@ -5,6 +5,7 @@ import { matchesLabelSelector, matchesLabelSet, matchesNodeSelectorTerms } from 
 import type { Cluster } from '#cluster/cluster'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
 import { getArguments, getPodSpec, listContainers } from '#cluster-core/queries/pod-templates'
+import { declaresPort } from '#cluster-core/queries/ports'
 import { isReady } from '#cluster-core/queries/views'
 import { countReplicas, getContainerStatuses, getController, type Workload } from '#cluster-core/queries/workloads'
 import { getNodesFromClusterDump } from '#cluster-core/topology/dump'
@@ -106,16 +107,6 @@ export function getEndpoint({ spec, status }: Pod, targetPort: number | string):
   return port && status?.podIP ? `${status.podIP}:${port}` : undefined
 }
 
-export const listProbedPorts = ({ startupProbe, readinessProbe, livenessProbe }: core.Container) =>
-  [startupProbe, readinessProbe, livenessProbe].flatMap(
-    (probe) => (probe?.httpGet ?? probe?.tcpSocket ?? probe?.grpc)?.port ?? [],
-  )
-
-/** Whether the container lists the port, or has a probe for it. */
-export const declaresPort = (container: core.Container, port: number | string): boolean =>
-  (container.ports ?? []).some(({ name, containerPort }) => containerPort === port || name === port) ||
-  listProbedPorts(container).includes(port)
-
 /** Returns the container that serves the port, if it has neither a readiness probe nor a startup probe. */
 export function findUnprobedServer({ containers }: core.PodSpec, port: number | string): core.Container | undefined {
   const declaring = containers.find((container) => declaresPort(container, port))
@@ -124,9 +115,6 @@ export function findUnprobedServer({ containers }: core.PodSpec, port: number | 
     ? undefined
     : candidates[0]
 }
-
-const METRICS_PORT_NAMES = ['metrics', 'http-metrics', 'https-metrics', 'tcp-metrics']
-export const isMetricsPort = ({ name = '' }: core.ServicePort): boolean => METRICS_PORT_NAMES.includes(name)
 
 export const getZone = (cluster: ClusterView, node = ''): string =>
   cluster.object('nodes', node)?.metadata.labels?.['topology.kubernetes.io/zone'] ?? ''

@@ -1,17 +1,13 @@
 /** Which of the pods that a Service selects are meant to serve it, and which workloads others depend on. */
 
-import { getPodSpec, getTemplatePod, listContainers, selectsPod } from '#cluster-core/queries/pod-templates'
+import { getPodSpec, selectsPod } from '#cluster-core/queries/pod-templates'
+import { isMetricsPort, listWithoutTargetPort } from '#cluster-core/queries/ports'
 import type { Workload } from '#cluster-core/queries/workloads'
-import type { ApiObject, core, Service } from '#protocol/objects'
-import { type ClusterView, declaresPort, isMetricsPort, listDisruptionBudgets } from './objects.ts'
-
-export const getTargetPort = ({ port, targetPort = port }: core.ServicePort): number | string => targetPort
+import type { core, Service } from '#protocol/objects'
+import { type ClusterView, listDisruptionBudgets } from './objects.ts'
 
 export const listSelectedWorkloads = (service: Service, workloads: readonly Workload[]): Workload[] =>
   workloads.filter(({ pods }) => pods.some((pod) => selectsPod(service, pod)))
-
-export const declaresTargetPort = (object: ApiObject, port: core.ServicePort): boolean =>
-  listContainers(getTemplatePod(object).spec).some((container) => declaresPort(container, getTargetPort(port)))
 
 /** The selected workloads that do not declare the target port, although another one does. */
 export function listWorkloadsWithoutPort(
@@ -19,9 +15,7 @@ export function listWorkloadsWithoutPort(
   port: core.ServicePort,
   workloads: readonly Workload[],
 ): Workload[] {
-  const selected = listSelectedWorkloads(service, workloads)
-  const withoutPort = selected.filter(({ object }) => !declaresTargetPort(object, port))
-  return withoutPort.length < selected.length ? withoutPort : []
+  return listWithoutTargetPort(listSelectedWorkloads(service, workloads), port, ({ object }) => object)
 }
 
 /** Whether a Service, a host port or a disruption budget shows that the workload's availability matters. */

@@ -1,6 +1,7 @@
 /** Rules for downtime, and for requests that fail while pods start and stop. */
 
 import { getId, getPodSpec, getTemplatePod } from '#cluster-core/queries/pod-templates'
+import { declaresPort } from '#cluster-core/queries/ports'
 import { isUndeclaredPort } from '#cluster-core/queries/undeclared-ports'
 import { getUserProfile } from '#cluster-core/queries/user-profile'
 import type { Workload } from '#cluster-core/queries/workloads'
@@ -17,7 +18,6 @@ import { getInput, listRequestsTo } from '../observation/observation.ts'
 import { listWarningEvents } from '../observation/symptoms.ts'
 import {
   type ClusterView,
-  declaresPort,
   findUnprobedServer,
   getDesiredReplicas,
   getFewestReplicas,

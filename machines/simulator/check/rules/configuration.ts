@@ -6,6 +6,7 @@ import { groupBy } from '#base/collections/group-by'
 import { listConfiguration } from '#cluster-core/queries/configuration'
 import { getId, getPodSpec, getTemplatePod, listContainers } from '#cluster-core/queries/pod-templates'
 import type { Workload } from '#cluster-core/queries/workloads'
+import { listForwardReferences, variableOrder } from '#cluster-core/references/containers'
 import type { ApiObject, Deployment } from '#protocol/objects'
 import { type FactOf, listFacts } from '../observation/facts.ts'
 import type { Observation } from '../observation/observation.ts'
@@ -132,18 +133,16 @@ export const unexpandedVariable = defineRule({
   onlyInitialDeployment: true,
   detect: ({ before }) =>
     before.workloads.flatMap((workload) =>
-      listContainers(getPodSpec(workload)).flatMap(({ name: container, env = [], envFrom = [] }) => {
-        const evidence = env.flatMap(({ name, value = '' }, index) =>
-          [...value.matchAll(/\$\$|\$\(([^)]+)\)/g)]
-            .filter(([, reference]) => env.findIndex((each) => each.name === reference) > index)
-            .map(([text]) => `${name} of container ${container} contains the literal text ${text}`),
+      listContainers(getPodSpec(workload)).flatMap((container) => {
+        const evidence = listForwardReferences(container).map(
+          ({ variable, target }) => `${variable} of container ${container.name} contains the literal text $(${target})`,
         )
-        if (evidence.length === 0 || envFrom.length > 0) return []
+        if (evidence.length === 0 || container.envFrom?.length) return []
         const message = 'an environment variable refers to one that is defined after it'
         return { property: 'config-follows' as const, object: workload.id, message, evidence }
       }),
     ),
-  fix: 'In env, define each variable before the variables that refer to it.',
+  fix: variableOrder.fix,
 })
 
 export const dataNotPersisted = defineRule({

@@ -6,6 +6,8 @@ import { findDependencies, findServiceByHost } from '#cluster-core/queries/depen
 import { getId, getPodSpec, getTemplatePod, selectsPod } from '#cluster-core/queries/pod-templates'
 import { describePorts, listUndeclaredPorts } from '#cluster-core/queries/undeclared-ports'
 import { getUserProfile } from '#cluster-core/queries/user-profile'
+import { podSelector } from '#cluster-core/references/selectors'
+import { isNamedAfter, listLabelsToAdd } from '#cluster-core/references/suppliers'
 import type { core } from '#protocol/objects'
 import { mayBeProvided } from '../change/references.ts'
 import { describeFailure, type FactOf, listFacts } from '../observation/facts.ts'
@@ -22,12 +24,10 @@ function findLabelAssumption({ after }: Observation, { service, podPatchers }: F
   const { selector = {} } = service.spec
   for (const { id, object } of podPatchers) {
     const pod = getTemplatePod(object)
-    const { labels = {} } = pod.metadata
-    const missing = Object.entries(selector).filter(([key, value]) => labels[key] !== value)
-    const lacksOnlyKeys = missing.length < Object.keys(selector).length && missing.every(([key]) => !(key in labels))
+    const missing = listLabelsToAdd(selector, pod)
     const isSettled = pod.spec.containers.some((container) => getUserProfile(after, pod, container).labels)
-    if (!lacksOnlyKeys || isSettled) continue
-    const wanted = missing.map((label) => label.join('=')).join(' ')
+    if (missing.length === 0 || isSettled) continue
+    const wanted = missing.join(' ')
     return {
       assumption: `The program of ${id} does not label its own pod, although it may patch pods.`,
       fix: `If the program sets the label, say so in its image profile (labels: ${wanted}). Otherwise correct the selector.`,
@@ -63,7 +63,7 @@ export const selectorMismatch = defineRule({
       .map((fact) => describeEmptyService(observation, fact)),
     ...(isInitialDeployment(observation) ? findBudgetsWithoutPods(observation) : []),
   ],
-  fix: "Make the selector match the labels of the workload's pod template.",
+  fix: podSelector.fix,
 })
 
 export const portNotServed = defineRule({
@@ -261,11 +261,11 @@ function findOperatorAssumption(stuck: FactOf<'stuck'>): string | undefined {
   const { cluster, workload } = stuck
   const service = findCalledService(stuck)
   if (service !== undefined) return findMissingOperatorAssumption(cluster, service, service.spec.selector)?.assumed
-  const [name, ...domain] = getCalledHost(stuck).split('.')
+  const [name = '', ...domain] = getCalledHost(stuck).split('.')
   const namespaces = domain.length > 0 ? domain : [workload.object.metadata.namespace]
   const hasOwner = listCustomObjects(cluster).some(
     ({ metadata }) =>
-      `-${name}-`.includes(`-${metadata.name}-`) &&
+      isNamedAfter(name, metadata.name) &&
       (metadata.namespace === undefined || namespaces.includes(metadata.namespace)),
   )
   return hasOwner ? cluster.assumptions.find(({ feature }) => feature === 'operator')?.assumed : undefined

@@ -1,6 +1,7 @@
 /** Candidate patches for workloads. Each function returns none where its patch does not apply. */
 
 import { getId, getPodSpec } from '#cluster-core/queries/pod-templates'
+import { listProbedPorts } from '#cluster-core/queries/ports'
 import { isUndeclaredPort } from '#cluster-core/queries/undeclared-ports'
 import type { Workload } from '#cluster-core/queries/workloads'
 import type { core } from '#protocol/objects'
@@ -10,7 +11,6 @@ import {
   findUnprobedServer,
   getFewestReplicas,
   listAutoscalers,
-  listProbedPorts,
   supportsRollouts,
 } from '../queries/objects.ts'
 import { listExclusiveVolumes } from '../queries/volumes.ts'

@@ -1,17 +1,9 @@
 /** Ingresses and HTTPRoutes whose requests reach no Service. */
 
-import {
-  type BackendRef,
-  HTTP_ROUTES,
-  type HttpRoute,
-  type ListObjects,
-  listItems,
-  resolveBackend,
-  resolveParents,
-} from '#addons/ingress/gateway-api'
-import { isIngressBackendPort, listIngressBackends } from '#addons/ingress/routing'
+import { HTTP_ROUTES, type HttpRoute, type ListObjects, resolveParents } from '#addons/ingress/gateway-api'
 import { findResourceByName } from '#api/schema/schema'
 import { getId } from '#cluster-core/queries/pod-templates'
+import { listRouteBackends, type RouteBackend } from '#cluster-core/references/routes'
 import { isKnownToBePruned } from '#manifests/applications'
 import { getManifestId } from '#manifests/source-position'
 import type { ClusterView } from '../queries/objects.ts'
@@ -49,61 +41,39 @@ export const detachedRoute = defineRule({
   fix: 'Name a listener that admits the namespace and the hostnames of the route.',
 })
 
-function describeBrokenBackend(list: ListObjects, route: HttpRoute, reference: BackendRef) {
-  const { name = '', port } = reference
-  const { namespace, problem } = resolveBackend(list, route, reference)
-  // Backends other than Services are specific to a Gateway implementation, so they are not checked.
-  if (problem === undefined || problem === 'InvalidKind') return []
-  const evidence = {
-    BackendNotFound: `There is no Service ${namespace}/${name}`,
-    PortNotFound: `Service ${namespace}/${name} has no port ${port}`,
-    RefNotPermitted: `No ReferenceGrant in ${namespace} admits the HTTPRoutes of ${route.metadata.namespace} to Service ${name}`,
-  }[problem]
-  const assumption = {
-    BackendNotFound: NO_EXTERNAL_SERVICE_ASSUMPTION,
-    PortNotFound: undefined,
-    RefNotPermitted: 'No ReferenceGrant is created outside the input.',
-  }[problem]
+function describeHttpRouteBackend({ route, name, namespace, port, problem }: RouteBackend) {
+  const message = `requests for the backend ${name}:${port} fail with status 500`
+  if (problem !== 'RefNotPermitted') return { message, evidence: [`Service ${namespace}/${name} has no port ${port}`] }
+  return {
+    message,
+    evidence: [
+      `No ReferenceGrant in ${namespace} admits the HTTPRoutes of ${route.metadata.namespace} to Service ${name}`,
+    ],
+    assumption: 'No ReferenceGrant is created outside the input.',
+    fix: `Add a ReferenceGrant to the namespace ${namespace}.`,
+  }
+}
+
+const describeIngressBackend = ({ name, port }: RouteBackend) => ({
+  message: `the backend ${name}:${port} has 0 endpoints`,
+  evidence: [`Service ${name} has no port ${typeof port === 'string' ? `named ${port}` : port}`],
+})
+
+function describeBrokenBackend(backend: RouteBackend) {
+  const { route, name, namespace, problem } = backend
+  // The check's proxy accepts a target port under every class.
+  if (problem === undefined || problem === 'OnlyTargetPort') return []
   return {
     object: getId(route),
     service: `Service/${namespace}/${name}`,
     detail: name,
-    message: `requests for the backend ${name}:${port} fail with status 500`,
-    evidence: [evidence],
-    assumption,
-    fix: problem === 'RefNotPermitted' ? `Add a ReferenceGrant to the namespace ${namespace}.` : undefined,
+    assumption: undefined,
+    ...(route.kind === 'Ingress' ? describeIngressBackend(backend) : describeHttpRouteBackend(backend)),
+    ...(problem === 'BackendNotFound' && {
+      evidence: [`There is no Service ${namespace}/${name}`],
+      assumption: NO_EXTERNAL_SERVICE_ASSUMPTION,
+    }),
   }
-}
-
-function listBrokenRouteBackends(cluster: ClusterView) {
-  const list = createLister(cluster)
-  return list(HTTP_ROUTES).flatMap((route: HttpRoute) =>
-    listItems(route.spec?.rules)
-      .flatMap(({ backendRefs }) => listItems(backendRefs))
-      .filter(({ weight }) => weight !== 0)
-      .flatMap((reference) => describeBrokenBackend(list, route, reference)),
-  )
-}
-
-function listBrokenIngressBackends(cluster: ClusterView) {
-  return cluster.get('ingresses').flatMap((ingress) => {
-    const { namespace } = ingress.metadata
-    return listIngressBackends(ingress).flatMap((backend) => {
-      const { name, port: { number, name: portName } = {} } = backend
-      const spec = cluster.object('services', name, namespace)?.spec
-      const hasPort = spec?.ports?.some((port) => isIngressBackendPort(port, backend))
-      if (spec?.type === 'ExternalName' || hasPort) return []
-      const port = number ?? `named ${portName}`
-      return {
-        object: getId(ingress),
-        service: `Service/${namespace}/${name}`,
-        detail: name,
-        message: `the backend ${name}:${number ?? portName} has 0 endpoints`,
-        evidence: [spec ? `Service ${name} has no port ${port}` : `There is no Service ${namespace}/${name}`],
-        assumption: spec ? undefined : NO_EXTERNAL_SERVICE_ASSUMPTION,
-      }
-    })
-  })
 }
 
 export const invalidRouteBackend = defineRule({
@@ -114,11 +84,13 @@ export const invalidRouteBackend = defineRule({
   detect({ before: { cluster, change } }) {
     // A Service that the change is known to delete was not deployed separately.
     const pruned = change?.removed.filter((each) => isKnownToBePruned(each, change.manifests)).map(getManifestId)
-    return [...listBrokenIngressBackends(cluster), ...listBrokenRouteBackends(cluster)].map((each) => ({
-      ...each,
-      property: 'reachable' as const,
-      assumption: pruned?.includes(each.service) ? undefined : each.assumption,
-    }))
+    return listRouteBackends(createLister(cluster))
+      .flatMap(describeBrokenBackend)
+      .map((each) => ({
+        ...each,
+        property: 'reachable' as const,
+        assumption: pruned?.includes(each.service) ? undefined : each.assumption,
+      }))
   },
   fix: 'Name an existing Service and one of its ports.',
 })

@@ -1,10 +1,11 @@
 /** Rules for problems during the termination of a pod. */
 import { parseOptionalTime } from '#base/time/time'
 import { getArguments, listContainers } from '#cluster-core/queries/pod-templates'
+import { declaresPort } from '#cluster-core/queries/ports'
 import type { core, Pod } from '#protocol/objects'
 import type { WorkloadHistory } from '../observation/monitor.ts'
 import { listRequestsTo, type Observation } from '../observation/observation.ts'
-import { type ClusterView, declaresPort } from '../queries/objects.ts'
+import type { ClusterView } from '../queries/objects.ts'
 import { delayShutdown, extendGracePeriod } from './patches.ts'
 import { defineRule } from './rule.ts'
 

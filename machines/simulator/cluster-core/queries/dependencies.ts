@@ -2,6 +2,7 @@
 
 import { groupBy } from '#base/collections/group-by'
 import { getSchemePort, parseServiceUrl } from '#base/net/service-url'
+import { isListedHost } from '#protocol/external-hosts'
 import type { ApiObject, Pod, Service } from '#protocol/objects'
 import { type ConfigurationText, listConfiguration, mentionsPort } from './configuration.ts'
 import { isMisspeltHost } from './misspelt-hosts.ts'
@@ -15,11 +16,11 @@ const ADDRESS_PATTERN =
 /** Schemes that are followed by the name of a bucket or a file, and not by a host. */
 const STORAGE_SCHEME = /^(s3[an]?|gc?s|az|azblob|oss|file|unix|sqlite3?)$/
 /** The start of a default value, as in `${DB_URL:jdbc:mysql://db}`, which a variable may override. */
-const OPEN_DEFAULT = /\$\{[\w.]+:[^}\n]*$/
+export const OPEN_DEFAULT = /\$\{[\w.]+:[^}\n]*$/
 const ADDRESS_VARIABLE_SUFFIXES = ['HOST', 'PGHOST', 'ADDR', 'ADDRESS', 'URL', 'URI', 'ENDPOINT', 'SERVER', 'SERVERS']
 const splitWords = (variable: string): string[] => variable.split(/[_.-]|(?<=[a-z])(?=[A-Z])/)
 /** Whether the last word of a name such as `DB_HOST` or `apiUrl` suggests that the value is an address. */
-const isAddressVariable = (name = ''): boolean =>
+export const isAddressVariable = (name = ''): boolean =>
   ADDRESS_VARIABLE_SUFFIXES.includes(splitWords(name).at(-1)?.toUpperCase() ?? '')
 
 /** The name of a setting in a file or command, as in `host: `, `"url": "` or `--db-host=`. */
@@ -44,7 +45,7 @@ export interface Dependency extends Pick<ConfigurationText, 'origin' | 'kind'> {
   readonly intended: Dependency | undefined
 }
 
-const SERVICE_SUFFIX = /\.svc(\.cluster\.local)?\.?$/
+export const SERVICE_SUFFIX = /\.svc(\.cluster\.local)?\.?$/
 /** Settings that list hosts in order to match them or to listen on them, and not to connect to them. */
 const HOST_FILTER = /no_?proxy|allowed|cors|origins|listeners$/i
 
@@ -55,6 +56,13 @@ export function findServiceByHost<T extends ApiObject>(host: string, from: strin
   return services.find(({ metadata: { name, namespace } }) =>
     names.some((each) => each === `${name}.${namespace}` || (each === name && namespace === from && path === host)),
   )
+}
+
+/** Whether the pod's host aliases, search domains or name servers, or an external host, may provide the host. */
+export function mayResolveWithoutService({ spec }: Pod, host: string, externalHosts: readonly string[]): boolean {
+  const { hostAliases = [], dnsConfig } = spec
+  if (dnsConfig?.searches?.length || dnsConfig?.nameservers?.length) return true
+  return isListedHost([...externalHosts, ...hostAliases.flatMap(({ hostnames = [] }) => hostnames)], host)
 }
 
 /** Infers the port of an address without one: from its scheme, a separate setting, or the versions of its Service. */
@@ -72,25 +80,30 @@ function inferPort({ scheme, kind, name }: HostMention, versions: (Service | und
 }
 
 /** A word in a text that has the syntax of a host name. Most such words are not addresses. */
-const listHostMentions = (configuration: ConfigurationText) =>
+export const listHostMentions = (configuration: ConfigurationText) =>
   [...configuration.text.matchAll(ADDRESS_PATTERN)].map((match) => {
     const [, scheme, host = '', port] = match
     const prefix = configuration.text.slice(Math.max(0, match.index - MAX_PREFIX_LENGTH), match.index)
     const place = [configuration.origin, prefix, scheme, port !== undefined].join()
     return { ...configuration, scheme, host, port, prefix, place }
   })
-type HostMention = ReturnType<typeof listHostMentions>[number]
+export type HostMention = ReturnType<typeof listHostMentions>[number]
 
 /** Whether the text is the host, or has it in a URL or before a port, whether or not a Service provides it. */
 export const mentionsHost = (configuration: ConfigurationText, host: string): boolean =>
   configuration.text === host ||
   listHostMentions(configuration).some((each) => each.host === host && (each.scheme ?? each.port))
 
+/** False for a host that is only matched or listened on, and for the name of a bucket or a file. */
+export function mayBeDestination({ name, scheme, prefix }: HostMention): boolean {
+  const isFilter = HOST_FILTER.test(name) || HOST_FILTER.test(LIST_KEY.exec(prefix)?.[1] ?? '')
+  return !isFilter && !STORAGE_SCHEME.test(scheme ?? '')
+}
+
 /** Whether the form of the word, or the name of its setting, shows that it is an address in the cluster. */
 function isAddress(mention: HostMention, service: Service | undefined, owner: ApiObject, all: readonly Service[]) {
   const { kind, name, text, scheme, host, port, prefix } = mention
-  const isFilter = HOST_FILTER.test(name) || HOST_FILTER.test(LIST_KEY.exec(prefix)?.[1] ?? '')
-  if (isFilter || STORAGE_SCHEME.test(scheme ?? '')) return false
+  if (!mayBeDestination(mention)) return false
   const isClusterName = SERVICE_SUFFIX.test(host)
   const isLocalName = kind === 'variable' && !host.includes('.') && (isAddressVariable(name) || scheme === 'http')
   if (scheme ?? port) return service !== undefined || isClusterName || isLocalName

@@ -9,7 +9,7 @@ import type { LocatedManifest } from '#manifests/problems'
 import { ExpansionLimitError, expandEnvReferences, makeEnvironmentVariables } from '#node/kubelet/pod/environment'
 import { listEnvConfigMapAndSecretKeys, listProjections } from '#node/kubelet/pod/references'
 import type { ApiObject, ConfigMap, core, Pod } from '#protocol/objects'
-import type { ObjectReader } from './object-reader.ts'
+import type { ObjectHistory } from './object-history.ts'
 import { dropNulls, getArguments, getId, getPodSpec, getTemplatePod, listContainers } from './pod-templates.ts'
 import type { Workload } from './workloads.ts'
 
@@ -35,7 +35,7 @@ export interface ContainerSettings {
 
 /** The part of a cluster from which ConfigMaps and Secrets are read. */
 export interface SettingSource {
-  readonly reader: ObjectReader
+  readonly reader: Pick<ObjectHistory, 'find' | 'list'>
 }
 
 interface Application {

@@ -115,6 +115,13 @@ export const WARNINGS = {
     cure: 'Correct the image or the command of the entry.',
     subject: 'the image of the entry',
   },
+  'broken-reference': {
+    group: 'Setup',
+    meaning:
+      'An object [refers to something](#references) that did not exist, or did not fit, at any time in any run of the test.',
+    cure: 'Correct the reference. If the platform supplies the target, add it to the test, or turn the warning off for that object.',
+    subject: 'the object that has the reference, such as `Ingress/default/web`',
+  },
   'undeclared-port': {
     group: 'Setup',
     meaning:

@@ -40,7 +40,7 @@ export interface RunOptions extends CommonRunOptions {
   readonly scope?: 'test' | 'path' | 'matcher' | undefined
   /** Checks the components' invariants after each step. Default true. */
   readonly invariants?: boolean | undefined
-  /** Checks the names in queries for misspellings. Default true. */
+  /** Checks the names in queries, and the references between objects, for misspellings. Default true. */
   readonly names?: boolean | undefined
   /** Whether the script is part of Orrery. An unexpected exception is then rethrown as a bug. Default false. */
   readonly isBuiltIn?: boolean | undefined

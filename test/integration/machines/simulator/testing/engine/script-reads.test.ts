@@ -23,9 +23,11 @@ const blocked = healthy.fork()
 blocked.apply(webDeployment('resources: {requests: {cpu: 999}}'))
 blocked.run('3s')
 
+const warnings = { 'broken-reference:Service/default/typo': 'off' } as const
+
 function report(body: Body, base = healthy, options: RunScenarioOptions = {}): string {
   const tested = scenario('test', {}, (context) => void body(context))
-  return formatDiagnostics(runScenario(tested, { cluster: base.fork(), lookAhead: 0, ...options }))
+  return formatDiagnostics(runScenario(tested, { cluster: base.fork(), lookAhead: 0, warnings, ...options }))
 }
 const scale = ({ kubectl }: Pick<Cluster, 'kubectl'>, replicas: number) => kubectl.scale('deployment/web', replicas)
 function startTraffic(t: ScenarioContext, url = 'http://web') {
@@ -295,7 +297,7 @@ describe('a model', () => {
         setup: () => healthy.fork(),
         events: { grow: (c: Cluster) => scale(c, 2) },
         paths: [[{ type: 'grow' }]],
-        warnings: { 'unseen-step:grow': 'off' },
+        warnings: { ...warnings, 'unseen-step:grow': 'off' },
         lookAhead: 0,
         ...options,
       }),

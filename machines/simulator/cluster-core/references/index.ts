@@ -1,0 +1,45 @@
+/** The table of the rules for references. See docs/decisions/0061-references-are-resolved-against-history.md. */
+import { groupBy } from '#base/collections/group-by'
+import type { ObjectHistory } from '../queries/object-history.ts'
+import { getId } from '../queries/pod-templates.ts'
+import { scaleTarget } from './autoscalers.ts'
+import { tlsSecret } from './certificates.ts'
+import { subPathKey, variableOrder } from './containers.ts'
+import { clusterHost } from './hosts.ts'
+import { ingressClass, routeBackend, routeParent } from './routes.ts'
+import type { ReferenceOptions, ReferenceRule } from './rule.ts'
+import { podSelector, sharedSelector } from './selectors.ts'
+
+const REFERENCE_RULES: readonly ReferenceRule[] = [
+  scaleTarget,
+  podSelector,
+  sharedSelector,
+  routeBackend,
+  routeParent,
+  ingressClass,
+  tlsSecret,
+  subPathKey,
+  clusterHost,
+  variableOrder,
+]
+
+interface ReferenceResult {
+  /** The object that has the reference, as `Kind/namespace/name`. */
+  readonly object: string
+  /** Says what refers to what, and identifies the reference across runs. */
+  readonly description: string
+  /** Undefined unless the reference is broken. */
+  readonly message: string | undefined
+}
+
+/** Resolves every reference that a rule knows. Of those with the same description, a broken one is kept. */
+export function resolveReferences(history: ObjectHistory, options: ReferenceOptions): ReferenceResult[] {
+  const results = REFERENCE_RULES.flatMap((rule) =>
+    rule.resolve(history, options).map(({ from, claim, problem }) => {
+      const object = getId(from)
+      const description = `${object} ${claim}`
+      return { object, description, message: problem && `${description}, but ${problem}. ${rule.fix}` }
+    }),
+  )
+  return groupBy(results, ({ description }) => description).map((all) => all.find(({ message }) => message) ?? all[0])
+}

@@ -1,0 +1,75 @@
+/** What a rule for references is, and the queries that the rules share. */
+import { isCreatedFromTemplate } from '#api/assumptions/origin'
+import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
+import { findNearestName } from '#base/collections/nearest'
+import { type ApiObject, objectKey, type Pod } from '#protocol/objects'
+import type { ResolvedClusterOptions } from '../options/options.ts'
+import type { ObjectHistory } from '../queries/object-history.ts'
+import { getTemplatePod } from '../queries/pod-templates.ts'
+import { WORKLOAD_RESOURCES } from '../queries/workloads.ts'
+
+export interface Reference {
+  /** The object that has the reference. */
+  readonly from: ApiObject
+  /** Follows the object's ID in a sentence, as `scales Deployment web` does. It identifies the reference across runs. */
+  readonly claim: string
+  /** Follows "but", and says what exists instead. Undefined if the reference has resolved, or is assumed to. */
+  readonly problem: string | undefined
+}
+
+export type ReferenceOptions = Pick<ResolvedClusterOptions, 'externalHosts' | 'images' | 'ingress'>
+
+export interface ReferenceRule {
+  /** Resolves the references in the last version of each object against every version of their targets. */
+  resolve(history: ObjectHistory, options: ReferenceOptions): Reference[]
+  /** What to do about a broken reference, as a sentence. */
+  readonly fix: string
+}
+
+export interface PodTemplate {
+  readonly workload: ApiObject
+  readonly pod: Pod
+}
+
+export const TEMPLATE_RESOURCES = ['cronjobs.batch', ...WORKLOAD_RESOURCES]
+
+/** Lists the workloads and bare pods, without those that another workload has created from its template. */
+export const listPodTemplates = memoizeByIdentity((history: ObjectHistory): readonly PodTemplate[] =>
+  TEMPLATE_RESOURCES.flatMap(history.list)
+    .filter((workload) => !isCreatedFromTemplate(workload))
+    .map((workload) => ({ workload, pod: getTemplatePod(workload) })),
+)
+
+export const listTemplatesIn = (history: ObjectHistory, namespace: string | undefined): PodTemplate[] =>
+  listPodTemplates(history).filter(({ pod }) => pod.metadata.namespace === namespace)
+
+/** @param key As `namespace/name`, or as `name` for a cluster-scoped object. */
+export const listVersionsOf = (history: ObjectHistory, resource: string, key: string): ApiObject[] =>
+  history.listVersions(resource).filter((object) => objectKey(object) === key)
+
+const MAX_LISTED_NAMES = 5
+
+/** Lists some of the names that exist, beginning with the nearest to `wanted`, as in `(keys: a, b)`. */
+export function formatAlternatives(label: string, wanted: string, names: readonly string[]): string {
+  const nearest = findNearestName(wanted, names)
+  if (nearest === undefined) return `(${label}: none)`
+  const ordered = [...new Set([nearest, ...names])]
+  const rest = ordered.length > MAX_LISTED_NAMES ? ` and ${ordered.length - MAX_LISTED_NAMES} more` : ''
+  return `(${label}: ${ordered.slice(0, MAX_LISTED_NAMES).join(', ')}${rest})`
+}
+
+/** Lists the objects that may have been meant: those of the same name, or else those of the same namespace. */
+export function listNeighbours(
+  objects: readonly ApiObject[],
+  name: string,
+  namespace: string | undefined,
+): ApiObject[] {
+  const namesakes = objects.filter(({ metadata }) => metadata.name === name)
+  return namesakes.length > 0 ? namesakes : objects.filter(({ metadata }) => metadata.namespace === namespace)
+}
+
+export function describeMissingService(history: ObjectHistory, name: string, namespace: string | undefined): string {
+  const keys = listNeighbours(history.list('services'), name, namespace).map(objectKey)
+  const candidates = keys.filter((key) => key !== 'default/kubernetes')
+  return `no such Service ever existed ${formatAlternatives('Services', `${namespace}/${name}`, candidates)}`
+}

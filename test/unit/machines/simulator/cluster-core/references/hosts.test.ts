@@ -1,0 +1,115 @@
+import { expect, test } from 'vitest'
+import { clusterHost } from '#cluster-core/references/hosts'
+import {
+  type Case,
+  database,
+  describeBroken,
+  GATEWAY_API,
+  NETWORKING_API,
+  object,
+  service,
+  workload,
+} from './fixtures.ts'
+
+const SERVICES = [
+  service('db', { ports: [{ port: 5432 }] }),
+  service('peers', { clusterIP: 'None' }),
+  service('mail', { type: 'ExternalName' }),
+  service('other/cache'),
+]
+
+function client(variable: string, pod = {}) {
+  const [name, value] = variable.split('=')
+  return workload('web', { kind: 'StatefulSet', container: { env: [{ name, value }] }, pod })
+}
+
+test.each([
+  'DB_HOST=bd',
+  'PGHOST=bd',
+  'DB_SERVER=bd',
+  'DB_HOST=cache',
+  'DB=postgres://u:p@bd/shop',
+  'DB=jdbc:postgresql://bd:5432/shop',
+  'API=grpc://api:9000',
+  'API_ADDR=api:9000',
+  'KAFKA_BROKERS=db:5432,kafka:9092',
+  'DB_HOST=db.prod',
+  'DB_HOST=bd.default',
+  'DB_HOST=db.svc.cluster.local',
+  'DB_URL=bd.other.svc.cluster.local',
+  'DB=bd.default.svc:5432',
+  'DB_HOST=web-0.pears',
+  'DB_HOST=web-0.peers.prod',
+])('%s leads nowhere', (variable) => {
+  expect(describeBroken(clusterHost, [...SERVICES, client(variable)])).toContain('no such Service ever existed')
+})
+
+test.each([
+  'DB_HOST=db',
+  'DB_HOST=cache.other',
+  'DB_ADDR=db.default.svc.cluster.local.:5432',
+  'DB_ADDR=web-0.peers:1',
+  'DB_ADDR=web-0.db:1',
+  'DB_ADDR=peers:1',
+  'DB_ADDR=mail:25',
+  'DB_HOST=web-0',
+  'DB_HOST=db.io',
+  'DB_HOST=db.local',
+  'DB_HOST=a.db.prod',
+  'DB_HOST=acme.dev',
+  'DB_HOST=acme-1.dev',
+  'DB_HOST=localhost',
+  'DB_HOST=10.0.0.1',
+  'DB_HOST=$(OTHER)',
+  'USE_HOST=true',
+  'BIND_HOST=eth0',
+  'RABBITMQ_VHOST=shop',
+  'HOST=shop',
+  'WEB_SERVER=puma',
+  'DB=postgres:16',
+  'IMAGE_URL=postgres:16',
+  'BUCKET_URL=s3://files',
+  'APP_URL=shop://open',
+  'NO_PROXY=a.b.svc:80',
+  'CORS_ORIGINS=http://shop',
+  'DOMAIN=default.svc.cluster.local',
+  'DB_URL=${URL:-postgres://bd}',
+  'CONFIG=upstream a {}\nproxy_pass http://a;',
+])('%s is not reported', (variable) => {
+  expect(describeBroken(clusterHost, [...SERVICES, client(variable)])).toBe('')
+})
+
+test.each<Case>([
+  ['nothing', true, []],
+  ['an operator', false, [database('db')]],
+  [
+    'the Prometheus operator',
+    false,
+    [client('URL=http://prometheus-operated'), object('monitoring.coreos.com/v1', 'Prometheus', 'main')],
+  ],
+  ['an alias', false, [client('DB_HOST=db', { hostAliases: [{ hostnames: ['db'] }] })]],
+  ['a search domain', false, [client('DB_HOST=db', { dnsConfig: { searches: ['corp'] } })]],
+  ['a name server', false, [client('DB_HOST=db', { dnsConfig: { nameservers: ['10.0.0.1'] } })]],
+  ['the name of the pod', false, [client('DB_HOST=db', { hostname: 'db' })]],
+  ['a node', false, [object('v1', 'Node', '/db-rw')]],
+  ['an Ingress', false, [object(NETWORKING_API, 'Ingress', 'a', { spec: { rules: [{ host: 'db-rw' }] } })]],
+  ['an HTTPRoute', false, [object(GATEWAY_API, 'HTTPRoute', 'a', { spec: { hostnames: ['db-rw'] } })]],
+])('a host with %s is broken: %s', (_, isBroken, objects) => {
+  expect(describeBroken(clusterHost, [client('DB_HOST=db-rw'), ...objects]) !== '').toBe(isBroken)
+})
+
+test('an external host resolves', () => {
+  expect(describeBroken(clusterHost, [client('DB_HOST=db')], { externalHosts: ['db'] })).toBe('')
+})
+
+test('the problem shows the address without its credentials', () => {
+  expect(describeBroken(clusterHost, [...SERVICES, client('DB=postgres://u:p@db:5433')])).toBe(
+    'names db:5433 in the variable DB, but the Service default/db never had that port (ports: 5432)',
+  )
+  expect(
+    describeBroken(clusterHost, [
+      object('v1', 'Secret', 'db', { data: { URL: btoa('postgres://u:p@db/shop') } }),
+      workload('web', { container: { envFrom: [{ secretRef: { name: 'db' } }] } }),
+    ]),
+  ).toBe('names db in the variable URL, but no such Service ever existed (Services: none)')
+})
