@@ -35,10 +35,12 @@ async function createHandlers(context: JobContext): Promise<Handlers> {
   return new Map(Object.entries(HANDLER_FACTORIES[kind](setup as never, { ...scenario, operatorCommand, config })))
 }
 
+export const MAX_PREPARED_CONTEXTS = 3
+
 export class JobHost implements JobExecutor {
   readonly concurrency = 1
   /** The prepared handlers by context. Several are kept, because a queue interleaves the jobs of concurrent checks. */
-  private readonly prepared = new LRUCache<string, Handlers>({ max: 3 })
+  private readonly prepared = new LRUCache<string, Handlers>({ max: MAX_PREPARED_CONTEXTS })
 
   async execute(
     context: JobContext,

@@ -2,9 +2,11 @@
 import { setImmediate } from 'node:timers/promises'
 import { deserialize } from 'node:v8'
 import type { MessagePort } from 'node:worker_threads'
-import { exportFilterState } from '../output/filter.ts'
+import { LRUCache } from 'lru-cache'
+import { SecretRedactor } from '#inspection/redact'
+import { exportFilterState, withRedactor } from '../output/filter.ts'
 import { showLookAheadProgress } from '../output/look-ahead-progress.ts'
-import { JobHost } from './host.ts'
+import { JobHost, MAX_PREPARED_CONTEXTS } from './host.ts'
 import type { Job, JobContext, JobOutcome, ReportProgress } from './types.ts'
 
 export interface ThreadTask {
@@ -16,6 +18,8 @@ export interface ThreadTask {
 }
 
 const host = new JobHost()
+/** A thread runs the jobs of several tests, each of which has its own context. */
+const redactors = new LRUCache<string, SecretRedactor>({ max: MAX_PREPARED_CONTEXTS })
 let context: JobContext | undefined
 let hasFailed = false
 let isRunning = false
@@ -27,7 +31,13 @@ process.on('uncaughtException', (error) => {
   if (!hasFailed || isRunning) throw error
 })
 
-export default async function runTask(task: ThreadTask): Promise<JobOutcome> {
+export default function runTask(task: ThreadTask): Promise<JobOutcome> {
+  const redactor = redactors.get(task.contextId) ?? new SecretRedactor()
+  redactors.set(task.contextId, redactor)
+  return withRedactor(redactor, () => executeTask(task))
+}
+
+async function executeTask(task: ThreadTask): Promise<JobOutcome> {
   const reportProgress: ReportProgress = (progress) => task.progressPort.postMessage(progress, [])
   reportProgress('')
   isRunning = true

@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs'
 import * as v from 'valibot'
 import { parseJsonInput } from '#base/encoding/syntax-errors'
 import type { ConditionReads } from '#cluster-core/queries/read-log'
+import { learnOperation } from '#inspection/cluster-redactor'
 import { type ActorSystem, MachineCrashedError } from '#runtime/actor-system'
 import { isAssertionError } from '#runtime/contract'
 import { timeOrderedDriver } from '#runtime/drivers/time-ordered'
@@ -12,7 +13,7 @@ import { RECORDING_VERSION, type ReplayBreakpoint, replayRecording as replay } f
 import { InvalidInputError } from '../common/errors.ts'
 import { adoptRecordedPlans } from '../helm/plan-store.ts'
 import { readTextFile } from '../input/manifests.ts'
-import { registerUntrustedText } from '../output/filter.ts'
+import { getOutputRedactor, registerUntrustedText } from '../output/filter.ts'
 import type { RunRecording } from './recording-setup.ts'
 import { decodeReplayToken, InvalidReplayTokenError } from './token.ts'
 
@@ -38,6 +39,8 @@ export function replayRecording(
     }
   }
   try {
+    // The recorded failure can quote what was never stored, or is sent only after `until`.
+    for (const { operation } of recording.operations) learnOperation(getOutputRedactor(), operation)
     replay(system, recording, until, driver, breakpoints)
   } catch (error) {
     // The recorded failure can also come from an operation, such as starting a machine, rather than from a step.

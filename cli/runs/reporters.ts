@@ -12,6 +12,7 @@ import { formatJunitSuites, type TestCase } from '../output/junit.ts'
 import { escapeText, formatComment, formatDetails } from '../output/markdown.ts'
 import { assertSafeOutputs, removeStaleOutputs } from '../output/overwrite.ts'
 import { formatDiagnostic, formatWarning } from '../output/sections.ts'
+import type { TestScope } from '../output/test-scope.ts'
 import { formatFailure } from './verdict.ts'
 
 export interface ReporterFlags {
@@ -54,6 +55,12 @@ export function removeStaleReports(command: CommandUnknownOpts): void {
   assertSafeOutputs({ log, ...reports }, command.args)
   removeStaleOutputs(reports, command.args)
 }
+
+/** Filters a test with its own redactor, before it joins other tests in a report. */
+export const filterReportedTest = (scope: TestScope, { formatReplay, ...data }: ReportedTest): ReportedTest => ({
+  ...scope.filter(data),
+  ...(formatReplay && { formatReplay: scope.bind(formatReplay) }),
+})
 
 /** Writes the files that `--junit` and `--markdown` ask for. */
 export function writeTestReports(command: string, flags: ReporterFlags, tests: readonly ReportedTest[]): void {

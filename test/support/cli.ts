@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { CommanderError } from '@commander-js/extra-typings'
 import { afterAll, vi } from 'vitest'
 import { EXIT_CODES } from '#cli/common/errors'
+import { getOutputRedactor, withRedactor } from '#cli/output/filter'
 import { reportError } from '#cli/output/report-error'
 
 interface ParsableCommand {
@@ -33,7 +34,7 @@ export async function runCliCommand(command: ParsableCommand, ...args: readonly 
   try {
     // Commander would otherwise end the test worker on an invalid flag.
     command.exitOverride()
-    await command.parseAsync(args, { from: 'user' })
+    await withRedactor(getOutputRedactor(), () => command.parseAsync(args, { from: 'user' }))
   } catch (error) {
     process.exitCode = error instanceof CommanderError ? EXIT_CODES.invalidInput : reportError(error)
   } finally {

@@ -1,7 +1,9 @@
 /** Passes what vitest prints about a cluster through the output filter. */
 import { stripVTControlCharacters } from 'node:util'
 import type { TestContext } from 'vitest'
-import { filterError, filterText } from '../../output/filter.ts'
+import { Cluster } from '#cluster/cluster'
+import { getRedactor } from '#inspection/cluster-redactor'
+import { filterError, filterText, getOutputRedactor, withRedactor } from '../../output/filter.ts'
 
 const PRINTED_FIELDS = ['message', 'stack', 'diff', 'actual', 'expected']
 
@@ -29,11 +31,17 @@ type Matcher = (this: never, ...args: never[]) => { pass: boolean; message: () =
 export function withFilteredMessages<T extends Record<keyof T, Matcher>>(matchers: T): T {
   const wrap = (matcher: Matcher): Matcher =>
     function (...args) {
+      const received: unknown = args[0]
+      const outer = getOutputRedactor()
+      const redactor = received instanceof Cluster ? getRedactor(received) : outer
       try {
-        const result = matcher.apply(this, args)
-        return { ...result, message: () => filterText(result.message()) }
+        const result = withRedactor(redactor, () => matcher.apply(this, args))
+        return { ...result, message: () => withRedactor(redactor, () => filterText(result.message())) }
       } catch (error) {
-        throw filterError(error)
+        throw withRedactor(redactor, () => filterError(error))
+      } finally {
+        // A later matcher may get an object of this cluster, which does not lead to the cluster's redactor.
+        if (redactor !== outer) outer.merge(redactor.state)
       }
     }
   return Object.fromEntries(Object.entries<Matcher>(matchers).map(([name, matcher]) => [name, wrap(matcher)])) as T

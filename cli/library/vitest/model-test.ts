@@ -1,6 +1,7 @@
 /** Models as vitest cases. It does not import vitest, because `kube-orrery/testing` uses it in Node.js too. */
 import type { TestContext } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
+import { SecretRedactor } from '#inspection/redact'
 import { ModelRunner } from '#testing/model/run-model'
 import {
   MAX_TIMEOUT_MS,
@@ -9,7 +10,7 @@ import {
   type TestModelOptions,
 } from '#testing/model/test-model'
 import { planModelTest } from '#testing/model/test-plan'
-import { filterError } from '../../output/filter.ts'
+import { filterError, withRedactor } from '../../output/filter.ts'
 import { createRealModelRunner } from '../../real-cluster/run-model.ts'
 import { findSessionOfEnvironment } from '../../real-cluster/session.ts'
 import { awaitWithinTimeout } from '../../runs/model-timeout.ts'
@@ -19,9 +20,11 @@ import type { AssertModelVerdict } from './model-report.ts'
 /** See `testModel` in `kube-orrery/testing`. */
 export function testModelWithReports<M extends AnyStateMachine, S>(options: TestModelOptions<M, S>): void {
   let assertModelVerdict: AssertModelVerdict | undefined
+  // The paths of a model share their runs, so they count as one test.
+  const redactor = new SecretRedactor()
   const report: ModelReporter = async (judge, context) => {
     const { task, onTestFailed } = context as Partial<TestContext>
-    onTestFailed?.(filterTestErrors)
+    onTestFailed?.((failed) => withRedactor(redactor, () => filterTestErrors(failed)))
     // The import is lazy, because it loads much of the CLI, which other users of `kube-orrery/testing` do not need.
     const { createModelAssertion } = await import('./model-report.ts')
     try {
@@ -32,6 +35,7 @@ export function testModelWithReports<M extends AnyStateMachine, S>(options: Test
       throw onTestFailed === undefined ? filterError(error) : error
     }
   }
+  const reportWithRedactor: ModelReporter = (...args) => withRedactor(redactor, () => report(...args))
   const session = findSessionOfEnvironment()
   const createRunner = (): ModelRunner => {
     const plan = planModelTest(options)
@@ -40,5 +44,5 @@ export function testModelWithReports<M extends AnyStateMachine, S>(options: Test
   }
   // The runner applies `timeoutMs` itself. The framework's timeout would leave a hung path in the way of the later ones,
   // and would count the waits of a real cluster.
-  registerModelCases({ ...options, timeoutMs: MAX_TIMEOUT_MS }, report, createRunner)
+  registerModelCases({ ...options, timeoutMs: MAX_TIMEOUT_MS }, reportWithRedactor, createRunner)
 }

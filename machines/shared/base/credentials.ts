@@ -38,4 +38,5 @@ const endsWithAny = (word: string, endings: readonly string[]): boolean =>
 
 /** Whether a text has a URL with a user or an HTTP token, or assigns to a credential's name, as `user=a;password=b` does. */
 export const hasCredentials = (text: string): boolean =>
-  /(:\/\/|:)[^/\s]*@|\bBearer \S/.test(text) || (text.match(/[\w-]+(?=["']?[=: ])/g) ?? []).some(isCredentialName)
+  /(:\/\/|:)[^/\s]*@(?!sha256:)|\bBearer \S/.test(text) ||
+  (text.match(/[\w-]+(?=["']?[=: ])/g) ?? []).some(isCredentialName)

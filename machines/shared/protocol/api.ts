@@ -61,6 +61,8 @@ export interface ApiRequest {
     /** The command line, which is redacted if it `hasCredentials`. */
     readonly line: string
     readonly hasCredentials: boolean
+    /** The credentials among the chart's values that no earlier request has carried. A replay redacts them. */
+    readonly secretValues?: readonly string[]
     /** Whether this is the command's first request. */
     readonly isStart: boolean
   }

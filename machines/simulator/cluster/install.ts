@@ -13,6 +13,7 @@ import type { ObjectReader } from '#cluster-core/queries/object-reader'
 import { RELEASE_NAME_ANNOTATION } from '#cluster-core/queries/release-view'
 import { getObjectCondition, hasTrueCondition } from '#cluster-core/queries/views'
 import { OPERATOR_ADDRESS } from '#faults/senders'
+import { getRedactor } from '#inspection/cluster-redactor'
 import { exceedsAnnotationLimit, LAST_APPLIED_ANNOTATION } from '#machines/kubectl/apply-patch'
 import { listUnrenderedApplications } from '#manifests/applications'
 import { createPlaceholderCrd } from '#manifests/custom-kinds'
@@ -32,7 +33,7 @@ import type { ActorSystem } from '#runtime/actor-system'
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import type { Kubectl } from './kubectl.ts'
 import { createCommandLine, toDeleteCommand } from './kubectl-line.ts'
-import { createRedactor, KubectlError, type KubectlResult, toFailedResult } from './kubectl-result.ts'
+import { KubectlError, type KubectlResult, toFailedResult } from './kubectl-result.ts'
 import { DEFAULT_WITHIN } from './waiting.ts'
 
 export interface ApplyOptions {
@@ -67,16 +68,16 @@ export class ManifestRejectedError extends KubectlError {
   readonly hasServerFields: boolean
 
   /** @param manifests The objects of the command that gave `result`. */
-  constructor(result: KubectlResult, manifests: readonly LocatedManifest[]) {
-    const objects = manifests.map(({ object }) => object)
-    super('kubectl apply', result, objects)
+  constructor(cluster: InstallTarget, result: KubectlResult, manifests: readonly LocatedManifest[]) {
+    const redactor = getRedactor(cluster)
+    for (const { object } of manifests) redactor.learnObject(object)
+    super('kubectl apply', result, redactor.redactText)
     const rejections = listRejections(result, manifests)
     this.rejections = rejections.map(({ manifest, failure }) => ({ ...failure, object: getManifestId(manifest) }))
     this.problems = rejections.flatMap(({ manifest, failure }) => formatRejection(manifest, failure))
     this.hasServerFields = rejections
       .map(({ manifest }) => manifest.object.metadata)
       .some(({ resourceVersion, uid }) => Boolean(resourceVersion || uid))
-    const redactor = createRedactor(result, objects)
     this.message += this.problems.map((problem) => `\n  ${redactor.redactText(problem)}`).join('')
   }
 }
@@ -92,12 +93,12 @@ export class HookFailedError extends KubectlError {
   readonly summary: string
 
   /** @param failure Its reason is `HookFailed`, `HookTimeout`, or that of the failure to delete the hook. */
-  constructor(hook: LocatedManifest, event: HookEvent, failure: KubectlFailure) {
+  constructor(cluster: InstallTarget, hook: LocatedManifest, event: HookEvent, failure: KubectlFailure) {
     super('kubectl apply', toFailedResult(failure))
     this.object = getManifestId(hook)
     this.event = event
     this.summary = failure.message
-    this.message = formatObjectProblem(hook, failure.message)
+    this.message = getRedactor(cluster).redactText(formatObjectProblem(hook, failure.message))
   }
 }
 
@@ -371,7 +372,7 @@ function* applyObjects(
       cluster.now < deadlineMs &&
       input.some(({ resource }) => WEBHOOK_CONFIGURATIONS.includes(resource)) &&
       rejections.every(({ failure }) => failure.status?.unavailableBackend === 'webhook')
-    if (!canRetry) throw new ManifestRejectedError(result, pending)
+    if (!canRetry) throw new ManifestRejectedError(cluster, result, pending)
     pending = rejections.map(({ manifest }) => manifest)
   }
 }
@@ -397,7 +398,8 @@ function* reportGeneratedSecrets(cluster: InstallTarget, manifests: readonly Man
     const flags = ['-n', namespace, '--subresource=status', '--type=merge', '-p', JSON.stringify(patch)]
     const result = yield* runCommand(cluster, createCommandLine(['patch', `${manifest.resource}/${name}`, ...flags]))
     // A CRD of the input may lack the subresource.
-    if (result.exitCode !== 0 && result.reason !== 'NotFound') throw new ManifestRejectedError(result, [manifest])
+    if (result.exitCode !== 0 && result.reason !== 'NotFound')
+      throw new ManifestRejectedError(cluster, result, [manifest])
   }
 }
 
@@ -453,7 +455,7 @@ export function* planHooks(
       if (hasDeletePolicy(hook, 'hook-failed')) yield* runner.delete(hook)
       yield* deleteSucceeded(hooks.slice(0, index))
     }
-    throw new HookFailedError(hook, event, failure)
+    throw new HookFailedError(cluster, hook, event, failure)
   }
   yield* deleteSucceeded([...hooks].reverse())
 }
@@ -506,5 +508,5 @@ function* deleteHook(cluster: InstallTarget, hook: LocatedManifest, event: HookE
   // A hook that is still terminating is held by a finalizer or its node, which a retry does not change.
   const isTerminating = findLive(cluster, hook)?.metadata.deletionTimestamp !== undefined
   const failure = (isTerminating ? undefined : failures?.[0]) ?? { reason: 'HookTimeout' }
-  throw new HookFailedError(hook, event, { ...failure, message: 'the hook could not be deleted' })
+  throw new HookFailedError(cluster, hook, event, { ...failure, message: 'the hook could not be deleted' })
 }

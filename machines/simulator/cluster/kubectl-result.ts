@@ -1,9 +1,10 @@
 /** How a kubectl command ends. */
 import { isUnavailable } from '#client/errors'
 import { deepFreeze } from '#control-plane/kube-apiserver/storage/versioner'
-import { SecretRedactor } from '#inspection/redact'
+import { getRedactor, learnCommand } from '#inspection/cluster-redactor'
+import type { SecretRedactor } from '#inspection/redact'
 import type { Status } from '#protocol/api'
-import type { KubectlFailure, KubectlFinished } from '#protocol/kubectl'
+import type { KubectlCommand, KubectlFailure, KubectlFinished } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
 
 /** The exit code and output of a kubectl command. The optional fields are absent on success. */
@@ -43,18 +44,6 @@ export function toResult({
 export const toFailedResult = (failure: KubectlFailure): KubectlResult =>
   toResult({ exitCode: 1, stdout: '', stderr: `${failure.message}\n`, warnings: [], failures: [failure] })
 
-/** Returns a redactor for the Secrets that a command sent. It keeps the names of the objects that failed. */
-export function createRedactor({ failures = [] }: KubectlResult, secrets: readonly ApiObject[]): SecretRedactor {
-  const redactor = new SecretRedactor()
-  for (const secret of secrets) redactor.learnSecret(secret)
-  for (const { status } of failures) {
-    const name = status?.details?.name ?? ''
-    // What the server quotes as a name may be a misplaced `KEY=VALUE`.
-    if (/^[a-z\d.-]+$/.test(name)) redactor.addPublicName(name)
-  }
-  return redactor
-}
-
 /**
  * Thrown when a kubectl command exits with a non-zero code. Use `Kubectl.attempt` when a failure is expected.
  * Classify it with `isNotFound`, `isConflict`, `isUnavailable` and the like, not by its message.
@@ -73,18 +62,32 @@ export class KubectlError extends Error {
 
   /**
    * @param title The command line.
-   * @param secrets The Secrets that the command sent. Their values are redacted in the message, but not in `result`.
+   * @param redact Removes Secret values from the message. `result` keeps them.
    */
-  constructor(title: string, result: KubectlResult, secrets: readonly ApiObject[] = []) {
-    const redactor = createRedactor(result, secrets)
+  constructor(title: string, result: KubectlResult, redact: (text: string) => string = getRedactor().redactText) {
     // A drain repeats its lines every five seconds.
-    const lines = new Set(redactor.redactText(`${result.stdout}${result.stderr}`).trimEnd().split('\n'))
+    const lines = new Set(`${result.stdout}${result.stderr}`.trimEnd().split('\n'))
     const message = `${title} ended with ${result.exitCode}: ${[...lines].join('\n')}`
-    super([message, ...(result.details ?? [])].join('\n  '), { cause: selectMainFailure(result.failures) })
+    super(redact([message, ...(result.details ?? [])].join('\n  ')), { cause: selectMainFailure(result.failures) })
     this.result = result
     this.exitCode = result.exitCode
     this.stderr = result.stderr
     this.reason = result.reason ?? 'CommandFailed'
     this.status = result.status
   }
+}
+
+/** Returns the error of a command, after teaching `redactor` what the command has sent in vain. */
+export function createCommandError(
+  title: string,
+  command: KubectlCommand,
+  result: KubectlResult,
+  redactor: SecretRedactor,
+): KubectlError {
+  learnCommand(redactor, command)
+  for (const { status } of result.failures ?? []) {
+    const { kind, name } = status?.details ?? {}
+    if (status?.reason === 'Invalid') redactor.learnNames({ kind, metadata: { name } } as ApiObject)
+  }
+  return new KubectlError(title, result, redactor.redactText)
 }

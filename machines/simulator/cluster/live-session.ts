@@ -90,7 +90,7 @@ export class LiveSession {
   /** Collects the output of the running command lines, and ends those that have reached their limit. */
   private updateCommands(): void {
     const { runner } = this.cluster.kubectl
-    const redact = (text: string) => this.recorder.redactor.redactText(text)
+    const redact = this.recorder.redactor.redactText
     for (const command of this.commands.filter(({ entry }) => entry.exitCode === undefined)) {
       const { id, startMs } = command
       let { entry } = command

@@ -2,6 +2,7 @@
 import type { ActorLogic, AnyActorScope, EventObject, Snapshot } from 'xstate'
 import type { Manifests } from '#cluster-core/queries/resource-types'
 import { notifyStorageWriteListeners } from '#control-plane/kube-apiserver/storage/write-listeners'
+import { getRedactor } from '#inspection/cluster-redactor'
 import { redactCommandLine } from '#inspection/redact-command-line'
 import { CommandLineError, needsWorkstation, parseCommandLine } from '#machines/kubectl/command-line'
 import { listSentSecrets } from '#machines/kubectl/secret-data'
@@ -15,7 +16,7 @@ import {
 import { type Address, spawn } from '#runtime/contract'
 import { ActorUsageError } from '#runtime/options/usage-error'
 import { createCommandLine } from './kubectl-line.ts'
-import { KubectlError, toResult } from './kubectl-result.ts'
+import { createCommandError, toResult } from './kubectl-result.ts'
 
 /** A command line that is quoted as in a shell, its arguments, or either of them with the input for `-f -` or `-i`. */
 export type RunKubectlInput =
@@ -100,5 +101,5 @@ function finishCommand(scope: AnyActorScope, command: KubectlCommandLine, finish
   const unknown = finished.failures.find(({ reason }) => reason === 'NotSimulated')
   if (unknown !== undefined) throw createRefusal(scope, unknown.message)
   if (finished.exitCode === 0) return { status: 'done', output: finished.stdout, error: undefined }
-  throw new KubectlError(redactCommandLine(command), toResult(finished), listSentSecrets(command))
+  throw createCommandError(redactCommandLine(command), command, toResult(finished), getRedactor())
 }

@@ -73,7 +73,7 @@ export class ProgramActorRecorder {
     const context = this.redact(change.context)
     const details = { event: abbreviateValue(this.redact(event)), patches: diffActorContexts(actor.context, context) }
     actor.context = context
-    const label = formatEventType(this.redactor.redactText(event.type))
+    const label = formatEventType(event.type)
     const states = listActiveStatePaths(change.value as StateValue)
     this.writer.addStep({ actor: actor.id, label, states, transitions, ...fields }, details)
     if (change.status !== 'active') this.stop(address)

@@ -1,8 +1,8 @@
 /** Redacts kubectl's lines. This needs kubectl's parser, which `orrery --help` must not load with its output filter. */
 import { joinShellWords } from '#base/encoding/shell-words'
-import { listSecretSuffixes, listSentSecrets } from '#machines/kubectl/secret-data'
+import { listSecretSuffixes } from '#machines/kubectl/secret-data'
 import type { KubectlCommandLine } from '#protocol/kubectl'
-import { REDACTED, type SecretRedactor } from './redact.ts'
+import { REDACTED } from './redact.ts'
 
 /** Returns a command line as written, or without the data that it gives to a Secret, which may never be stored. */
 export function redactCommandLine(line: KubectlCommandLine): string {
@@ -10,10 +10,4 @@ export function redactCommandLine(line: KubectlCommandLine): string {
   if (!data.some(Boolean)) return line.text
   const argv = line.argv.map((arg, i) => (data[i] ? arg.slice(0, -data[i].length) + REDACTED : arg))
   return joinShellWords(['kubectl', ...argv])
-}
-
-/** Remembers the values that a command line gives to a Secret, which an error or a dry run may print. */
-export function learnCommandLine(redactor: SecretRedactor, line: KubectlCommandLine): void {
-  for (const secret of listSentSecrets(line)) redactor.learnSecret(secret)
-  for (const text of listSecretSuffixes(line)) redactor.addValue(text)
 }

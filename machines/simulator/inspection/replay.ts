@@ -4,20 +4,26 @@ import { isAssertionError } from '#runtime/contract'
 import { timeOrderedDriver } from '#runtime/drivers/time-ordered'
 import { type Recording, replayRecording } from '#runtime/record'
 import { type RecordedCluster, TraceRecorder } from './recorder.ts'
+import type { SecretRedactor } from './redact.ts'
 import { ClusterTrace } from './trace.ts'
 
 /** Without the contexts of actors a step is small, so an explanation can look further back than the inspector. */
 const MAX_EXPLAINED_STEPS = 2_000_000
 
 /**
- * Replays a recording, and returns a trace without the contexts of actors.
+ * Replays a recording, and returns a trace without the contexts of actors. It is for diagnoses, and is not redacted.
  *
  * @param cluster As it was when the recording began.
+ * @param redactor Learns the Secrets of the run. Default: that of `cluster`.
  * @throws {ReplayDivergedError} When the run departs from the recording, because the user's code is not deterministic.
  */
-export function traceRecording(cluster: RecordedCluster, recording: Recording): ClusterTrace {
+export function traceRecording(
+  cluster: RecordedCluster,
+  recording: Recording,
+  redactor?: SecretRedactor,
+): ClusterTrace {
   const { system } = cluster
-  const startRecorder = () => new TraceRecorder(cluster, { payloads: false })
+  const startRecorder = () => new TraceRecorder(cluster, { payloads: false, redactor })
   const isNearEnd = () => recording.end.count - system.counts.count <= MAX_EXPLAINED_STEPS
   const isRecordedFailure = (error: unknown) => error instanceof MachineCrashedError || isAssertionError(error)
   let recorder = isNearEnd() ? startRecorder() : undefined
@@ -38,5 +44,5 @@ export function traceRecording(cluster: RecordedCluster, recording: Recording): 
   recorder ??= startRecorder()
   recorder.mark('note', 'Run ends')
   recorder.stop()
-  return new ClusterTrace().append(recorder.takeChunk())
+  return new ClusterTrace().append(recorder.takeUnredactedChunk())
 }

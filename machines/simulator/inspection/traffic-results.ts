@@ -5,14 +5,12 @@ import { formatRequestTarget, getRequestedHost } from '#node/workload/network/re
 import type { TrafficContext, TrafficInput } from '#node/workload/network/traffic'
 import type { NetworkRequest, RequestResult } from '#node/workload/network/types'
 import type { ActorStepSnapshots, TraceRecord } from '#runtime/trace'
-import type { SecretRedactor } from './redact.ts'
 import type { TracedTrafficResult } from './trace.ts'
 
 /** Returns undefined for any other step, and for a result that is no part of a measured rate. */
 export function findTrafficResult(
   { machine }: TraceRecord,
   { before, after }: ActorStepSnapshots,
-  redactor: SecretRedactor,
 ): Omit<TracedTrafficResult, 'step'> | undefined {
   if (machine !== 'traffic' || before === undefined || after === undefined) return undefined
   const previous = before.context as TrafficContext
@@ -22,10 +20,10 @@ export function findTrafficResult(
   if (input.limit === 1) return undefined
   const isWarmUp = failed + succeeded <= (input.measurement?.warmUpRequests ?? 0)
   if (isWarmUp) return undefined
-  const failure = toTracedFailure(input.request, last, redactor)
+  const failure = toTracedFailure(input.request, last)
   return {
-    target: redactor.redactText(input.measurement?.label ?? getRequestedHost(input.request)),
-    ...(input.measurement === undefined && { url: redactor.redactText(formatUrl(input)) }),
+    target: input.measurement?.label ?? getRequestedHost(input.request),
+    ...(input.measurement === undefined && { url: formatUrl(input) }),
     counter: failure === undefined ? 'succeeded' : 'failed',
     durationMs: last.durationMs,
     ...(failure && { failure }),
@@ -41,17 +39,16 @@ function formatUrl({ request }: TrafficInput): string {
 function toTracedFailure(
   request: NetworkRequest,
   { failure, hops, records, ip }: RequestResult,
-  redactor: SecretRedactor,
 ): TracedTrafficResult['failure'] {
   if (failure === undefined) return undefined
   const { object, reason, dependency } = failure
   const calls = (dependency?.calls ?? []).map(({ pod, destination }) => ({
     pod: `pods/${pod}`,
-    destination: redactor.redactText(destination),
+    destination,
   }))
   const [, namespace, service] = request.service?.split('/') ?? []
   const host = service === undefined ? (records[0]?.name ?? ip) : `${service}.${namespace}`
   // The ingress controller adds no hop to a request that it rejects.
   const route = parseBackendDescription(hops.find(({ hop }) => hop === 'ingress')?.detail ?? reason)
-  return { object, reason: redactor.redactText(reason), host: redactor.redactText(host), route, calls }
+  return { object, reason, host, route, calls }
 }

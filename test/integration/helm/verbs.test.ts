@@ -146,8 +146,8 @@ describe.for(sampleRows([4, 3] as const, 1))('Helm %i', (major) => {
     ['times out', 'sleep 999'],
   ] as const)('a hook that %s shows the end of its log, without credentials', ([, end]) => {
     const line = `install web ${CHART} --timeout 30s --set db.password=hunter22 --set "migration=echo a; echo no hunter22; ${end}"`
-    expect(booted.fork().helm.attempt(line).details?.at(-1)).toMatch(
-      /^Container migrate of Pod default\/web-migrate-\w+ last logged: a \| no <redacted>$/,
+    expect(() => booted.fork().helm(line)).toThrow(
+      /Container migrate of Pod default\/web-migrate-\w+ last logged: a \| no <redacted>$/,
     )
   })
 

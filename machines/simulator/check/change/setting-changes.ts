@@ -9,8 +9,8 @@ import {
   listContainerSettings,
   type Setting,
 } from '#cluster-core/queries/settings'
+import { getRedactor, learnCluster } from '#inspection/cluster-redactor'
 import { type FieldChange, listFieldChanges } from '#inspection/field-changes'
-import { SecretRedactor } from '#inspection/redact'
 import type { core, PersistentVolumeClaim, StatefulSet } from '#protocol/objects'
 import type { DeployedApplication } from '../deployed-application.ts'
 import type { ClusterView } from '../queries/objects.ts'
@@ -172,9 +172,8 @@ export function createValueFormatter({
   cluster,
   change,
 }: DeployedApplication<ClusterView>): (setting: Setting) => string | undefined {
-  const redactor = new SecretRedactor()
-  for (const each of [cluster, change?.base?.cluster])
-    for (const secret of each?.get('secrets') ?? []) redactor.learnSecret(secret)
+  const redactor = getRedactor(cluster)
+  if (change?.base !== undefined) learnCluster(redactor, change.base.cluster)
   return ({ value, isHidden }) =>
     isHidden ? undefined : redactor.redactText(value).replace(/(?<=@sha256:\w{12})\w+/, '') || '""'
 }

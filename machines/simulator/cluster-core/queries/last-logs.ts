@@ -18,7 +18,7 @@ interface LogSource {
 }
 
 /** Returns a line for each container of a Pod, or of a Job's newest pod, that has output and has not succeeded. */
-export function describeLastLogs(source: LogSource, object: ApiObject, redact: (line: string) => string): string[] {
+export function describeLastLogs(source: LogSource, object: ApiObject): string[] {
   const { uid, namespace } = object.metadata
   const pod = (source.reader.list('pods', namespace) as Pod[])
     .filter((each) => each.metadata.uid === uid || getController(each)?.uid === uid)
@@ -27,7 +27,7 @@ export function describeLastLogs(source: LogSource, object: ApiObject, redact: (
   if (pod === undefined) return []
   return getContainerStatuses(pod).flatMap(({ name, containerID, state }) => {
     if (containerID === undefined || state?.terminated?.exitCode === 0) return []
-    const lines = readLastLines(source, pod, containerID).map(redact)
+    const lines = readLastLines(source, pod, containerID)
     if (lines.length === 0) return []
     return [`Container ${name} of Pod ${objectKey(pod)} last logged: ${lines.join(' | ')}`]
   })

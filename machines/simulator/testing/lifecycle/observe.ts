@@ -6,7 +6,7 @@ import type { Cluster } from '#cluster/cluster'
 import type { ResourceTypes } from '#cluster-core/queries/resource-types'
 import { type StateChange, StateTracker } from '#inspection/lifecycle/history'
 import { ABSENT, DELETED, type StateFunction } from '#inspection/lifecycle/states'
-import { SecretRedactor } from '#inspection/redact'
+import { omitSecretValues } from '#inspection/redact'
 import type { ApiObject } from '#protocol/objects'
 import { formatRoundedDuration } from '#runtime/options/duration'
 import { parseOptions } from '#runtime/options/parse'
@@ -183,9 +183,8 @@ export function observeLifecycle(cluster: Cluster, resource: string, options: un
   const watch = watchVersions(cluster, resourceInfo, namespace)
   const tracker = new StateTracker(state)
   const lifecycle = new ObservedLifecycle(resourceInfo.kind)
-  const redactor = new SecretRedactor()
   const update = (): void => {
-    const versions = watch.take().map((version) => ({ ...version, object: redactor.redactObject(version.object) }))
+    const versions = watch.take().map((version) => ({ ...version, object: omitSecretValues(version.object) }))
     for (const change of versions.flatMap((version) => tracker.add(version))) lifecycle.add(change)
   }
   update()

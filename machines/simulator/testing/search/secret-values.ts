@@ -1,5 +1,6 @@
 /** Decodes the values of Secrets for a comparison, and keeps them out of its messages. */
-import { decodeBase64, encodeBase64 } from '#base/encoding/base64'
+import { decodeBase64 } from '#base/encoding/base64'
+import { getRedactor } from '#inspection/cluster-redactor'
 import type { ApiObject } from '#protocol/objects'
 
 const DECODER = new TextDecoder()
@@ -32,14 +33,11 @@ export const formatSecretField = (field: unknown): string =>
 
 /** Formats a field of any object as JSON, and redacts the values that also occur in `secrets`. */
 export function formatWithoutSecrets(field: unknown, secrets: readonly ApiObject[]): string {
-  const entries = secrets
-    .flatMap((secret) => listSecretEntries(secret).map(([key, value]) => ({ key, value: String(value), secret })))
-    .filter(({ value }) => value.length >= MIN_DISTINCTIVE_LENGTH && hideText(value) !== value)
-    .sort((a, b) => b.value.length - a.value.length)
-  const hide = (text: string): string =>
-    entries.reduce((rest, { key, value, secret }) => {
-      const label = `<${key} of Secret ${secret.metadata.name}>`
-      return rest.replaceAll(value, label).replaceAll(encodeBase64(value), label)
-    }, text)
-  return JSON.stringify(field, (_, value: unknown) => (typeof value === 'string' ? hide(value) : value))
+  const redactor = getRedactor()
+  for (const secret of secrets) {
+    // A normalized Secret has decoded values, and a placeholder for each generated one.
+    const entries = listSecretEntries(secret).filter(([, value]) => hideText(String(value)) !== value)
+    redactor.learnObject({ ...secret, data: {}, stringData: Object.fromEntries(entries) } as ApiObject)
+  }
+  return JSON.stringify(redactor.redactData(field))
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { isCredentialValue, parseHelmCommand, redactHelmLine, splitHelmLine } from '#cluster/helm/command-line'
+import { parseHelmCommand, splitHelmLine } from '#cluster/helm/command-line'
 
 const parse = (line: string, major: 3 | 4 = 4) => parseHelmCommand(splitHelmLine(line), major, 'default')
 
@@ -33,21 +33,3 @@ test.each([
   ['test a --timeout 30', 4, 'a positive duration'],
   ['list | wc', 4, 'No shell runs the line'],
 ] as const)('refuses %s', (line, major, message) => expect(() => parse(line, major)).toThrow(message))
-
-test.each([
-  ['--set a=b,db.password=x,y,c=d', 'a=b,db.password=<redacted>,c=d'],
-  ['--set-string=url=postgres://u:x@db', '--set-string=url=<redacted>'],
-  [`--set-json 'db={"a":1,"password":"x"}'`, 'db=<redacted>'],
-])('redacts %s', (flag, expected) =>
-  expect(redactHelmLine(splitHelmLine(`install a b ${flag}`)).title).toContain(expected),
-)
-
-test.each([
-  ['auth.existingSecret', 'db-creds', false],
-  ['secretRef', 'db-creds', false],
-  ['existingSecret', 'Hunter2!', true],
-  ['existingSecret.password', 'hunter2', true],
-  ['secret', 'db-creds', true],
-])('the value %s=%s is a credential: %s', (key, value, isCredential) => {
-  expect(isCredentialValue(key, value)).toBe(isCredential)
-})

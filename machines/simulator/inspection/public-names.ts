@@ -1,0 +1,56 @@
+/** Decides which names are never redacted. Hiding a name that the user chose would only reveal what a Secret holds. */
+import type { ApiObject } from '#protocol/objects'
+
+/** The names that a new cluster has. Several are likely passwords, such as `admin`, `system` and `kubernetes`. */
+const BUILT_IN_NAMES: Readonly<Record<string, RegExp>> = {
+  APIService: /^v\d\w*\.(\w*|.*\.k8s\.io)$/,
+  ClusterRole: /^(admin|cluster-admin|edit|view|flannel|fluent-bit)$/,
+  ClusterRoleBinding: /^(cluster-admin|flannel|fluent-bit)$/,
+  ConfigMap: /^kube-root-ca\.crt$/,
+  FlowSchema:
+    /^(catch-all|endpoint-controller|exempt|global-default|kube-.*|probes|service-accounts|system-.*|workload-.*)$/,
+  Namespace: /^kube-(node-lease|public|system)$/,
+  Node: /^(cp|node)-\d+$/,
+  PriorityClass: /^system-/,
+  PriorityLevelConfiguration: /^(catch-all|exempt|global-default|leader-election|node-high|system|workload-.*)$/,
+  StorageClass: /^standard$/,
+}
+/** The components that run in `kube-system`, and the objects that are named after them. */
+const SYSTEM_COMPONENT =
+  /^(coredns|etcd-cp|extension-apiserver|fluent-bit|kube-(apiserver|controller-manager|dns|flannel|proxy|scheduler))\b/
+/** The ServiceAccounts of kube-controller-manager. */
+const CONTROLLER_ACCOUNT = /-(autoscaler|binder|cleaner|collector|controller|publisher|signer)$/
+/** These are named after another object, or after a component. */
+const DERIVED_KINDS = new Set(['CSINode', 'Event', 'Lease'])
+/** The words of these names recur in labels, containers, images and the names of database users. */
+const APPLICATION_KINDS = new Set(['CronJob', 'DaemonSet', 'Deployment', 'Job', 'Pod', 'ServiceAccount', 'StatefulSet'])
+/** What a rejected object has as its name may be a misplaced `KEY=VALUE`. */
+const NAME = /^[a-z\d][a-z\d.:-]{0,252}$/
+
+function isBuiltIn({ kind, metadata }: ApiObject): boolean {
+  const { name, namespace, labels, annotations } = metadata
+  if (/^(kubernetes$|system:|kubeadm:)/.test(name) || BUILT_IN_NAMES[kind]?.test(name)) return true
+  if (namespace !== 'kube-system') return false
+  // Both `kubectl apply` and Helm annotate what they create.
+  const isBareAccount = kind === 'ServiceAccount' && labels === undefined && annotations === undefined
+  return SYSTEM_COMPONENT.test(name) || (isBareAccount && CONTROLLER_ACCOUNT.test(name))
+}
+
+/** Returns each run of consecutive words, such as `a`, `a-b` and `b` for `a-b`. */
+function listParts(name: string): string[] {
+  const words = [...name.matchAll(/[a-z\d]+/g)]
+  return words.flatMap((first, i) => words.slice(i).map((last) => name.slice(first.index, last.index + last[0].length)))
+}
+
+/** Returns the names that an object makes public. The object need not be valid. */
+export function listPublicNames(object: ApiObject): string[] {
+  const { kind, metadata } = object
+  const name = metadata?.name
+  if (DERIVED_KINDS.has(kind) || typeof name !== 'string' || !NAME.test(name) || isBuiltIn(object)) return []
+  // An operator's Secrets often contain its product name, and so does its API group.
+  if (kind === 'CustomResourceDefinition') return [name, name.slice(name.indexOf('.') + 1)]
+  const release = /^sh\.helm\.release\.v1\.(.+)\.v\d+$/.exec(name)?.[1]
+  if (release !== undefined) return [name, release]
+  const isApplication = APPLICATION_KINDS.has(kind) && metadata.ownerReferences === undefined
+  return isApplication ? listParts(name) : [name]
+}

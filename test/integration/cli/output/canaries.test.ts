@@ -1,0 +1,165 @@
+/** Puts a unique credential into each input, and searches every output for it. See docs/SECURITY.md. */
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { gunzipSync } from 'node:zlib'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { checkCommand } from '#cli/commands/check'
+import { drawCommand } from '#cli/commands/draw'
+import { replayCommand } from '#cli/commands/replay'
+import { runCommand } from '#cli/commands/run'
+import { testCommand } from '#cli/commands/test'
+import { whyCommand } from '#cli/commands/why'
+import { createCluster } from '#cli/library/index'
+import { resetFilter } from '#cli/output/filter'
+import { LiveSession } from '#cluster/live-session'
+import { SecretRedactor } from '#inspection/redact'
+import { createTempDirectory, runCliCommand } from '#test/support/cli'
+import { isHelmInstalled } from '#test/support/helm'
+import { skipUnlessInstalled } from '#test/support/prerequisites'
+import { formatDiagnostics } from '#testing/engine/verdict'
+import { runScenario, scenario } from '#testing/scenario/scenario'
+
+const INPUTS = ['data', 'env', 'file', 'json', 'kubectl', 'literal', 'log', 'set', 'string', 'text', 'url', 'values']
+const directory = createTempDirectory()
+const toCanary = (input: string): string => `Zq7-${input}-4417`
+
+function write(name: string, content: string): string {
+  const file = join(directory, name)
+  mkdirSync(dirname(file), { recursive: true })
+  writeFileSync(file, content)
+  return file
+}
+
+/** The probe prints the credentials, so they are in Events, failures and explanations. */
+const toManifests = (values: string): string => `
+apiVersion: v1
+kind: Secret
+metadata: { name: db }
+data: { DATA: ${btoa(toCanary('data'))} }
+stringData: { TEXT: ${toCanary('text')}, LOG: ${toCanary('log')} }
+---
+apiVersion: v1
+kind: Pod
+metadata:
+  name: web
+  annotations: { orrery.dev/behaviour: 'dependsOn: $(URL)' }
+spec:
+  containers:
+    - name: web
+      image: busybox
+      command: [sh, -c, 'echo $LOG; sleep 9999']
+      envFrom: [{ secretRef: { name: db } }, { secretRef: { name: login, optional: true } }]
+      env: [{ name: URL, value: 'postgres://me:${toCanary('url')}@db' }, { name: VALUES, value: '${values}' }]
+      readinessProbe: { exec: { command: [sh, -c, 'echo $DATA $TEXT $KUBECTL $URL $VALUES; exit 1'] } }
+`
+const chart = dirname(write('chart/Chart.yaml', 'apiVersion: v2\nname: app\nversion: 1.0.0\n'))
+write(
+  'chart/templates/all.yaml',
+  toManifests('{{ range .Values.a }}{{ .token }} {{ end }}{{ (first .Values.env).value }}'),
+)
+const create = `create secret generic login --from-literal=KUBECTL=${toCanary('kubectl')}`
+const install = [
+  ...['install', 'app', chart, '--wait', '--timeout=15s'],
+  `--set=a.set.token=${toCanary('set')},env[0].name=DB_PASSWORD,env[0].value=${toCanary('env')}`,
+  `--set-string=a.string.token=${toCanary('string')}`,
+  `--set-literal=a.literal.token=${toCanary('literal')}`,
+  `--set-json=a.json={"token":"${toCanary('json')}"}`,
+  `--set-file=a.file.token=${write('token.txt', toCanary('file'))}`,
+  `--values=${write('values.yaml', `a: { values: { token: ${toCanary('values')} } }`)}`,
+]
+const script = write(
+  'install.mjs',
+  `export default { name: 'install', options: { nodes: 1 }, body({ kubectl, helm }) {
+    kubectl(${JSON.stringify(create)})
+    helm.attempt(${JSON.stringify(install)})
+    throw new Error(kubectl('logs web') + kubectl('get events'))
+  } }`,
+)
+
+/** Adds what the base64 in a text stands for, unzipped, and so on for the base64 in that. */
+function decode(text: string, depth = 3): string {
+  if (depth === 0) return text
+  const parts = [...new Set(text.match(/[A-Za-z\d+/]{16,}/g))].map((encoded) => {
+    const bytes = Buffer.from(encoded, 'base64')
+    return encoded.startsWith('H4sIA') ? gunzipSync(bytes) : bytes
+  })
+  return text + decode(parts.join('\n'), depth - 1)
+}
+
+function findCanaries(output: string): string[] {
+  const text = decode(output)
+  return INPUTS.filter((input) => text.includes(`Zq7-${input}`))
+}
+
+async function collectCommandOutputs(): Promise<Record<string, string>> {
+  const outputs: Record<string, string> = {}
+  const run = async (
+    name: string,
+    command: Parameters<typeof runCliCommand>[0],
+    args: string[],
+    files: string[] = [],
+  ) => {
+    // Each command is as ignorant as a new process.
+    resetFilter()
+    const toPath = (flag: string) => join(directory, `${name}.${flag}`)
+    const { out, err, code } = await runCliCommand(
+      command,
+      ...args,
+      ...files.map((flag) => `--${flag}=${toPath(flag)}`),
+    )
+    // A replay without its scenario is inconclusive.
+    expect(code, err).toBeLessThanOrEqual(name === 'replay' ? 2 : 1)
+    outputs[name] = out + err
+    for (const flag of files) outputs[`${name} --${flag}`] = readFileSync(toPath(flag), 'utf8')
+    return out
+  }
+  const reports = ['report', 'junit', 'markdown']
+  await run('run', runCommand(), [script], reports)
+  const json = await run('test', testCommand(), [script, '--seeds=1', '--faults=none', '--json'], reports)
+  const recording = write('recording.json', JSON.parse(json)[0].token)
+  await run('replay', replayCommand(), [recording], ['report'])
+  await run('why', whyCommand(), ['pod/web', recording])
+  await run('draw', drawCommand(), [recording, '--sequence', '--object=pod/web', '--format=svg'])
+  const manifests = write('app.yaml', toManifests('none'))
+  await run('check', checkCommand(), [manifests, '--nodes=1', '--experiment=deploy'], [...reports, 'sarif'])
+  return outputs
+}
+
+function collectLibraryOutputs(): Record<string, string> {
+  const cluster = createCluster({ nodes: 1 })
+  const session = new LiveSession(cluster, () => undefined)
+  const installs = scenario('install', {}, ({ kubectl, helm }) => {
+    kubectl(create)
+    helm(install)
+  })
+  const result = runScenario(installs, { cluster })
+  session.execute({ type: 'kubectl', line: 'logs web' })
+  cluster.run('1s')
+  // What a test reads stays real.
+  expect(findCanaries(cluster.kubectl('logs web') + JSON.stringify(cluster.events()))).toEqual(INPUTS)
+  return {
+    error: String((result.error as Error).stack),
+    verdict: formatDiagnostics(result),
+    live: JSON.stringify([session.takeChunk(), session.terminal]),
+    'late trace': JSON.stringify(new LiveSession(cluster.fork(), () => undefined).takeChunk()),
+  }
+}
+
+async function findLeaks(): Promise<Record<string, string[]>> {
+  const outputs = { ...(await collectCommandOutputs()), ...collectLibraryOutputs() }
+  return Object.fromEntries(Object.entries(outputs).map(([name, text]) => [name, findCanaries(text)]))
+}
+
+beforeEach((context) => skipUnlessInstalled(context, 'helm', isHelmInstalled()))
+afterEach(() => void vi.restoreAllMocks())
+
+test('no output has a credential', async () => {
+  expect(Object.entries(await findLeaks()).filter(([, inputs]) => inputs.length > 0)).toEqual([])
+})
+
+test('without the redactor, every output has a credential, and every credential is found', async () => {
+  vi.spyOn(SecretRedactor.prototype, 'findSecrets').mockReturnValue([])
+  const leaks = await findLeaks()
+  expect(Object.entries(leaks).filter(([, inputs]) => inputs.length === 0)).toEqual([])
+  for (const output of ['run', 'test', 'replay --report', 'live']) expect(leaks[output], output).toEqual(INPUTS)
+})

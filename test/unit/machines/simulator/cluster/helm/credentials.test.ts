@@ -1,0 +1,45 @@
+import { expect, test } from 'vitest'
+import { splitHelmLine } from '#cluster/helm/command-line'
+import { isCredentialValue, listCredentials, redactHelmLine } from '#cluster/helm/credentials'
+
+test.each([
+  ['--set a=b,db.password=x,y,c=d', 'a=b,db.password=<redacted>,c=d', 'x,y'],
+  ['--set-string=url=postgres://u:x@db', '--set-string=url=<redacted>', 'postgres://u:x@db'],
+  ['--set-literal token=x,a=b', "token=<redacted>'", 'x,a=b'],
+  [`--set-json 'db={"a":1,"password":"x"}'`, 'db=<redacted>', 'x'],
+  [`--set-json '{"env":[{"name":"DB_PASSWORD","value":"x"}]}'`, "--set-json '<redacted>'", 'x'],
+  ['--set env[0].value=x,env[1].value=y --set env[0].name=DB_PASSWORD', 'value=<redacted>,env[1].value=y', 'x'],
+])('redacts %s', (flag, expected, value) => {
+  const { title, credentials } = redactHelmLine(splitHelmLine(`install a b ${flag}`))
+  expect(title).toContain(expected)
+  expect(credentials).toContain(value)
+})
+
+test.each(
+  `secret secretKey existingSecret.password password.value tokens[0] secrets.stripe secrets.db.url secret.data.DB
+  apiKeys.stripe extraSecretEnv.DB webhook.url webhooks.team.url slackWebhook tls.key`.split(/\s+/),
+)('%s is a credential', (path) => expect(isCredentialValue(path, 'db-creds')).toBe(true))
+
+test.each(
+  `auth.existingSecret secretRef existingSecretKey existingSecret.key auth.secretKeys.adminPasswordKey webhook.image
+  webhookImage webhook.failurePolicy secrets.image.repository secrets[0].name tokenService.host imagePullSecrets[0]
+  tolerations[0].key topologyKey env[0].valueFrom.secretKeyRef.key`.split(/\s+/),
+)('%s is no credential', (path) => expect(isCredentialValue(path, 'db-creds')).toBe(false))
+
+test.each([
+  ['existingSecret', 'Hunter2!', true],
+  ['existingSecretKey', 'Hunter2!', true],
+  ['sidecar', 'web:1@sha256:abcd', false],
+  ['image', 'example.com/token-service:1', false],
+  ['repository', 'https://me:pw@example.com', true],
+])('the value %s=%s is a credential: %s', (path, value, isCredential) => {
+  expect(isCredentialValue(path, value)).toBe(isCredential)
+})
+
+test('a value of a release is judged by the name beside it', () => {
+  const env = [
+    { name: 'DB_PASSWORD', value: 4417 },
+    { name: 'MODE', value: 'fast' },
+  ]
+  expect(listCredentials({ env, token: true, password: null })).toEqual(['4417'])
+})

@@ -1,0 +1,29 @@
+import { expect, test } from 'vitest'
+import { listPublicNames } from '#inspection/public-names'
+import type { ApiObject } from '#protocol/objects'
+
+const namespace = 'kube-system'
+
+test.each<[string, object | undefined, string[]]>([
+  ['Deployment', { name: 'a-bb.c' }, ['a', 'a-bb', 'a-bb.c', 'bb', 'bb.c', 'c']],
+  ['Pod', { name: 'db-0', namespace, ownerReferences: [{}] }, ['db-0']],
+  ['Secret', { name: 'admin-login' }, ['admin-login']],
+  ['Secret', { name: 'sh.helm.release.v1.shop.v12' }, ['sh.helm.release.v1.shop.v12', 'shop']],
+  ['CustomResourceDefinition', { name: 'queues.mq.io' }, ['queues.mq.io', 'mq.io']],
+  ['ClusterRole', { name: 'shop:admin' }, ['shop:admin']],
+  ['ClusterRole', { name: 'admin' }, []],
+  ['ClusterRole', { name: 'system:node' }, []],
+  ['ServiceAccount', { name: 'admin', namespace }, ['admin']],
+  ['ServiceAccount', { name: 'job-controller', namespace }, []],
+  ['ServiceAccount', { name: 'lb-controller', namespace, labels: {} }, ['lb', 'lb-controller', 'controller']],
+  ['ServiceAccount', { name: 'lb-controller', namespace, annotations: {} }, ['lb', 'lb-controller', 'controller']],
+  ['Service', { name: 'lb-controller', namespace }, ['lb-controller']],
+  ['Deployment', { name: 'coredns', namespace }, []],
+  ['Deployment', { name: 'coredns', namespace: 'dns' }, ['coredns']],
+  ['Event', { name: 'web.1886' }, []],
+  ['Secret', { name: 'password=abcd' }, []],
+  ['Secret', { name: 1234 }, []],
+  ['Secret', undefined, []],
+])('a %s with the metadata %j makes %j public', (kind, metadata, names) => {
+  expect(listPublicNames({ kind, metadata } as ApiObject)).toEqual(names)
+})
