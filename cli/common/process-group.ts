@@ -1,9 +1,12 @@
-/** Runs a command in the platform's shell. Its processes cannot outlive this thread, however the thread ends. */
+/** Runs a command whose processes cannot outlive this thread, however the thread ends. */
 import { type ChildProcess, type StdioOptions, spawn as spawnChild } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync, readFileSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
+
+/** A line for the platform's shell, or a program with its arguments, which no shell interprets. */
+type Command = string | readonly string[]
 
 /**
  * Runs the command, and kills its processes when a pipe is closed. A terminated thread and a killed process run no
@@ -11,8 +14,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
  */
 interface Supervisor {
   readonly program: string
-  /** The arguments that precede the user's command. */
-  readonly args: readonly string[]
+  toArguments(command: Command): readonly string[]
   readonly stdio: StdioOptions
   /** How long to wait for the output to end after `kill`. A process that has escaped may keep the pipes open. */
   readonly drainLimitMs: number
@@ -21,24 +23,36 @@ interface Supervisor {
 
 const POSIX_SUPERVISOR: Supervisor = {
   program: '/bin/sh',
-  args: ['-c', '(read -r _ <&3; kill -s KILL 0) >/dev/null 2>&1 & exec sh -c "$0" 3<&-'],
+  toArguments(command) {
+    const argv = typeof command === 'string' ? ['sh', '-c', command] : command
+    return ['-c', '(read -r _ <&3; kill -s KILL 0) >/dev/null 2>&1 & exec "$@" 3<&-', 'sh', ...argv]
+  },
   stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
   drainLimitMs: 500,
   kill: ({ pid }) => pid !== undefined && process.kill(-pid, 'SIGKILL'),
 }
 
-/** Windows has no process groups. `taskkill /T` finds the descendants of the shell, for as long as that is alive. */
+/** Windows has no process groups. `taskkill /T` finds the descendants of the child, for as long as that is alive. */
 const WINDOWS_SUPERVISOR_SCRIPT = `
 const { spawn, spawnSync } = require('node:child_process')
-const shell = spawn(process.argv[1], { shell: true, windowsHide: true, stdio: ['ignore', 'inherit', 'inherit'] })
-shell.on('exit', (code) => process.exit(code ?? 1))
+const command = JSON.parse(process.argv[1])
+const [program, ...args] = [command].flat()
+const shell = typeof command === 'string'
+const child = spawn(program, args, { shell, windowsHide: true, stdio: ['ignore', 'inherit', 'inherit'] })
+child.on('exit', (code) => process.exit(code ?? 1))
 process.stdin.resume().on('close', () => {
-  spawnSync('taskkill', ['/T', '/F', '/PID', String(shell.pid)], { windowsHide: true })
+  spawnSync('taskkill', ['/T', '/F', '/PID', String(child.pid)], { windowsHide: true })
 })`
 
 const WINDOWS_SUPERVISOR: Supervisor = {
   program: process.execPath,
-  args: ['--input-type=commonjs', '--eval', WINDOWS_SUPERVISOR_SCRIPT, '--'],
+  toArguments: (command) => [
+    '--input-type=commonjs',
+    '--eval',
+    WINDOWS_SUPERVISOR_SCRIPT,
+    '--',
+    JSON.stringify(command),
+  ],
   stdio: 'pipe',
   drainLimitMs: 10_000,
   kill: ({ stdin }) => stdin?.destroy(),
@@ -47,7 +61,10 @@ const WINDOWS_SUPERVISOR: Supervisor = {
 const MAX_LINE_LENGTH = 2_000
 
 export interface ProcessListener {
-  onLines(lines: readonly string[]): void
+  /** Receives the lines of both streams. Long lines are cut. */
+  onLines?(lines: readonly string[]): void
+  /** Receives the output unchanged. */
+  onOutput?(stream: 'stdout' | 'stderr', text: string): void
   /** Called after the last lines, unless the process was killed by `kill`. */
   onExit(code: number | null, signal: string | null): void
 }
@@ -59,13 +76,17 @@ export class ProcessGroup {
   private ended: Promise<unknown> | undefined
   private isKilled = false
 
-  constructor(command: string, env: NodeJS.ProcessEnv, listener: ProcessListener, platform = process.platform) {
+  constructor(command: Command, env: NodeJS.ProcessEnv, listener: ProcessListener, platform = process.platform) {
     this.supervisor = platform === 'win32' ? WINDOWS_SUPERVISOR : POSIX_SUPERVISOR
-    const { program, args, stdio } = this.supervisor
-    const child = spawnChild(program, [...args, command], { env, stdio, detached: true, windowsHide: true })
+    const { program, toArguments, stdio } = this.supervisor
+    const child = spawnChild(program, toArguments(command), { env, stdio, detached: true, windowsHide: true })
     this.child = child
     this.closed = once(child, 'close')
-    for (const stream of [child.stdout, child.stderr]) readLines(stream as Readable, listener.onLines)
+    for (const name of ['stdout', 'stderr'] as const) {
+      const stream = (child[name] as Readable).setEncoding('utf8')
+      stream.on('data', (text: string) => listener.onOutput?.(name, text))
+      if (listener.onLines !== undefined) readLines(stream, listener.onLines)
+    }
     child.once('exit', async (code, signal) => {
       await this.end()
       if (!this.isKilled) listener.onExit(code, signal)
@@ -103,7 +124,7 @@ export class ProcessGroup {
 
 function readLines(stream: Readable, onLines: (lines: readonly string[]) => void): void {
   let partial = ''
-  stream.setEncoding('utf8').on('data', (text: string) => {
+  stream.on('data', (text: string) => {
     const lines = (partial + text).split(/\r?\n/).map((line) => line.slice(0, MAX_LINE_LENGTH))
     partial = lines.pop() ?? ''
     if (lines.length > 0) onLines(lines)

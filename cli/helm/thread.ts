@@ -1,5 +1,4 @@
 /** The thread that holds Helm's process and the view's socket while the simulation's thread is blocked. */
-import { execFile } from 'node:child_process'
 import { randomUUID, timingSafeEqual } from 'node:crypto'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
@@ -7,6 +6,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net'
 import type { HelmOutput } from '#cluster/helm/program'
 import { connectToParent } from '../common/blocking-worker.ts'
+import { ProcessGroup } from '../common/process-group.ts'
 import { HELM_TIMEOUT_MS, type HelmThreadCommand, type HelmThreadEvent } from './protocol.ts'
 
 type RunCommand = Extract<HelmThreadCommand, { type: 'run' }>
@@ -34,22 +34,22 @@ function forwardRequest(request: IncomingMessage, response: ServerResponse, cred
 }
 
 function execHelm({ args, env }: RunCommand): Promise<HelmOutput> {
-  const options = {
-    env,
-    maxBuffer: Infinity,
-    timeout: HELM_TIMEOUT_MS,
-    killSignal: 'SIGKILL',
-    windowsHide: true,
-  } as const
   return new Promise((resolve, reject) => {
-    const child = execFile('helm', args, options, (error, stdout, stderr) => {
-      const exitCode = error === null ? 0 : error.code
-      if (typeof exitCode === 'number') resolve({ exitCode, stdout, stderr })
-      else if (error?.killed) reject(new Error(`it has not ended within ${HELM_TIMEOUT_MS / 1_000}s of real time`))
-      // The error's own message quotes the command line, which may hold credentials.
-      else reject(new Error(`it has ended with ${error?.signal ?? exitCode}`))
+    const output = { stdout: '', stderr: '' }
+    const group = new ProcessGroup(['helm', ...args], env, {
+      onOutput(stream, text) {
+        output[stream] += text
+      },
+      onExit(exitCode, signal) {
+        clearTimeout(timer)
+        if (exitCode === null) reject(new Error(`it has ended with ${signal}`))
+        else resolve({ exitCode, ...output })
+      },
     })
-    child.stdin?.end()
+    const timer = setTimeout(async () => {
+      await group.kill()
+      reject(new Error(`it has not ended within ${HELM_TIMEOUT_MS / 1_000}s of real time`))
+    }, HELM_TIMEOUT_MS)
   })
 }
 

@@ -6,7 +6,7 @@ import { Piscina } from 'piscina'
 import { getErrorMessage } from '#runtime/error-message'
 import { InvalidInputError, InvalidTestError } from '../common/errors.ts'
 import { PACKAGE_ROOT } from '../common/package-root.ts'
-import { sharePlansWithThreads } from '../helm/plan-folder.ts'
+import { reservePlanFolder } from '../helm/plan-folder.ts'
 import type { ThreadTask } from './thread.ts'
 import type { FoundFailure, Job, JobContext, JobExecutor, JobOutcome, ReportProgress } from './types.ts'
 
@@ -23,7 +23,7 @@ export class ThreadPool implements JobExecutor {
   /** @param minThreads How many threads start at once. The others start when a job waits, and then stay. */
   constructor(threads: number, minThreads = threads) {
     this.concurrency = threads
-    sharePlansWithThreads()
+    reservePlanFolder()
     this.pool = new Piscina({
       filename: join(PACKAGE_ROOT, THREAD_ENTRY_POINT),
       minThreads,

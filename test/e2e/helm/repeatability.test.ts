@@ -39,7 +39,9 @@ test('a new password at each upgrade fails and replays, and lookup passes', { ti
   expect(output).toMatch(/^FAIL {2}keep=false .*always: the password stays.*^PASS {2}keep=true/ms)
   expect(readPasswords(true).length).toBeGreaterThanOrEqual(6)
   expect(new Set(readPasswords(true)).size).toBe(1)
-  expect(readdirSync(workspace.path('tmp')).filter((name) => name.startsWith('orrery'))).toEqual([])
+  // Another process removes the plans once orrery has ended.
+  const listFolders = () => readdirSync(workspace.path('tmp')).filter((name) => name.startsWith('orrery'))
+  await expect.poll(listFolders, { timeout: 30_000 }).toEqual([])
 
   const runCount = readPasswords(false).length
   const [, recording = ''] = /orrery replay (\S+\.json)/.exec(output) ?? []

@@ -88,3 +88,16 @@ test('takes only those paths for ignored that Helm does not read', () => {
   const kept = ['a', 'b', 'tests', 'xbak', 'sub/top', 'ci/sub/x.yaml', 'sub/ci/x.yaml']
   expect([...ignored, ...kept].filter((name) => isIgnored(join(directory, name)))).toEqual(ignored)
 })
+
+test.each([
+  ['a?c', 'aéc', 'ac'],
+  ['/a?c', 'abc', 'a/c'],
+  ['v[0-9x]', 'v7', 'v-'],
+  [' my notes (1)+ ', 'my notes (1)+', 'my notes 1'],
+  ['\uFEFFa', 'a', 'b'],
+  ['#a', 'templates/.a', '#a'],
+  ['[^a]\n[z-a]\n\\w', 'templates/.a', 'a'],
+])('the rules %j ignore %s, but not %s', (rules, ignored, kept) => {
+  writeFileSync(join(directory, '.helmignore'), rules)
+  expect([ignored, kept].map((name) => readIgnoreRules(directory)(join(directory, name)))).toEqual([true, false])
+})
