@@ -12,7 +12,7 @@ import type { CallSummary, ResolvedDependency } from './types.ts'
 
 const DEFAULT_TIMEOUT_MS = 5_000
 
-/** Resolves a container's `dependsOn`, and sets apart the entries whose host or port the simulator has made up. */
+/** Resolves a container's `dependsOn`, and sets apart the entries whose host or port the simulator has made up or cannot read. */
 export function resolveDependencies(
   dependsOn: readonly (string | ContainerDependency)[],
   variables: Readonly<Record<string, string>>,
@@ -24,8 +24,8 @@ export function resolveDependencies(
     const url = typeof entry === 'string' ? entry : entry.url
     const names = listVariables(url)
     const values = hasUnknownVariables ? fillWithPlaceholders(names, variables) : variables
-    const isUnknown = !hasPlaceholderAddress(url) && hasPlaceholderAddress(expandVariables(url, values))
-    if (isUnknown) unknownAddresses.push(formatVariables(names))
+    const isMadeUp = !hasPlaceholderAddress(url) && hasPlaceholderAddress(expandVariables(url, values))
+    if (isMadeUp || hasUnknownFormat(url, values)) unknownAddresses.push(formatVariables(names))
     else declared.push(resolveDependency(entry, values, runsToCompletion))
   }
   return { declared, unknownAddresses }
@@ -47,8 +47,24 @@ function fillWithPlaceholders(names: readonly string[], variables: Readonly<Reco
 
 /** A placeholder for a password or for the name of a database leaves the address known. */
 function hasPlaceholderAddress(url: string): boolean {
-  const hostAndPort = splitServiceUrl(url).address.replace(/[/?#;].*/s, '')
-  return hostAndPort.split(/\W/).includes(PLACEHOLDER_VALUE)
+  return getHostAndPort(url).split(/\W/).includes(PLACEHOLDER_VALUE)
+}
+
+const getHostAndPort = (url: string): string => splitServiceUrl(url).address.replace(/[/?#;].*/s, '')
+
+/** Whether an address cannot be parsed, although the program may understand it, as with `host=db port=5432`. */
+function hasUnknownFormat(url: string, variables: Readonly<Record<string, string>>): boolean {
+  const values = listVariables(url).map((name) => getOwnProperty(variables, name))
+  const expanded = expandVariables(url, variables)
+  if (values.includes(undefined) || 'host' in parseServiceUrl(expanded)) return false
+  const hostAndPort = getHostAndPort(expanded)
+  // The path of a socket has no host either, but an empty variable is as good as unset.
+  if (hostAndPort === '') return !values.includes('')
+  // The kubelet leaves a reference to an unset variable in the value of another.
+  const hasUnsetVariable = listVariables(hostAndPort).length > 0
+  // This format is known, so the host or the port is missing, or the port is out of range.
+  const isHostAndPort = /^[\w.-]*:\d*$/.test(hostAndPort)
+  return !hasUnsetVariable && !isHostAndPort
 }
 
 /** @param runsToCompletion Whether the container is that of a Job, an init container, or another that runs once. */
