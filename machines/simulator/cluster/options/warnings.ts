@@ -111,7 +111,8 @@ export const WARNINGS = {
 
   'unused-profile': {
     group: 'Setup',
-    meaning: 'An entry of `images` matched no container, so the containers ran with the default behaviour.',
+    meaning:
+      'An entry of `images` matched no container of a pod or a pod template, so the containers ran with the default behaviour.',
     cure: 'Correct the image or the command of the entry.',
     subject: 'the image of the entry',
   },

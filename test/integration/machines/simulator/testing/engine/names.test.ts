@@ -192,3 +192,12 @@ test('an unused container profile warns', () => {
     expect.objectContaining({ message: 'the profile ngnix matched no container. Did you mean nginx?' }),
   )
 })
+
+test('a container profile is used if a pod template names its image', () => {
+  const template = '{spec: {restartPolicy: Never, containers: [{name: a, image: shop/report}]}}'
+  const spec = `{schedule: "@yearly", jobTemplate: {spec: {template: ${template}}}}`
+  const cronJob = `{apiVersion: batch/v1, kind: CronJob, metadata: {name: report}, spec: ${spec}}`
+  expect(
+    runWithOptions({ images: [{ image: 'shop/report' }, { image: 'shop/mail' }] }, cronJob).warnings,
+  ).toMatchObject([{ message: expect.not.stringContaining('Did you mean'), property: 'profile shop/mail' }])
+})

@@ -1,0 +1,62 @@
+/** Compares the profiles of the option `images` with the containers of pods and pod templates. */
+
+import { parseImageName } from '#api/meta/image-name'
+import { getArguments, getId, getTemplatePod, listContainers } from '#cluster-core/queries/pod-templates'
+import { matchesImageBehaviour } from '#node/workload/behaviour'
+import type { ApiObject, core } from '#protocol/objects'
+import type { ImageBehaviour } from '#protocol/workload'
+import { findSimilarName } from '#runtime/contract'
+
+export const TEMPLATE_RESOURCES = [
+  'cronjobs.batch',
+  'jobs.batch',
+  'deployments.apps',
+  'statefulsets.apps',
+  'daemonsets.apps',
+  'replicasets.apps',
+  'replicationcontrollers',
+  'podtemplates',
+]
+
+/** A container of a pod or of a pod template. */
+interface ImageUse {
+  readonly object: ApiObject
+  readonly image: string
+  readonly command: string
+}
+
+export function listImageUses(object: ApiObject): ImageUse[] {
+  // A PodTemplate has its template at the top level.
+  const spec = (object as { readonly template?: core.PodTemplateSpec }).template?.spec ?? getTemplatePod(object).spec
+  return [...listContainers(spec), ...(spec.ephemeralContainers ?? [])].map((container) => ({
+    object,
+    image: container.image ?? '',
+    command: getArguments(container).join(' '),
+  }))
+}
+
+export const findImageUse = (profile: ImageBehaviour, uses: readonly ImageUse[]): ImageUse | undefined =>
+  uses.find(({ image, command }) => matchesImageBehaviour(profile, parseImageName(image).full, command))
+
+/** Returns a sentence about what a profile that matches nothing may have meant, or `''` if no image is similar. */
+export function suggestImage(
+  profile: ImageBehaviour,
+  profiles: readonly ImageBehaviour[],
+  uses: readonly ImageUse[],
+): string {
+  if (findImageUse({ image: profile.image }, uses)) return 'The image matches, but the command does not.'
+  const hasProfile = (use: ImageUse) => profiles.some((each) => each.image !== '*' && findImageUse(each, [use]))
+  const images = uses.filter((use) => !hasProfile(use)).map(({ image }) => image)
+  if (images.length === 0 && uses.length > 0) return 'Every container has another profile.'
+  const similar = findSimilarName(getBaseName(profile.image), images.map(getBaseName))
+  const image = images.find((each) => getBaseName(each) === similar)
+  return image === undefined ? '' : `Did you mean ${image}?`
+}
+
+/** A common registry or tag would make unrelated images look alike. */
+const getBaseName = (image: string): string => parseImageName(image).path.replace(/.*\//, '')
+
+export function explainUnstartedProgram({ object, command }: ImageUse): string {
+  if (object.kind !== 'Pod') return `${getId(object)} names its image, but had no such pod. Wait until one runs.`
+  return `the container of ${getId(object)} did not reach it${command && ` with the command "${command}"`}. Start it with node or npm start, and wait until the pod runs.`
+}
