@@ -240,3 +240,13 @@ test.each([
   const workload = profiled(web({}, {}, { lifecycle: undefined }), profile)
   expect(check([workload, service()], 'rollout').findings).toMatchObject(findings)
 })
+
+test.each([1, 3])('with %d replicas, each failed request counts for the pod that it reached', (replicas) => {
+  const containers = [{ name: 'web', image: 'shop/web:1', ports: [{ containerPort: 80 }] }]
+  const slow = profiled(web({ replicas }, { containers }), 'readyAfter: 20s')
+  const { findings } = check([slow, service()], 'rollout')
+  const countFailed = (cause: string) =>
+    Number(findings.find((each) => each.cause === cause)?.message.match(/(\d+) of/)?.[1] ?? 0)
+  expect(countFailed('missing-readiness-probe')).toBeGreaterThanOrEqual(30)
+  expect(countFailed('dropped-requests')).toBeLessThanOrEqual(3 * replicas)
+})

@@ -31,3 +31,15 @@ export function addFailureToOutages(
   }))
   return outages.toSpliced(from, to - from, { ...merged, durationMs: merged.endMs - merged.startMs })
 }
+
+/** Like `addFailureToOutages`, but requests that ended at different objects never share an outage. */
+export function addFailureToOutagesByObject(
+  outages: readonly TrafficOutage[],
+  failure: RequestFailure,
+  sentAtMs: number,
+  intervalMs: number,
+): readonly TrafficOutage[] {
+  const own = outages.filter(({ object }) => object === failure.object)
+  const others = outages.filter(({ object }) => object !== failure.object)
+  return [...others, ...addFailureToOutages(own, failure, sentAtMs, intervalMs)].sort((a, b) => a.startMs - b.startMs)
+}

@@ -74,6 +74,8 @@ export interface LastPodLoss {
 interface PodChange {
   readonly atMs: number
   readonly text: string
+  /** The ID of the pod, such as `Pod/default/web-0`. */
+  readonly pod?: string
   readonly isStart?: boolean
   readonly isDeletion?: boolean
 }
@@ -277,7 +279,8 @@ export class Monitor {
   }
 
   /**
-   * Attributes an outage to the last pod that failed a direct request, or else to the last pod whose readiness changed.
+   * Attributes an outage to the pod that its requests reached. If they reached none of the Service's pods, it counts for
+   * the last pod that failed a direct request, or else for the last pod whose readiness changed.
    * The change counts as the cause only during that pod's grace period or start-up.
    */
   private attribute(
@@ -285,9 +288,18 @@ export class Monitor {
     outage: TrafficOutage,
     directFailures: readonly FailedRequests[],
   ): FailedRequests {
-    const directFailure = directFailures.findLast(({ change }) => change !== undefined && change.atMs <= outage.startMs)
     const backends = this.histories.filter(({ workload }) => request.backends.includes(workload.id))
-    const changes = backends.flatMap(({ workload, log }) => log.map((change) => ({ workload, change })))
+    const reached = backends.find(({ pods, deleted }) =>
+      [...pods.values(), ...deleted].some((pod) => getId(pod) === outage.object),
+    )
+    const mayBeCause = ({ pod }: PodChange) => reached === undefined || pod === outage.object
+    const directFailure = directFailures
+      // A pod that is starting does not explain requests that ended elsewhere, such as at the address of a removed pod.
+      .filter(({ change, object }) => !change?.isStart || object === outage.object)
+      .findLast(({ change }) => change !== undefined && mayBeCause(change) && change.atMs <= outage.startMs)
+    const changes = backends.flatMap(({ workload, log }) =>
+      log.filter(mayBeCause).map((change) => ({ workload, change })),
+    )
     // An outage starts when its first request is sent, which may be long before a deletion cuts that request off.
     const deadlineMs = outage.startMs + Number(request.options.timeout)
     const deletion = changes.find(
@@ -298,7 +310,7 @@ export class Monitor {
       .filter(({ change }) => change.atMs <= outage.startMs + ENDPOINT_ADDITION_LAG_MS)
       .sort((a, b) => a.change.atMs - b.change.atMs)
       .at(-1)
-    const { workload = backends[0]?.workload, change } = directFailure ?? last ?? {}
+    const { workload = (reached ?? backends[0])?.workload, change } = directFailure ?? last ?? {}
     const graceMs = 1_000 * ((workload && getPodSpec(workload).terminationGracePeriodSeconds) ?? 0)
     const isRecent = change !== undefined && outage.startMs - change.atMs <= graceMs + KILL_DELAY_MS
     const isStillStarting = directFailure?.change?.isStart && directFailure.error === outage.error
@@ -331,6 +343,7 @@ export class Monitor {
     const change = {
       atMs: cluster.now,
       text: `Pod ${name} on ${pod.spec.nodeName} ${verb}`,
+      pod: getId(pod),
       isStart: serves,
       isDeletion: isLeaving,
     }
