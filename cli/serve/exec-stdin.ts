@@ -6,7 +6,7 @@ import type {
   PodExecOptions,
   TerminalInput as ShellInput,
 } from '#control-plane/kube-apiserver/pod-subresources/exec-location'
-import { parseShellScript } from '#node/shell/parser'
+import { CTRL_C } from '#node/shell/shell'
 import type { PodExecResult } from '#protocol/api'
 import type { ExecConnection } from './exec-connection.ts'
 import { type TerminalInput, TerminalLineDiscipline } from './line-discipline.ts'
@@ -78,23 +78,10 @@ export async function pipeToMainProcess(
   }
 }
 
-/** Resolves to the next complete part of a script, or to undefined at the end of the input. */
+/** Resolves to the next lines of a script, or to undefined at the end of the input. */
 async function readScriptPart(stdin: StdinBuffer): Promise<string | undefined> {
-  while (
-    !isCompleteScript(stdin.text) &&
-    (await stdin.waitForInput(stdin.text.endsWith('\n') ? INPUT_PAUSE_MS : undefined))
-  );
+  while (!stdin.text.endsWith('\n') && (await stdin.waitForInput(undefined)));
   return stdin.take() || undefined
-}
-
-function isCompleteScript(text: string): boolean {
-  if (!text.endsWith('\n') || text.endsWith('\\\n')) return false
-  try {
-    parseShellScript(text)
-    return true
-  } catch {
-    return false
-  }
 }
 
 /** Sends container output to an attached client, and closes the connection if the container has stopped. */
@@ -170,7 +157,7 @@ class TerminalSession {
     if (this.isBusy || next === undefined) return
     this.isBusy = true
     this.typeahead.shift()
-    const text = next === 'end' ? undefined : next === 'interrupt' ? '\n' : next.line
+    const text = next === 'end' ? undefined : next === 'interrupt' ? CTRL_C : next.line
     void this.sendInput({ text }).then((result) => this.handleResult(result))
   }
 

@@ -2,9 +2,11 @@
  * The shell interpreter, modelled on BusyBox ash. Each step pops and runs one frame of a process's explicit stack, so
  * that the process can be suspended whenever it blocks.
  */
+
 import { loadScript } from './commands/launchers.ts'
 import { stepPackageScripts } from './commands/npm.ts'
 import { runTest } from './conditional.ts'
+import { splitCompleteLines } from './continuation.ts'
 import { PendingSubstitution, ShellWordExpander } from './expansion.ts'
 import { matchesGlob } from './glob.ts'
 import { checkShellLimit, consumeShellStepBudgetForText, SHELL_LIMITS, UnsupportedScriptError } from './limits.ts'
@@ -116,7 +118,7 @@ function advance(run: ShellRunContext, process: Mutable<ShellProcess>, frame: Sh
     case 'aborting':
       return unwindStack(process, 1)
     case 'prompting':
-      return readOrPrompt(run, process)
+      return readOrPrompt(run, process, frame)
   }
 }
 
@@ -133,13 +135,24 @@ function checkExitStatus(run: ShellRunContext, process: Mutable<ShellProcess>): 
   runTrap(run, process, 'ERR')
 }
 
-function readOrPrompt(run: ShellRunContext, process: Mutable<ShellProcess>): void {
+function readOrPrompt(run: ShellRunContext, process: Mutable<ShellProcess>, frame: Frame<'prompting'>): void {
+  const { isClosed = false } = frame
+  const input = (frame.pending ?? '') + takeFromPipe(run, process.input)
+  if (isClosed && input === '') return pushShellStackFrames(process, { is: 'exiting', status: undefined })
+  // This frame remains if the input cannot be parsed, after which only an interactive shell reads on.
+  const isInteractive = process.terminal || process.options.includes('interactive')
+  pushShellStackFrames(process, { is: 'prompting', isClosed: isClosed || !isInteractive })
+  const { complete, pending } = isClosed ? { complete: input, pending: '' } : splitCompleteLines(input)
+  const script = complete.trim() === '' ? undefined : loadScript(run, complete, process.dialect)
+  process.frames = [...process.frames.slice(0, -1), { ...frame, pending }]
+  if (script !== undefined) pushShellStackFrames(process, script)
+  else if (!isClosed) promptForInput(run, process, pending === '' ? `${process.directory} # ` : '> ')
+}
+
+function promptForInput(run: ShellRunContext, process: Mutable<ShellProcess>, terminalPrompt: string): void {
   const { pid } = process
-  const input = takeFromPipe(run, process.input)
-  pushShellStackFrames(process, { is: 'prompting' })
-  if (input.trim() !== '') return pushShellStackFrames(process, loadScript(run, input, process.dialect))
   // The prompt bypasses the output limits, so that the shell stays usable after a command has reached them.
-  const prompt = process.terminal ? `${process.directory} # ` : ''
+  const prompt = process.terminal ? terminalPrompt : ''
   const { stdout, stderr } = process.collected
   if (!process.isExec && process.terminal)
     run.output.push({ at: getWallClockTime(run), stream: 'stdout', text: prompt })

@@ -185,7 +185,13 @@ export type ShellStackFrame =
   | { readonly is: 'aborting' }
   | { readonly is: 'exiting'; readonly status: number | undefined }
   /** The interactive loop: runs terminal input and prompts again. */
-  | { readonly is: 'prompting' }
+  | {
+      readonly is: 'prompting'
+      /** The lines of a command that is not complete yet. */
+      readonly pending?: string
+      /** The shell reads no further input. It runs what is pending, and exits. */
+      readonly isClosed?: boolean
+    }
 
 export interface ShellProcess {
   readonly pid: number

@@ -26,18 +26,45 @@ import type { ShellPipeline } from './syntax.ts'
 import { recordUnknownWrites } from './unknown-files.ts'
 import { unwindStack } from './unwind.ts'
 
-const setOf = (names: string): ReadonlySet<string> => new Set(names.split(/\s+/))
+const setOf = (names: string): ReadonlySet<string> => new Set(names.trim().split(/\s+/))
 
-const NETWORK_CLIENTS = setOf('dig grpcurl host ncat netcat ping ssh telnet traceroute')
+const NETWORK_CLIENTS = setOf(
+  'arping dig ftpget ftpput grpcurl host ncat netcat ping ping6 pscan rdate ssh telnet tftp traceroute traceroute6 whois',
+)
 const PACKAGE_MANAGERS = setOf('apk apt apt-get dpkg')
+// The next three sets include every tool of BusyBox and GNU coreutils that is not simulated.
 /** Tools of base images that finish at once. Their effects and output are not modelled. */
-const SHORT_LIVED_TOOLS = setOf(`addgroup adduser chgrp chown cmp df diff du
-  find free getent groupadd gunzip gzip ifconfig install ip killall ln md5sum mkfifo mktemp modprobe mount netstat od pgrep
-  pidof ping pkill readlink realpath sha1sum sha256sum shuf sync sysctl telnet traceroute truncate
-  ulimit umount unzip uptime useradd which xargs`)
-const FILE_WRITING_TOOLS = setOf('find gunzip gzip install ln mkfifo mount truncate unzip xargs')
+const SHORT_LIVED_TOOLS = setOf(`
+  addgroup adduser adjtimex arch arp arping ascii b2sum base32 basenc bbconfig bc beep blkdiscard blkid blockdev brctl
+  bzcat cal chattr chcon chgrp chown chpasswd chvt cksum clear cmp comm crc32 cryptpw dc deallocvt delgroup deluser
+  devmem df diff dir dircolors dmesg dnsdomainname du dumpkmap dumpleases eject ether-wake expand factor fatattr fbset
+  fdflush fdformat fdisk fgconsole findfs flash_eraseall flash_lock flash_unlock flashcp fmt fold free freeramdisk
+  fsck fsck.minix fsfreeze fstrim fsync ftpput fuser getent getfattr getopt groupadd groups halt hd hdparm hexdump
+  hostid hwclock i2cdetect i2cdump i2cget i2cset i2ctransfer ifconfig ifdown ifenslave ifup insmod iostat ip ipaddr
+  ipcalc ipcrm ipcs iplink ipneigh iproute iprule iptunnel join kbd_mode killall killall5 last less loadfont loadkmap
+  logger logname logread losetup lpq lpr lsattr lsmod lsof lspci lsscsi lsusb lzcat lzopcat man md5sum
+  md5sum.textutils mesg mkpasswd mktemp modinfo modprobe more mountpoint mpstat mt nameif nandwrite netstat nl nologin
+  numfmt od partprobe passwd paste pathchk pgrep pidof ping ping6 pinky pipe_progress pkill pmap poweroff pr pscan
+  pstree ptx pwdx raidautorun rdate rdev readahead readlink readprofile realpath reboot renice reset rev rfkill rmmod
+  route rpm2cpio runlevel seedrng setconsole setfattr setfont setkeycodes setlogcons setserial sha1sum sha224sum
+  sha256sum sha384sum sha3sum sha512sum shuf smemcap strings stty sum sv svc svok swapoff swapon sync sysctl tac tc
+  telnet traceroute traceroute6 tree ts tsort tty ttysize tunctl tune2fs ubiattach ubidetach ubimkvol ubirename
+  ubirmvol ubirsvol ubiupdatevol ulimit umount unexpand uptime useradd users uuencode vconfig vdir volname w wall
+  which who whois xzcat zcat`)
+/** These also finish at once, and may write files that the script reads later. */
+const FILE_WRITING_TOOLS = setOf(`
+  add-shell ar bunzip2 bzip2 cpio crontab csplit depmod dos2unix dpkg-deb ed fallocate find ftpget gunzip gzip install
+  link ln lzma lzop makedevs makemime mdev mkdosfs mke2fs mkfifo mkfs.ext2 mkfs.minix mkfs.reiser mkfs.vfat mknod
+  mkswap mount nanddump nuke patch pivot_root popmaildir reformime remove-shell rpm shred split tftp truncate
+  uncompress unix2dos unlink unlzma unlzop unxz unzip uudecode xargs xxd xz`)
 /** Tools of base images that may run for any length of time. */
-const LONG_LIVED_TOOLS = setOf('chroot crond flock nice nsenter setsid su syslogd time top watch')
+const LONG_LIVED_TOOLS = setOf(`
+  acpid bootchartd chat chpst chroot chrt conspy crond cttyhack dhcprelay dnsd envdir envuidgid fakeidentd fbsplash
+  flock ftpd getty hexedit hush ifplugd inetd init inotifyd ionice klogd linux32 linux64 linuxrc login lpd microcom
+  mim nbd-client nice nmeter nsenter ntpd openvt powertop resize resume rtcwake run-init run-parts runcon runsv
+  runsvdir rx script scriptreplay sendmail setarch setpriv setsid setuidgid showkey slattach softlimit ssl_client
+  start-stop-daemon stdbuf su sulogin svlogd switch_root syslogd taskset tcpsvd telnetd tftpd time top udhcpc udhcpc6
+  udhcpd udpsvd uevent unshare vi vlock watch watchdog zcip`)
 const UNSUPPORTED_BUILTINS =
   setOf(`[[ alias bg builtin caller chdir compgen complete declare dirs disown enable fg hash help
   history jobs mapfile popd pushd readarray shopt times type typeset unalias`)
@@ -52,7 +79,9 @@ export const stripBinDirectory = (name: string): string => name.replace(/^(?:\/u
 
 /** Whether base images have this program although it is not simulated. */
 export const isBaseImageTool = (name: string): boolean =>
-  [SHORT_LIVED_TOOLS, LONG_LIVED_TOOLS, PACKAGE_MANAGERS].some((tools) => tools.has(stripBinDirectory(name)))
+  [SHORT_LIVED_TOOLS, FILE_WRITING_TOOLS, LONG_LIVED_TOOLS, PACKAGE_MANAGERS].some((tools) =>
+    tools.has(stripBinDirectory(name)),
+  )
 
 export const classifyUnsimulatedProgram = (name: string): SimulationGapId =>
   NETWORK_CLIENTS.has(stripBinDirectory(name)) ? 'network-client' : 'unknown-program'
@@ -74,7 +103,9 @@ export function stubUnsimulatedProgram(
   if (isShellOutputCaptured(process)) throw new UnsupportedScriptError(`output of ${name}`, feature)
   if (isLoopOrBranchCondition(process)) throw new UnsupportedScriptError(`result of ${name}`, feature)
   const tool = stripBinDirectory(name)
-  const isShortLived = [SHORT_LIVED_TOOLS, PACKAGE_MANAGERS, NETWORK_CLIENTS].some((tools) => tools.has(tool))
+  const isShortLived = [SHORT_LIVED_TOOLS, FILE_WRITING_TOOLS, PACKAGE_MANAGERS, NETWORK_CLIENTS].some((tools) =>
+    tools.has(tool),
+  )
   const mayChangeState = !isShortLived || FILE_WRITING_TOOLS.has(tool)
   if (mayChangeState && isProgramStart(run, process))
     recordShellSimulationGap(run, 'skipped-command', describeCommand(argv))
@@ -109,7 +140,7 @@ export function recordAssumedResult(
 const isEndlessMonitor = (tool: string, argv: readonly string[]): boolean =>
   tool === 'watch' ||
   (tool === 'top' && !argv.some((arg) => /^-\w*n/.test(arg))) ||
-  (tool === 'ping' && !argv.some((arg) => /^-\w*[cw]/.test(arg)))
+  (['arping', 'ping', 'ping6'].includes(tool) && !argv.some((arg) => /^-\w*[cw]/.test(arg)))
 
 const isCondition = (frame: ShellStackFrame): boolean => frame.is === 'if' || (frame.is === 'loop' && frame.testing)
 const isLoopOrBranchCondition = ({ frames }: ShellProcess): boolean => frames.some(isCondition)

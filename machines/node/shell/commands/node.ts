@@ -47,9 +47,9 @@ export function startNodeProgram(shellInvocation: ShellCommandInvocation): Shell
   if (command !== undefined)
     return runInOwnProcess(invocation, () => runPackageScripts(invocation, command, image, packageFolder))
   if (isExecutableModule(invocation, name)) return startNode(invocation, argv)
-  if (isBaseImageTool(name)) return undefined
   const installedFile = findInstalledCommand(image, argv)
   if (installedFile !== undefined) return startInstalledCommand(invocation, installedFile)
+  if (isBaseImageTool(name)) return undefined
   if (endsStartScript(run, process)) return assumeEntry(invocation, [])
   const isMainCommand = !process.isExec && !precedesMainCommand(run, process)
   if (isMainCommand && isNamedAfterEntry(name, image.entry)) return assumeEntry(invocation, words)

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import {
+  CTRL_C,
   closeTerminal,
   connectToShellPort,
   getNextShellWakeTime,
@@ -228,7 +229,15 @@ describe('an interactive shell', () => {
     expect(getPromptOutput(sendTerminalInput(afterCd, at, pid, 'echo $A $B; nothing\n')[1])).toBe(
       'one two\nsh: nothing: not found\n/tmp # ',
     )
-    expect(getPromptOutput(sendTerminalInput(afterCd, at, pid, 'if\n')[1])).toContain('syntax error')
+    expect(getPromptOutput(sendTerminalInput(afterCd, at, pid, 'fi\n')[1])).toContain('syntax error')
+  })
+  test('prompts for the rest of a command, which Ctrl-C discards', () => {
+    const [shell, , pid] = openTerminal()
+    const [open, first] = sendTerminalInput(shell, at, pid, 'echo a\necho b \\\n')
+    expect(getPromptOutput(first)).toBe('a\n> ')
+    expect(getPromptOutput(sendTerminalInput(open, at, pid, 'c\n')[1])).toBe('b c\n/ # ')
+    expect(getPromptOutput(sendTerminalInput(open, at, pid, CTRL_C)[1])).toBe('/ # ')
+    expect(closeTerminal(open, at, pid)[1].finished).toMatchObject([{ stdout: '' }])
   })
   test('exits on the exit command or when the terminal is closed', () => {
     const [shell, , pid] = openTerminal()
