@@ -123,6 +123,15 @@ describe('the window', () => {
     expect(verdict.failures).toMatchObject([{ kind: 'eventually' }])
   })
 
+  test('is followed by the watch for a regression, even after traffic has started and stopped', () => {
+    const verdict = runBody((s) => {
+      s.eventually('early', isBefore(5), { stableFor: '1s' })
+      s.traffic('http://web', { requests: 1 }).stop()
+      s.run('5s')
+    })
+    expect(verdict.warnings.map(({ id }) => id)).toContain('regression:early')
+  })
+
   test('counts the time of other waits', () => {
     expect(measureAfterWait((s) => void [s.run('7s'), s.apply(configMap('a'))])).toBe(10)
   })
