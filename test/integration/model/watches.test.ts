@@ -1,6 +1,6 @@
 /** The corners of watching a model's states during a step, and after the last one. */
 import { expect, test } from 'vitest'
-import { createMachine } from 'xstate'
+import { assign, createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { runModel } from '#machines/testing'
@@ -54,6 +54,35 @@ test.each([
   const { warnings } = await runModel(model)
   expect(warnings).toMatchObject([{ id: 'state-lapse:up' }])
   expect(warnings[0]?.details.join().includes('make "up" itself the target')).toBe(isSuggested)
+})
+
+test.each([0, 1_000])('a step that changes the context is watched, with a window of %i ms', async (stableFor) => {
+  const machine = createMachine({
+    context: { name: 'note' },
+    type: 'parallel',
+    on: { rename: { actions: assign({ name: 'memo' }) } },
+    states: { present: {}, named: {} },
+  })
+  const { warnings } = await runModel({
+    ...options,
+    machine,
+    paths: [[{ type: 'rename' }]],
+    events: {
+      rename(c) {
+        c.kubectl('delete configmap note')
+        c.run('1s')
+        c.kubectl('create configmap memo')
+      },
+    },
+    states: {
+      present: (c) => hasNote(c) || c.exists('configmaps', 'memo'),
+      // This condition tells the snapshots apart, so it is meant to be false in between.
+      named: (c, { context }) => c.exists('configmaps', context.name),
+    },
+    stableFor,
+    lookAhead: 0,
+  })
+  expect(warnings).toMatchObject([{ id: 'state-lapse:present' }])
 })
 
 test.each(['up', { target: 'up', reenter: true }])('the transition %j lets a state lapse', async (restart) => {

@@ -23,9 +23,6 @@ export const NO_CLAIMS: StepClaims = { isChange: false, keptStates: [] }
 export function getStepClaims(machine: AnyStateMachine, from: PlannedStep, step: PlannedStep): StepClaims {
   // The recorded events of a built-in machine are no claims of the user.
   if ('$delivery' in step.event) return NO_CLAIMS
-  // With another context, the same state may rightly ask for something else.
-  if (fingerprintValue(from.state.context) !== fingerprintValue(step.state.context))
-    return { isChange: true, keptStates: [] }
   const transitions = listStepTransitions(machine, from, step)
   const isKept = (state: AnyStateNode): boolean => {
     // A transition of an ancestor reenters the state, even if an eventless transition inside it follows.
@@ -39,10 +36,11 @@ export function getStepClaims(machine: AnyStateMachine, from: PlannedStep, step:
     return step.isIgnored || (involvesChild && inner.every((transition) => staysIn(state, transition)))
   }
   const stillActive = step.state._nodes.filter((state) => state.parent && from.state._nodes.includes(state))
-  const isSameState = getStateKey(from) === getStateKey(step)
-  const isReentry = isSameState && transitions.some(({ reenter }) => reenter)
+  const isSameContext = fingerprintValue(from.state.context) === fingerprintValue(step.state.context)
+  const isSameSnapshot = isSameContext && getStateKey(from) === getStateKey(step)
+  const isReentry = isSameSnapshot && transitions.some(({ reenter }) => reenter)
   return {
-    isChange: !isSameState || isReentry,
+    isChange: !isSameSnapshot || isReentry,
     isReentry,
     isTargetless: transitions.some(lacksTarget),
     keptStates: stillActive.filter(isKept).map(formatStatePath),

@@ -133,7 +133,7 @@ class PathJudge {
       this.lastActionMs = cluster.now
       if (index !== omittedAction) model.events[type]?.(cluster)
       this.awaitState(next)
-      this.noteLapses(type, snapshot, next)
+      this.noteLapses(type, snapshot)
       const isChange = !isDeepStrictEqual([snapshot.value, snapshot.context], [next.value, next.context])
       if (isChange && !this.hasWaited) this.suspects.push(index)
       this.runAssertions(next)
@@ -155,13 +155,15 @@ class PathJudge {
   }
 
   /** Each event of a generated model has one transition, and none has `reenter`. */
-  private noteLapses(type: string, source: AnyMachineSnapshot, target: AnyMachineSnapshot): void {
+  private noteLapses(type: string, source: AnyMachineSnapshot): void {
     const { machine } = this.model
-    if (!isDeepStrictEqual(source.context, target.context)) return
-    for (const key of this.seenFalse) {
+    for (const { key, holds } of this.listConditions(source)) {
+      if (!this.seenFalse.has(key)) continue
       const state: AnyStateNode = machine.getStateNodeById(`${machine.id}.${key}`)
       const isInside = Object.values<AnyStateNode>(state.states).some(({ events }) => events.includes(type))
-      if (isInside || handlesWithoutTarget(state, type)) this.warnings.add(`lapse of ${key} during ${type}`)
+      const isKept = isInside || handlesWithoutTarget(state, type)
+      // A condition that no longer holds for the previous snapshot was meant to change.
+      if (isKept && holds()) this.warnings.add(`lapse of ${key} during ${type}`)
     }
   }
 

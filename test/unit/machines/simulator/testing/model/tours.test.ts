@@ -188,6 +188,7 @@ describe('the claims of a statechart', () => {
                   targetless: { actions: () => undefined },
                   toParent: '#up',
                   count: { actions: assign({ n: 1 }) },
+                  countInSelf: { target: 'v1', actions: assign({ n: 1 }) },
                   viaTransient: '#transient',
                   both: 'v2',
                   refused: { guard: () => false, target: 'v2' },
@@ -215,12 +216,22 @@ describe('the claims of a statechart', () => {
     ['selfReenter', true, ['app', 'app.up']],
     ['toParent', false, ['app']],
     ['viaTransient', false, ['app']],
-    ['count', true, []],
+    ['count', true, ['app', 'app.up', 'app.up.v1']],
+    ['countInSelf', true, ['app', 'app.up']],
     ['both', true, ['app', 'app.up', 'other']],
     ['refused', false, ['app', 'app.up', 'app.up.v1', 'other']],
   ])('%s', (type, isChange, keptStates) => {
     const claims = getStepClaims(machine, ...(follow(type) as [PlannedStep, PlannedStep]))
     expect({ isChange: claims.isChange, keptStates: claims.keptStates.toSorted() }).toEqual({ isChange, keptStates })
+  })
+
+  test.each([
+    ['self', { isTargetless: false, isReentry: false }],
+    ['selfReenter', { isTargetless: false, isReentry: true }],
+    ['siblingReenter', { isTargetless: false, isReentry: false }],
+    ['both', { isTargetless: true, isReentry: false }],
+  ])('%s has %j', (type, expected) => {
+    expect(getStepClaims(machine, ...(follow(type) as [PlannedStep, PlannedStep]))).toMatchObject(expected)
   })
 
   test.each([
