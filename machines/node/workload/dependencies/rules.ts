@@ -68,7 +68,7 @@ function hasUnknownFormat(url: string, variables: Readonly<Record<string, string
 }
 
 /** @param runsToCompletion Whether the container is that of a Job, an init container, or another that runs once. */
-export function resolveDependency(
+function resolveDependency(
   entry: string | ContainerDependency,
   variables: Readonly<Record<string, string>>,
   runsToCompletion: boolean,

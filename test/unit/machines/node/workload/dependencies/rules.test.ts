@@ -5,27 +5,30 @@ import {
   findCallFailure,
   isCalledFor,
   resolveDependencies,
-  resolveDependency,
   toDependencyCause,
 } from '#node/workload/dependencies/rules'
 import type { RequestFinished, RequestResult } from '#node/workload/network/types'
 
 test('a dependency gets its variables and defaults', () => {
-  expect(resolveDependency('$(HOST):$(PORT)', { HOST: 'db', PORT: '5432' }, true)).toEqual({
+  expect(
+    resolveDependencies(['$(HOST):$(PORT)'], { HOST: 'db', PORT: '5432' }, { runsToCompletion: true }).declared[0],
+  ).toEqual({
     destination: 'db:5432',
     target: { host: 'db', port: 5432 },
     atStart: true,
     timeoutMs: 5_000,
   })
   const options = { paths: ['/'], atStart: false, timeoutMs: 1 }
-  expect(resolveDependency({ url: 'db:1', ...options }, {}, true)).toMatchObject(options)
+  expect(resolveDependencies([{ url: 'db:1', ...options }], {}, { runsToCompletion: true }).declared[0]).toMatchObject(
+    options,
+  )
 })
 
 test.each([
   [{ HOST: 'db' }, '$(PORT)', 'the container has no variable PORT'],
   [{ HOST: '', PORT: '1' }, '$(HOST), $(PORT)', 'the address is neither a URL nor host:port'],
 ])('with %j, the call is named %s', (variables, destination, problem) => {
-  expect(resolveDependency('me:secret@$(HOST):$(PORT)', variables, false)).toMatchObject({
+  expect(resolveDependencies(['me:secret@$(HOST):$(PORT)'], variables).declared[0]).toMatchObject({
     destination,
     target: { problem },
   })
