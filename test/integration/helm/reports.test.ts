@@ -97,3 +97,12 @@ test('failed traffic leads back to the upgrade that has deleted its Service', ()
   const report = formatDiagnostics(runScenario(upgrade, { cluster: booted.fork() }))
   expect(report).toMatch(/helm upgrade shop.*deleted Service default\/shop/s)
 })
+
+test('a failure names its workload and image, although a Secret has the name and the value is below "webhook"', () => {
+  const cluster = booted.fork()
+  cluster.kubectl('create secret generic database --from-literal=username=gallery')
+  const values = 'image=registry.invalid/hook:2,webhook.image=registry.invalid/hook:2'
+  expect(() =>
+    cluster.helm(`install gallery docs/examples/chart --no-hooks --wait --timeout 20s --set ${values}`),
+  ).toThrow(/Deployment\/default\/gallery did not become ready.*image "registry.invalid\/hook:2"/s)
+})
