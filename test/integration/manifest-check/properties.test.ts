@@ -1,7 +1,16 @@
 import { expect, test } from 'vitest'
 import { ManifestCheck } from '#check/check-manifests'
 import { checkManifests } from '#machines/testing'
-import { budget, daemonSet, object, script, selector, service, web } from '#test/support/fixtures/manifest-check'
+import {
+  budget,
+  daemonSet,
+  networkPolicy,
+  object,
+  script,
+  selector,
+  service,
+  web,
+} from '#test/support/fixtures/manifest-check'
 
 test('a suggested preStop sleep extends a short grace period', () => {
   const hurried = web({ replicas: 4 }, { terminationGracePeriodSeconds: 5 }, { lifecycle: undefined })
@@ -15,6 +24,33 @@ test('a client without cluster DNS does not make an isolated Service look broken
   const report = checkManifests([web(), service({ clusterIP: 'None' }), policy, agent], { experiments: ['deploy'] })
   expect(report.findings).toEqual([])
   expect(report.measurements[0]?.message).toContain('NetworkPolicies admit no workload')
+})
+
+test.each([
+  [443, false],
+  [8443, true],
+])('a policy that allows egress to port %i cuts kubectl off from the API server: %s', (port, isDenied) => {
+  const egress = [
+    { ports: [{ port: 53, protocol: 'UDP' }] },
+    { to: [{ ipBlock: { cidr: '172.16.0.0/28' } }], ports: [{ port }] },
+  ]
+  const rbac = 'rbac.authorization.k8s.io'
+  const binding = {
+    apiVersion: `${rbac}/v1`,
+    kind: 'RoleBinding',
+    metadata: { name: 'view' },
+    roleRef: { apiGroup: rbac, kind: 'ClusterRole', name: 'view' },
+    subjects: [{ kind: 'ServiceAccount', name: 'default', namespace: 'default' }],
+  }
+  const containers = [{ name: 'c', image: 'bitnami/kubectl:1.33', command: ['sh', '-c', 'kubectl get pods'] }]
+  const manifests = [
+    networkPolicy({ podSelector: {}, egress }),
+    binding,
+    object('batch/v1', 'Job', { backoffLimit: 0, template: { spec: { restartPolicy: 'Never', containers } } }),
+  ]
+  const { findings } = checkManifests(manifests, { experiments: ['deploy'] })
+  expect(findings.map(({ severity }) => severity)).toEqual(isDenied ? ['error'] : [])
+  expect(JSON.stringify(findings).includes('no egress rule of NetworkPolicy default/web')).toBe(isDenied)
 })
 
 test('zone-loss tries every zone when node-loss does not run', () => {
