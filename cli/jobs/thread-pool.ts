@@ -90,6 +90,9 @@ export class ThreadPool implements JobExecutor {
   }
 
   close(): Promise<void> {
+    // The thread of a cancelled job may end after `destroy` has resolved. Piscina would then refill the pool, and the
+    // process could not exit until the new threads had loaded.
+    this.pool.options.minThreads = 0
     return this.pool.destroy()
   }
 }
