@@ -1,7 +1,7 @@
 /** Runs a command whose processes cannot outlive this thread, however the thread ends. */
 import { type ChildProcess, type StdioOptions, spawn as spawnChild } from 'node:child_process'
 import { once } from 'node:events'
-import { readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 
@@ -159,9 +159,15 @@ process.stdin.resume().on('close', () => {
   require('node:fs').rmSync(process.argv[1], { recursive: true, force: true, maxRetries: 10 })
 })`
 
+/** A shell waits at a fraction of the cost of Node.js, which it starts only if the directory has been created. */
+const AWAIT_EXIT_SCRIPT = 'read -r _; [ -e "$0" ] && exec "$@"'
+
 /** Removes a directory when this thread ends, however it ends. */
 export function removeOnExit(directory: string): void {
-  const remover = spawnChild(process.execPath, ['--eval', REMOVE_DIRECTORY_SCRIPT, directory], {
+  const shell = POSIX_SUPERVISOR.program
+  const waiter = existsSync(shell) ? [shell, '-c', AWAIT_EXIT_SCRIPT, directory] : []
+  const [program, ...args] = [...waiter, process.execPath, '--eval', REMOVE_DIRECTORY_SCRIPT, directory]
+  const remover = spawnChild(program, args, {
     env: {},
     windowsHide: true,
     detached: true,
