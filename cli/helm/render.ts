@@ -2,7 +2,7 @@
 
 import { hash } from 'node:crypto'
 import { cpSync, existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
-import { basename, join, relative, resolve } from 'node:path'
+import { basename, join, relative, resolve, sep } from 'node:path'
 import { isMap, isSeq, LineCounter, parseDocument } from 'yaml'
 import type { ApiProfile } from '#api/schema/schema'
 import { getGitVersion } from '#api/versions/releases'
@@ -40,6 +40,8 @@ export interface HelmOptions extends InputPermissions {
    * Caches Helm's output, so that an unchanged chart with random values is equal in both versions. @internal
    */
   readonly renderedCharts?: Map<string, string>
+  /** Refuses a chart with an unsafe link instead of skipping the link, so that no test passes on a part of it. @internal */
+  readonly needsWholeChart?: boolean
 }
 
 export const isChart = (path: string): boolean => path.endsWith('.tgz') || existsSync(join(path, 'Chart.yaml'))
@@ -71,6 +73,8 @@ export function renderChart(
   const listing = listFolder(chart, root, readIgnoreRules(chart))
   const { files } = listing
   noteInputFiles(chart, join(chart, 'templates'), ...files, ...(options.values ?? []))
+  const problem = options.needsWholeChart ? describeRefusedPath(chart, listing) : undefined
+  if (problem !== undefined) throw new InvalidInputError(problem)
   const schema = options.allowRemote ? undefined : files.find(hasExternalSchemaReference)
   if (schema !== undefined && !quiet)
     reportSkipped(
@@ -92,6 +96,24 @@ export function renderChart(
     return splitOutput(chart, output)
   }
   return withSafeChart(chart, listing, run, { quiet })
+}
+
+/** Says why a test cannot use a chart, if Helm would read a path that must not be read. */
+export function describeRefusedPath(chart: string, listing: FolderListing): string | undefined {
+  // A chart at the root of a repository is rendered without Git's data.
+  const unsafe = listing.unsafe.find(({ path }) => basename(path) !== '.git')
+  if (unsafe === undefined) return undefined
+  return `${unsafe.path} is refused, because it is ${unsafe.reason}. ${adviseOnUnsafePath(chart, unsafe.path)}`
+}
+
+function adviseOnUnsafePath(chart: string, path: string): string {
+  // Helm resolves a link before it applies `.helmignore`, so it fails on a broken one in any case.
+  if (!existsSync(path)) return 'Repair or remove it.'
+  const advice = 'Replace it with a copy, or run "helm package" and pass the archive.'
+  const ignoreFile = join(chart, '.helmignore')
+  if (path === ignoreFile) return advice
+  const rule = `/${relative(chart, path).replaceAll(sep, '/')}`
+  return `${advice} If the release does not need it, add the line "${rule}" to ${ignoreFile}.`
 }
 
 /** Calls `run` with the chart's path, or with that of a copy without the unsafe links, because Helm follows every link. */

@@ -75,6 +75,7 @@ export async function loadInputFiles(
   const initialManifests = loadExpandedPaths(manifestRoots, withCustomResources(profile, [...resources]), {
     ...flags,
     allowsUpdates,
+    needsWholeChart: flags.operator !== undefined || scenarios.length > 0,
   })
   return {
     ...initialManifests,
