@@ -58,13 +58,15 @@ function hasUnknownFormat(url: string, variables: Readonly<Record<string, string
   const expanded = expandVariables(url, variables)
   if (values.includes(undefined) || 'host' in parseServiceUrl(expanded)) return false
   const hostAndPort = getHostAndPort(expanded)
-  // The path of a socket has no host either, but an empty variable is as good as unset.
-  if (hostAndPort === '') return !values.includes('')
+  // The path of a socket has no host either. But an empty variable is as good as unset, and HTTP always needs a host.
+  if (hostAndPort === '') return !values.includes('') && !/^https?$/.test(splitServiceUrl(expanded).scheme)
   // The kubelet leaves a reference to an unset variable in the value of another.
   const hasUnsetVariable = listVariables(hostAndPort).length > 0
   // This format is known, so the host or the port is missing, or the port is out of range.
   const isHostAndPort = /^[\w.-]*:\d*$/.test(hostAndPort)
-  return !hasUnsetVariable && !isHostAndPort
+  // For a Service `redis`, the kubelet sets REDIS_PORT to `tcp://10.96.0.7:6379`, which no program takes for a port.
+  const hasServiceLinkAsPort = /^[\w.-]+:tcp:$/.test(hostAndPort)
+  return !hasUnsetVariable && !isHostAndPort && !hasServiceLinkAsPort
 }
 
 /** @param runsToCompletion Whether the container is that of a Job, an init container, or another that runs once. */
