@@ -40,14 +40,14 @@ const SHORT_LIVED_TOOLS = setOf(`
   devmem df diff dir dircolors dmesg dnsdomainname du dumpkmap dumpleases eject ether-wake expand factor fatattr fbset
   fdflush fdformat fdisk fgconsole findfs flash_eraseall flash_lock flash_unlock flashcp fmt fold free freeramdisk
   fsck fsck.minix fsfreeze fstrim fsync ftpput fuser getent getfattr getopt groupadd groups halt hd hdparm hexdump
-  hostid hwclock i2cdetect i2cdump i2cget i2cset i2ctransfer ifconfig ifdown ifenslave ifup insmod iostat ip ipaddr
+  hostid hwclock i2cdetect i2cdump i2cget i2cset i2ctransfer ifconfig ifdown ifenslave ifup insmod ip ipaddr
   ipcalc ipcrm ipcs iplink ipneigh iproute iprule iptunnel join kbd_mode killall killall5 last less loadfont loadkmap
-  logger logname logread losetup lpq lpr lsattr lsmod lsof lspci lsscsi lsusb lzcat lzopcat man md5sum
-  md5sum.textutils mesg mkpasswd mktemp modinfo modprobe more mountpoint mpstat mt nameif nandwrite netstat nl nologin
+  logger logname losetup lpq lpr lsattr lsmod lsof lspci lsscsi lsusb lzcat lzopcat man md5sum
+  md5sum.textutils mesg mkpasswd mktemp modinfo modprobe more mountpoint mt nameif nandwrite netstat nl nologin
   numfmt od partprobe passwd paste pathchk pgrep pidof ping ping6 pinky pipe_progress pkill pmap poweroff pr pscan
   pstree ptx pwdx raidautorun rdate rdev readahead readlink readprofile realpath reboot renice reset rev rfkill rmmod
   route rpm2cpio runlevel seedrng setconsole setfattr setfont setkeycodes setlogcons setserial sha1sum sha224sum
-  sha256sum sha384sum sha3sum sha512sum shuf smemcap strings stty sum sv svc svok swapoff swapon sync sysctl tac tc
+  sha256sum sha384sum sha3sum sha512sum shuf smemcap strings stty sum sv svok swapoff swapon sync sysctl tac tc
   telnet traceroute traceroute6 tree ts tsort tty ttysize tunctl tune2fs ubiattach ubidetach ubimkvol ubirename
   ubirmvol ubirsvol ubiupdatevol ulimit umount unexpand uptime useradd users uuencode vconfig vdir volname w wall
   which who whois xzcat zcat`)
@@ -57,14 +57,14 @@ const FILE_WRITING_TOOLS = setOf(`
   link ln lzma lzop makedevs makemime mdev mkdosfs mke2fs mkfifo mkfs.ext2 mkfs.minix mkfs.reiser mkfs.vfat mknod
   mkswap mount nanddump nuke patch pivot_root popmaildir reformime remove-shell rpm shred split tftp truncate
   uncompress unix2dos unlink unlzma unlzop unxz unzip uudecode xargs xxd xz`)
-/** Tools of base images that may run for any length of time. */
+/** Tools of base images that may run for any length of time, or whose name a server may have too, such as `svc`. */
 const LONG_LIVED_TOOLS = setOf(`
   acpid bootchartd chat chpst chroot chrt conspy crond cttyhack dhcprelay dnsd envdir envuidgid fakeidentd fbsplash
-  flock ftpd getty hexedit hush ifplugd inetd init inotifyd ionice klogd linux32 linux64 linuxrc login lpd microcom
-  mim nbd-client nice nmeter nsenter ntpd openvt powertop resize resume rtcwake run-init run-parts runcon runsv
-  runsvdir rx script scriptreplay sendmail setarch setpriv setsid setuidgid showkey slattach softlimit ssl_client
-  start-stop-daemon stdbuf su sulogin svlogd switch_root syslogd taskset tcpsvd telnetd tftpd time top udhcpc udhcpc6
-  udhcpd udpsvd uevent unshare vi vlock watch watchdog zcip`)
+  flock ftpd getty hexedit hush ifplugd inetd init inotifyd ionice iostat klogd linux32 linux64 linuxrc login logread
+  lpd microcom mim mpstat nbd-client nice nmeter nsenter ntpd openvt powertop resize resume rtcwake run-init run-parts
+  runcon runsv runsvdir rx script scriptreplay sendmail setarch setpriv setsid setuidgid showkey slattach softlimit
+  ssl_client start-stop-daemon stdbuf su sulogin svc svlogd switch_root syslogd taskset tcpsvd telnetd tftpd time top
+  udhcpc udhcpc6 udhcpd udpsvd uevent unshare vi vlock watch watchdog zcip`)
 const UNSUPPORTED_BUILTINS =
   setOf(`[[ alias bg builtin caller chdir compgen complete declare dirs disown enable fg hash help
   history jobs mapfile popd pushd readarray shopt times type typeset unalias`)
@@ -103,9 +103,7 @@ export function stubUnsimulatedProgram(
   if (isShellOutputCaptured(process)) throw new UnsupportedScriptError(`output of ${name}`, feature)
   if (isLoopOrBranchCondition(process)) throw new UnsupportedScriptError(`result of ${name}`, feature)
   const tool = stripBinDirectory(name)
-  const isShortLived = [SHORT_LIVED_TOOLS, FILE_WRITING_TOOLS, PACKAGE_MANAGERS, NETWORK_CLIENTS].some((tools) =>
-    tools.has(tool),
-  )
+  const isShortLived = isShortLivedProgram(name)
   const mayChangeState = !isShortLived || FILE_WRITING_TOOLS.has(tool)
   if (mayChangeState && isProgramStart(run, process))
     recordShellSimulationGap(run, 'skipped-command', describeCommand(argv))
@@ -118,6 +116,14 @@ export function stubUnsimulatedProgram(
   if (!process.isUserCommand && mayChangeState) recordUnknownWrites(run)
   if (isShortLived) return 0
   return process.isExec || precedesMainCommand(run, process) ? process.assumedStatus : waitForUnknownProgram(run, name)
+}
+
+function isShortLivedProgram(name: string): boolean {
+  const tool = stripBinDirectory(name)
+  if (NETWORK_CLIENTS.has(tool) || PACKAGE_MANAGERS.has(tool)) return true
+  // Base images leave this folder empty, so `/usr/local/bin/logger` is the image's own program.
+  if (name.startsWith('/usr/local/')) return false
+  return SHORT_LIVED_TOOLS.has(tool) || FILE_WRITING_TOOLS.has(tool)
 }
 
 /** Whether the process belongs to the command of a container, including an init container, of a program's image. */

@@ -1,5 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { expect, test } from 'vitest'
+import { isProcessRunning, startShell } from '#node/shell/shell'
+import { emptyFileSystem } from '#node/workload/files'
 import { runInSimulatedShell } from '#test/support/busybox'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
 
@@ -27,4 +29,17 @@ test.each([
   ['ping6', 'network-client'],
 ])('%s succeeds with the assumption %s', (name, feature) => {
   expect(run(`${name} a`)).toMatchObject({ exitCode: 0, gaps: [{ feature, detail: name }] })
+})
+
+test.each([
+  ['iostat -x 5', true],
+  ['logread -f', true],
+  ['exec svc --port 80', true],
+  ['exec /usr/local/bin/logger --port 80', true],
+  ['/usr/bin/logger started', false],
+  ['/usr/local/bin/grpcurl api:80 list', false],
+])('whether %j keeps a container running is %s', (script, isRunning) => {
+  const container = { hostname: 'box', image: 'shop/app', files: emptyFileSystem, hasOtherPrograms: true, now: 0 }
+  const [state] = startShell({ ...container, directory: '/', variables: {}, argv: ['sh', '-c', script] })
+  expect(isProcessRunning(state, 1)).toBe(isRunning)
 })
