@@ -13,6 +13,7 @@ import { AIMED_SEQUENCES, summarize } from '#test/support/helm-sequences'
 import { sampleRows } from '#test/support/soak'
 import { observeActions } from '#testing/engine/actions'
 import { runTest } from '#testing/engine/run'
+import { judge } from '#testing/engine/verdict'
 
 const CHART = 'docs/examples/chart'
 const booted = createCluster({ nodes: 1 })
@@ -280,6 +281,23 @@ describe.for(sampleRows([4, 3] as const, 1))('Helm %i', (major) => {
     expect(result.warnings).toMatchObject([
       { id: 'kubectl:install', message: expect.stringMatching(/^helm install printed a warning: .*fractional byte/) },
     ])
+  })
+
+  test('a profile for a hook that has not run is not unused', () => {
+    const formatSpec = (image: string) => `{restartPolicy: Never, containers: [{name: a, image: ${image}}]}`
+    const formatMetadata = (event: string) => `metadata: {name: a, annotations: {helm.sh/hook: ${event}}}`
+    const chart = writeChart({
+      'templates/test.yaml': `{apiVersion: v1, kind: Pod, ${formatMetadata('test')}, spec: ${formatSpec('smoke')}}`,
+      'templates/job.yaml': `{apiVersion: batch/v1, kind: Job, ${formatMetadata('pre-upgrade')}, spec: {template: {spec: ${formatSpec('migrate')}}}}`,
+    })
+    const cluster = createCluster({ nodes: 0, images: ['smoke', 'migrate', 'other'].map((image) => ({ image })) })
+    cluster.kubectl('create secret generic damaged --type=helm.sh/release.v1 --from-literal=release=x')
+    const { result } = runTest(cluster, () => cluster.helm(['install', 'app', chart]))
+    expect(
+      judge([result])
+        .warnings.map(({ id }) => id)
+        .filter((id) => id.startsWith('unused-profile')),
+    ).toEqual(['unused-profile:other'])
   })
 
   describe('a hook that fails under a generated fault', () => {

@@ -1,9 +1,14 @@
 /** Compares the profiles of the option `images` with the containers of pods and pod templates. */
 
 import { parseImageName } from '#api/meta/image-name'
+import type { ApiProfile } from '#api/schema/schema'
+import { getHelmProgram } from '#cluster/helm/program'
+import { decodeRelease } from '#cluster/helm/storage'
 import { getArguments, getId, getTemplatePod, listContainers } from '#cluster-core/queries/pod-templates'
+import { RELEASE_SECRET_TYPE } from '#cluster-core/queries/release-view'
+import { readUnvalidatedManifests } from '#manifests/manifests'
 import { matchesImageBehaviour } from '#node/workload/behaviour'
-import type { ApiObject, core } from '#protocol/objects'
+import type { ApiObject, core, Secret } from '#protocol/objects'
 import type { ImageBehaviour } from '#protocol/workload'
 import { findSimilarName } from '#runtime/contract'
 
@@ -33,6 +38,24 @@ export function listImageUses(object: ApiObject): ImageUse[] {
     image: container.image ?? '',
     command: getArguments(container).join(' '),
   }))
+}
+
+/** Lists the containers of Helm's hooks. Until a hook runs, only the Secret of its release has it. */
+export function listHookImageUses(secrets: readonly Secret[], api: ApiProfile): ImageUse[] {
+  const releases = secrets.filter(({ type }) => type === RELEASE_SECRET_TYPE)
+  // All versions of a Secret have the same hooks.
+  return [...new Map(releases.map((secret) => [secret.metadata.uid, secret])).values()].flatMap((secret) => {
+    try {
+      const { hooks = [], namespace } = decodeRelease(secret, getHelmProgram())
+      return hooks
+        .flatMap(({ manifest }) => readUnvalidatedManifests(manifest, api, namespace))
+        .filter(({ resource }) => resource === 'pods' || TEMPLATE_RESOURCES.includes(resource))
+        .flatMap(({ object }) => listImageUses(object))
+    } catch {
+      // Anyone can create such a Secret, and nothing validates a hook before it runs.
+      return []
+    }
+  })
 }
 
 export const findImageUse = (profile: ImageBehaviour, uses: readonly ImageUse[]): ImageUse | undefined =>
