@@ -213,7 +213,7 @@ export const openStream = <E extends EventObject = AnyEventObject>(
 })
 /**
  * Gives a call or stream a dedicated connection with a connect timeout of `connectMs`. By default, two processes share
- * one connection and use client-go's dial timeout of 30 s.
+ * one connection and use client-go's dial timeout of 30 s. With `Infinity`, the attempt lasts as long as the outage.
  */
 export const withConnectTimeout = <T extends CallEffect | OpenStreamEffect>(effect: T, connectMs: number): T => ({
   ...effect,

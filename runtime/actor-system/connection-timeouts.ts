@@ -44,6 +44,7 @@ export function scheduleConnectTimeout(
   outageKey: string,
   afterMs: number,
 ): void {
+  if (afterMs === Infinity) return
   const check = createLocalQueueItem(state, 'check', '', {
     seq: state.seq++,
     key: outageKey,

@@ -7,8 +7,10 @@ import {
   type Exchange,
   initialContext,
   openStream,
+  periodic,
   type StreamEndedEvent,
   send,
+  withConnectTimeout,
 } from '#runtime/contract'
 
 export interface BgpSessionInput {
@@ -37,9 +39,12 @@ const { effect } = createActionHelpers<BgpSessionInput, Events>()
 
 export const bgpSessionMachine = setup({
   types: { context: {} as BgpSessionInput, events: {} as Events, input: {} as BgpSessionInput },
-  delays: { 'connect retry time': 5_000, 'graceful restart time': 120_000 },
+  delays: { 'connect retry time': periodic(5_000), 'graceful restart time': 120_000 },
   actions: {
-    'connect to peer': effect(({ peer }) => openStream(birdActor.at(peer), { type: 'bgp.open' })),
+    // BIRD repeats an unanswered attempt for ever. One attempt without a limit stands for them, so idle time is skipped.
+    'connect to peer': effect(({ peer }) =>
+      withConnectTimeout(openStream(birdActor.at(peer), { type: 'bgp.open' }), Infinity),
+    ),
     'import routes': effect('bgp.update', ({ node }, event) => send(birdActor.at(node), event)),
     'withdraw stale routes': effect(({ node, peer }) =>
       send(birdActor.at(node), { type: 'bgp.update', peer, prefixes: [] }),

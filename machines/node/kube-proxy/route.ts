@@ -3,6 +3,7 @@
 import { isIpInCidr } from '#base/net/ranges'
 import { type Connection, describeMissingEndpoints, type Endpoint } from '#protocol/network'
 import type { PacketFailure } from '#protocol/packet'
+import { SECONDARY_POD_CIDR } from '#protocol/pod-network'
 import { type BalancerState, type EndpointSelectionInput, selectEndpoint } from './balancer.ts'
 import type { NetfilterConfig } from './config.ts'
 import { getNodePortIps } from './node-ports.ts'
@@ -78,7 +79,7 @@ function listUsableEndpoints(
 ): readonly Endpoint[] {
   const { kind, service } = frontend
   if (!hasLocalPolicy(frontend)) return service.cluster
-  const isInside = sourceIp === config.nodeIP || isIpInCidr(config.clusterCIDR, sourceIp)
+  const isInside = sourceIp === config.nodeIP || isPodIp(config.clusterCIDR, sourceIp)
   if (kind === 'cluster IP' || !isInside) return service.local
   return config.mode === 'ipvs' ? listIpvsRealServers(frontend) : service.cluster
 }
@@ -94,5 +95,8 @@ export const listIpvsRealServers = (frontend: ServiceFrontend): readonly Endpoin
 
 const needsMasquerade = (config: NetfilterConfig, { kind, service }: ServiceFrontend, sourceIp: string): boolean =>
   kind === 'cluster IP'
-    ? config.masqueradeAll === true || !isIpInCidr(config.clusterCIDR, sourceIp)
+    ? config.masqueradeAll === true || !isPodIp(config.clusterCIDR, sourceIp)
     : !service.externalPolicyLocal
+
+const isPodIp = (clusterCIDR: string, ip: string): boolean =>
+  isIpInCidr(clusterCIDR, ip) || isIpInCidr(SECONDARY_POD_CIDR, ip)

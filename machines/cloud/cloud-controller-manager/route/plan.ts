@@ -1,12 +1,14 @@
 /** Compares the routes of the cloud with the pod CIDRs of the Nodes. */
+
 import { findStatusCondition } from '#api/meta/conditions'
 import { cidrContains, parseCidr } from '#base/net/ipv4'
 import { formatRfc3339 } from '#base/time/time'
 import type { CloudRoute } from '#protocol/cloud'
 import type { core, Node } from '#protocol/objects'
+import { POD_CIDRS } from '#protocol/pod-network'
 import { SortedMap } from '#runtime/sorted-map'
 
-const CLUSTER_CIDR = parseCidr('10.244.0.0/16')
+const CLUSTER_CIDRS = POD_CIDRS.flatMap((cidr) => parseCidr(cidr) ?? [])
 
 export interface RouteOperation {
   readonly call: 'CreateRoute' | 'DeleteRoute'
@@ -24,8 +26,8 @@ const getPodCidrs = (node: Node | undefined): readonly string[] => node?.spec?.p
 
 function isResponsibleForRoute({ cidr }: CloudRoute): boolean {
   const range = parseCidr(cidr)
-  if (range === undefined || CLUSTER_CIDR === undefined) return false
-  return cidrContains(CLUSTER_CIDR, range.base) || cidrContains(CLUSTER_CIDR, range.base + range.size - 1)
+  if (range === undefined) return false
+  return CLUSTER_CIDRS.some((own) => cidrContains(own, range.base) || cidrContains(own, range.base + range.size - 1))
 }
 
 /** A blackhole still counts as its Node's route, so it is deleted in one pass and replaced in the next. */

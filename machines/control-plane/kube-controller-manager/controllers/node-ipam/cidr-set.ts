@@ -3,32 +3,44 @@
 import { type Cidr, formatCidr, getSubnet, parseCidr } from '#base/net/ipv4'
 import { SortedMap } from '#runtime/sorted-map'
 
-export interface CidrSet {
+interface CidrPool {
   readonly range: Cidr
-  /** The prefix length of a node's CIDR (`--node-cidr-mask-size-ipv4`). */
-  readonly bits: number
-  readonly used: SortedMap<true>
   /** The index at which the next search starts, so that a released CIDR is not reused immediately. */
   readonly next: number
 }
 
-export function createCidrSet(range: string, bits: number): CidrSet {
-  const parsed = parseCidr(range)
-  if (parsed === undefined) throw new Error(`"${range}" is not a valid CIDR such as 10.244.0.0/16`)
-  return { range: parsed, bits, used: SortedMap.of(), next: 0 }
+export interface CidrSet {
+  /** A pool is used only while those before it are full. Upstream has one for each IP family. */
+  readonly pools: readonly CidrPool[]
+  /** The prefix length of a node's CIDR (`--node-cidr-mask-size-ipv4`). */
+  readonly bits: number
+  readonly used: SortedMap<true>
 }
 
-const countSubnets = ({ range, bits }: CidrSet): number => 2 ** (bits - range.bits)
+function createPool(range: string): CidrPool {
+  const parsed = parseCidr(range)
+  if (parsed === undefined) throw new Error(`"${range}" is not a valid CIDR such as 10.244.0.0/16`)
+  return { range: parsed, next: 0 }
+}
+
+export function createCidrSet(range: string, bits: number, secondaryRange?: string): CidrSet {
+  const ranges = secondaryRange === undefined ? [range] : [range, secondaryRange]
+  return { pools: ranges.map(createPool), bits, used: SortedMap.of() }
+}
 
 /** Returns the next free CIDR and the updated set, or `undefined` if all are in use (`AllocateNext`). */
 export function allocateNextCidr(set: CidrSet): readonly [cidr: string, set: CidrSet] | undefined {
-  const size = countSubnets(set)
-  for (let tried = 0; tried < size; tried++) {
-    const index = (set.next + tried) % size
-    const range = getSubnet(set.range, set.bits, index)
-    if (range === undefined) return undefined
-    const cidr = formatCidr(range)
-    if (!set.used.has(cidr)) return [cidr, { ...set, used: set.used.set(cidr, true), next: (index + 1) % size }]
+  for (const [position, { range, next }] of set.pools.entries()) {
+    const size = 2 ** (set.bits - range.bits)
+    for (let tried = 0; tried < size; tried++) {
+      const index = (next + tried) % size
+      const subnet = getSubnet(range, set.bits, index)
+      if (subnet === undefined) break
+      const cidr = formatCidr(subnet)
+      if (set.used.has(cidr)) continue
+      const pools = set.pools.with(position, { range, next: (index + 1) % size })
+      return [cidr, occupyCidr({ ...set, pools }, cidr)]
+    }
   }
   return undefined
 }

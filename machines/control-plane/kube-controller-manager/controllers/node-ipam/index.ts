@@ -1,6 +1,8 @@
 /** The node IPAM controller assigns pod CIDRs to nodes (pkg/controller/nodeipam). */
+
 import type { ControllerDescriptor } from '#client/controller/definition'
 import { type ControllerRegistration, defineStandaloneController } from '#client/controller/registration'
+import { DEFAULT_CLIENT_CIDR, POD_CIDR, SECONDARY_POD_CIDR } from '#protocol/pod-network'
 import { type ClusterCidrConfig, createNodeIpamMachine } from './node-ipam.ts'
 import { nodeRangeMachine } from './node-range.ts'
 
@@ -14,6 +16,8 @@ const nodeIpamDescriptor: ControllerDescriptor = {
 export const createNodeIpamRegistration = (ranges: ClusterCidrConfig): ControllerRegistration =>
   defineStandaloneController(nodeIpamDescriptor, createNodeIpamMachine(ranges), nodeRangeMachine)
 export const nodeIpamRegistration: ControllerRegistration = createNodeIpamRegistration({
-  range: '10.244.0.0/16',
+  range: POD_CIDR,
+  secondaryRange: SECONDARY_POD_CIDR,
+  reserved: DEFAULT_CLIENT_CIDR,
   bits: 24,
 })

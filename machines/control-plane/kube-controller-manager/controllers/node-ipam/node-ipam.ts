@@ -29,6 +29,10 @@ import {
 export interface ClusterCidrConfig {
   /** The cluster's pod CIDR (`--cluster-cidr`). */
   readonly range: string
+  /** The range that is used while `range` is full. */
+  readonly secondaryRange?: string
+  /** A CIDR of a node's size that no node gets. */
+  readonly reserved?: string
   /** The prefix length of each node's CIDR (`--node-cidr-mask-size-ipv4`). */
   readonly bits: number
 }
@@ -51,7 +55,7 @@ const BACK_OFF_MAX_MS = 1_000_000
 
 const { update, updateWithEffects, when } = createActionHelpers<Context, Events>()
 
-export const createNodeIpamMachine = ({ range, bits }: ClusterCidrConfig) =>
+export const createNodeIpamMachine = ({ range, bits, secondaryRange, reserved }: ClusterCidrConfig) =>
   setup({
     types: { context: {} as Context, events: {} as Events, input: {} as ControllerInput },
     guards: {
@@ -81,7 +85,7 @@ export const createNodeIpamMachine = ({ range, bits }: ClusterCidrConfig) =>
     description: 'Tracks the allocated pod CIDRs and spawns an actor to patch each node.',
     context: initialContext((input: ControllerInput) => ({
       ...input,
-      set: createCidrSet(range, bits),
+      set: occupyIfSet(createCidrSet(range, bits, secondaryRange), reserved),
       nodes: SortedMap.of<Node>(),
       cidrByNode: SortedMap.of<string>(),
       failures: SortedMap.of<number>(),

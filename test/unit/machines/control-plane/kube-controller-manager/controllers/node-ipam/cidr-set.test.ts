@@ -23,3 +23,12 @@ test('rejects an invalid CIDR', () => {
   expect(() => createCidrSet('nonsense', 24)).toThrow('"nonsense" is not a valid CIDR such as 10.244.0.0/16')
   expect(allocateNextCidr(createCidrSet('10.0.0.0/24', 33))).toBeUndefined()
 })
+
+test('uses the secondary range only while the first is full', () => {
+  const full = occupyCidr(createCidrSet('10.244.0.0/24', 24, '240.0.0.0/23'), '10.244.0.0/24')
+  const [cidr, set = full] = allocateNextCidr(full) ?? []
+  expect(cidr).toBe('240.0.0.0/24')
+  expect(allocateNextCidr(releaseCidr(set, '240.0.0.0/24'))?.[0]).toBe('240.0.1.0/24')
+  expect(allocateNextCidr(releaseCidr(set, '10.244.0.0/24'))?.[0]).toBe('10.244.0.0/24')
+  expect(allocateNextCidr(occupyCidr(set, '240.0.1.0/24'))).toBeUndefined()
+})
