@@ -63,7 +63,10 @@ export const kubectlWaitMachine = setup({
       const waitStatus = evaluateKubectlWait(context.command, context.object)
       const { line, outcome } = waitStatus
       if (outcome === 'failed')
-        return { waitStatus, ...appendFailure(context, { reason: 'CommandFailed', message: line }) }
+        return {
+          waitStatus,
+          ...appendFailure(context, { reason: 'CommandFailed', message: line, wait: context.command }),
+        }
       const hasNewLine = line !== '' && line !== context.waitStatus.line
       return hasNewLine ? { waitStatus, ...appendOutputLine(context, line) } : { waitStatus }
     }),
@@ -71,6 +74,7 @@ export const kubectlWaitMachine = setup({
     'print command timeout': update((context) =>
       appendFailure(context, {
         reason: 'WaitTimeout',
+        wait: context.command,
         message: `error: timed out waiting for the condition on ${context.command.resource}/${context.command.name}`,
       }),
     ),

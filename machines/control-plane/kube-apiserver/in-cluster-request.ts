@@ -4,14 +4,20 @@
  */
 import { setup } from 'xstate'
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
-import type { ApiResponse, WatchEvents, WatchFailed } from '#protocol/api'
-import type { InClusterRequestInput, InClusterRequestProtocol, InClusterResponse } from '#protocol/in-cluster-request'
+import type { ApiResponse, Status, WatchEvents, WatchFailed } from '#protocol/api'
+import {
+  type InClusterRequestInput,
+  type InClusterRequestProtocol,
+  type InClusterResponse,
+  PROGRAM_DENIAL_TOPIC,
+} from '#protocol/in-cluster-request'
 import { createPacket } from '#protocol/packet'
 import type { SocketMessage } from '#protocol/program'
 import {
   type CallLostEvent,
   call,
   createActionHelpers,
+  type Effect,
   getRetransmissionTimeoutMs,
   initialContext,
   openStream,
@@ -66,6 +72,17 @@ const deliver = ({ owner }: Context, messages: readonly SocketMessage[]) =>
 const respondWith = (context: Context, { code, headers, body }: HttpResponse) =>
   deliver(context, [{ type: 'http.response', socket: context.request.socket, status: code, headers, body }])
 
+function readForbiddenStatus({ code, body }: HttpResponse): Status | undefined {
+  const isJson = typeof body === 'string' && body.startsWith('{')
+  return code === 403 && isJson ? (JSON.parse(body) as Status) : undefined
+}
+
+function noteDenial({ origin: { object } }: Context, status: Status | undefined): Effect[] {
+  if (status?.code !== 403) return []
+  const detail = status.message?.replace(/^.*? is forbidden: /, '')
+  return [{ do: 'note', topic: PROGRAM_DENIAL_TOPIC, key: `${object} ${detail}`, value: { object, detail } }]
+}
+
 /** A connection to a simulated server carries only text, and cannot be upgraded. */
 function isSupported({ actionType, request, format }: RoutedApiRequest): boolean {
   if (format.media === 'application/vnd.kubernetes.protobuf') return false
@@ -114,7 +131,8 @@ export const inClusterRequestMachine = setup({
     'store route': update('api.routed', (_, { route }) => ({ route: route as RoutedApiRequest })),
     'deliver immediate response': effect('api.routed', (context, { route }) => {
       if ('request' in route) return []
-      return respondWith(context, route.actionType === 'health' ? route.healthyResponse : route.response)
+      const response = route.actionType === 'health' ? route.healthyResponse : route.response
+      return [respondWith(context, response), ...noteDenial(context, readForbiddenStatus(response))]
     }),
     'report unsupported call': effect((context) => {
       const { method, path } = context.request
@@ -125,16 +143,18 @@ export const inClusterRequestMachine = setup({
       ]
     }),
     'send API request': effect(({ apiserver, route }) => call(apiserver, route.request)),
-    'deliver response': effect('api.response', (context, response, { at }) =>
+    'deliver response': effect('api.response', (context, response, { at }) => [
       respondWith(context, encodeResponse(context, response, at)),
-    ),
+      ...noteDenial(context, response.status),
+    ]),
     'reset connection': effect((context) =>
       deliver(context, [{ type: 'socket.reset', socket: context.request.socket }]),
     ),
     'open watch': effect(({ apiserver, route }) => openStream(apiserver, { ...route.request, isFromProgram: true })),
-    'deliver rejection': effect('watch.failed', (context, { status }) =>
+    'deliver rejection': effect('watch.failed', (context, { status }) => [
       respondWith(context, statusToHttpResponse(status, context.route.format)),
-    ),
+      ...noteDenial(context, status),
+    ]),
     'queue headers': update((context) => enqueue(context)),
     'queue events': update((context, event, { at }) => enqueueEvents(context, event as WatchEvents | WatchFailed, at)),
     'queue end of response': update('stream.ended', (context, { reason }) =>

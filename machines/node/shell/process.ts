@@ -104,7 +104,7 @@ export interface FollowedFile {
 interface UnknownProgramMarks {
   /** The process stands for a program or a script that is not simulated. */
   readonly isUnknownProgram?: true
-  /** That script has got as far as the condition of a loop, as in `until pg_isready; do sleep 1; done`. */
+  /** That script has got as far as the condition of a loop, as in `until ./check; do sleep 1; done`. */
   readonly isWaitLoop?: true
 }
 
@@ -338,6 +338,8 @@ export interface ShellState {
   readonly isClusterPartial?: boolean | undefined
   /** Whether the image may contain programs that are not simulated. If false, unknown commands are not found. */
   readonly hasOtherPrograms: boolean
+  /** Set once an unknown program of the container's script has been assumed to finish at once. */
+  readonly hasSkippedProgram?: true
   readonly unknownProgram: UnsimulatedProgramBehaviour
   /** The interpreter steps used since the time `stepsSince`. */
   readonly steps: number

@@ -83,6 +83,9 @@ export const isBaseImageTool = (name: string): boolean =>
     tools.has(stripBinDirectory(name)),
   )
 
+export const isShortLivedTool = (name: string): boolean =>
+  [SHORT_LIVED_TOOLS, FILE_WRITING_TOOLS].some((tools) => tools.has(stripBinDirectory(name)))
+
 export const classifyUnsimulatedProgram = (name: string): SimulationGapId =>
   NETWORK_CLIENTS.has(stripBinDirectory(name)) ? 'network-client' : 'unknown-program'
 
@@ -115,7 +118,10 @@ export function stubUnsimulatedProgram(
   if (PACKAGE_MANAGERS.has(tool)) run.hasOtherPrograms = true
   if (!process.isUserCommand && mayChangeState) recordUnknownWrites(run)
   if (isShortLived) return 0
-  return process.isExec || precedesMainCommand(run, process) ? process.assumedStatus : waitForUnknownProgram(run, name)
+  if (process.isExec) return process.assumedStatus
+  if (!precedesMainCommand(run, process)) return waitForUnknownProgram(run, name)
+  run.hasSkippedProgram = true
+  return process.assumedStatus
 }
 
 function isShortLivedProgram(name: string): boolean {

@@ -25,7 +25,7 @@ import {
 } from './container-context.ts'
 import { isCallingAtStart } from './dependencies/start.ts'
 import { findServerProgram } from './images.ts'
-import { formatRuncExecError, runsInShell } from './program.ts'
+import { formatRuncExecError, isUnsplitCommand, runsInShell } from './program.ts'
 import { KEEP_PROBING, type PendingContainerCaller } from './responses.ts'
 
 export function execInContainer(
@@ -40,11 +40,15 @@ export function execInContainer(
   if (probe !== undefined && faults[probe] === 'failing')
     return [{}, respond(caller.from, caller.call, FAILED_PROBE_RESPONSE)]
   const [name = ''] = command
-  if (!faults.isPaused && isExecutionDenied(context.shell, name, config.workingDir))
-    return [{}, respond(caller.from, caller.call, createExecError(formatRuncExecError(name, true), seed + caller.call))]
+  const isDenied = isExecutionDenied(context.shell, name, config.workingDir)
+  if (!faults.isPaused && (isDenied || isUnsplitCommand(name)))
+    return [
+      {},
+      respond(caller.from, caller.call, createExecError(formatRuncExecError(name, isDenied), seed + caller.call)),
+    ]
   const assumedStatus = getAssumedExitCode(context, probe, clock)
   // In a paused container, every command waits in the shell.
-  if (!faults.isPaused && !runsInShell(command, program.behaviour, context.shell.files, config.workingDir)) {
+  if (!faults.isPaused && !runsInShell(command, program.behaviour, context.shell.files, config)) {
     const reply = simulateUnknownCommand(context, { name, isUserCommand }, assumedStatus, seed + caller.call)
     const assumptions = reply.type === 'cri.failed' ? [] : [{ feature: classifyUnsimulatedProgram(name), detail: name }]
     return [

@@ -10,6 +10,9 @@ export const API_SERVER_PORT = 6_443
 /** The cluster IP of the `kubernetes` Service. */
 export const API_SERVICE_IP = '10.96.0.1'
 
+/** The topic of the notes about the forbidden requests of programs. Each has the workload's `object` and a `detail`. */
+export const PROGRAM_DENIAL_TOPIC = 'program-denial'
+
 export interface InClusterRequestInput {
   readonly request: SocketMessage & { readonly type: 'http.request' }
   readonly apiserver: ApiServerAddress

@@ -164,6 +164,12 @@ export interface KubectlFailure {
   readonly isPodMissing?: true
   /** For `apply`: the position of the object in the command. */
   readonly objectIndex?: number
+  /**
+   * The wait that has timed out or given up.
+   *
+   * @internal
+   */
+  readonly wait?: WaitFlow
 }
 
 /** One command. The machine depends on the command. */

@@ -20,7 +20,7 @@ export interface KubectlResult {
   readonly reason?: KubectlFailure['reason']
   /** The API Status of that error, if the server responded. */
   readonly status?: Status
-  /** After a timeout: what the command was waiting for, and the unready workloads, one per line. */
+  /** After a timeout or a progress deadline: what holds up the objects that were waited for, one per line. */
   readonly details?: readonly string[]
 }
 

@@ -59,7 +59,7 @@ describe('with Helm 4', () => {
 
   test.for<[string[], string, number]>([
     [['pg_isready'], '', 0],
-    [['sh', '-c', 'pg_isready -h nope'], '', 0],
+    [['sh', '-c', 'psql -h nope'], '', 0],
     [['pg_isready'], 'readyAfter: 1s', 0],
     [['pg_isready'], 'dependsOn: kubernetes:443', 1],
     [['pg_isready'], 'dependsOn: nope:1 atStart=false', 0],

@@ -76,8 +76,8 @@ test.each<[string, string, string, string?]>([
 })
 
 test.each<[string, string | string[], string]>([
-  ['nginx', ['pg_isready', '-h', 'db'], 'unknown-program: pg_isready'],
-  ['nginx', 'pg_isready -h db', 'unknown-program: pg_isready'],
+  ['nginx', ['pg_isready', '-h', 'localhost'], 'unknown-program: pg_isready'],
+  ['nginx', 'pg_isready -h $(hostname -i)', 'unknown-program: pg_isready'],
   ['nginx', '(pg_isready); exit 3', 'unknown-program: pg_isready'],
   ['root', 'df', 'unknown-program: df'],
   ['nginx', 'printenv NGINX_VERSION', 'shell-syntax: the value of $NGINX_VERSION is unknown'],

@@ -134,7 +134,7 @@ function runOnInput(tool: Tool, invocation: ToolInvocation): ShellCommandOutcome
 }
 
 /** Reads the arguments as `getopt_long` does. `incomplete` is a last option that lacks its value. */
-function parseToolArguments(tool: Tool, argv: readonly string[]) {
+export function parseToolArguments(tool: Omit<Tool, 'run'>, argv: readonly string[]) {
   const words = [...(tool.normalizeArguments?.(argv.slice(1)) ?? argv.slice(1))]
   const options: Record<string, OptionTypes[keyof OptionTypes]> = {}
   const operands: string[] = []

@@ -99,6 +99,8 @@ export interface FailedConnection {
   /** The exit code to which the failure leads the container, if any. */
   readonly exitCode?: number
 }
+/** The topic of the notes that keep the `FailedConnection` of an exited container. Their keys are its address. */
+export const FAILED_CONNECTION_TOPIC = 'failed-connection'
 /** A request that is still open, with the failure that it will have if nothing else arrives. */
 export interface PendingConnection extends FailedConnection {
   /** In milliseconds since the Unix epoch, without clock skew. */

@@ -23,7 +23,7 @@ function findDenial(cluster: Cluster, pod: Pod): FailedConnection | undefined {
     .find((connection) => connection?.failure.policies !== undefined)
 }
 
-/** A container that has exited leaves no record of its connections, so this watches its next attempt. */
+/** A container that has just restarted has not connected yet, so this watches its next attempt. */
 function awaitDenial(cluster: Cluster, pod: Pod): FailedConnection | undefined {
   const find = () => findDenial(cluster, cluster.object('pods', pod.metadata.name, pod.metadata.namespace) ?? pod)
   const endMs = cluster.now + RESTART_TIMEOUT_MS

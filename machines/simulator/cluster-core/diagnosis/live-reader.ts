@@ -3,6 +3,7 @@
 import { findResourceByName } from '#api/schema/schema'
 import type { ContainerContext } from '#node/workload/container-context'
 import { describePendingConnection, type NetworkClientContext } from '#node/workload/network/client-context'
+import { FAILED_CONNECTION_TOPIC, type FailedConnection } from '#node/workload/network/types'
 import { findAwaitedClient } from '#node/workload/serving'
 import type { ActorSystem } from '#runtime/actor-system'
 import type { ObjectReader } from '../queries/object-reader.ts'
@@ -43,7 +44,8 @@ export function createLiveReader({ system, reader, options, now }: DiagnosedClus
       return controller && event?.reason === 'FailedCreate' ? { controller, message: event.message ?? '' } : undefined
     },
     findFailedConnection: (container) =>
-      (system.snapshot(container)?.context as ContainerContext | undefined)?.failedConnection,
+      (system.snapshot(container)?.context as ContainerContext | undefined)?.failedConnection ??
+      (system.notes.get(FAILED_CONNECTION_TOPIC)?.get(container) as FailedConnection | undefined),
     findCrash: (container) => findProgramCrash(system, container),
     findPendingConnection(container) {
       const client = findAwaitedClient(system.snapshot(container)?.context as ContainerContext | undefined)

@@ -85,6 +85,10 @@ describe('the Kubernetes API', () => {
   test('serves @kubernetes/client-node', async () => {
     const cluster = await start('client-node')
     expect(readLines(cluster).sort()).toEqual(['MODIFIED é', 'list report', 'secrets 403'])
+    const unready = cluster.fork()
+    unready.faults.inject({ kind: 'crash', pods: 'pod/app' })
+    unready.runUntil(() => !unready.pod('app').ready)
+    expect(() => unready.kubectl('wait pod/app --for=condition=Ready --timeout=10ms')).toThrow(/by RBAC.*"secrets"/)
     expect(cluster.assumptions.map(({ feature }) => feature)).not.toContain('unsupported-call')
   })
 })

@@ -63,6 +63,7 @@ test('holds the events of a watch until a packet gets through', () => {
 test('a rejected watch is an HTTP error, and an expired one an ERROR event', () => {
   const fail = (code: number) =>
     route(`${MAPS}?watch=1`).on({ type: 'watch.failed', status: newFailureStatus(code, '', '') })
+  expect([403, 404].map((code) => fail(code).effectsOfType('note').length)).toEqual([1, 0])
   expect(listReceived(fail(403))).toMatchObject([{ status: 403 }])
   expect(listReceived(reply(fail(410), 'response'))).toMatchObject([
     { status: 200 },
