@@ -14,12 +14,12 @@ import {
   findDependencies,
   findServiceByHost,
   losesHost,
-  mayResolveWithoutService,
   mentionsHost,
 } from '#cluster-core/queries/dependencies'
 import { getId, getNamespace, getTemplatePod, selectsPod } from '#cluster-core/queries/pod-templates'
 import { listDeclaredWorkloads } from '#cluster-core/queries/settings'
 import type { Workload } from '#cluster-core/queries/workloads'
+import { isUnknownHost } from '#cluster-core/references/hosts'
 import { getNotRenderedReason } from '#manifests/applications'
 import { findCallFailure } from '#node/workload/dependencies/rules'
 import type { ResolvedDependency } from '#node/workload/dependencies/types'
@@ -64,18 +64,15 @@ export const mayBeProvided = ({ cluster, change }: Observation['before'], { meta
 const isKept = ({ change }: DeployedApplication, service: Service): boolean =>
   !change?.removed.some(({ object }) => getId(object) === getId(service))
 
-/** Whether no Service, pod, host alias, search domain or external host gives the client an address for the host. */
-function isUnknownHost(input: DeployedApplication, client: ApiObject, { host, service }: Dependency): boolean {
+/** A lookup would not show whether the host is missing, because a name with a dot might pass for an external host. */
+function isMissingFromInput(input: DeployedApplication, client: ApiObject, { host, service }: Dependency): boolean {
   const { cluster, change } = input
-  if (mayResolveWithoutService(getTemplatePod(client), host, cluster.options.externalHosts)) return false
-  // A lookup would not settle this, because a name with a dot might pass for an external host.
-  if (service === undefined) {
-    const kept = change?.base?.cluster.get('services').filter((each) => isKept(input, each)) ?? []
-    return findServiceByHost(host, client.metadata.namespace, kept) === undefined
-  }
-  const [label] = host.split('.')
-  if (label === service.metadata.name || !service.spec.selector || hasKnownFailure(input, service)) return false
-  return !cluster.get('pods').some((pod) => selectsPod(service, pod) && pod.spec.hostname === label)
+  const kept = change?.base?.cluster.get('services').filter((each) => isKept(input, each)) ?? []
+  return isUnknownHost(getTemplatePod(client), host, {
+    services: service ? [service] : kept,
+    otherHosts: cluster.options.externalHosts,
+    listPods: () => (service === undefined || hasKnownFailure(input, service) ? undefined : cluster.get('pods')),
+  })
 }
 
 /** The base is assumed to work, so a host that it uses in the Service's namespace may exist outside the input. */
@@ -96,7 +93,7 @@ function findMisspeltHost(
   dependency: Dependency,
 ): BadReference | undefined {
   const { host, address, origin, intended, isDefault } = dependency
-  if (!intended?.service || !isKept(input, intended.service) || !isUnknownHost(input, client, dependency))
+  if (!intended?.service || !isKept(input, intended.service) || !isMissingFromInput(input, client, dependency))
     return undefined
   const mayWork = isDefault || mayBeProvided(input, intended.service) || isUsedInBase(input, intended.service, host)
   const workload = getId(client)

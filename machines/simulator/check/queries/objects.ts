@@ -1,13 +1,14 @@
 /** Queries on workloads and their pods that the experiments share. */
 import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByKind } from '#api/schema/schema'
-import { matchesLabelSelector, matchesLabelSet, matchesNodeSelectorTerms } from '#api/selectors/selector'
+import { matchesLabelSet, matchesNodeSelectorTerms } from '#api/selectors/selector'
 import type { Cluster } from '#cluster/cluster'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
-import { getArguments, getPodSpec, listContainers } from '#cluster-core/queries/pod-templates'
+import { getArguments, getPodSpec, listContainers, selectsPod } from '#cluster-core/queries/pod-templates'
 import { declaresPort } from '#cluster-core/queries/ports'
 import { isReady } from '#cluster-core/queries/views'
 import { countReplicas, getContainerStatuses, getController, type Workload } from '#cluster-core/queries/workloads'
+import { isScaleTarget } from '#cluster-core/references/autoscalers'
 import { getNodesFromClusterDump } from '#cluster-core/topology/dump'
 import type { RequestFailure } from '#node/workload/network/types'
 import {
@@ -80,20 +81,13 @@ export const findDenyingPolicy = (cluster: ClusterView, { policies }: RequestFai
   cluster.get('netpol').find((policy) => policies?.includes(objectKey(policy)))
 
 export const listDisruptionBudgets = (cluster: ClusterView, pod: Pod): PodDisruptionBudget[] =>
-  cluster
-    .get('pdb', pod.metadata.namespace)
-    .filter(({ spec }) => spec?.selector && matchesLabelSelector(spec.selector, pod.metadata.labels))
+  cluster.get('pdb', pod.metadata.namespace).filter((budget) => selectsPod(budget, pod))
 
 export const formatRoundedSeconds = (ms: number): string =>
   ms < 10_000 ? formatSeconds(ms, 1) : formatSeconds(Math.round(ms / 1_000) * 1_000, 0)
 
 export const listAutoscalers = (cluster: ClusterView, { object }: Workload) =>
-  cluster
-    .get('hpa', object.metadata.namespace)
-    .filter(
-      ({ spec: { scaleTargetRef } }) =>
-        scaleTargetRef.kind === object.kind && scaleTargetRef.name === object.metadata.name,
-    )
+  cluster.get('hpa', object.metadata.namespace).filter((autoscaler) => isScaleTarget(autoscaler, object))
 
 /** The number of replicas that remain when the workload is idle. */
 export const getFewestReplicas = (cluster: ClusterView, workload: Workload): number =>

@@ -6,6 +6,7 @@ import { findMissingRequest } from '#cluster-core/diagnosis/autoscalers'
 import { getId, getPodSpec } from '#cluster-core/queries/pod-templates'
 import { getObjectCondition } from '#cluster-core/queries/views'
 import type { Workload } from '#cluster-core/queries/workloads'
+import { getScaleTargetId, isScaleTarget } from '#cluster-core/references/autoscalers'
 import type { core, Deployment, HorizontalPodAutoscaler } from '#protocol/objects'
 import { formatChanges } from '../observation/monitor.ts'
 import { isInitialDeployment, type Observation } from '../observation/observation.ts'
@@ -130,10 +131,8 @@ export const rolloutExceedsBudget = defineRule({
   patches: ({ field, allowed }) => [{ patch: { spec: { [field]: { rollingUpdate: { maxUnavailable: allowed } } } } }],
 })
 
-function findScaleTarget(cluster: ClusterView, { metadata, spec }: HorizontalPodAutoscaler): Workload | undefined {
-  const { kind, name } = spec.scaleTargetRef
-  return listWorkloads(cluster, `${kind}/${metadata.namespace}/${name}`)[0]
-}
+const findScaleTarget = (cluster: ClusterView, autoscaler: HorizontalPodAutoscaler): Workload | undefined =>
+  listWorkloads(cluster, getScaleTargetId(autoscaler))[0]
 
 export const inactiveAutoscaler = defineRule({
   id: 'inactive',
@@ -144,7 +143,7 @@ export const inactiveAutoscaler = defineRule({
     after.get('hpa').flatMap((autoscaler): Detection | [] => {
       const { kind, name } = autoscaler.spec.scaleTargetRef
       // Only its operator, which does not run, gives a custom resource its replicas.
-      if (listCustomObjects(after).map(getId).includes(`${kind}/${autoscaler.metadata.namespace}/${name}`)) return []
+      if (listCustomObjects(after).some((object) => isScaleTarget(autoscaler, object))) return []
       const target = findScaleTarget(after, autoscaler)
       // Missing metrics count only if resource requests are missing too. Otherwise the simulator may be the cause.
       const reasons = ['FailedGetScale', 'AmbiguousSelector', 'ScalingDisabled']

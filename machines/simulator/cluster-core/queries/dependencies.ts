@@ -2,7 +2,6 @@
 
 import { groupBy } from '#base/collections/group-by'
 import { getSchemePort, parseServiceUrl } from '#base/net/service-url'
-import { isListedHost } from '#protocol/external-hosts'
 import type { ApiObject, Pod, Service } from '#protocol/objects'
 import { type ConfigurationText, listConfiguration, mentionsPort } from './configuration.ts'
 import { isMisspeltHost } from './misspelt-hosts.ts'
@@ -56,13 +55,6 @@ export function findServiceByHost<T extends ApiObject>(host: string, from: strin
   return services.find(({ metadata: { name, namespace } }) =>
     names.some((each) => each === `${name}.${namespace}` || (each === name && namespace === from && path === host)),
   )
-}
-
-/** Whether the pod's host aliases, search domains or name servers, or an external host, may provide the host. */
-export function mayResolveWithoutService({ spec }: Pod, host: string, externalHosts: readonly string[]): boolean {
-  const { hostAliases = [], dnsConfig } = spec
-  if (dnsConfig?.searches?.length || dnsConfig?.nameservers?.length) return true
-  return isListedHost([...externalHosts, ...hostAliases.flatMap(({ hostnames = [] }) => hostnames)], host)
 }
 
 /** Infers the port of an address without one: from its scheme, a separate setting, or the versions of its Service. */

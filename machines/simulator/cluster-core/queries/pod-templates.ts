@@ -1,7 +1,16 @@
 /** Reads the pod template of a workload. */
 import { formatObjectId } from '#api/assumptions/assumption'
-import { matchesLabelSet } from '#api/selectors/selector'
-import type { ApiObject, CronJob, core, Deployment, Pod, Service } from '#protocol/objects'
+import { matchesLabelSelector } from '#api/selectors/selector'
+import type {
+  ApiObject,
+  CronJob,
+  core,
+  Deployment,
+  LabelSelector,
+  Pod,
+  PodDisruptionBudget,
+  Service,
+} from '#protocol/objects'
 import type { Workload } from './workloads.ts'
 
 /** Removes null fields, as the API server does. Helm templates often render an empty list or map as null. */
@@ -30,7 +39,11 @@ export const listContainers = ({ initContainers = [], containers }: core.PodSpec
 ]
 export const getArguments = ({ command = [], args = [] }: core.Container): string[] => [...command, ...args]
 
-export const selectsPod = ({ metadata, spec: { selector } }: Service, pod: Pod): boolean =>
-  selector !== undefined &&
-  metadata.namespace === pod.metadata.namespace &&
-  matchesLabelSet(selector, pod.metadata.labels)
+export function getPodSelector(owner: Service | PodDisruptionBudget): LabelSelector | undefined {
+  if (owner.kind === 'PodDisruptionBudget') return (owner as PodDisruptionBudget).spec?.selector
+  const { selector } = (owner as Service).spec
+  return selector && { matchLabels: selector }
+}
+
+export const selectsPod = (owner: Service | PodDisruptionBudget, { metadata }: Pod): boolean =>
+  owner.metadata.namespace === metadata.namespace && matchesLabelSelector(getPodSelector(owner), metadata.labels)

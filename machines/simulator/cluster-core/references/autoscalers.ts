@@ -1,5 +1,5 @@
 /** The rule for the target of a HorizontalPodAutoscaler. */
-import type { HorizontalPodAutoscaler } from '#protocol/objects'
+import type { ApiObject, HorizontalPodAutoscaler } from '#protocol/objects'
 import type { ObjectHistory } from '../queries/object-history.ts'
 import { getId } from '../queries/pod-templates.ts'
 import { formatAlternatives, listNeighbours, listPodTemplates, type ReferenceRule, TEMPLATE_RESOURCES } from './rule.ts'
@@ -7,18 +7,24 @@ import { listCustomHistory, mayOperatorCreate } from './suppliers.ts'
 
 const getGroup = (apiVersion: string): string | undefined => apiVersion.split('/').at(-2)
 
-function findTargetProblem(history: ObjectHistory, { metadata, spec }: HorizontalPodAutoscaler): string | undefined {
-  const { namespace } = metadata
-  const { apiVersion, kind, name } = spec.scaleTargetRef
-  const id = `${kind}/${namespace}/${name}`
+export const getScaleTargetId = ({ metadata, spec: { scaleTargetRef } }: HorizontalPodAutoscaler): string =>
+  `${scaleTargetRef.kind}/${metadata.namespace}/${scaleTargetRef.name}`
+
+/** Whether the object has the kind, namespace and name of the autoscaler's target. API groups are not compared. */
+export const isScaleTarget = (autoscaler: HorizontalPodAutoscaler, object: ApiObject): boolean =>
+  getId(object) === getScaleTargetId(autoscaler)
+
+function findTargetProblem(history: ObjectHistory, autoscaler: HorizontalPodAutoscaler): string | undefined {
+  const { namespace } = autoscaler.metadata
+  const { apiVersion, kind, name } = autoscaler.spec.scaleTargetRef
   const builtIn = TEMPLATE_RESOURCES.flatMap((resource) => history.find(resource, name, namespace) ?? [])
-  const targets = [...builtIn, ...listCustomHistory(history)].filter((object) => getId(object) === id)
+  const targets = [...builtIn, ...listCustomHistory(history)].filter((object) => isScaleTarget(autoscaler, object))
   if (targets.some((target) => !apiVersion || getGroup(target.apiVersion) === getGroup(apiVersion))) return undefined
   if (targets[0] !== undefined) return `that has the apiVersion ${targets[0].apiVersion}, and not ${apiVersion}`
   if (mayOperatorCreate(history, name, namespace)) return undefined
   const workloads = listPodTemplates(history).map(({ workload }) => workload)
   const candidates = listNeighbours(workloads, name, namespace).map(getId)
-  return `no such ${kind} ever existed ${formatAlternatives('workloads', id, candidates)}`
+  return `no such ${kind} ever existed ${formatAlternatives('workloads', getScaleTargetId(autoscaler), candidates)}`
 }
 
 export const scaleTarget: ReferenceRule = {

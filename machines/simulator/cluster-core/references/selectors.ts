@@ -1,6 +1,6 @@
 /** The rules for selectors that match no pod, or too many. */
 import { GATEWAYS } from '#addons/ingress/gateway-api'
-import { formatLabelSelector, isEmptyLabelSelector, matchesLabelSelector } from '#api/selectors/selector'
+import { formatLabelSelector, isEmptyLabelSelector } from '#api/selectors/selector'
 import { deepEqual } from '#base/collections/equality'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { findNearestName } from '#base/collections/nearest'
@@ -8,7 +8,7 @@ import { isHook } from '#manifests/hooks'
 import type { ApiObject, core, Deployment, LabelSelector, Pod, PodDisruptionBudget, Service } from '#protocol/objects'
 import { mentionsPort } from '../queries/configuration.ts'
 import type { ObjectHistory } from '../queries/object-history.ts'
-import { getArguments, getId, getTemplatePod, selectsPod } from '../queries/pod-templates.ts'
+import { getArguments, getId, getPodSelector, getTemplatePod, selectsPod } from '../queries/pod-templates.ts'
 import { getTargetPort, isMetricsPort, listWithoutTargetPort } from '../queries/ports.ts'
 import { getUserProfile } from '../queries/user-profile.ts'
 import {
@@ -37,11 +37,16 @@ const listPodVersions = memoizeByIdentity((history: ObjectHistory): readonly Pod
 const POD_NAME_LABEL = 'statefulset.kubernetes.io/pod-name'
 const POD_INDEX_LABEL = 'apps.kubernetes.io/pod-index'
 
-/** Returns the labels of the replica that a selector asks for, which a StatefulSet may not have created yet. */
-function getReplicaLabels({ workload, pod }: PodTemplate, { matchLabels = {} }: LabelSelector) {
-  if (workload.kind !== 'StatefulSet') return pod.metadata.labels
+/** Returns the replica that a selector asks for, which a StatefulSet may not have created yet. */
+function getWantedReplica({ workload, pod }: PodTemplate, { matchLabels = {} }: LabelSelector): Pod {
+  if (workload.kind !== 'StatefulSet') return pod
   const index = matchLabels[POD_INDEX_LABEL] ?? matchLabels[POD_NAME_LABEL]?.match(/\d+$/)?.[0] ?? '0'
-  return { ...pod.metadata.labels, [POD_INDEX_LABEL]: index, [POD_NAME_LABEL]: `${workload.metadata.name}-${index}` }
+  const labels = {
+    ...pod.metadata.labels,
+    [POD_INDEX_LABEL]: index,
+    [POD_NAME_LABEL]: `${workload.metadata.name}-${index}`,
+  }
+  return { ...pod, metadata: { ...pod.metadata, labels } }
 }
 
 /** Whether an operator, or a program with the permission, may create or label the pods. */
@@ -75,9 +80,7 @@ function isSpareBudget(
   const countMatches = (pod: Pod): number =>
     Object.entries(matchLabels).filter(([key, value]) => pod.metadata.labels?.[key] === value).length
   const mostMatches = Math.max(...pods.map(countMatches))
-  const budgets = listBudgets(history).filter((budget) => budget.metadata.namespace === metadata.namespace)
-  const isProtected = (pod: Pod): boolean =>
-    budgets.some(({ spec }) => matchesLabelSelector(spec?.selector, pod.metadata.labels))
+  const isProtected = (pod: Pod): boolean => listBudgets(history).some((budget) => selectsPod(budget, pod))
   return mostMatches > 0 && pods.filter((pod) => countMatches(pod) === mostMatches).every(isProtected)
 }
 
@@ -95,29 +98,20 @@ function describeNearestLabels(templates: readonly PodTemplate[], selector: Labe
   return `the pods of ${getId(template.workload)} have ${nearest || 'no labels'}`
 }
 
-function findSelectorProblem(history: ObjectHistory, from: ApiObject, selector: LabelSelector): string | undefined {
-  const { namespace } = from.metadata
-  const templates = listTemplatesIn(history, namespace)
+function findSelectorProblem(history: ObjectHistory, from: Service | PodDisruptionBudget, selector: LabelSelector) {
+  const templates = listTemplatesIn(history, from.metadata.namespace)
   // The last templates settle nearly every selector, without reading each version of each pod.
-  if (templates.some((each) => matchesLabelSelector(selector, getReplicaLabels(each, selector)))) return undefined
-  const matches = ({ metadata }: Pod): boolean =>
-    metadata.namespace === namespace && matchesLabelSelector(selector, metadata.labels)
-  if (listPodVersions(history).some(matches)) return undefined
+  if (templates.some((each) => selectsPod(from, getWantedReplica(each, selector)))) return undefined
+  if (listPodVersions(history).some((pod) => selectsPod(from, pod))) return undefined
   if (mayGetPods(history, from, selector) || isSpareBudget(history, from, selector)) return undefined
   return `no pod or pod template in its namespace ever matched (${describeNearestLabels(templates, selector)})`
 }
 
 export const podSelector: ReferenceRule = {
   resolve(history) {
-    const selectors: { readonly from: ApiObject; readonly selector: LabelSelector }[] = [
-      ...listServicesWithSelector(history).map((from) => ({
-        from,
-        selector: { matchLabels: { ...from.spec.selector } },
-      })),
-      ...listBudgets(history).map((from) => ({ from, selector: from.spec?.selector ?? {} })),
-    ]
     // Monitoring charts add Services to kube-system for the pods of the platform.
-    return selectors
+    return [...listServicesWithSelector(history), ...listBudgets(history)]
+      .map((from) => ({ from, selector: getPodSelector(from) ?? {} }))
       .filter(({ from, selector }) => from.metadata.namespace !== 'kube-system' && !isEmptyLabelSelector(selector))
       .map(({ from, selector }) => ({
         from,
@@ -163,7 +157,7 @@ function listExtraBackends(history: ObjectHistory, service: Service, options: Re
       return {
         from: service,
         claim: `also sends requests to port ${targetPort} of ${getId(workload)}`,
-        problem: `that does not declare the port, as ${getId(server.workload)} does`,
+        problem: `that workload does not declare the port, unlike ${getId(server.workload)}`,
       }
     })
   })

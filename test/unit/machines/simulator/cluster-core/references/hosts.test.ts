@@ -11,6 +11,7 @@ import {
   workload,
 } from './fixtures.ts'
 
+const labels = { app: 'db' }
 const SERVICES = [
   service('db', { ports: [{ port: 5432 }] }),
   service('peers', { clusterIP: 'None' }),
@@ -19,13 +20,22 @@ const SERVICES = [
 ]
 
 function client(variable: string, pod = {}) {
-  const [name, value] = variable.split('=')
+  const [name, value] = variable.split(/=(.*)/s)
   return workload('web', { kind: 'StatefulSet', container: { env: [{ name, value }] }, pod })
 }
 
 test.each([
   'DB_HOST=bd',
   'PGHOST=bd',
+  'DB_HOST=bd\n',
+  'DB_HOST_NAME=bd',
+  'MONGO_HOSTNAME=bd',
+  'DB=user=shop host=bd dbname=shop',
+  'ConnectionStrings__Shop=Server=bd;Database=shop',
+  'DB=postgres://u:a/b@bd/shop',
+  'DB_DSN=u:p@tcp(bd:3306)/shop',
+  'DB=nats://u:p@bd,nats://u:p@db',
+  'API=dns:///api:9000',
   'DB_SERVER=bd',
   'DB_HOST=cache',
   'DB=postgres://u:p@bd/shop',
@@ -46,6 +56,13 @@ test.each([
 
 test.each([
   'DB_HOST=db',
+  'DB=postgres://u:p@ss!word@db/shop',
+  'DB=postgres://u:12/ab@db/shop',
+  'DB_DSN=u:1234!@tcp(db:5432)/shop',
+  'API=http://db/users/a@b',
+  'DB=Server=db;Database=shop',
+  'TAGS=env=prod host=a',
+  'SHARD_URL=http://shard-%d',
   'DB_HOST=cache.other',
   'DB_ADDR=db.default.svc.cluster.local.:5432',
   'DB_ADDR=web-0.peers:1',
@@ -96,6 +113,18 @@ test.each<Case>([
   ['an HTTPRoute', false, [object(GATEWAY_API, 'HTTPRoute', 'a', { spec: { hostnames: ['db-rw'] } })]],
 ])('a host with %s is broken: %s', (_, isBroken, objects) => {
   expect(describeBroken(clusterHost, [client('DB_HOST=db-rw'), ...objects]) !== '').toBe(isBroken)
+})
+
+test.each<Case>([
+  ['no selected workload', false, [workload('sql')]],
+  ['a StatefulSet that may grow', false, [workload('pg', { labels, kind: 'StatefulSet' }), workload('a', { labels })]],
+  ['another StatefulSet', true, [workload('sql', { labels, kind: 'StatefulSet' })]],
+  ['a Deployment', true, [workload('pg', { labels })]],
+  ['a hostname', false, [workload('sql', { labels, pod: { hostname: 'pg-12' } })]],
+  ['an operator', false, [workload('sql', { labels }), database('pg')]],
+])('the host of a pod with %s is broken: %s', (_, isBroken, objects) => {
+  const all = [client('DB_HOST=pg-12.peers'), service('peers', { clusterIP: 'None', selector: labels }), ...objects]
+  expect(describeBroken(clusterHost, all).includes('default/peers selects no pod with that hostname')).toBe(isBroken)
 })
 
 test('an external host resolves', () => {

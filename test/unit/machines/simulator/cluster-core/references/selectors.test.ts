@@ -129,7 +129,7 @@ test('a profile decides whether the other workload serves the port', () => {
       images: [{ image: 'worker', serves: [{ port: 9000 }] }],
     }),
   ).toBe(
-    'also sends requests to port 8080 of Deployment/default/worker, but that does not declare the port, as Deployment/default/web does',
+    'also sends requests to port 8080 of Deployment/default/worker, but that workload does not declare the port, unlike Deployment/default/web',
   )
 })
 
