@@ -30,7 +30,7 @@ export interface LoadedInputFiles extends ManifestInput {
 export interface LoadedScenario
   extends Scenario,
     Omit<DeclaredTest, 'scenario'>,
-    Partial<Pick<PathScenario, 'createSystemUnderTest' | 'plannedCoverage'>> {
+    Partial<Pick<PathScenario, 'createSystemUnderTest' | 'plannedCoverage' | 'finishPath'>> {
   /** The file that defines the scenario. Empty for the default scenarios of `--operator`. */
   readonly file: string
   /** Whether the file imports vitest or `node:test`. The CLI skips the hooks and ordinary tests of such a file. */

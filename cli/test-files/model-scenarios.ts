@@ -5,7 +5,14 @@ import type { Cluster } from '#cluster/cluster'
 import { mergeWarningLevels } from '#cluster/options/warnings'
 import { UsageError } from '#runtime/options/usage-error'
 import { inspectTask, isPromiseLike, runTaskSync, toTaskFunction } from '#testing/engine/task'
-import { createRequirement, type Warning } from '#testing/engine/verdict'
+import {
+  createRequirement,
+  createRunResult,
+  judge,
+  type Requirement,
+  type RunResult,
+  type Warning,
+} from '#testing/engine/verdict'
 import type { ModelCoverage } from '#testing/graph/coverage'
 import { formatPath } from '#testing/model/path'
 import { forkAfterSetup } from '#testing/model/path-faults'
@@ -27,6 +34,8 @@ export interface PathScenario extends Scenario {
   readonly createSystemUnderTest: SystemUnderTestFactory
   /** The states and transitions that all of the model's paths cover if they pass. Set only on the first path. */
   readonly plannedCoverage?: ModelCoverage
+  /** Records the runs of the path. Once every path has finished, returns the references that resolved on none. */
+  readonly finishPath: (results: readonly RunResult[]) => readonly Warning[]
 }
 
 export const isModel = (value: unknown): value is ModelTest<AnyStateMachine, unknown> =>
@@ -39,12 +48,17 @@ export function listPathScenarios<M extends AnyStateMachine, S>(model: ModelTest
   if (test.overlap)
     throw new UsageError('overlap needs virtual time, but an operator runs in real time. Remove the option.')
   const cluster = runTaskSync(inspectTask(forkAfterSetup(test, 'operator'), rejectPromise))
+  const resultsByPath = new Map<number, readonly RunResult[]>()
   return paths.map((path, i) => ({
     name: `${test.machine.id}: ${formatPath(path)}`,
     options: cluster.options,
     body: () => undefined,
     warnings: test.warnings,
     ...(i === 0 && { plannedCoverage: coverage }),
+    finishPath(results) {
+      resultsByPath.set(i, results)
+      return resultsByPath.size === paths.length ? judgeDeferredRequirements([...resultsByPath.values()].flat()) : []
+    },
     createSystemUnderTest(prepare, ignoredFields) {
       const setup = (): unknown => {
         const system = test.setup()
@@ -84,7 +98,17 @@ function addWarnings<O extends PathOutcome>(outcome: O, ofModel: readonly Warnin
     result: {
       ...result,
       warnings: [...result.warnings, ...ofModel],
-      requirements: [...result.requirements, ...requirements],
+      requirements: [...result.requirements.filter((each) => !isBrokenReference(each)), ...requirements],
+      deferredRequirements: result.requirements.filter(isBrokenReference),
     },
   }
+}
+
+const isBrokenReference = ({ unmet }: Requirement): boolean =>
+  unmet?.outcome === 'warning' && unmet.diagnostic.id.startsWith('broken-reference:')
+
+function judgeDeferredRequirements(results: readonly RunResult[]): readonly Warning[] {
+  const deferred = results.flatMap(({ deferredRequirements = [] }) => deferredRequirements)
+  const met = results.flatMap(({ requirements }) => requirements).filter(({ unmet }) => unmet === undefined)
+  return judge([createRunResult({ requirements: [...deferred, ...met] })]).warnings
 }

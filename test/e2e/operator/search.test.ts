@@ -246,6 +246,27 @@ describe('a search', { timeout: 600_000 }, () => {
     })
     expect(search(path as Scenario, getCommand('bug')).failures).toMatchObject([{ faults: [{ resource: 'secrets' }] }])
   })
+
+  test('reports a broken reference of a model', async () => {
+    const paths = listPathScenarios({
+      machine: createMachine({ initial: 'absent', states: { absent: { on: { create: 'ready' } }, ready: {} } }),
+      setup: () => reader.fork(),
+      events: {
+        create(cluster: Cluster) {
+          cluster.apply(WIDGET as never)
+          cluster.kubectl('create ingress shop --rule=shop.example.com/=web:80')
+        },
+      },
+      states: { absent: (cluster: Cluster) => !cluster.exists('widgets', 'a'), ready: isReady },
+      warnings: { 'broken-reference': 'fail' },
+    })
+    const operator = parseOperatorSettings({ requeueTime: '700ms' })
+    const strategy = { kind: 'systematic', options: { budget: 1 }, operator } as const
+    const assertPaths = async () => {
+      for (const path of paths) await assertOperator({ file: '', ...path, operatorCommand: getCommand() }, strategy)
+    }
+    await expect(assertPaths()).rejects.toThrow('makes broken-reference:Ingress/default/shop fail')
+  })
 })
 
 describe("an operator's timers and clock", { timeout: 600_000 }, () => {

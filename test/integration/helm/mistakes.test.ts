@@ -8,6 +8,7 @@ import { createTempDirectory } from '#test/support/cli'
 import { useHelm } from '#test/support/helm'
 import { explainVerdict } from '#testing/engine/explain'
 import { runTest } from '#testing/engine/run'
+import { judge } from '#testing/engine/verdict'
 
 const booted = createCluster({ nodes: 1 })
 const directory = createTempDirectory()
@@ -100,6 +101,15 @@ describe('with Helm 4', () => {
     cluster.helm(`install app ${writeChart(createHook('test', 'curlimages/curl', ['sh', '-c', script]))}`)
     expect(cluster.helm.attempt('test app').warnings).toEqual([expect.stringContaining(warning)])
     expect(cluster.clock.checkedWaits).toBe(checks)
+  })
+
+  test('a broken reference is reported after its release was uninstalled', () => {
+    const spec = { selector: { app: 'wbe' }, ports: [{ port: 80 }] }
+    const { result } = runTest(booted.fork(), ({ cluster: { helm } }) => {
+      helm(`install app ${writeChart({ apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec })}`)
+      helm('uninstall app --wait')
+    })
+    expect(judge([result]).warnings.map(({ id }) => id)).toContain('broken-reference:Service/default/web')
   })
 
   test('a release without objects or tests checks nothing, and is not ready', () => {

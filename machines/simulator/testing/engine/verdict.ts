@@ -129,6 +129,8 @@ export interface RunResult {
   /** The run's option `warnings`, which `judge` applies. */
   readonly warningLevels?: WarningLevels | undefined
   readonly requirements: readonly Requirement[]
+  /** The unmet requirements that `judge` leaves out, because another test has the other paths of the same model. */
+  readonly deferredRequirements?: readonly Requirement[]
   /** The number of `always`, `eventually` and `sometimes` conditions. */
   readonly conditions: number
   /** The other sorts of check, such as `waits` and `assertions`. */

@@ -1,10 +1,13 @@
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
+import { listPathScenarios } from '#cli/test-files/model-scenarios'
+import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { runModel } from '#machines/testing'
 import { runTest } from '#testing/engine/run'
 import type { RunOptions } from '#testing/engine/run-options'
-import { judge, type Verdict } from '#testing/engine/verdict'
+import { runTaskSync } from '#testing/engine/task'
+import { addWarnings, judge, type Verdict } from '#testing/engine/verdict'
 import type { RunScenarioOptions } from '#testing/scenario/scenario'
 import { deployed, runBody } from '../fixtures.ts'
 
@@ -57,6 +60,39 @@ test('a deleted target counts after etcd has compacted it away', () => {
   expect(verdict).toMatchObject({ status: 'passed', warnings: [] })
 })
 
+test('hours after everything was deleted, only the reference that never resolved is reported', () => {
+  const verdict = runBody((s) => {
+    const create = [EXPOSE, ROUTE, 'create secret generic db --from-literal URL=postgres://db/shop']
+    for (const command of [...create, 'set env deployment/web --from secret/db', 'delete service web'])
+      s.kubectl(command)
+    s.run('1h')
+    s.kubectl('delete deployments,ingresses,secrets --all')
+    const { revision, reader } = s.cluster
+    s.run('3h')
+    s.assert.ok(Number(reader.store?.compactRevision) >= revision)
+  })
+  expect(verdict).toMatchObject({ status: 'passed', warnings: [{ id: 'broken-reference:Deployment/default/web' }] })
+})
+
+test('the warning of an optional host says how to turn it off', () => {
+  const commands = ['set env deployment/web AI_URL=http://ai:5001/']
+  const id = 'broken-reference:Deployment/default/web'
+  const advice = "If the program works without the host, set this warning's ID to 'off' in the option warnings."
+  expect(play(commands).warnings).toMatchObject([{ id, message: expect.stringContaining(advice) }])
+  expect(play(commands, { warnings: { [id]: 'off' } }).warnings).toEqual([])
+})
+
+test.each([
+  ['a dump are not checked', [{ apiVersion: 'v1', kind: 'Node', metadata: { name: 'a' } }], [WARNING]],
+  ['another cluster are checked', [], ['broken-reference:Service/default/old', WARNING]],
+])('the initial objects of %s', (_, nodes, expected) => {
+  const spec = { selector: { app: 'old' }, ports: [{ port: 80 }] }
+  const service = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'old', namespace: 'default' }, spec }
+  const list = { apiVersion: 'v1', kind: 'List', metadata: { name: '' }, items: [...nodes, service] }
+  const cluster = createCluster({ nodes: nodes.length, objects: [list] })
+  expect(listIds(play([ROUTE], { cluster }))).toEqual(expected)
+})
+
 test('a failed test has the warning too', () => {
   expect(play([ROUTE, 'get service web'])).toMatchObject({ status: 'failed', warnings: [{ id: WARNING }] })
 })
@@ -89,20 +125,27 @@ test.each([
 ])('the warnings of a model in which %s', async (_, command, expected) => {
   const routed = deployed.fork()
   routed.kubectl(ROUTE)
-  const verdict = await runModel({
+  const model = {
     machine: createMachine({
       initial: 'routed',
       states: { routed: { on: { remove: 'removed', expose: 'exposed' } }, removed: {}, exposed: {} },
     }),
     setup: () => routed.fork(),
-    events: { remove: (c) => c.kubectl('delete ingress shop'), expose: (c) => c.kubectl(command) },
+    events: { remove: (c: Cluster) => c.kubectl('delete ingress shop'), expose: (c: Cluster) => c.kubectl(command) },
     states: {
-      routed: (c) => c.exists('ingress', 'shop'),
-      removed: (c) => !c.exists('ingress', 'shop'),
-      exposed: (c) => c.get('services', 'default').length === 2,
+      routed: (c: Cluster) => c.exists('ingress', 'shop'),
+      removed: (c: Cluster) => !c.exists('ingress', 'shop'),
+      exposed: (c: Cluster) => c.get('services', 'default').length === 2,
     },
-    stableFor: '1s',
+    stableFor: 1_000,
     lookAhead: 0,
+  }
+  expect(listIds(await runModel(model))).toEqual(expected)
+
+  // With an operator, each path is a test of its own, and the last one has the warning.
+  const idsByPath = listPathScenarios(model).map((path) => {
+    const { result } = runTaskSync(path.createSystemUnderTest(() => undefined).run({}))
+    return listIds(addWarnings(judge([result]), path.finishPath([result]), undefined))
   })
-  expect(listIds(verdict)).toEqual(expected)
+  expect(idsByPath).toEqual([[], [], expected])
 })
