@@ -7,21 +7,22 @@ const BUILT_IN_NAMES: Readonly<Record<string, RegExp>> = {
   ClusterRole: /^(admin|cluster-admin|edit|view|flannel|fluent-bit)$/,
   ClusterRoleBinding: /^(cluster-admin|flannel|fluent-bit)$/,
   ConfigMap: /^kube-root-ca\.crt$/,
+  CSIDriver: /^(ebs\.csi\.aws\.com|pd\.csi\.storage\.gke\.io|disk\.csi\.azure\.com)$/,
   FlowSchema:
     /^(catch-all|endpoint-controller|exempt|global-default|kube-.*|probes|service-accounts|system-.*|workload-.*)$/,
   Namespace: /^kube-(node-lease|public|system)$/,
-  Node: /^(cp|node)-\d+$/,
+  Node: /^(cp|node|kwok-node)-\d+$/,
   PriorityClass: /^system-/,
   PriorityLevelConfiguration: /^(catch-all|exempt|global-default|leader-election|node-high|system|workload-.*)$/,
-  StorageClass: /^standard$/,
+  StorageClass: /^(standard|gp2|(standard|premium)-rwo|managed-(csi|premium|csi-premium))$/,
 }
 /** The components that run in `kube-system`, and the objects that are named after them. */
 const SYSTEM_COMPONENT =
-  /^(coredns|etcd-cp|extension-apiserver|fluent-bit|kube-(apiserver|controller-manager|dns|flannel|proxy|scheduler))\b/
+  /^(calico-node|cloud-controller-manager|coredns|etcd-cp|extension-apiserver|fluent-bit|kube-(apiserver|controller-manager|dns|flannel|proxy|scheduler))\b/
 /** The ServiceAccounts of kube-controller-manager. */
 const CONTROLLER_ACCOUNT = /-(autoscaler|binder|cleaner|collector|controller|publisher|signer)$/
 /** These are named after another object, or after a component. */
-const DERIVED_KINDS = new Set(['CSINode', 'Event', 'Lease'])
+const DERIVED_KINDS = new Set(['CSINode', 'Event', 'IPAMBlock', 'Lease'])
 /** The words of these names recur in labels, containers, images and the names of database users. */
 const APPLICATION_KINDS = new Set(['CronJob', 'DaemonSet', 'Deployment', 'Job', 'Pod', 'ServiceAccount', 'StatefulSet'])
 /** What a rejected object has as its name may be a misplaced `KEY=VALUE`. */

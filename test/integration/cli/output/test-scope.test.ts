@@ -94,8 +94,13 @@ test.each(['default', 'kube-system'])(
   },
 )
 
-test('the names of a new cluster exempt nothing', () => {
-  const objects = new ObjectRecorder(createCluster({ nodes: 1, systemPods: true })).takeWrites()
+test.each([
+  { cloud: 'aws' },
+  { cloud: 'gcp', cni: 'flannel' },
+  { cloud: 'azure' },
+  { cni: 'calico', logging: true, metricsServer: true, fakeNodes: 1 },
+] as const)('the names of a new cluster with %j exempt nothing', (options) => {
+  const objects = new ObjectRecorder(createCluster({ nodes: 1, systemPods: true, ...options })).takeWrites()
   const exempt = objects.filter(({ object }) => object && listPublicNames(object).some((name) => name !== 'default'))
   expect(objects.length).toBeGreaterThan(100)
   expect(exempt.map(({ key }) => key)).toEqual([])
