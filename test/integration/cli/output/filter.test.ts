@@ -157,7 +157,7 @@ test.each([
 test('no output of a check has a Secret value that a probe prints', async () => {
   const probe = { exec: { command: ['sh', '-c', 'echo "login with $PASSWORD failed"; exit 1'] } }
   const pod = toPod({ command: ['sleep', '9999'], envFrom: [{ secretRef: { name: 'db' } }], readinessProbe: probe })
-  const input = writeManifests('leak.yaml', toSecret({ PASSWORD: 'canary<&>value' }), pod)
+  const input = writeManifests('leak.yaml', toSecret({ PASSWORD: 'hunter2<&>value' }), pod)
   const flags = ['report', 'sarif', 'junit']
   const outputs = flags.flatMap((flag) => [`--${flag}`, join(directory, flag)])
   const { out } = await runCliCommand(checkCommand(), input, '--nodes=1', '--experiment=deploy', '--json', ...outputs)
@@ -165,7 +165,7 @@ test('no output of a check has a Secret value that a probe prints', async () => 
   const payload = /type="application\/gzip">([^<]+)/.exec(files[0] ?? '')?.[1] ?? ''
   for (const text of [out, ...files, gunzipSync(Buffer.from(payload, 'base64')).toString()]) {
     expect(/login with (<|&lt;)redacted/.test(text)).toBe(true)
-    expect(text.includes('canary')).toBe(false)
+    expect(text.includes('hunter2')).toBe(false)
   }
 })
 
