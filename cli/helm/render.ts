@@ -6,6 +6,7 @@ import { basename, join, relative, resolve, sep } from 'node:path'
 import { isMap, isSeq, LineCounter, parseDocument } from 'yaml'
 import type { ApiProfile } from '#api/schema/schema'
 import { getGitVersion } from '#api/versions/releases'
+import { listFileCredentials, redactHelmLine } from '#cluster/helm/credentials'
 import type { ManifestText } from '#manifests/manifests'
 import { getYamlNodeOffset, getYamlString } from '#manifests/problems'
 import { type FolderListing, isFile, isInside, listFolder } from '../common/confine.ts'
@@ -13,6 +14,7 @@ import { readDecodedFile } from '../common/encoding.ts'
 import { InvalidInputError } from '../common/errors.ts'
 import { noteInputFiles } from '../common/input-files.ts'
 import { type InputPermissions, runTool, withTemporaryFolder } from '../common/run-tool.ts'
+import { getOutputRedactor } from '../output/filter.ts'
 import { reportSkipped } from '../output/skipped-files.ts'
 import { listServedApis, reportTemplateCapabilities } from './capabilities.ts'
 import { hasExternalSchemaReference } from './chart-schemas.ts'
@@ -86,6 +88,9 @@ export function renderChart(
     ...(schema === undefined ? [] : ['--skip-schema-validation']),
     ...setString.map((value) => `--set-string=${value}`),
   ]
+  // A chart is rendered again only to try made-up values.
+  const secretValues = quiet ? [] : listGivenCredentials(options.values ?? [], [...(options.set ?? []), ...setString])
+  for (const value of secretValues) getOutputRedactor().learnValue(value)
   const run = (location: string) => {
     const { renderedCharts, values = [], set, namespace, release = getReleaseName(chart), isUpgrade } = options
     const names = files.map((file) => relative(chart, file))
@@ -93,7 +98,7 @@ export function renderChart(
     const key = JSON.stringify([names, digests, set, flags, namespace, release, isUpgrade, options.apiVersions])
     const output = renderedCharts?.get(key) ?? runHelmTemplate(chart, flags, location, profile, options)
     renderedCharts?.set(key, output)
-    return splitOutput(chart, output)
+    return splitOutput(chart, output, secretValues)
   }
   return withSafeChart(chart, listing, run, { quiet })
 }
@@ -114,6 +119,15 @@ function adviseOnUnsafePath(chart: string, path: string): string {
   if (path === ignoreFile) return advice
   const rule = `/${relative(chart, path).replaceAll(sep, '/')}`
   return `${advice} If the release does not need it, add the line "${rule}" to ${ignoreFile}.`
+}
+
+function listGivenCredentials(valuesFiles: readonly string[], assignments: readonly string[]): string[] {
+  // Helm reports a missing or invalid file, and a pipe can be read only once.
+  const texts = valuesFiles.filter(isFile).map(readDecodedFile)
+  return [
+    ...texts.flatMap(listFileCredentials),
+    ...redactHelmLine(assignments.map((each) => `--set=${each}`)).credentials,
+  ]
 }
 
 /** Calls `run` with the chart's path, or with that of a copy without the unsafe links, because Helm follows every link. */
@@ -179,13 +193,17 @@ function runHelmTemplate(
   )
 }
 
-function splitOutput(chart: string, output: string): readonly ManifestText[] {
+function splitOutput(chart: string, output: string, secretValues: readonly string[]): readonly ManifestText[] {
   let template = ''
   return output.split(/^---[ \t\r]*$/m).map((text) => {
     // Of the documents in a `crds/` file, only the first has a `# Source` comment, so the last one seen is kept.
     template = /^# Source: [^/\n]+\/(.+)$/m.exec(text)?.[1] ?? template
     const { file, line } = locateTemplate(chart, template, text)
-    return { text, file, rendered: { renderedBy: 'helm', chart, line } }
+    return {
+      text,
+      file,
+      rendered: { renderedBy: 'helm', chart, line, ...(secretValues.length > 0 && { secretValues }) },
+    }
   })
 }
 

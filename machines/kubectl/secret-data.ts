@@ -168,7 +168,11 @@ function listMisplacedData(invocation: Invocation): string[] {
 
 /** Returns the data in a command's arguments, files, stdin and objects, as Secrets without names. */
 export function listSentSecrets(command: KubectlCommand): ApiObject[] {
-  if (command.command === 'apply') return command.objects.flatMap(({ object }) => listManifestSecrets(object))
+  if (command.command === 'apply')
+    return [
+      ...command.objects.flatMap(({ object }) => listManifestSecrets(object)),
+      ...listBodySecrets(command.secretValues),
+    ]
   if (command.command !== 'line') return []
   const invocation = parseInnermostLine(command.argv)
   const misplaced = listMisplacedData(invocation).map((text) => toSecret('stringData', 'value', text))

@@ -43,6 +43,8 @@ export const formatCommandLine = (argv: readonly string[]): string => joinShellW
 export interface ApplyFlow {
   readonly command: 'apply'
   readonly objects: readonly ManifestObject[]
+  /** The credentials among the Helm values that the objects were rendered with. A replay redacts them. */
+  readonly secretValues?: readonly string[]
   /** The flags of a command line. Without them, conflicts are forced, and the server's warnings are not asked for. */
   readonly flags?: { readonly forceConflicts: boolean; readonly dryRun: string; readonly output?: string }
 }

@@ -363,7 +363,9 @@ function* applyObjects(
       object,
       ...(exceedsAnnotationLimit({ resource, object }) && { serverSide: true }),
     }))
-    const result = yield* runCommand(cluster, { command: 'apply', objects }, within)
+    const secretValues = [...new Set(pending.flatMap(({ source }) => source?.secretValues ?? []))]
+    const command = { command: 'apply', objects, ...(secretValues.length > 0 && { secretValues }) } as const
+    const result = yield* runCommand(cluster, command, within)
     if (result.exitCode === 0) return yield* reportGeneratedSecrets(cluster, manifests)
     // A test may have completed a stability window before the first attempt was sent.
     deadlineMs ??= cluster.now + WEBHOOK_TIMEOUT_MS

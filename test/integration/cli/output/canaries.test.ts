@@ -10,6 +10,7 @@ import { runCommand } from '#cli/commands/run'
 import { testCommand } from '#cli/commands/test'
 import { whyCommand } from '#cli/commands/why'
 import { createCluster } from '#cli/library/index'
+import { loadManifests, loadProgram } from '#cli/library/node'
 import { resetFilter } from '#cli/output/filter'
 import { LiveSession } from '#cluster/live-session'
 import { SecretRedactor } from '#inspection/redact'
@@ -31,7 +32,7 @@ function write(name: string, content: string): string {
 }
 
 /** The probe prints the credentials, so they are in Events, failures and explanations. */
-const toManifests = (values: string): string => `
+const TEMPLATE = `
 apiVersion: v1
 kind: Secret
 metadata: { name: db }
@@ -49,14 +50,11 @@ spec:
       image: busybox
       command: [sh, -c, 'echo $LOG; sleep 9999']
       envFrom: [{ secretRef: { name: db } }, { secretRef: { name: login, optional: true } }]
-      env: [{ name: URL, value: 'postgres://me:${toCanary('url')}@db' }, { name: VALUES, value: '${values}' }]
+      env: [{ name: URL, value: 'postgres://me:${toCanary('url')}@db' }, { name: VALUES, value: '{{ range .Values.a }}{{ .token }} {{ end }}{{ (first .Values.env).value }}' }]
       readinessProbe: { exec: { command: [sh, -c, 'echo $DATA $TEXT $KUBECTL $URL $VALUES; exit 1'] } }
 `
 const chart = dirname(write('chart/Chart.yaml', 'apiVersion: v2\nname: app\nversion: 1.0.0\n'))
-write(
-  'chart/templates/all.yaml',
-  toManifests('{{ range .Values.a }}{{ .token }} {{ end }}{{ (first .Values.env).value }}'),
-)
+write('chart/templates/all.yaml', TEMPLATE)
 const create = `create secret generic login --from-literal=KUBECTL=${toCanary('kubectl')}`
 const install = [
   ...['install', 'app', chart, '--wait', '--timeout=15s'],
@@ -120,9 +118,30 @@ async function collectCommandOutputs(): Promise<Record<string, string>> {
   await run('replay', replayCommand(), [recording], ['report'])
   await run('why', whyCommand(), ['pod/web', recording])
   await run('draw', drawCommand(), [recording, '--sequence', '--object=pod/web', '--format=svg'])
-  const manifests = write('app.yaml', toManifests('none'))
-  await run('check', checkCommand(), [manifests, '--nodes=1', '--experiment=deploy'], [...reports, 'sarif'])
+  const manifests = [chart, '--nodes=1', ...install.filter((arg) => /^--(set|values)=/.test(arg))]
+  const rendered = await run('run a chart', runCommand(), [...manifests, '--json'], reports)
+  await run('replay a chart', replayCommand(), [write('chart.json', JSON.parse(rendered).token)], ['report'])
+  await run('check', checkCommand(), [...manifests, '--experiment=deploy'], [...reports, 'sarif'])
   return outputs
+}
+
+async function collectProgramOutputs(): Promise<Record<string, string>> {
+  const program = await loadProgram(write('program.mjs', 'console.log(process.env.LOG); setInterval(() => {}, 9999)'))
+  // The chart is rendered before the test begins.
+  const manifests = await loadManifests(chart, { set: [`a.set.token=${toCanary('set')},env[0].value=a`] })
+  const logs = scenario(
+    'logs',
+    { nodes: 1, images: [{ image: 'app', program }] },
+    ({ apply, kubectl, run, assert }) => {
+      apply(manifests)
+      kubectl('create deployment app --image=app')
+      kubectl('set env deployment/app --from=secret/db')
+      run('15s')
+      assert(false, kubectl('get events'))
+    },
+  )
+  const [failure] = runScenario(logs).failures
+  return { program: String(failure?.programActivity), loadManifests: String(failure?.message) }
 }
 
 function collectLibraryOutputs(): Record<string, string> {
@@ -146,7 +165,7 @@ function collectLibraryOutputs(): Record<string, string> {
 }
 
 async function findLeaks(): Promise<Record<string, string[]>> {
-  const outputs = { ...(await collectCommandOutputs()), ...collectLibraryOutputs() }
+  const outputs = { ...(await collectCommandOutputs()), ...(await collectProgramOutputs()), ...collectLibraryOutputs() }
   return Object.fromEntries(Object.entries(outputs).map(([name, text]) => [name, findCanaries(text)]))
 }
 
@@ -161,5 +180,7 @@ test('without the redactor, every output has a credential, and every credential 
   vi.spyOn(SecretRedactor.prototype, 'findSecrets').mockReturnValue([])
   const leaks = await findLeaks()
   expect(Object.entries(leaks).filter(([, inputs]) => inputs.length === 0)).toEqual([])
+  for (const output of ['check --report', 'replay a chart --report', 'loadManifests'])
+    expect(leaks[output], output).toContain('set')
   for (const output of ['run', 'test', 'replay --report', 'live']) expect(leaks[output], output).toEqual(INPUTS)
 })

@@ -27,6 +27,11 @@ test.each(['true-4417', 'falsehood', 'default-4417', 'RunningMan', '4417'])('the
 
 test.each([
   ['postgres://me:p@ss@db/a@b', 'postgres://me:<redacted>@db/a@b'],
+  ['postgres://me:hunter…', 'postgres://me:<redacted>…'],
+  ['postgres://me:1234@d…', 'postgres://me:<redacted>@d…'],
+  ['eyJhbGci.eyJzdWIi…', '<redacted>…'],
+  ['jdbc:mysql://db/a?user=me&password=abc&ssl=1', 'jdbc:mysql://db/a?user=me&password=<redacted>&ssl=1'],
+  ['http://web:80… http://web:8080?to=me@example.com mysql://db?password=$(A)', undefined],
   ['redis://:x@cache', 'redis://:<redacted>@cache'],
   ['postgres://me:$(PASSWORD)@db', undefined],
   ['postgres://me:$PASSWORD@db', undefined],
