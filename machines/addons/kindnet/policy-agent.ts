@@ -28,7 +28,7 @@ import { listStaleNodes } from './stale-nodes.ts'
 
 interface PolicyAgentContext extends PolicyAgentInput {
   readonly table: Partial<NetworkPolicyTable>
-  /** The nodes that get the table with the next batch. */
+  /** The nodes that have yet to be sent the table. */
   readonly staleNodes: readonly string[]
 }
 type Events = ProtocolEvent<PolicyAgentProtocol> | MessageLostEvent
@@ -64,7 +64,6 @@ function updateTable(context: PolicyAgentContext, event: InformerCacheChanged): 
 
 export const policyAgentMachine = setup({
   types: { context: {} as PolicyAgentContext, events: {} as Events, input: {} as PolicyAgentInput },
-  delays: { 'rule write time': 10 },
   guards: {
     'informer caches synced': when(({ table }) => isPolicyTableSynced(table)),
     'a node has stale rules': when(({ staleNodes }) => staleNodes.length > 0),
@@ -113,12 +112,8 @@ export const policyAgentMachine = setup({
       always: { guard: 'informer caches synced', target: 'programming' },
     },
     programming: {
-      description: 'Changes are batched and written together.',
-      after: { 'rule write time': { target: 'inSync', actions: 'write policy rules' } },
-    },
-    inSync: {
-      description: 'Each node has been sent the changes that concern it.',
-      always: { guard: 'a node has stale rules', target: 'programming' },
+      description: 'Changes are written at once, so that they apply to the next request of a test.',
+      always: { guard: 'a node has stale rules', actions: 'write policy rules' },
     },
   },
 })

@@ -34,6 +34,31 @@ test.each([
   expect(findFailedHop(cluster)).toBeUndefined()
 })
 
+test.each(['kindnet', 'calico'] as const)('with %s, a request waits for a policy that has just changed', (cni) => {
+  const cluster = deploy(createCluster({ cni }))
+  const request = () => cluster.request(getUrl(cluster), { from: 'pod/client' }).failure?.hop
+  cluster.apply(ingressPolicy())
+  expect(request()).toBe('network-policy')
+  cluster.apply(ingressPolicy({ from: [pods('client')] }))
+  expect(request()).toBeUndefined()
+  const syncedAtMs = cluster.now
+  request()
+  expect(cluster.now - syncedAtMs).toBeLessThan(10)
+  cluster.apply(egressPolicy())
+  expect(request()).toBe('network-policy')
+  cluster.kubectl('delete netpol p')
+  expect(request()).toBeUndefined()
+})
+
+test('a new label applies to the next request for a Service', () => {
+  const cluster = base.fork()
+  cluster.kubectl('expose pod web --port 80')
+  cluster.apply(ingressPolicy({ from: [pods('client')] }))
+  cluster.run('2s')
+  cluster.kubectl('label pod client app-')
+  expect(cluster.request('http://web', { from: 'pod/client' }).failure?.hop).toBe('network-policy')
+})
+
 test('an egress policy spares an open connection, and denies each retransmission of a new one', () => {
   const cluster = base.fork()
   const options = { from: 'pod/client', keepAlive: true, timeout: '5s' } as const

@@ -15,22 +15,17 @@ const changed = (resource: string, ...deltas: object[]) => ({
   deltas,
 })
 const start = () => startMachine(policyAgentMachine, { apiserver: 'api/cp', nodes: NODES })
-const listWrites = (agent: ReturnType<typeof start>) =>
-  agent
-    .after('rule write time')
-    .effectsOfType('send')
-    .map(({ to }) => to)
+const listWrites = (agent: ReturnType<typeof start>) => agent.effectsOfType('send').map(({ to }) => to)
 
 test('the agent writes to all nodes once it has synced, and then to those that need it', () => {
   const waiting = start().on(changed('pods')).on(changed('namespaces'))
   expect(waiting.state).toBe('waitingForCaches')
   const synced = waiting.on(changed(NETWORK_POLICIES))
   expect(listWrites(synced)).toEqual(['netfilter/a', 'netfilter/b'])
-  const idle = synced.after('rule write time')
-  expect(idle.on(changed('pods')).state).toBe('inSync')
-  expect(listWrites(idle.on(changed('namespaces')).on(changed(NETWORK_POLICIES)))).toHaveLength(2)
-  expect(listWrites(idle.on({ type: 'message.lost' }, { from: 'netfilter/b' }))).toEqual(['netfilter/b'])
-  expect(listWrites(idle.on({ type: 'nodes.announced', nodes: ['c'] }))).toEqual(['netfilter/c'])
+  expect(listWrites(synced.on(changed('pods')))).toEqual([])
+  expect(listWrites(synced.on(changed('namespaces')))).toHaveLength(2)
+  expect(listWrites(synced.on({ type: 'message.lost' }, { from: 'netfilter/b' }))).toEqual(['netfilter/b'])
+  expect(listWrites(synced.on({ type: 'nodes.announced', nodes: ['c'] }))).toEqual(['netfilter/c'])
 })
 
 const established = { status: { conditions: [{ type: 'Established', status: 'True' }] } }
