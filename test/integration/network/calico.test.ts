@@ -19,6 +19,7 @@ describe.each(['kindnet', 'calico'] as const)('NetworkPolicy with %s', (cni) => 
     [{ from: [namespaces('default'), pods('web')] }, true],
     [{ from: [{ ...namespaces('default'), ...pods('web') }] }, false],
     [{ from: [{ ipBlock: { cidr: '10.0.0.0/8' } }] }, true],
+    [{ from: [{ ipBlock: { cidr: '10.42.0.0/16' } }] }, true],
     [{ from: [{ ipBlock: { cidr: '11.0.0.0/8' } }] }, false],
     [{ from: [{ ipBlock: { cidr: '10.0.0.0/8', except: ['10.244.0.0/16'] } }] }, false],
     [{ ports: [{ port: 8080 }] }, true],

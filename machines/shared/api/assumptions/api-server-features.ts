@@ -5,7 +5,8 @@ import type { SimulationGap } from '#runtime/contract'
 export const API_SERVER_GAPS = {
   'admission-webhook': {
     category: 'assumed',
-    assumed: 'A webhook that a simulated pod serves allows every request unchanged while it has a ready endpoint.',
+    assumed:
+      'A webhook that a simulated pod serves allows every request unchanged while it has a ready endpoint, even behind a NetworkPolicy.',
     override: 'Supply its logic as a function in the `webhooks.admission` option.',
   },
   'conversion-webhook': {

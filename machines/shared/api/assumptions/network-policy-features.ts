@@ -16,7 +16,7 @@ export const NETWORK_POLICY_GAPS = {
   'policy-peer': {
     category: 'assumed',
     assumed:
-      "A rule of a NetworkPolicy means your platform's ingress proxy, DNS, API server or external host, which has another name, address or port in the simulation.",
+      "A rule of a NetworkPolicy means your platform's ingress proxy, DNS, API server, external hosts, nodes or pod range, which have other names, addresses or ports in the simulation.",
     override: 'Compare the rule with your cluster. If it selects other pods, add those to the input.',
   },
   'policy-client': {

@@ -1,14 +1,14 @@
 /**
- * A NetworkPolicy names the proxy, DNS, API server and external hosts of its real platform. The simulator has invented
- * other names and addresses for them, which must deny nothing (decision 59).
+ * A NetworkPolicy names the proxy, DNS, API server, external hosts and address ranges of its real platform. The
+ * simulator has invented other names and addresses for them, which must deny nothing (decision 59).
  */
-import { cidrContains, getIndexedIp, parseCidr } from '#base/net/ipv4'
+import { type Cidr, cidrContains, formatCidr, getIndexedIp, parseCidr } from '#base/net/ipv4'
 import { isIpInCidr } from '#base/net/ranges'
 import type { NetworkPolicyObject, NetworkPolicyTable } from '#protocol/cni'
 import { EXTERNAL_HOST_IP } from '#protocol/external-hosts'
 import { API_SERVER_PORT } from '#protocol/in-cluster-request'
 import type { networking, Pod } from '#protocol/objects'
-import type { PodIdentity } from '#protocol/packet'
+import { CLUSTER_DNS_IP, type PodIdentity } from '#protocol/packet'
 import {
   listPolicyRules,
   matchesIpBlock,
@@ -21,14 +21,22 @@ import {
   selectsPeerPod,
 } from './network-policy-rules.ts'
 
-type PlatformPeer = 'ingress proxy' | 'cluster DNS' | 'API server' | 'external host'
+type PlatformPeer = 'ingress proxy' | 'cluster DNS' | 'API server' | 'external host' | 'pod' | 'node' | 'outside client'
 
 /** Contains the addresses that `getHostIp` gives to control plane hosts. */
 const CONTROL_PLANE_CIDR = '192.168.0.0/24'
+/** Contains all addresses that `getHostIp` gives. */
+const HOST_CIDR = '192.168.0.0/16'
+/** The ranges of RFC 1918 and RFC 6598, from which platforms take the addresses of nodes and pods. */
+const PRIVATE_CIDRS = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '100.64.0.0/10']
+/** GKE Autopilot has a /17 for its pods, and most platforms have more. A smaller block means some other subnet. */
+const MAX_POD_RANGE_BITS = 17
 /** The port on which the API servers of EKS, GKE and AKS listen. */
 const MANAGED_API_SERVER_PORT = 443
 const PROXY_IMAGE =
   /(?:^|\/)(?:traefik|kong|contour|ingress-nginx\/controller|nginx-ingress(?:-controller)?|nginx-gateway-fabric|haproxy-ingress|kubernetes-ingress|envoyproxy\/gateway)(?:[:@]|$)/
+
+const isPrivateIp = (ip: string): boolean => PRIVATE_CIDRS.some((cidr) => isIpInCidr(cidr, ip))
 
 const isDnsPod = ({ metadata }: PodIdentity): boolean =>
   metadata.namespace === 'kube-system' && metadata.labels?.['k8s-app'] === 'kube-dns'
@@ -39,10 +47,17 @@ const isProxyPod = ({ spec }: Pod): boolean => spec.containers.some(({ image = '
 /** Returns what the other end of a connection stands for, if its name or address is invented. */
 export function findPlatformPeer(flow: PolicyFlow, direction: PolicyDirection): PlatformPeer | undefined {
   const { destination, destinationIp, port } = flow
-  if (direction === 'ingress') return flow.standIn === 'proxy' ? 'ingress proxy' : undefined
-  if (destination !== undefined) return isDnsPod(destination) ? 'cluster DNS' : undefined
+  if (direction === 'ingress') return findPlatformSource(flow)
+  if (destination !== undefined) return isDnsPod(destination) ? 'cluster DNS' : 'pod'
   if (destinationIp === EXTERNAL_HOST_IP) return 'external host'
-  return port === API_SERVER_PORT && isIpInCidr(CONTROL_PLANE_CIDR, destinationIp) ? 'API server' : undefined
+  if (port === API_SERVER_PORT && isIpInCidr(CONTROL_PLANE_CIDR, destinationIp)) return 'API server'
+  return isIpInCidr(HOST_CIDR, destinationIp) ? 'node' : undefined
+}
+
+function findPlatformSource({ standIn, source, sourceIp }: PolicyFlow): PlatformPeer {
+  if (standIn === 'proxy') return 'ingress proxy'
+  if (source !== undefined) return 'pod'
+  return isPrivateIp(sourceIp) ? 'node' : 'outside client'
 }
 
 /** Whether the rule may allow the connection on the platform for which it was written. */
@@ -68,10 +83,20 @@ function mayContain(block: networking.IPBlock, rule: PolicyRule, flow: PolicyFlo
   const podRange = parseCidr(flow.clusterCIDR)
   // IPv6 blocks contain no simulated address, and 0.0.0.0/0 means the same on every platform.
   if (range === undefined || podRange === undefined || range.bits === 0) return false
-  if (range.size <= podRange.size) return !cidrContains(podRange, range.base)
+  if (range.size <= podRange.size && cidrContains(podRange, range.base)) return false
+  const isPrivate = isPrivateIp(getIndexedIp(range, 0))
+  if (target === 'outside client') return !isPrivate
+  if (target === 'node') return isPrivate
+  if (target === 'pod') return isPrivate && mayBeOtherPodRange(range, podRange)
   // Without ports, a block such as 10.0.0.0/8 is the usual way to keep pods from the internet.
   const isInternalOnly = rule.ports.length === 0 && matchesIpBlock(block, getIndexedIp(podRange, 0))
   return target !== 'external host' || !isInternalOnly
+}
+
+function mayBeOtherPodRange(range: Cidr, podRange: Cidr): boolean {
+  // Allowing the Service range is a common mistake, because policies see addresses after translation.
+  const isServiceRange = isIpInCidr(formatCidr(range), CLUSTER_DNS_IP)
+  return range.bits <= MAX_POD_RANGE_BITS && !cidrContains(range, podRange.base) && !isServiceRange
 }
 
 /** CoreDNS does not count, so that a selector for `kube-system` means the same with and without system pods. */

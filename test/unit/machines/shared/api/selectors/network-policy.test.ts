@@ -43,7 +43,10 @@ function summarize(...args: Parameters<typeof evaluatePolicies>): string {
 }
 
 test.each<[keyof typeof TARGETS, object, string]>([
-  ['pod', { to: [block('172.16.0.0/16'), namespaces('other')] }, 'denied'],
+  ['pod', { to: [block('172.16.0.0/18'), block('11.0.0.0/8'), namespaces('other')] }, 'denied'],
+  ['pod', { to: [block('172.16.0.0/17')] }, 'pod'],
+  ['pod', { to: [block('10.96.0.0/12'), block('10.244.128.0/17'), block('10.240.0.0/12', '10.244.0.0/16')] }, 'denied'],
+  ['pod', { to: [block('10.42.0.0/16')], ports: [{ port: 81 }] }, 'denied'],
   ['pod', { to: [pods('db'), pods('web')], ports: [{ port: 1 }, { port: 79, endPort: 80 }] }, 'allowed'],
   ['pod', { ports: [{ port: 79 }, { port: 81 }, { port: 'http' }, { protocol: 'UDP' }] }, 'denied'],
   ['system pod', { to: [namespaces('other')] }, 'denied'],
@@ -57,7 +60,8 @@ test.each<[keyof typeof TARGETS, object, string]>([
   ['api', { to: [block('10.244.0.0/16')] }, 'denied'],
   ['api', { to: [block('10.245.0.0/16')], ports: [{ port: 6443 }] }, 'API server'],
   ['api', { to: [namespaces('other')] }, 'denied'],
-  ['kubelet', { to: [block('172.16.0.0/16')] }, 'denied'],
+  ['kubelet', { to: [block('172.16.0.0/16')] }, 'node'],
+  ['kubelet', { to: [block('10.244.0.0/15')] }, 'node'],
   ['literal address', { to: [block('172.16.0.0/16')] }, 'denied'],
   ['external', { ports: [{ port: 443 }] }, 'denied'],
   ['external', { to: [block('10.0.0.0/8')] }, 'denied'],
@@ -65,6 +69,25 @@ test.each<[keyof typeof TARGETS, object, string]>([
   ['external', { to: [block('10.0.0.0/8', '10.244.0.0/16')] }, 'external host'],
 ])('egress to %s under %j: %s', (target, rule, expected) => {
   expect(summarize(buildPolicyTable(egressPolicy(rule)), { ...FLOW, ...TARGETS[target] }, 'egress')).toBe(expected)
+})
+
+const SOURCES = {
+  pod: {},
+  node: { source: undefined, sourceIp: getHostIp('node-300') },
+  outside: { source: undefined, sourceIp: '198.51.100.1' },
+}
+test.each<[keyof typeof SOURCES, string, string]>([
+  ['pod', '10.42.0.0/16', 'pod'],
+  ['pod', '100.64.0.0/10', 'pod'],
+  ['pod', '10.0.1.0/24', 'denied'],
+  ['node', '10.0.1.0/24', 'node'],
+  ['node', '10.244.0.0/16', 'denied'],
+  ['node', '203.0.113.0/24', 'denied'],
+  ['outside', '203.0.113.0/24', 'outside client'],
+  ['outside', '10.0.0.0/8', 'denied'],
+])('ingress from %s under the block %s: %s', (source, cidr, expected) => {
+  const table = buildPolicyTable(ingressPolicy({ from: [block(cidr)] }))
+  expect(summarize(table, { ...FLOW, ...SOURCES[source] }, 'ingress')).toBe(expected)
 })
 
 const withImage = (image: string, namespace = 'other') => appPod('a', namespace, { containers: [{ name: 'a', image }] })
