@@ -18,7 +18,11 @@ test('a node that joins when the first pod range is full gets addresses that wor
   cluster.runUntil(() => cluster.node(nodeName).ready)
   expect(cluster.node(nodeName).object?.spec?.podCIDR).toBe('240.0.0.0/24')
   cluster.apply(createService('api', { pod: { nodeName } }))
-  const spec = { podSelector: {}, ingress: [{ from: [{ podSelector: {} }] }] }
+  const spec = {
+    podSelector: {},
+    ingress: [{ from: [{ podSelector: {} }] }],
+    egress: [{ to: [{ ipBlock: { cidr: '10.0.0.0/8' } }] }],
+  }
   cluster.apply({ apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'pods' }, spec })
   cluster.kubectl('rollout status deployment/api')
   cluster.run('2s')

@@ -1,9 +1,11 @@
 /** Matches and describes the rules of networking.k8s.io/v1 NetworkPolicies, as the API defines them. */
+import { cidrContains, parseCidr } from '#base/net/ipv4'
 import { isIpInCidr } from '#base/net/ranges'
 import type { NetworkPolicyObject, NetworkPolicyTable } from '#protocol/cni'
 import type { Connection } from '#protocol/network'
 import type { networking } from '#protocol/objects'
 import type { PodIdentity } from '#protocol/packet'
+import { POD_CIDR, SECONDARY_POD_CIDR } from '#protocol/pod-network'
 import { formatLabelSelector, matchesLabelSelector } from './selector.ts'
 
 export type PolicyDirection = 'egress' | 'ingress'
@@ -66,7 +68,17 @@ export function matchesPeers(
 }
 
 export const matchesIpBlock = ({ cidr, except }: networking.IPBlock, ip: string): boolean =>
-  isIpInCidr(cidr, ip) && !except?.some((each) => isIpInCidr(each, ip))
+  coversIp(cidr, ip) && !except?.some((each) => coversIp(each, ip))
+
+/** A range that holds all of the first pod range means every pod, so it also covers the second (decision 62). */
+function coversIp(cidr: string, ip: string): boolean {
+  if (!isIpInCidr(SECONDARY_POD_CIDR, ip)) return isIpInCidr(cidr, ip)
+  const range = parseCidr(cidr)
+  const podRange = parseCidr(POD_CIDR)
+  if (range === undefined || podRange === undefined) return false
+  const coversPodRange = range.size >= podRange.size && cidrContains(range, podRange.base)
+  return coversPodRange || isIpInCidr(cidr, ip)
+}
 
 export function selectsPeerNamespace(
   { namespaces }: NetworkPolicyTable,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { evaluatePolicies } from '#api/selectors/network-policy'
-import type { PolicyFlow } from '#api/selectors/network-policy-rules'
+import { matchesIpBlock, type PolicyFlow } from '#api/selectors/network-policy-rules'
 import { getHostIp } from '#cluster-core/topology/addresses'
 import { EXTERNAL_HOST_IP } from '#protocol/external-hosts'
 import {
@@ -156,4 +156,16 @@ test.each([
     policies: ['default/p'],
     object: 'Pod/default/client',
   })
+})
+
+test.each([
+  [{ cidr: '10.0.0.0/8' }, true],
+  [{ cidr: '10.244.0.0/16' }, true],
+  [{ cidr: '240.0.0.0/24' }, true],
+  [{ cidr: '10.244.0.0/17' }, false],
+  [{ cidr: '172.16.0.0/12' }, false],
+  [{ cidr: '::/0' }, false],
+  [{ cidr: '0.0.0.0/0', except: ['10.0.0.0/8'] }, false],
+])('the block %j covers a pod of the second range: %s', (ipBlock, isCovered) => {
+  expect(matchesIpBlock(ipBlock, '240.0.0.2')).toBe(isCovered)
 })
