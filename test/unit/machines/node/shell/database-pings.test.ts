@@ -11,13 +11,19 @@ const files = emptyFileSystem.files
 const isPing = (line: string, variables = {}) =>
   findDatabasePing(line.split(' '), variables, { ...emptyFileSystem, files }) !== undefined
 
-test.each(['db', 'db-1.db', 'alias', '10.244.0.3', 'localhost-db', 'db:5432'])('the host %s is remote', (host) => {
-  expect(isPing(`/opt/postgresql/bin/pg_isready -h ${host}`)).toBe(true)
-})
+test.each(['db', 'db-1.db', 'alias', '10.244.0.3', 'localhost-db', 'not-localhost', 'db:5432'])(
+  'the host %s is remote',
+  (host) => {
+    expect(isPing(`/opt/postgresql/bin/pg_isready -h ${host}`)).toBe(true)
+  },
+)
 
 test.each([
   '',
   'localhost',
+  'LOCALHOST',
+  'ip6-localhost',
+  'fd00:1:2:3:4:5:66:77',
   '127.0.0.1',
   '::1',
   '/run',
@@ -56,6 +62,10 @@ test.each([
   ["host = 'db' password='a host=b' port=1", { host: 'db', port: '1' }],
   ['postgres://db/app?port=1', undefined],
   ['postgres://a:1,b:2/app', undefined],
+  ['postgresql://db:5433', { host: 'db', port: '5433' }],
+  ['host=db port=5433 user=app', { host: 'db', port: '5433' }],
+  ['hostaddr = 10.0.0.1', undefined],
+  ['jdbc:postgresql://db', undefined],
   ['mysql://db', undefined],
   ['service=app', undefined],
 ])('the connection string %s gives %j', (text, address) => expect(parsePostgresConnection(text)).toEqual(address))
