@@ -34,7 +34,7 @@ describe('an unknown program', () => {
   test.each([
     ['a=(1 2)', 'shell-syntax'],
     [': ${JAVA_HOME:?}', 'shell-syntax'],
-    ['cp /a/* /b', 'shell-syntax'],
+    ['mv /a/* /b', 'shell-syntax'],
     ['set -u; echo $JAVA_HOME', 'shell-syntax'],
     ["grep '\\(a\\)\\1'", 'shell-syntax'],
     ['. /app/env.sh', 'unknown-program'],
