@@ -83,9 +83,6 @@ export const isBaseImageTool = (name: string): boolean =>
     tools.has(stripBinDirectory(name)),
   )
 
-export const isShortLivedTool = (name: string): boolean =>
-  [SHORT_LIVED_TOOLS, FILE_WRITING_TOOLS].some((tools) => tools.has(stripBinDirectory(name)))
-
 export const classifyUnsimulatedProgram = (name: string): SimulationGapId =>
   NETWORK_CLIENTS.has(stripBinDirectory(name)) ? 'network-client' : 'unknown-program'
 
@@ -124,7 +121,7 @@ export function stubUnsimulatedProgram(
   return process.assumedStatus
 }
 
-function isShortLivedProgram(name: string): boolean {
+export function isShortLivedProgram(name: string): boolean {
   const tool = stripBinDirectory(name)
   if (NETWORK_CLIENTS.has(tool) || PACKAGE_MANAGERS.has(tool)) return true
   // Base images leave this folder empty, so `/usr/local/bin/logger` is the image's own program.

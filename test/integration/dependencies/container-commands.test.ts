@@ -56,7 +56,11 @@ test.each([
   [['touch', '/tmp/a'], 0],
   [['chown', '1', '/tmp'], 0],
   [sh('chown 1 /tmp && pg_isready'), 0],
+  [sh('cp -r /app/static/* /tmp/'), 0],
+  [sh('cp /app/*.js /app/*.css /srv && cp /app/* /tmp && cp /tmp/a /tmp/b'), 0],
+  [sh('cp -r /app/static/* /tmp/ && ./migrate'), 1],
   [['./migrate'], 1],
+  [['/usr/local/bin/install'], 1],
   [sh('touch /tmp/a; ./migrate'), 1],
   [sh('./migrate && exec true'), 1],
 ])("with the init container %j, whose image's dependency is missing, the rollout ends with %i", (command, code) => {
@@ -66,6 +70,10 @@ test.each([
 test.each([inInit, inProbe, inHook])('a command in one string fails, and a path with a space does not: %o', (place) => {
   expect(awaitRollout(deploy(place(['make all']))).exitCode).toBe(1)
   expect(awaitRollout(deploy(place(['/opt/my app/run']))).exitCode).toBe(0)
+})
+
+test('a container that cannot start names its executable', () => {
+  expect(awaitRollout(deploy(inInit(['node dist/main.js']))).details?.join()).toContain('exec: "node dist/main.js"')
 })
 
 describe('a wait that gives up', () => {

@@ -1,12 +1,29 @@
 import { expect, test } from 'vitest'
 import { isUnsplitCommand } from '#node/workload/program'
 
-test.each(['make all', 'make\n', 'cat /ready', 'sh ./run.sh', 'app --config=/etc/app', 'curl http://web'])(
-  '%j names no executable',
-  (name) => expect(isUnsplitCommand(name)).toBe(true),
-)
+test.each([
+  'make all',
+  'make\n',
+  'cat /ready',
+  'sh ./run.sh',
+  'app --config=/etc/app',
+  'curl http://web',
+  'node dist/main.js',
+  'python /app/x.py',
+  '/usr/bin/python3.12 x.py',
+  '/bin/sh run.sh',
+  '/bin/sh -c foo',
+  '/bin/app -v',
+])('%j names no executable', (name) => expect(isUnsplitCommand(name)).toBe(true))
 
-test.each(['', 'make', '/opt/my app/run', './my app', 'my app/run', 'app - copy/run', '/bin/app -v'])(
-  '%j may name an executable',
-  (name) => expect(isUnsplitCommand(name)).toBe(false),
-)
+test.each([
+  '',
+  'make',
+  '/opt/my app/run',
+  './my app',
+  'my app/run',
+  'app - copy/run',
+  '/opt/node app/run',
+  'shop app/run',
+  '/bin/sh',
+])('%j may name an executable', (name) => expect(isUnsplitCommand(name)).toBe(false))
