@@ -92,8 +92,9 @@ export const WARNINGS = {
   },
   'traffic-gap': {
     group: 'Conditions',
-    meaning: 'Traffic paused for over a minute, because the workload that sends it had no running pod.',
-    cure: 'Send it from a workload that keeps running.',
+    meaning:
+      'Traffic paused for over a minute, because the workload that sends it had no running pod. Or its `requests` ran out while an action waited for a stability window.',
+    cure: 'Send it from a workload that keeps running. Start traffic with `requests` directly before the action.',
     subject: 'the host of the URL',
   },
   'redirected-traffic': {

@@ -114,6 +114,19 @@ describe('the window', () => {
     expect(verdict.failures).toMatchObject([{ kind: 'assertion' }])
   })
 
+  test.each([
+    ['warns if it uses up earlier traffic', 4, ['traffic-gap:absent']],
+    ['does not warn of traffic that had already ended', 2, []],
+    ['does not warn of traffic that outlasts it', 30, []],
+  ])('%s', (_, count, ids) => {
+    const { warnings } = runBody((s) => {
+      const requests = s.traffic('http://absent', { perSecond: 1, requests: count })
+      s.eventually('two have failed', () => requests.failed >= 2, { stableFor: '10s' })
+      s.apply(configMap('a'))
+    })
+    expect(warnings.map(({ id }) => id).filter((id) => id.startsWith('traffic-gap'))).toEqual(ids)
+  })
+
   test('is completed before traffic stops, so that a condition on its totals can still fail', () => {
     const verdict = runBody((s) => {
       const requests = s.traffic('http://absent', { perSecond: 1 })
