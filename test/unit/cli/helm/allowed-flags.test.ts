@@ -91,9 +91,11 @@ test('takes only those paths for ignored that Helm does not read', () => {
 
 test.each([
   ['a?c', 'aéc', 'ac'],
+  ['a?c', 'a😀c', 'abbc'],
+  ['a/\\w', 'templates/.a', 'a/b'],
   ['/a?c', 'abc', 'a/c'],
   ['v[0-9x]', 'v7', 'v-'],
-  [' my notes (1)+ ', 'my notes (1)+', 'my notes 1'],
+  ['  my notes (1)+ \r', 'my notes (1)+', 'my notes 1'],
   ['\uFEFFa', 'a', 'b'],
   ['#a', 'templates/.a', '#a'],
   ['[^a]\n[z-a]\n\\w', 'templates/.a', 'a'],

@@ -30,9 +30,14 @@ test.each([
   'a=(1\n',
   'for ((;;))\n',
 ])('%j waits for more, unlike the line before it', (pending) => {
-  for (const complete of ['', 'first\n']) expect(splitCompleteLines(complete + pending)).toEqual({ complete, pending })
+  for (const complete of ['', 'first\n', 'first\nsecond\n'])
+    expect(splitCompleteLines(complete + pending)).toEqual({ complete, pending })
 })
 
 test('a command that ends on the line of an incomplete one waits too', () => {
   expect(splitCompleteLines('{\na; }; if\n')).toEqual({ complete: '', pending: '{\na; }; if\n' })
+})
+
+test('a command that never ends cannot grow without a limit', () => {
+  expect(() => splitCompleteLines(`"${'a'.repeat(10_000_000)}`)).toThrow('characters in a script')
 })
