@@ -51,7 +51,7 @@ test.each([
   ['image', 'token-service:1@sha256:ab', false],
   ['sidecar', 'web:1@sha256:abcd', false],
   ['image', 'example.com/token-service:1', false],
-  ['repository', 'https://me:pw@example.com', true],
+  ['git.repository', 'https://me:pw@example.com', true],
 ])('the value %s=%s is a credential: %s', (path, value, isCredential) => {
   expect(isCredentialValue(path, value)).toBe(isCredential)
 })
@@ -62,7 +62,7 @@ test('a value of a release is judged by the name beside it', () => {
     { name: 'TOKEN_FILE', value: '/run/token' },
     { name: 'MODE', value: 'fast' },
   ]
-  expect(listCredentials({ env, token: true, password: null })).toEqual(['4417'])
+  expect(listCredentials({ values: env, token: true, password: null })).toEqual(['4417'])
 })
 
 test.each([
