@@ -1,6 +1,7 @@
 /** Reads the sources of a chart and its subcharts, packed or not. */
 
-import { posix, relative, sep } from 'node:path'
+import { basename, posix, relative, sep } from 'node:path'
+import { listFileCredentials } from '#inspection/credential-values'
 import { listFolder } from '../common/confine.ts'
 import { readDecodedFile } from '../common/encoding.ts'
 import { visitArchive } from './chart-schemas.ts'
@@ -26,3 +27,15 @@ export function readChartFiles(chart: string, root: string): ReadonlyMap<string,
   }
   return texts
 }
+
+/** Lists the credentials in each `values.yaml` among the files of a chart, and in the archives among them. */
+export function listDefaultCredentials(files: readonly string[]): string[] {
+  const texts = files.filter(isDefaultsFile).map(readDecodedFile)
+  for (const archive of files.filter((file) => file.endsWith('.tgz')))
+    visitArchive(archive, (content, entry) => {
+      if (isDefaultsFile(entry)) texts.push(content.toString())
+    })
+  return texts.flatMap((text) => listFileCredentials(text, 'chart'))
+}
+
+const isDefaultsFile = (path: string): boolean => basename(path) === 'values.yaml'

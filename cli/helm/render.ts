@@ -6,7 +6,8 @@ import { basename, join, relative, resolve, sep } from 'node:path'
 import { isMap, isSeq, LineCounter, parseDocument } from 'yaml'
 import type { ApiProfile } from '#api/schema/schema'
 import { getGitVersion } from '#api/versions/releases'
-import { listFileCredentials, redactHelmLine } from '#cluster/helm/credentials'
+import { redactHelmLine } from '#cluster/helm/credentials'
+import { listFileCredentials } from '#inspection/credential-values'
 import type { ManifestText } from '#manifests/manifests'
 import { getYamlNodeOffset, getYamlString } from '#manifests/problems'
 import { type FolderListing, isFile, isInside, listFolder } from '../common/confine.ts'
@@ -17,6 +18,7 @@ import { type InputPermissions, runTool, withTemporaryFolder } from '../common/r
 import { getOutputRedactor } from '../output/filter.ts'
 import { reportSkipped } from '../output/skipped-files.ts'
 import { listServedApis, reportTemplateCapabilities } from './capabilities.ts'
+import { listDefaultCredentials } from './chart-files.ts'
 import { hasExternalSchemaReference } from './chart-schemas.ts'
 import { readIgnoreRules } from './ignore.ts'
 
@@ -88,8 +90,11 @@ export function renderChart(
     ...(schema === undefined ? [] : ['--skip-schema-validation']),
     ...setString.map((value) => `--set-string=${value}`),
   ]
+  const assignments = [...(options.set ?? []), ...setString]
   // A chart is rendered again only to try made-up values.
-  const secretValues = quiet ? [] : listGivenCredentials(options.values ?? [], [...(options.set ?? []), ...setString])
+  const secretValues = quiet
+    ? []
+    : [...listDefaultCredentials(files), ...listGivenCredentials(options.values ?? [], assignments)]
   for (const value of secretValues) getOutputRedactor().learnValue(value)
   const run = (location: string) => {
     const { renderedCharts, values = [], set, namespace, release = getReleaseName(chart), isUpgrade } = options
@@ -125,7 +130,7 @@ function listGivenCredentials(valuesFiles: readonly string[], assignments: reado
   // Helm reports a missing or invalid file, and a pipe can be read only once.
   const texts = valuesFiles.filter(isFile).map(readDecodedFile)
   return [
-    ...texts.flatMap(listFileCredentials),
+    ...texts.flatMap((text) => listFileCredentials(text)),
     ...redactHelmLine(assignments.map((each) => `--set=${each}`)).credentials,
   ]
 }

@@ -99,6 +99,10 @@ export function renderRemoteChart(
         `the chart ${chart.name} ${chart.version} is not in the chart cache; pass --chart-cache or --allow-remote`,
       )
     const rendered = { renderedBy: 'helm', line, chart: path }
-    return renderWithValues({ root: path, path }, release, context).map((text) => ({ ...text, file, rendered }))
+    return renderWithValues({ root: path, path }, release, context).map((text) => ({
+      ...text,
+      file,
+      rendered: { ...text.rendered, ...rendered },
+    }))
   })
 }

@@ -1,4 +1,5 @@
 /** Decides which names are never redacted. Hiding a name that the user chose would only reveal what a Secret holds. */
+import { isObjectLike } from '#base/collections/records'
 import type { ApiObject } from '#protocol/objects'
 
 /** The names that a new cluster has. Several are likely passwords, such as `admin`, `system` and `kubernetes`. */
@@ -23,10 +24,17 @@ const SYSTEM_COMPONENT =
 const CONTROLLER_ACCOUNT = /-(autoscaler|binder|cleaner|collector|controller|publisher|signer)$/
 /** These are named after another object, or after a component. */
 const DERIVED_KINDS = new Set(['CSINode', 'Event', 'IPAMBlock', 'Lease'])
-/** The words of these names recur in labels, containers, images and the names of database users. */
+/** The parts of these names recur in labels, containers, images and the names of database users. */
 const APPLICATION_KINDS = new Set(['CronJob', 'DaemonSet', 'Deployment', 'Job', 'Pod', 'ServiceAccount', 'StatefulSet'])
 /** What a rejected object has as its name may be a misplaced `KEY=VALUE`. */
 const NAME = /^[a-z\d][a-z\d.:-]{0,252}$/
+/** The fields by which a `spec` refers to another object, by its kind. Custom resources follow the same conventions. */
+const REFERENCE_FIELDS = Object.entries({
+  ConfigMap: /configMap(Name|(Ref|KeyRef)?\.name)$/i,
+  PersistentVolumeClaim: /\.claimName$/,
+  Secret: /secret(Name|(s|Ref|KeyRef)?\.name)$/i,
+  ServiceAccount: /\.serviceAccountName$/,
+})
 
 function isBuiltIn({ kind, metadata }: ApiObject): boolean {
   const { name, namespace, labels, annotations } = metadata
@@ -37,21 +45,41 @@ function isBuiltIn({ kind, metadata }: ApiObject): boolean {
   return SYSTEM_COMPONENT.test(name) || (isBareAccount && CONTROLLER_ACCOUNT.test(name))
 }
 
-/** Returns each run of consecutive words, such as `a`, `a-b` and `b` for `a-b`. */
-function listParts(name: string): string[] {
-  const words = [...name.matchAll(/[a-z\d]+/g)]
-  return words.flatMap((first, i) => words.slice(i).map((last) => name.slice(first.index, last.index + last[0].length)))
+function hasChosenName(object: ApiObject): boolean {
+  const name = object.metadata?.name
+  return !DERIVED_KINDS.has(object.kind) && typeof name === 'string' && NAME.test(name) && !isBuiltIn(object)
+}
+
+/** Whether an object is a workload or account of the user's. Every part of its name is public. */
+export const isApplication = (object: ApiObject): boolean =>
+  APPLICATION_KINDS.has(object.kind) && object.metadata?.ownerReferences === undefined && hasChosenName(object)
+
+/** Lists the names by which an object refers to others. A diagnosis must be able to say which one is missing. */
+function listReferencedNames(object: ApiObject): string[] {
+  const { namespace } = object.metadata
+  const names: string[] = []
+  // The loop also visits the entries that it adds, and each only once, even if a YAML alias forms a cycle.
+  const keysByValue = new Map([[(object as { readonly spec?: unknown }).spec, 'spec']])
+  for (const [parent, parentKey] of keysByValue) {
+    for (const [key, value] of Object.entries(parent ?? {})) {
+      if (isObjectLike(value)) keysByValue.set(value, Array.isArray(parent) ? parentKey : key)
+      if (typeof value !== 'string' || !/name$/i.test(key)) continue
+      const kind = REFERENCE_FIELDS.find(([, field]) => field.test(`${parentKey}.${key}`))?.[0]
+      if (kind && hasChosenName({ kind, metadata: { name: value, namespace } } as ApiObject)) names.push(value)
+    }
+  }
+  return names
 }
 
 /** Returns the names that an object makes public. The object need not be valid. */
 export function listPublicNames(object: ApiObject): string[] {
+  if (!hasChosenName(object)) return []
   const { kind, metadata } = object
-  const name = metadata?.name
-  if (DERIVED_KINDS.has(kind) || typeof name !== 'string' || !NAME.test(name) || isBuiltIn(object)) return []
+  const { name } = metadata
   // An operator's Secrets often contain its product name, and so does its API group.
   if (kind === 'CustomResourceDefinition') return [name, name.slice(name.indexOf('.') + 1)]
   const release = /^sh\.helm\.release\.v1\.(.+)\.v\d+$/.exec(name)?.[1]
   if (release !== undefined) return [name, release]
-  const isApplication = APPLICATION_KINDS.has(kind) && metadata.ownerReferences === undefined
-  return isApplication ? listParts(name) : [name]
+  // What a controller creates repeats the references of its owner.
+  return metadata.ownerReferences === undefined ? [name, ...listReferencedNames(object)] : [name]
 }

@@ -1,8 +1,10 @@
 /** Puts a unique credential into each input, and searches every output for it. See docs/SECURITY.md. */
+import { spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { stringify } from 'yaml'
 import { checkCommand } from '#cli/commands/check'
 import { drawCommand } from '#cli/commands/draw'
 import { replayCommand } from '#cli/commands/replay'
@@ -13,6 +15,7 @@ import { createCluster } from '#cli/library/index'
 import { loadManifests, loadProgram } from '#cli/library/node'
 import { resetFilter } from '#cli/output/filter'
 import { LiveSession } from '#cluster/live-session'
+import { getRedactor } from '#inspection/cluster-redactor'
 import { SecretRedactor } from '#inspection/redact'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
 import { isHelmInstalled } from '#test/support/helm'
@@ -20,7 +23,23 @@ import { skipUnlessInstalled } from '#test/support/prerequisites'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario, scenario } from '#testing/scenario/scenario'
 
-const INPUTS = ['data', 'env', 'file', 'json', 'kubectl', 'literal', 'log', 'set', 'string', 'text', 'url', 'values']
+const INPUTS = [
+  'data',
+  'default',
+  'env',
+  'escaped',
+  'file',
+  'json',
+  'kubectl',
+  'literal',
+  'log',
+  'set',
+  'string',
+  'subchart',
+  'text',
+  'url',
+  'values',
+]
 const directory = createTempDirectory()
 const toCanary = (input: string): string => `Zq7-${input}-4417`
 
@@ -37,7 +56,7 @@ apiVersion: v1
 kind: Secret
 metadata: { name: db }
 data: { DATA: ${btoa(toCanary('data'))} }
-stringData: { TEXT: ${toCanary('text')}, LOG: ${toCanary('log')} }
+stringData: { TEXT: ${toCanary('text')}, LOG: ${toCanary('log')}, DB: 'mysql://me:${toCanary('log-url')}@db', JSON: '{"password":"${toCanary('log-json')}"}' }
 ---
 apiVersion: v1
 kind: Pod
@@ -50,10 +69,22 @@ spec:
       image: busybox
       command: [sh, -c, 'echo $LOG; sleep 9999']
       envFrom: [{ secretRef: { name: db } }, { secretRef: { name: login, optional: true } }]
-      env: [{ name: URL, value: 'postgres://me:${toCanary('url')}@db' }, { name: VALUES, value: '{{ range .Values.a }}{{ .token }} {{ end }}{{ (first .Values.env).value }}' }]
-      readinessProbe: { exec: { command: [sh, -c, 'echo $DATA $TEXT $KUBECTL $URL $VALUES; exit 1'] } }
+      env:
+        - { name: URL, value: 'postgres://me:${toCanary('url')}@db' }
+        - { name: VALUES, value: '{{ range .Values.a }}{{ .token }} {{ end }}{{ (first .Values.env).value }} {{ .Values.sub.token }}' }
+        - name: ESCAPED
+          value: {{ with .Values.password }}{{ cat (toJson .) (toYaml .) (urlquery .) (print "bob:" . | b64enc) | quote }}{{ end }}
+      readinessProbe: { exec: { command: [sh, -c, 'echo $DATA $TEXT $KUBECTL $URL $VALUES "$ESCAPED"; exit 1'] } }
 `
-const chart = dirname(write('chart/Chart.yaml', 'apiVersion: v2\nname: app\nversion: 1.0.0\n'))
+const chart = dirname(
+  write('chart/Chart.yaml', 'apiVersion: v2\nname: app\nversion: 1.0.0\ndependencies: [{ name: sub, version: 1.0.0 }]'),
+)
+write(
+  'chart/values.yaml',
+  `a: { default: { token: ${toCanary('default')} } }\npassword: "${toCanary('escaped')}: it's <&*~>"`,
+)
+write('chart/charts/sub/Chart.yaml', 'apiVersion: v2\nname: sub\nversion: 1.0.0\n')
+write('chart/charts/sub/values.yaml', `token: ${toCanary('subchart')}`)
 write('chart/templates/all.yaml', TEMPLATE)
 const create = `create secret generic login --from-literal=KUBECTL=${toCanary('kubectl')}`
 const install = [
@@ -63,7 +94,7 @@ const install = [
   `--set-literal=a.literal.token=${toCanary('literal')}`,
   `--set-json=a.json={"token":"${toCanary('json')}"}`,
   `--set-file=a.file.token=${write('token.txt', toCanary('file'))}`,
-  `--values=${write('values.yaml', `a: { values: { token: ${toCanary('values')} } }`)}`,
+  `--values=${write('prod.yaml', `a: { values: { token: ${toCanary('values')} } }`)}`,
 ]
 const script = write(
   'install.mjs',
@@ -126,7 +157,14 @@ async function collectCommandOutputs(): Promise<Record<string, string>> {
 }
 
 async function collectProgramOutputs(): Promise<Record<string, string>> {
-  const program = await loadProgram(write('program.mjs', 'console.log(process.env.LOG); setInterval(() => {}, 9999)'))
+  const program = await loadProgram(
+    write(
+      'program.mjs',
+      `const { LOG, DB, JSON: json } = process.env
+      if (LOG) console.log(LOG, new URL(DB).password, JSON.parse(json).password, btoa('bob:' + LOG))
+      setInterval(() => {}, 9999)`,
+    ),
+  )
   // The chart is rendered before the test begins.
   const manifests = await loadManifests(chart, { set: [`a.set.token=${toCanary('set')},env[0].value=a`] })
   const logs = scenario(
@@ -183,4 +221,39 @@ test('without the redactor, every output has a credential, and every credential 
   for (const output of ['check --report', 'replay a chart --report', 'loadManifests'])
     expect(leaks[output], output).toContain('set')
   for (const output of ['run', 'test', 'replay --report', 'live']) expect(leaks[output], output).toEqual(INPUTS)
+})
+
+const valuesInline = { env: [{ name: 'TOKEN', value: toCanary('env') }] }
+
+/** Applies manifests that another process might have rendered, and returns the canaries before and after redaction. */
+function findAppliedCanaries(manifests: Awaited<ReturnType<typeof loadManifests>>): string[][] {
+  resetFilter()
+  const cluster = createCluster({ nodes: 0 })
+  cluster.run('10s')
+  cluster.apply(manifests)
+  const pods = cluster.kubectl('get pods -o json')
+  return [pods, getRedactor(cluster).redactText(pods)].map(findCanaries)
+}
+
+test('the values of a chart that kustomize inflates are hidden', async (context) => {
+  skipUnlessInstalled(context, 'kustomize', spawnSync('kustomize').error === undefined)
+  const helmCharts = [{ name: 'chart', releaseName: 'app', valuesInline, additionalValuesFiles: ['prod.yaml'] }]
+  write('kustomization.yaml', JSON.stringify({ helmGlobals: { chartHome: '.' }, helmCharts }))
+  const manifests = await loadManifests(directory, { enableHelm: true })
+  expect(findAppliedCanaries(manifests)).toEqual([['default', 'env', 'escaped', 'subchart', 'url', 'values'], []])
+})
+
+test('the values of a packed chart that Argo CD installs are hidden', async () => {
+  const chartCache = join(directory, 'cache')
+  spawnSync('helm', ['package', chart, '--destination', chartCache])
+  const source = {
+    repoURL: 'https://charts.invalid',
+    chart: 'app',
+    targetRevision: '1.0.0',
+    helm: { valuesObject: valuesInline },
+  }
+  const spec = { source, destination: { name: 'in-cluster', namespace: 'default' } }
+  const application = { apiVersion: 'argoproj.io/v1alpha1', kind: 'Application', metadata: { name: 'app' }, spec }
+  const manifests = await loadManifests(write('argo/app.yaml', stringify(application)), { chartCache })
+  expect(findAppliedCanaries(manifests)).toEqual([['default', 'env', 'escaped', 'subchart', 'url'], []])
 })

@@ -73,7 +73,7 @@ test.each(['default', 'kube-system'])(
         kubectl(['create', 'secret', 'generic', 'db', ...values.map((value, i) => `--from-literal=k${i}=${value}`)])
         kubectl('create clusterrole auditor --verb=get --resource=pods')
         kubectl(`create serviceaccount photo-uploader -n ${namespace}`)
-        kubectl(`create deployment gallery-web --image=registry.invalid/gallery -n ${namespace}`)
+        kubectl(`create deployment gallery-web --image=registry.invalid/gallery/load -n ${namespace}`)
         kubectl(`rollout status deployment/gallery-web --timeout=10s -n ${namespace}`)
       })
       let text = ''
@@ -86,7 +86,7 @@ test.each(['default', 'kube-system'])(
         ...[...revisions, ...markers, ...actions, ...templates].map((each) => JSON.stringify(each)),
       ]
     }
-    const values = ['gallery-web', 'gallery', 'lery-we', 'uploader', 'auditor']
+    const values = ['gallery-web', 'gallery', 'lery-we', 'uploader', 'load', 'auditor']
     // The trace has the size of etcd, so the unrelated values have the same lengths.
     const expected = new Set(report(...values.map((value) => value.toUpperCase())))
     const lines = report(...values)

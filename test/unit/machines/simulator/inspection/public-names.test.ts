@@ -5,7 +5,7 @@ import type { ApiObject } from '#protocol/objects'
 const namespace = 'kube-system'
 
 test.each<[string, object | undefined, string[]]>([
-  ['Deployment', { name: 'a-bb.c' }, ['a', 'a-bb', 'a-bb.c', 'bb', 'bb.c', 'c']],
+  ['Deployment', { name: 'a-bb.c' }, ['a-bb.c']],
   ['Pod', { name: 'db-0', namespace, ownerReferences: [{}] }, ['db-0']],
   ['Secret', { name: 'admin-login' }, ['admin-login']],
   ['Secret', { name: 'sh.helm.release.v1.shop.v12' }, ['sh.helm.release.v1.shop.v12', 'shop']],
@@ -15,8 +15,8 @@ test.each<[string, object | undefined, string[]]>([
   ['ClusterRole', { name: 'system:node' }, []],
   ['ServiceAccount', { name: 'admin', namespace }, ['admin']],
   ['ServiceAccount', { name: 'job-controller', namespace }, []],
-  ['ServiceAccount', { name: 'lb-controller', namespace, labels: {} }, ['lb', 'lb-controller', 'controller']],
-  ['ServiceAccount', { name: 'lb-controller', namespace, annotations: {} }, ['lb', 'lb-controller', 'controller']],
+  ['ServiceAccount', { name: 'lb-controller', namespace, labels: {} }, ['lb-controller']],
+  ['ServiceAccount', { name: 'lb-controller', namespace, annotations: {} }, ['lb-controller']],
   ['Service', { name: 'lb-controller', namespace }, ['lb-controller']],
   ['Deployment', { name: 'coredns', namespace }, []],
   ['Deployment', { name: 'coredns', namespace: 'dns' }, ['coredns']],
@@ -26,4 +26,20 @@ test.each<[string, object | undefined, string[]]>([
   ['Secret', undefined, []],
 ])('a %s with the metadata %j makes %j public', (kind, metadata, names) => {
   expect(listPublicNames({ kind, metadata } as ApiObject)).toEqual(names)
+})
+
+test.each<[object, string[]]>([
+  [{ tls: [{ secretName: 'a' }], imagePullSecrets: [{ name: 'b' }] }, ['a', 'b']],
+  [{ secretKeyRef: { name: 'a', key: 'password' }, configMap: { name: 'b' } }, ['a', 'b']],
+  [{ claimName: 'a', serviceAccountName: 'b' }, ['a', 'b']],
+  [{ configMap: { name: 'kube-root-ca.crt' }, secretName: 'Hunter2!', secretRef: null }, []],
+  [{ username: 'a', secret: 'b', env: [{ name: 'c' }] }, []],
+])('the references in %j make %j public', (spec, names) => {
+  const object = {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'web' },
+    spec: Object.assign(spec, { cycle: spec }),
+  }
+  expect(listPublicNames(object)).toEqual(['web', ...names])
 })

@@ -62,3 +62,50 @@ test('a copy knows what its parent knew, and teaches it nothing', () => {
   expect(copy.redactText('first second second-db')).toBe('<redacted> <redacted> second-db')
   expect(parent.redactText('first second')).toBe('<redacted> second')
 })
+
+test.each([
+  ['a&b<c>', String.raw`a\u0026b\u003cc\u003e`],
+  ['a&bc', String.raw`a\\u0026bc`],
+  [`it's: "a"`, String.raw`it''s: \"a\"`],
+  ['a b!~*', new URLSearchParams({ p: 'a b!~*' }).toString().slice(2)],
+  ['a b!~*', 'a+b%21~%2A'],
+  ['postgres://me:hunter%32@db', 'hunter2'],
+  ['jdbc:mysql://db?password=100%', '100%'],
+  ['{"db":{"user":"walrus","password":"hunter2"}}', 'hunter2'],
+  ['{no json', '{no json'],
+])('the value %s is hidden when it is printed as %s', (value, printed) => {
+  expect(redact(value, `walrus ${printed}`)).toBe('walrus <redacted>')
+})
+
+test.each([
+  ['me:secret!', 'bWU6<redacted>IQ=='],
+  ['bob:secret!', 'Ym9iOn<redacted>CE='],
+  ['anna:secret!', 'YW5uYTp<redacted>Qh'],
+])('a value of six bytes is hidden in the base64 of %s', (text, expected) => {
+  expect(redact('secret', btoa(text))).toBe(expected)
+  expect(redact('secre', btoa(text))).toBe(btoa(text))
+})
+
+test.each([
+  ['Deployment', {}, 'word press mywo…'],
+  ['Pod', { ownerReferences: [{}] }, '<redacted> <redacted> <redacted>…'],
+  ['Service', {}, '<redacted> <redacted> <redacted>…'],
+])('beside a %s with %j, earlier and later values that are parts of its name give %j', (kind, metadata, expected) => {
+  const parent = new SecretRedactor()
+  parent.learnValue('word')
+  parent.learnObject({ kind, metadata: { name: 'mywordpress', ...metadata } } as ApiObject)
+  const redactor = new SecretRedactor(parent)
+  for (const value of ['press', 'mywordpress2']) redactor.learnValue(value)
+  expect(redactor.redactText('word press mywo… mywordpress2')).toBe(`${expected} <redacted>`)
+})
+
+test.each([
+  ['HelmRelease', { values: { token: 'hunter2', user: 'walrus' } }],
+  ['Application', { source: { helm: { values: 'token: hunter2' } } }],
+  ['Application', { source: { helm: { valuesObject: { token: 'hunter2' } } } }],
+  ['Application', { sources: [null, { helm: { parameters: [{ name: 'db.password', value: 'hunter2' }] } }] }],
+])('a credential among the values of a %s with %j is hidden', (kind, spec) => {
+  const redactor = new SecretRedactor()
+  redactor.learnObject({ apiVersion: 'v1', kind, metadata: { name: 'a' }, spec } as ApiObject)
+  expect(redactor.redactText('walrus hunter2')).toBe('walrus <redacted>')
+})
