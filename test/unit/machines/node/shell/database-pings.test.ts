@@ -69,3 +69,9 @@ test.each([
   ['mysql://db', undefined],
   ['service=app', undefined],
 ])('the connection string %s gives %j', (text, address) => expect(parsePostgresConnection(text)).toEqual(address))
+
+test("the pod's own name is local without an entry in /etc/hosts, as on the host's network", () => {
+  const argv = ['pg_isready', '-h', 'db-0']
+  expect(findDatabasePing(argv, {}, { ...emptyFileSystem, files: files.delete('/etc/hosts') })).toBeUndefined()
+  expect(findDatabasePing(argv, {}, emptyFileSystem)).toBeDefined()
+})
