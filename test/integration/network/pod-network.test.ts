@@ -37,12 +37,13 @@ test('a boot that times out describes the nodes', () => {
   )
 })
 
+const onNode = (name: string, node: string) =>
+  createService(name, { pod: { nodeSelector: { 'kubernetes.io/hostname': node } } })
+
 test.each([
   { kind: 'power', host: 'node-2' },
   { kind: 'stop', process: 'calico-node/node-2' },
 ] as const)('with Calico, idle time is skipped during %j, and the routes return afterwards', (fault) => {
-  const onNode = (name: string, node: string) =>
-    createService(name, { pod: { nodeSelector: { 'kubernetes.io/hostname': node } } })
   const cluster = deployServices({ nodes: 3, cni: 'calico' }, onNode('web', 'node-1'), onNode('api', 'node-2'))
   cluster.kubectl('scale deployment/api --replicas=0')
   cluster.run('10s')
@@ -52,4 +53,11 @@ test.each([
   cluster.kubectl('scale deployment/api --replicas=1')
   cluster.waitForReady()
   expect(cluster.kubectl.attempt('exec deployment/web -- nc -z -w 1 api 80').exitCode).toBe(0)
+})
+
+test.each([false, true])('with Calico, the routes return after a long partition (one way: %s)', (oneWay) => {
+  const cluster = deployServices({ cni: 'calico' }, onNode('web', 'node-1'), onNode('api', 'node-2'))
+  cluster.faults.inject({ kind: 'partition', from: 'node-2', to: 'node-1', oneWay, duration: '200s' })
+  cluster.run('210s')
+  expect(cluster.request('http://api', { from: 'deployment/web' }).failure).toBeUndefined()
 })
