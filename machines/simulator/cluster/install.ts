@@ -33,7 +33,7 @@ import type { ActorSystem } from '#runtime/actor-system'
 import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import type { Kubectl } from './kubectl.ts'
 import { createCommandLine, toDeleteCommand } from './kubectl-line.ts'
-import { KubectlError, type KubectlResult, toFailedResult } from './kubectl-result.ts'
+import { formatCommandFailure, KubectlError, type KubectlResult, toFailedResult } from './kubectl-result.ts'
 import { DEFAULT_WITHIN } from './waiting.ts'
 
 export interface ApplyOptions {
@@ -78,7 +78,9 @@ export class ManifestRejectedError extends KubectlError {
     this.hasServerFields = rejections
       .map(({ manifest }) => manifest.object.metadata)
       .some(({ resourceVersion, uid }) => Boolean(resourceVersion || uid))
-    this.message += this.problems.map((problem) => `\n  ${redactor.redactText(problem)}`).join('')
+    // The list of the objects that were applied would bury the problems.
+    const summary = { ...result, stdout: '', details: [...(result.details ?? []), ...this.problems] }
+    this.message = redactor.redactText(formatCommandFailure('kubectl apply', summary))
   }
 }
 

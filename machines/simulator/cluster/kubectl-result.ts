@@ -24,6 +24,14 @@ export interface KubectlResult {
   readonly details?: readonly string[]
 }
 
+/** The hook or object that a wait has given up on. The command may delete it or roll it back afterwards. */
+export interface Blocker {
+  /** `Kind/namespace/name`. */
+  readonly object: string
+  /** The virtual time at which the wait ended. */
+  readonly objectAtMs: number
+}
+
 const selectMainFailure = (failures: readonly KubectlFailure[] = []): KubectlFailure | undefined =>
   failures.find((failure) => !isUnavailable(failure)) ?? failures[0]
 
@@ -44,6 +52,16 @@ export function toResult({
 export const toFailedResult = (failure: KubectlFailure): KubectlResult =>
   toResult({ exitCode: 1, stdout: '', stderr: `${failure.message}\n`, warnings: [], failures: [failure] })
 
+/** Describes a failed command by its errors, and then by its warnings, progress and details. */
+export function formatCommandFailure(title: string, result: KubectlResult): string {
+  const { exitCode, stdout, stderr, failures = [], details = [] } = result
+  const errors = failures.map(({ message }) => message).filter((message) => `\n${stderr}`.includes(`\n${message}`))
+  const texts = [...errors, stderr, stdout].map((text) => text.trimEnd()).filter(Boolean)
+  // The errors are also in stderr, and a drain repeats its lines every five seconds.
+  const lines = new Set(texts.flatMap((text) => text.split('\n')))
+  return [`${title} ended with ${exitCode}: ${[...lines].join('\n')}`, ...details].join('\n  ')
+}
+
 /**
  * Thrown when a kubectl command exits with a non-zero code. Use `Kubectl.attempt` when a failure is expected.
  * Classify it with `isNotFound`, `isConflict`, `isUnavailable` and the like, not by its message.
@@ -59,16 +77,15 @@ export class KubectlError extends Error {
   readonly status: Status | undefined
   /** The entry of `result.failures` that `reason` and `status` come from. */
   declare readonly cause: KubectlFailure | undefined
+  /** @internal */
+  blocker: Blocker | undefined
 
   /**
    * @param title The command line.
    * @param redact Removes Secret values from the message. `result` keeps them.
    */
   constructor(title: string, result: KubectlResult, redact: (text: string) => string = getRedactor().redactText) {
-    // A drain repeats its lines every five seconds.
-    const lines = new Set(`${result.stdout}${result.stderr}`.trimEnd().split('\n'))
-    const message = `${title} ended with ${result.exitCode}: ${[...lines].join('\n')}`
-    super(redact([message, ...(result.details ?? [])].join('\n  ')), { cause: selectMainFailure(result.failures) })
+    super(redact(formatCommandFailure(title, result)), { cause: selectMainFailure(result.failures) })
     this.result = result
     this.exitCode = result.exitCode
     this.stderr = result.stderr

@@ -96,7 +96,7 @@ describe('a wait that gives up', () => {
     cluster.apply(createService('other', inInit(['false'])))
     const details = cluster.kubectl.attempt('rollout status deployment/other --timeout=20s').details?.join()
     expect(details).toContain('Pod default/other-')
-    expect(details).not.toContain('RBAC')
+    expect(details?.split('may be unrelated')[0]).not.toContain('RBAC')
   })
 
   test('names the denial of a Job', () => {

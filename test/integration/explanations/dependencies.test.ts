@@ -121,7 +121,7 @@ test('a test pod with the labels of its Service does not hide the scale-down', (
     spec: { restartPolicy: Never, containers: [{ name: c, image: curlimages/curl, command: [sh, -c, 'curl -s db | grep ok'] }] } }`)
   own.run('15s')
   expect(formatExplanation(explainObject(own.history.trace(), 'pod/check'))).toMatch(
-    /kubectl scale[^]*no ready endpoints/,
+    /kubectl scale[^]*Service default\/db selects, is scaled to 0$/,
   )
 })
 

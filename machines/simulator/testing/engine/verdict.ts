@@ -265,8 +265,11 @@ export function discountFailures(result: RunResult, reasons: readonly Diagnostic
 }
 
 /** Returns a key that is equal for diagnostics about the same property and object. */
-export const getDiagnosticKey = ({ kind, property, object }: Diagnostic): string =>
-  JSON.stringify([kind, property, object])
+export function getDiagnosticKey({ kind, property, object }: Diagnostic): string {
+  // The pod that a command has selected gets another name when the run is shrunk, or has another seed.
+  const isAwaitedPod = kind === 'command' && object?.startsWith('Pod/')
+  return JSON.stringify([kind, property, isAwaitedPod ? null : object])
+}
 
 /** The diagnostics that concern a whole test rather than one of its runs. */
 export type TestDiagnostics = Partial<Pick<Verdict, 'failures' | 'inconclusive' | 'warnings'>>
