@@ -16,6 +16,7 @@ import {
   resolveParents,
 } from './gateway-api.ts'
 import { getPathMatch, isSupportedMatch, listMatches, listRules, matchesRequest } from './http-matches.ts'
+import { findRedirect } from './http-routing.ts'
 import { toOtherControllerPattern } from './ingress-paths.ts'
 import { isGatewayOrClassDeleted } from './known-gateways.ts'
 import { getArrivalProtocol, selectListeners } from './listeners.ts'
@@ -81,10 +82,9 @@ function formatIngressPath(route: IngressRoute): string {
   return hasUnsupportedPath(route) ? `${text} ${UNSUPPORTED}` : text
 }
 
-function explainUnknownHost(caches: InformerCaches, host: string): string {
+function explainUnknownHost(caches: InformerCaches, routes: readonly HttpRoute[], host: string): string {
   const list = createCacheLister(caches)
   const ingresses = listIngresses(caches)
-  const routes = list(HTTP_ROUTES)
   if (ingresses.length + routes.length === 0) {
     const gateways = list(GATEWAYS).map(objectKey)
     if (gateways.length > 0) return `no HTTPRoute is attached to Gateway ${formatList(gateways)}`
@@ -98,13 +98,16 @@ function explainUnknownHost(caches: InformerCaches, host: string): string {
   return `no ${kinds.join(' or ')} has a rule for the host ${host}; there are rules for ${formatList(hosts)}`
 }
 
-export function explainUnroutedRequest(caches: InformerCaches, request: RoutedRequest): string {
+const redirectsToHttps = (route: HttpRoute): boolean =>
+  listRules(route).every((rule) => findRedirect(rule)?.requestRedirect?.scheme === 'https')
+
+function listReasons(caches: InformerCaches, routes: readonly HttpRoute[], request: RoutedRequest): string[] {
   const { host, method, path } = request
   const reasons: string[] = []
   const otherPaths = listRoutesOfHost(caches, host).map(formatIngressPath)
   const otherHosts: string[] = []
   let isHostNamed = false
-  for (const route of createCacheLister(caches)(HTTP_ROUTES)) {
+  for (const route of routes) {
     const hostname = listRouteHostnames(route).find((each) => matchesHostname(each, host))
     const matches = listRules(route).flatMap(listMatches)
     if (hostname) isHostNamed = true
@@ -114,10 +117,24 @@ export function explainUnroutedRequest(caches: InformerCaches, request: RoutedRe
     else otherPaths.push(...matches.map(formatMatch))
   }
   // The routes for other paths are not named, because they may have nothing to do with the request.
-  if (otherPaths.length > 0) reasons.push(`${method} ${path} is not among the host's paths ${formatList(otherPaths)}`)
-  if (reasons.length === 0) reasons.push(explainUnknownHost(caches, host))
-  // A route for every host, such as the redirect to HTTPS, must not hide a misspelt host name in another route.
-  else if (!isHostNamed && otherHosts.length > 0)
-    reasons.push(`other HTTPRoutes are only for ${formatList(otherHosts)}`)
-  return `no route takes ${host}${path}: ${formatList(reasons, '; and ')}`
+  if (otherPaths.length > 0)
+    reasons.push(`${method} ${path} matches none of the rules for this host: ${formatList(otherPaths)}`)
+  // A route for every host must not hide a misspelt host name in another route.
+  if (reasons.length > 0 && !isHostNamed && otherHosts.length > 0)
+    reasons.push(`the other HTTPRoutes are for the hosts ${formatList(otherHosts)}`)
+  return reasons
 }
+
+function explainRoutes(caches: InformerCaches, request: RoutedRequest): string {
+  const all = createCacheLister(caches)(HTTP_ROUTES)
+  // A redirect to HTTPS is not meant for HTTPS requests, so it is named only if there is no other route.
+  const intended = all.filter((route) => request.protocol === 'HTTP' || !redirectsToHttps(route))
+  const routes = intended.length > 0 ? intended : all
+  const reasons = listReasons(caches, routes, request)
+  if (reasons.length > 0) return formatList(reasons, '; ')
+  const reason = explainUnknownHost(caches, routes, request.host)
+  return routes.length < all.length ? `${reason} (not counting redirects to HTTPS)` : reason
+}
+
+export const explainUnroutedRequest = (caches: InformerCaches, request: RoutedRequest): string =>
+  `no route takes ${request.host}${request.path}: ${explainRoutes(caches, request)}`

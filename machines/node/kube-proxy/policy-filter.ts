@@ -5,6 +5,7 @@ import { findNextHop, type RouteTable } from '#base/net/route-table'
 import { nodeNetworkActor } from '#protocol/cni'
 import { CLUSTER_DNS_IP, type Packet, type PodIdentity } from '#protocol/packet'
 import type { NetfilterTables } from './hooks.ts'
+import { describeUndeclaredTarget } from './service-hint.ts'
 import type { NodeSockets } from './sockets.ts'
 
 interface FilteringNode extends Pick<NetfilterTables, 'policy' | 'nodeIP' | 'clusterCIDR'> {
@@ -62,8 +63,13 @@ function applyPolicies(node: FilteringNode, packet: Packet, direction: PolicyDir
     destination,
     clusterCIDR,
     standIn: findStandIn(packet),
+    gateway: packet.gateway,
   }
-  return evaluatePolicies(policy, flow, direction)
+  const verdict = evaluatePolicies(policy, flow, direction)
+  const { denial } = verdict
+  if (denial?.policies === undefined) return verdict
+  const hint = describeUndeclaredTarget(packet, destination)
+  return hint === undefined ? verdict : { denial: { ...denial, reason: `${denial.reason}; ${hint}` } }
 }
 
 /**

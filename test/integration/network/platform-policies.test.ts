@@ -150,6 +150,15 @@ describe.each([{}, { systemPods: true }, { cni: 'calico' }] as const)('with %j',
     expect(listPolicyAssumptions(cluster)).toEqual(['policy-client'])
   })
 
+  test.each([
+    ['http://web', FROM_POD],
+    ['http://shop.example.com/', { from: 'outside' }],
+  ] as const)('the denial of %s names the Service that has led to an undeclared port', (url, options) => {
+    expect(withPolicy(ingressPolicy(ports(8080))).request(url, options).failure?.reason).toContain(
+      'targetPort of Service default/web lead to port 80 of that pod, which declares no ports',
+    )
+  })
+
   test('a selector stops meaning DNS while it matches a pod on another node', () => {
     const cluster = withPolicy(egressPolicy({ to: [namespaces('kube-public')] }, OWN_NAMESPACE))
     cluster.apply(appPod('db', 'kube-public', { nodeName: 'node-1' }))

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { type Cluster, createCluster, scenario } from '#machines/index'
+import { ingressPolicy, pods } from '#test/support/network-policies'
 import { executeScenario } from '#testing/scenario/scenario'
 
 const apiVersion = 'gateway.networking.k8s.io/v1'
@@ -279,4 +280,45 @@ test.each([
   }
   expect(status).toBe('passed')
   expect(warnings.filter(({ id }) => id.startsWith('redirected-traffic'))).toMatchObject(isWarned ? [warning] : [])
+})
+
+test('redirected HTTPS traffic is not advised to use HTTPS', () => {
+  const definition = scenario('serves', {}, ({ traffic, kubectl, run, assert }) => {
+    kubectl(
+      `patch gateway edge --type=json -p '[{"op":"replace","path":"/spec/listeners/1/protocol","value":"TLS"},{"op":"remove","path":"/spec/listeners/2"}]'`,
+    )
+    run('1s')
+    const requests = traffic('https://shop.local', { perSecond: 2 })
+    run('2s')
+    assert.equal(requests.failed, 0)
+  })
+  const text = JSON.stringify(executeScenario(definition, { cluster: forkWithRedirect() }).warnings)
+  expect(text).toContain('to a listener with the protocol HTTPS')
+  expect(text).not.toContain('https://')
+})
+
+test.each([
+  ['edge', 200],
+  ['other', undefined],
+])('a NetworkPolicy for the pods of the Gateway %s gives the status %s', (name, status) => {
+  const cluster = forkWithRedirect()
+  cluster.apply(ingressPolicy({ from: [pods(name, 'gateway.networking.k8s.io/gateway-name')] }))
+  cluster.run('1s')
+  expect(cluster.request('https://shop.local', { from: 'outside', timeout: '2s' }).status).toBe(status)
+  expect(cluster.assumptions.some(({ feature }) => feature === 'policy-peer')).toBe(status === 200)
+})
+
+test('an Ingress without a class may have the path /*, as on GKE', () => {
+  const cluster = forkWithRedirect()
+  cluster.apply(`
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: { name: gke }
+spec:
+  rules:
+    - host: gke.example.com
+      http:
+        paths: [{ path: /*, pathType: ImplementationSpecific, backend: { service: { name: a, port: { number: 80 } } } }]`)
+  cluster.run('1s')
+  expect(cluster.request('http://gke.example.com/', { from: 'outside' }).status).toBe(200)
 })

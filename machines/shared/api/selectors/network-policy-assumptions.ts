@@ -2,6 +2,7 @@
  * A NetworkPolicy names the proxy, DNS, API server, external hosts and address ranges of its real platform. The
  * simulator has invented other names and addresses for them, which must deny nothing (decision 59).
  */
+import { deepEqual } from '#base/collections/equality'
 import { type Cidr, cidrContains, formatCidr, getIndexedIp, parseCidr } from '#base/net/ipv4'
 import { isIpInCidr } from '#base/net/ranges'
 import type { NetworkPolicyObject, NetworkPolicyTable } from '#protocol/cni'
@@ -20,7 +21,9 @@ import {
   selectsPeerNamespace,
   selectsPeerPod,
 } from './network-policy-rules.ts'
+import { matchesLabelSelector } from './selector.ts'
 
+type Label = readonly [key: string, value: string]
 type PlatformPeer = 'ingress proxy' | 'cluster DNS' | 'API server' | 'external host' | 'pod' | 'node' | 'outside client'
 
 /** Contains the addresses that `getHostIp` gives to control plane hosts. */
@@ -35,10 +38,25 @@ const MAX_POD_RANGE_BITS = 17
 const MANAGED_API_SERVER_PORT = 443
 const PROXY_IMAGE =
   /(?:^|\/)(?:traefik|kong|contour|ingress-nginx\/controller|nginx-ingress(?:-controller)?|nginx-gateway-fabric|haproxy-ingress|kubernetes-ingress|envoyproxy\/gateway)(?:[:@]|$)/
+/** The Gateway API asks implementations to put this label on the pods that they create for a Gateway (GEP-1762). */
+const GATEWAY_NAME_LABEL = 'gateway.networking.k8s.io/gateway-name'
+/** The names that distributions, Helm charts and NodeLocal DNSCache give to the pods that serve DNS. */
+const DNS_NAMES = ['kube-dns', 'coredns', 'rke2-coredns', 'node-local-dns', 'nodelocaldns']
+const DNS_NAME_LABELS = [
+  'k8s-app',
+  'app.kubernetes.io/name',
+  'app.kubernetes.io/instance',
+  'eks.amazonaws.com/component',
+]
+const DNS_LABELS: readonly Label[] = [
+  ...DNS_NAME_LABELS.flatMap((key) => DNS_NAMES.map((name): Label => [key, name])),
+  ['kubernetes.io/cluster-service', 'true'],
+  ['dns.operator.openshift.io/daemonset-dns', 'default'],
+]
 
 const isPrivateIp = (ip: string): boolean => PRIVATE_CIDRS.some((cidr) => isIpInCidr(cidr, ip))
 
-const isDnsPod = ({ metadata }: PodIdentity): boolean =>
+export const isDnsPod = ({ metadata }: PodIdentity): boolean =>
   metadata.namespace === 'kube-system' && metadata.labels?.['k8s-app'] === 'kube-dns'
 
 /** The built-in proxy does the work of an ingress controller that the user has installed. */
@@ -72,10 +90,43 @@ export function mayAllowOnPlatform(
   if (matchesPeers(table, rule, flow)) return true
   return rule.peers.some((peer) => {
     if (peer.ipBlock !== undefined) return mayContain(peer.ipBlock, rule, flow, target)
-    if (target === 'ingress proxy' && selectsSomePod(table, rule.policy, peer, isProxyPod)) return true
-    const runsInPods = target === 'ingress proxy' || target === 'cluster DNS'
-    return runsInPods && isUnmatchedSelector(table, rule.policy, peer)
+    if (target === 'cluster DNS') return maySelectDns(table, rule.policy, peer)
+    return target === 'ingress proxy' && maySelectProxy(table, rule.policy, peer, flow)
   })
+}
+
+/** Lists the labels that a peer asks of a pod by their values. */
+function listWantedLabels({ podSelector }: networking.NetworkPolicyPeer): Label[] {
+  const alternatives = (podSelector?.matchExpressions ?? [])
+    .filter(({ operator }) => operator === 'In')
+    .flatMap(({ key, values = [] }) => values.map((value): Label => [key, value]))
+  return [...Object.entries(podSelector?.matchLabels ?? {}), ...alternatives]
+}
+
+/** The labels of the DNS pods in `kube-system` are not invented, so a peer there must ask for one that is in use. */
+function maySelectDns(
+  table: NetworkPolicyTable,
+  policy: NetworkPolicyObject,
+  peer: networking.NetworkPolicyPeer,
+): boolean {
+  if (!selectsPeerNamespace(table, policy, peer, 'kube-system')) return isUnmatchedSelector(table, policy, peer)
+  return listWantedLabels(peer).some((wanted) => DNS_LABELS.some((label) => deepEqual(label, wanted)))
+}
+
+function maySelectProxy(
+  table: NetworkPolicyTable,
+  policy: NetworkPolicyObject,
+  peer: networking.NetworkPolicyPeer,
+  { gateway }: PolicyFlow,
+): boolean {
+  if (selectsSomePod(table, policy, peer, isProxyPod) || isUnmatchedSelector(table, policy, peer)) return true
+  if (gateway === undefined) return false
+  // Istio, kgateway and NGINX Gateway Fabric run the proxy of a Gateway in the Gateway's namespace.
+  const [namespace = '', name = ''] = gateway.split('/')
+  if (!selectsPeerNamespace(table, policy, peer, namespace)) return false
+  // Implementations add labels of their own, such as `istio.io/gateway-name`.
+  const namesGateway = listWantedLabels(peer).some(([key, value]) => key.endsWith('gateway-name') && value === name)
+  return namesGateway || matchesLabelSelector(peer.podSelector ?? {}, { [GATEWAY_NAME_LABEL]: name })
 }
 
 function mayContain(block: networking.IPBlock, rule: PolicyRule, flow: PolicyFlow, target: PlatformPeer): boolean {

@@ -16,6 +16,8 @@ export interface PolicyFlow extends Connection {
   readonly destination: PodIdentity | undefined
   /** Set if the source exists only in the simulation. */
   readonly standIn: 'default-client' | 'proxy' | undefined
+  /** See `Packet.gateway`. */
+  readonly gateway?: string | undefined
   readonly clusterCIDR: string
 }
 

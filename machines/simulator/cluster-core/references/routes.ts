@@ -145,7 +145,7 @@ export const routeParent: ReferenceRule = {
       }),
     )
   },
-  fix: 'In parentRefs, name a Gateway with its namespace, and a listener that admits the route.',
+  fix: 'In parentRefs, name a Gateway with its namespace, and a listener that admits the route, or correct the listener.',
 }
 
 export const ingressClass: ReferenceRule = {

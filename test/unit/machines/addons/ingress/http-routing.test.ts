@@ -253,15 +253,23 @@ describe('the cause of a failure', () => {
       [route('a', { hostnames: 'a b c d e f'.split(' ') })],
     ],
     [
-      "GET /p is not among the host's paths Exact /, Prefix / (which is not simulated)",
+      'GET /p matches none of the rules for this host: Exact /, Prefix / (which is not simulated)',
       [route('a', { rules: [to('a', path('/', 'Exact'), path('/', 'Prefix'))] })],
     ],
     [
-      "GET /p is not among the host's paths PathPrefix / for PUT with a certain header h with a certain query parameter q",
+      'GET /p matches none of the rules for this host: PathPrefix / for PUT with a certain header h with a certain query parameter q',
       [route('a', { rules: [to('a', conditions)] })],
     ],
     [
-      'HTTPRoute app/a only redirects HTTP to HTTPS; and other HTTPRoutes are only for y.io',
+      'GET /p matches none of the rules for this host: PathPrefix /x; the other HTTPRoutes are for the hosts y.io',
+      [
+        route('a', { ...on('http'), ...redirect() }),
+        route('b', { hostnames: ['y.io'] }),
+        route('c', { rules: [to('c', path('/x'))] }),
+      ],
+    ],
+    [
+      'no HTTPRoute has a rule for the host x.io; there are rules for y.io (not counting redirects to HTTPS)',
       [route('a', { ...on('http'), ...redirect() }), route('b', { hostnames: ['y.io'] })],
     ],
     [
@@ -289,7 +297,6 @@ describe('the cause of a failure', () => {
   test.each([
     ['NoMatchingParent', { name: 'web' }],
     ['NoMatchingParent', { port: 81 }],
-    ['NotAllowedByListeners', { protocol: 'TCP' }],
     ['NoMatchingListenerHostname', { hostname: '*.x.io' }],
   ])('%s for a listener with %j', (reason, listener) => {
     const objects = [
@@ -298,6 +305,30 @@ describe('the cause of a failure', () => {
     ]
     expect(sendRequest(objects, 'x.io').reason).toContain(
       `Gateway app/edge refuses HTTPRoute app/a (${reason}): it has no`,
+    )
+  })
+  test('a redirect to HTTPS is named if it misses an HTTP request', () => {
+    const objects = [gateway([HTTP, HTTPS]), route('a', { ...on('https'), ...redirect() }), route('b', on('https'))]
+    expect(sendRequest(objects, 'x.io').reason).toContain('HTTPRoute app/a is attached only to https')
+  })
+  const selecting = (selector?: object) => ({ allowedRoutes: { namespaces: { from: 'Selector', selector } } })
+  test.each([
+    ['the listener https has the protocol TLS, not HTTP or HTTPS', { protocol: 'TLS' }],
+    ['the allowedRoutes of https admit only other kinds', { allowedRoutes: { kinds: [{ kind: 'GRPCRoute' }] } }],
+    ['the allowedRoutes of https admit only the namespace other', {}],
+    ['the allowedRoutes of https lack a selector', selecting()],
+    [
+      'the allowedRoutes of https admit only namespaces with team=a, and app has team=b',
+      selecting({ matchLabels: { team: 'a' } }),
+    ],
+  ])('%s', (objection, listener) => {
+    const objects = [
+      store('namespaces', 'app', {}, { labels: { team: 'b' } }),
+      gateway([{ ...HTTPS, ...listener }], 'other/edge'),
+      route('a', on('https', { namespace: 'other' })),
+    ]
+    expect(sendRequest(objects, 'https://x.io').reason).toContain(
+      `(NotAllowedByListeners): it does not admit the route, because ${objection};`,
     )
   })
   test.each([

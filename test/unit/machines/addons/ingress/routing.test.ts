@@ -62,7 +62,9 @@ test.each<[string, IngressOptions, string, string]>([
   ['/v.', { annotations: USE_REGEX, className: 'public' }, '/v1', '/v'],
   ['/v.', { annotations: USE_REGEX, className: 'unknown' }, '/v1', '/v'],
   ['/v.', { annotations: USE_REGEX, className: 'nginx-plus' }, '/v.1', '/v1'],
-  ['/*', {}, '/*', '/a'],
+  ['/*', { className: 'nginx' }, '/*', '/a'],
+  ['/*', { annotations: { 'nginx.ingress.kubernetes.io/ssl-redirect': 'true' } }, '/*', '/a'],
+  ['/api/*', { annotations: { team: 'a' } }, '/api/a', '/apis'],
   ['/*', { className: 'nginx-internal' }, '/*', '/a'],
   ['/*', { className: 'alb', pathType: 'Prefix' }, '/*', '/a'],
   ['/api/*', { className: 'alb' }, '/api/a/b', '/apis'],
@@ -112,7 +114,7 @@ test.each([
 
 test.each([
   ['no Ingress has a rule for the host x.io; there are rules for y.io', 404, ingress('a', '/', { host: 'y.io' })],
-  ["GET /p is not among the host's paths Exact /", 404, ingress('a', '/', { pathType: 'Exact' })],
+  ['GET /p matches none of the rules for this host: Exact /', 404, ingress('a', '/', { pathType: 'Exact' })],
   ['/(?!a) (which is not simulated)', 404, ingress('a', '/(?!a)', { annotations: USE_REGEX })],
   ['Service app/gone does not exist', 503, ingress('gone', '/')],
   ['Service app/a has no port web; it has 80', 503, ingress('a', '/', { port: { name: 'web' } })],
@@ -152,7 +154,8 @@ test.each([
 })
 
 test.each([
-  ['/*', {}, true],
+  ['/*', { className: 'nginx' }, true],
+  ['/*', { pathType: 'Prefix' }, true],
   ['/a', {}, false],
   ['/a.*', { annotations: USE_REGEX }, false],
   ['/*', { className: 'alb', pathType: 'Prefix' }, false],
@@ -181,4 +184,11 @@ test.each([
   ['app-root', '/a', true],
 ])('the annotation %s: %s is unmodelled: %s', (name, value, expected) => {
   expect(isUnmodelledAnnotation(`nginx.ingress.kubernetes.io/${name}`, value)).toBe(expected)
+})
+
+test.each([
+  ['/*', ['ingress-class Ingress/app/a spec.ingressClassName <none>']],
+  ['/', []],
+])('the path %s without a class assumes %j', (path, assumptions) => {
+  expect(sendRequest([ingress('a', path)], 'x.io/p')).toMatchObject({ answer: 'app/a', assumptions })
 })

@@ -169,3 +169,47 @@ test.each([
 ])('the block %j covers a pod of the second range: %s', (ipBlock, isCovered) => {
   expect(matchesIpBlock(ipBlock, '240.0.0.2')).toBe(isCovered)
 })
+
+const podsWith = (key: string, operator: string, ...values: string[]) => ({
+  podSelector: { matchExpressions: [{ key, operator, values }] },
+})
+const GATEWAY_NAME = 'gateway.networking.k8s.io/gateway-name'
+test.each([
+  ['default/g', pods('g', GATEWAY_NAME), 'ingress proxy'],
+  ['default/g', podsWith(GATEWAY_NAME, 'Exists'), 'ingress proxy'],
+  ['default/g', podsWith('istio.io/gateway-name', 'In', 'f', 'g'), 'ingress proxy'],
+  ['default/g', podsWith(GATEWAY_NAME, 'NotIn', 'g'), 'denied'],
+  ['default/g', pods('h', GATEWAY_NAME), 'denied'],
+  ['default/g', pods('g'), 'denied'],
+  ['default/g', { podSelector: {} }, 'ingress proxy'],
+  [undefined, { podSelector: {} }, 'denied'],
+  ['other/g', pods('g', GATEWAY_NAME), 'denied'],
+  ['other/g', namespaces('other'), 'ingress proxy'],
+])('the proxy of the Gateway %s under %j: %s', (gateway, peer, expected) => {
+  const table = buildPolicyTable(ingressPolicy({ from: [peer] }), appPod('a', 'other'))
+  expect(
+    summarize(table, { ...FLOW, source: appPod('proxy', 'ingress-nginx'), standIn: 'proxy', gateway }, 'ingress'),
+  ).toBe(expected)
+})
+
+test.each([
+  [pods('coredns'), 'denied'],
+  [pods('kubedns', 'k8s-app'), 'denied'],
+  [pods('coredns', 'k8s-app'), 'cluster DNS'],
+  [pods('coredns', 'app.kubernetes.io/name'), 'cluster DNS'],
+  [podsWith('k8s-app', 'In', 'other', 'node-local-dns'), 'cluster DNS'],
+])('DNS in kube-system or any namespace under %j: %s', (peer, expected) => {
+  for (const scope of [namespaces('kube-system'), { namespaceSelector: {} }]) {
+    const table = buildPolicyTable(egressPolicy({ to: [{ ...scope, ...peer }] }))
+    expect(summarize(table, { ...FLOW, ...TARGETS.dns }, 'egress')).toBe(expected)
+  }
+})
+
+test.each([
+  ['53/TCP (DNS) from', TARGETS.dns],
+  ['9153/TCP from', { ...TARGETS.dns, port: 9153 }],
+  ['53/TCP from', { port: 53 }],
+])('a denial says "%s"', (text, target) => {
+  const { denial } = evaluatePolicies(buildPolicyTable(egressPolicy()), { ...FLOW, ...target }, 'egress')
+  expect(denial?.reason).toContain(text)
+})
