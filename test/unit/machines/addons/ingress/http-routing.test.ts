@@ -13,7 +13,12 @@ const EDGE = gateway([HTTP])
 const to = (name: string, ...matches: object[]) => ({ matches, backendRefs: [{ name, port: 80 }] })
 /** By default, a route sends every request to the Service of its own name. */
 const route = (name: string, spec = {}, metadata = {}) =>
-  store(HTTP_ROUTES, `app/${name}`, { spec: { parentRefs: [{ name: 'edge' }], rules: [to(name)], ...spec } }, metadata)
+  store(
+    HTTP_ROUTES,
+    `app/${name}`,
+    { kind: 'HTTPRoute', spec: { parentRefs: [{ name: 'edge' }], rules: [to(name)], ...spec } },
+    metadata,
+  )
 const on = (sectionName: string, fields = {}) => ({ parentRefs: [{ name: 'edge', sectionName, ...fields }] })
 const path = (value: string, type = 'PathPrefix') => ({ path: { type, value } })
 const redirect = (fields = {}) => ({
