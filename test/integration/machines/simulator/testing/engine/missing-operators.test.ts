@@ -72,6 +72,15 @@ test('a scaler does not excuse a deleted Service', () => {
   expect(verdict.failures).toMatchObject([{ kind: 'always' }])
 })
 
+test('a scaler does not explain an internal error', () => {
+  const { failures } = play(KEDA, ({ cluster, run }) => {
+    cluster.system.send('etcd/cp-1', { type: 'etcd.Txn' })
+    run('1s')
+  })
+  expect(failures).toMatchObject([{ kind: 'internal' }])
+  expect(failures[0]?.details?.join()).not.toContain('no controller runs')
+})
+
 test('a scaler with a status has an operator', () => {
   const verdict = play(KEDA, (s) => {
     s.kubectl(`patch scaledobject web --subresource=status --type=merge -p '{"status":{"hpaName":"web"}}'`)
