@@ -38,5 +38,6 @@ const endsWithAny = (word: string, endings: readonly string[]): boolean =>
 
 /** Whether a text has a URL with a user or an HTTP token, or assigns to a credential's name, as `user=a;password=b` does. */
 export const hasCredentials = (text: string): boolean =>
-  /(:\/\/|:)[^/\s]*@(?!sha256:)|\bBearer \S/.test(text) ||
-  (text.match(/[\w-]+(?=["']?[=: ])/g) ?? []).some(isCredentialName)
+  // Neither pattern rescans a word from each of its characters, which would take minutes for a file in base64.
+  /:(\/\/)?[^/\s:]*@(?!sha256:)|\bBearer \S/.test(text) ||
+  (text.match(/(?<![\w-])[\w-]+(?=["']?[=: ])/g) ?? []).some(isCredentialName)

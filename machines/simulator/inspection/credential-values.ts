@@ -47,7 +47,8 @@ const PLACEHOLDER = /^[${]\{[^{}]*\}+$/
 /** Under a key such as `userKey`, a default such as `admin-user` or `tls.crt` names an entry of a Secret, or a file. */
 const ENTRY_NAME = /^[a-z]*([./-][a-z]+)+$/
 /** These hold a key itself, and not the name of an entry. */
-const KEY_MATERIAL = /(access|api|encryption|license|master|private|signing|\.secret)_?key$/i
+const KEY_MATERIAL =
+  /(access|api|encryption|license|master|private|signing|(\.|app|cookie|csrf|jwt|session)_?secret)_?key$/i
 /** A connection string has a few words. A longer line is a command or prose. */
 const MAX_PHRASE_WORDS = 6
 /** Deeper values are not read, so that a manifest cannot overflow the stack. */
@@ -77,9 +78,17 @@ export function isCredentialValue(path: string, value: string): boolean {
   return COLLECTION_KEY.test(keys.at(-2) ?? '') || keys.some((key) => NESTED_COLLECTION_KEY.test(key))
 }
 
-/** A `value` is also judged by the `name` beside it, as in a list of environment variables. */
+/** Returns the `name` beside the `value` of an environment variable, or the flag before an argument. */
+function findValueName([path, value]: Assignment, all: ReadonlyMap<string, string>): string | undefined {
+  if (path.endsWith('.value')) return all.get(path.replace(/value$/, 'name'))
+  if (value.startsWith('-')) return undefined
+  const previous = all.get(path.replace(/(?<=[.[])\d+(?=\]?$)/, (index) => String(Number(index) - 1)))
+  return /^--?(?!no-)(\w[\w.-]*)$/.exec(previous ?? '')?.[1]
+}
+
+/** Judges a value by its path, and by the name that a neighbouring value gives it. */
 export function isCredential([path, value]: Assignment, all: ReadonlyMap<string, string>): boolean {
-  const name = path.endsWith('.value') ? all.get(path.replace(/value$/, 'name')) : undefined
+  const name = findValueName([path, value], all)
   return isCredentialValue(path, value) || (name !== undefined && isCredentialValue(name, value))
 }
 

@@ -38,7 +38,8 @@ const REFERENCE_FIELDS = Object.entries({
 
 function isBuiltIn({ kind, metadata }: ApiObject): boolean {
   const { name, namespace, labels, annotations } = metadata
-  if (/^(kubernetes$|system:|kubeadm:)/.test(name) || BUILT_IN_NAMES[kind]?.test(name)) return true
+  if (/^(kubernetes$|system:|kubeadm:)/.test(name)) return true
+  if (Object.hasOwn(BUILT_IN_NAMES, kind) && BUILT_IN_NAMES[kind]?.test(name)) return true
   if (namespace !== 'kube-system') return false
   // Both `kubectl apply` and Helm annotate what they create.
   const isBareAccount = kind === 'ServiceAccount' && labels === undefined && annotations === undefined

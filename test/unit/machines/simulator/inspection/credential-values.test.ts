@@ -82,6 +82,8 @@ test.each([
   ['credentials.username', 'registry_user', false],
   ['password', '{{ .Values.a }}', false],
   ['password', '{{ .Values.a }}-4417', true],
+  ['jwtSecretKey', 'not-secure', true],
+  ['userSecretKey', 'admin-user', false],
   ['apiKey', 'not-secure', true],
   ['config', '[db]\npassword=abcd\n', false],
   ['config', 'user: a\npassword: admin\n', false],
@@ -91,4 +93,15 @@ test.each([
 ])("a chart's default %s=%j is a credential: %s", (key, value, isCredential) => {
   expect(listCredentials({ [key]: value }, 'chart')).toEqual(isCredential ? [value] : [])
   expect(listCredentials({ [key]: value })).toHaveLength(1)
+})
+
+test.each(['a', 'a-', ':'])('a value with a word of a million times %j is searched to its end', (part) => {
+  const word = `${part.repeat(1_000_000)}!`
+  expect(isCredentialValue('blob', word)).toBe(false)
+  expect(isCredentialValue('blob', `${word} password=abcd`)).toBe(true)
+})
+
+test('an argument is judged by the flag before it', () => {
+  const args = '--requirepass abcd --port 6379 --no-password shop --auth --token-file /run/token token list'.split(' ')
+  expect(listCredentials({ args })).toEqual(['abcd'])
 })

@@ -43,3 +43,7 @@ test.each<[object, string[]]>([
   }
   expect(listPublicNames(object)).toEqual(['web', ...names])
 })
+
+test('a kind may have the name of a property of every object', () => {
+  expect(listPublicNames({ kind: 'constructor', metadata: { name: 'shop' } } as never)).toEqual(['shop'])
+})
