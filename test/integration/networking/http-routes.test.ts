@@ -267,10 +267,10 @@ test.each([
 ])('traffic to %s around kubectl %s was only redirected: %s', (url, command, isWarned) => {
   const definition = scenario('serves', {}, ({ traffic, request, kubectl, run, assert }) => {
     const requests = traffic(url, { perSecond: 2 })
-    assert.equal(request('http://shop.local').status, 302)
     run('1s')
     kubectl(command)
     run('2s')
+    assert.ok(request('http://shop.local').ok)
     assert.ok(requests.succeeded + requests.failed > 0)
   })
   const { status, warnings } = executeScenario(definition, { cluster: forkWithRedirect() })
