@@ -8,15 +8,8 @@ import { findNextHop, type RouteTable } from '#base/net/route-table'
 import type { ApiServerAddress } from '#protocol/api'
 import { nodeNetworkActor, POLICY_AGENT_ADDRESS } from '#protocol/cni'
 import { EXTERNAL_HOST_IP, respondAsExternalHost } from '#protocol/external-hosts'
-import {
-  forwardPacket,
-  OUTSIDE_CLIENT_HOST,
-  type Packet,
-  type RouterInput,
-  type RouterProtocol,
-  type RoutesWritten,
-  replyToPacket,
-} from '#protocol/packet'
+import { forwardPacket, OUTSIDE_CLIENT_HOST, type Packet, type RoutesWritten, replyToPacket } from '#protocol/packet'
+import type { RouterInput, RouterProtocol } from '#protocol/router'
 import {
   createActionHelpers,
   type Effects,

@@ -9,7 +9,7 @@ import {
   IMPLEMENTED_ELSEWHERE,
 } from '#protocol/cloud'
 import type { core } from '#protocol/objects'
-import { ROUTER_ADDRESS } from '#protocol/packet'
+import { ROUTER_ADDRESS } from '#protocol/router'
 import { type Effect, send, spawn, stop } from '#runtime/contract'
 import type { SortedMap } from '#runtime/sorted-map'
 import { getLoadBalancerAddress } from './messages.ts'

@@ -6,7 +6,8 @@
 import { setup } from 'xstate'
 import { getIndexedIp, parseCidr } from '#base/net/ipv4'
 import { type NodeNetworkProtocol, nodeNetworkActor } from '#protocol/cni'
-import { ROUTER_ADDRESS, type RoutesWritten } from '#protocol/packet'
+import type { RoutesWritten } from '#protocol/packet'
+import { ROUTER_ADDRESS } from '#protocol/router'
 import {
   createActionHelpers,
   defineActor,

@@ -3,7 +3,7 @@
 import type { TrafficNodeRole } from '#node/workload/network/traffic'
 import type { RequestSource } from '#node/workload/network/types'
 import { nodeNetworkActor } from '#protocol/cni'
-import { ROUTER_ADDRESS } from '#protocol/packet'
+import { ROUTER_ADDRESS } from '#protocol/router'
 import type { ResolvedClusterOptions } from '../options/options.ts'
 import { getHostIp } from './addresses.ts'
 

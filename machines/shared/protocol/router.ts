@@ -1,0 +1,27 @@
+/** The protocol of the router that connects all hosts. */
+import { defineActor, type LossTracking } from '#runtime/contract'
+import type { ApiServerAddress } from './api.ts'
+import type { NetworkRoute, Packet, RoutesWritten } from './packet.ts'
+
+export interface RouterInput {
+  /** The pod and Service CIDRs, which clients outside the cluster cannot reach. */
+  readonly internalCIDRs: readonly string[]
+  readonly staticRoutes: readonly NetworkRoute[]
+}
+
+/** Makes the router start kindnet's policy agent, unless that runs already. */
+interface FirstPolicyStored extends LossTracking {
+  readonly type: 'policy.stored'
+  /** Where the agent reaches the API. */
+  readonly apiserver: ApiServerAddress
+}
+
+export interface RouterProtocol {
+  readonly machine: 'router'
+  readonly input: RouterInput
+  readonly events: RoutesWritten | Packet | FirstPolicyStored
+}
+const routerActor = defineActor<RouterProtocol>('router')
+
+/** The default gateway of all hosts. */
+export const ROUTER_ADDRESS = routerActor.at('network')
