@@ -270,7 +270,7 @@ test.each([
     run('1s')
     kubectl(command)
     run('2s')
-    assert.ok(request('http://shop.local').ok)
+    assert.equal(request('http://shop.local').failure, undefined)
     assert.ok(requests.succeeded + requests.failed > 0)
   })
   const { status, warnings } = executeScenario(definition, { cluster: forkWithRedirect() })
