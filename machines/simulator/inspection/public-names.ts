@@ -28,6 +28,8 @@ const DERIVED_KINDS = new Set(['CSINode', 'Event', 'IPAMBlock', 'Lease'])
 const APPLICATION_KINDS = new Set(['CronJob', 'DaemonSet', 'Deployment', 'Job', 'Pod', 'ServiceAccount', 'StatefulSet'])
 /** What a rejected object has as its name may be a misplaced `KEY=VALUE`. */
 const NAME = /^[a-z\d][a-z\d.:-]{0,252}$/
+/** An image or a key with several parts, such as `postgres:16` or `admin-user`. The key `password` is a likely value. */
+const COMPOUND_NAME = /^[a-z\d]+([_./:-]+[a-z\d]+)+(@sha256:\w+)?$/i
 /** The fields by which a `spec` refers to another object, by its kind. Custom resources follow the same conventions. */
 const REFERENCE_FIELDS = Object.entries({
   ConfigMap: /configMap(Name|(Ref|KeyRef)?\.name)$/i,
@@ -55,8 +57,16 @@ function hasChosenName(object: ApiObject): boolean {
 export const isApplication = (object: ApiObject): boolean =>
   APPLICATION_KINDS.has(object.kind) && object.metadata?.ownerReferences === undefined && hasChosenName(object)
 
-/** Lists the names by which an object refers to others. A diagnosis must be able to say which one is missing. */
-function listReferencedNames(object: ApiObject): string[] {
+/** Whether a field of a `spec`, given as `parent.key`, holds a name that a diagnosis must be able to print. */
+function isNameField(field: string, value: string, namespace: string | undefined): boolean {
+  if (/containers\.name$/i.test(field)) return NAME.test(value)
+  if (/(containers\.image|KeyRef\.key)$/i.test(field)) return COMPOUND_NAME.test(value)
+  const kind = REFERENCE_FIELDS.find(([, pattern]) => pattern.test(field))?.[0]
+  return kind !== undefined && hasChosenName({ kind, metadata: { name: value, namespace } } as ApiObject)
+}
+
+/** Lists an object's containers and images, and the objects and keys to which it refers. */
+function listNamesInSpec(object: ApiObject): string[] {
   const { namespace } = object.metadata
   const names: string[] = []
   // The loop also visits the entries that it adds, and each only once, even if a YAML alias forms a cycle.
@@ -64,9 +74,8 @@ function listReferencedNames(object: ApiObject): string[] {
   for (const [parent, parentKey] of keysByValue) {
     for (const [key, value] of Object.entries(parent ?? {})) {
       if (isObjectLike(value)) keysByValue.set(value, Array.isArray(parent) ? parentKey : key)
-      if (typeof value !== 'string' || !/name$/i.test(key)) continue
-      const kind = REFERENCE_FIELDS.find(([, field]) => field.test(`${parentKey}.${key}`))?.[0]
-      if (kind && hasChosenName({ kind, metadata: { name: value, namespace } } as ApiObject)) names.push(value)
+      if (typeof value !== 'string' || !/(name|image|key)$/i.test(key)) continue
+      if (isNameField(`${parentKey}.${key}`, value, namespace)) names.push(value)
     }
   }
   return names
@@ -82,5 +91,5 @@ export function listPublicNames(object: ApiObject): string[] {
   const release = /^sh\.helm\.release\.v1\.(.+)\.v\d+$/.exec(name)?.[1]
   if (release !== undefined) return [name, release]
   // What a controller creates repeats the references of its owner.
-  return metadata.ownerReferences === undefined ? [name, ...listReferencedNames(object)] : [name]
+  return metadata.ownerReferences === undefined ? [name, ...listNamesInSpec(object)] : [name]
 }

@@ -31,6 +31,9 @@ test.each<[string, object | undefined, string[]]>([
 test.each<[object, string[]]>([
   [{ tls: [{ secretName: 'a' }], imagePullSecrets: [{ name: 'b' }] }, ['a', 'b']],
   [{ secretKeyRef: { name: 'a', key: 'password' }, configMap: { name: 'b' } }, ['a', 'b']],
+  [{ secretKeyRef: { key: 'admin-password' }, tolerations: [{ key: 'a-b' }] }, ['admin-password']],
+  [{ containers: [{ name: 'db', image: 'x.io/postgres:16' }] }, ['db', 'x.io/postgres:16']],
+  [{ initContainers: [{ name: 'A=b', image: 'bob:hunter2@x.io/db' }, { image: 'postgres' }] }, []],
   [{ claimName: 'a', serviceAccountName: 'b' }, ['a', 'b']],
   [{ configMap: { name: 'kube-root-ca.crt' }, secretName: 'Hunter2!', secretRef: null }, []],
   [{ username: 'a', secret: 'b', env: [{ name: 'c' }] }, []],
