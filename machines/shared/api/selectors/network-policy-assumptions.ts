@@ -3,7 +3,7 @@
  * simulator has invented other names and addresses for them, which must deny nothing (decision 59).
  */
 import { deepEqual } from '#base/collections/equality'
-import { type Cidr, cidrContains, formatCidr, getIndexedIp, parseCidr } from '#base/net/ipv4'
+import { cidrContains, getIndexedIp, parseCidr } from '#base/net/ipv4'
 import { isIpInCidr } from '#base/net/ranges'
 import type { NetworkPolicyObject, NetworkPolicyTable } from '#protocol/cni'
 import { EXTERNAL_HOST_IP } from '#protocol/external-hosts'
@@ -32,6 +32,8 @@ const CONTROL_PLANE_CIDR = '192.168.0.0/24'
 const HOST_CIDR = '192.168.0.0/16'
 /** The ranges of RFC 1918 and RFC 6598, from which platforms take the addresses of nodes and pods. */
 const PRIVATE_CIDRS = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '100.64.0.0/10']
+/** NodeLocal DNSCache and the resolvers of clouds listen in this range. */
+const LINK_LOCAL_CIDR = '169.254.0.0/16'
 /** GKE Autopilot has a /17 for its pods, and most platforms have more. A smaller block means some other subnet. */
 const MAX_POD_RANGE_BITS = 17
 /** The port on which the API servers of EKS, GKE and AKS listen. */
@@ -129,25 +131,34 @@ function maySelectProxy(
   return namesGateway || matchesLabelSelector(peer.podSelector ?? {}, { [GATEWAY_NAME_LABEL]: name })
 }
 
+/** Whether the block may contain the target's address on the real platform. */
 function mayContain(block: networking.IPBlock, rule: PolicyRule, flow: PolicyFlow, target: PlatformPeer): boolean {
   const range = parseCidr(block.cidr)
   const podRange = parseCidr(flow.clusterCIDR)
   // IPv6 blocks contain no simulated address, and 0.0.0.0/0 means the same on every platform.
   if (range === undefined || podRange === undefined || range.bits === 0) return false
   if (range.size <= podRange.size && cidrContains(podRange, range.base)) return false
-  const isPrivate = isPrivateIp(getIndexedIp(range, 0))
-  if (target === 'outside client') return !isPrivate
-  if (target === 'node') return isPrivate
-  if (target === 'pod') return isPrivate && mayBeOtherPodRange(range, podRange)
-  // Without ports, a block such as 10.0.0.0/8 is the usual way to keep pods from the internet.
-  const isInternalOnly = rule.ports.length === 0 && matchesIpBlock(block, getIndexedIp(podRange, 0))
-  return target !== 'external host' || !isInternalOnly
-}
-
-function mayBeOtherPodRange(range: Cidr, podRange: Cidr): boolean {
-  // Allowing the Service range is a common mistake, because policies see addresses after translation.
-  const isServiceRange = isIpInCidr(formatCidr(range), CLUSTER_DNS_IP)
-  return range.bits <= MAX_POD_RANGE_BITS && !cidrContains(range, podRange.base) && !isServiceRange
+  const firstIp = getIndexedIp(range, 0)
+  const namesPort = rule.ports.length > 0
+  switch (target) {
+    case 'ingress proxy':
+    case 'API server':
+      return true
+    case 'outside client':
+      return !isPrivateIp(firstIp)
+    case 'node':
+      return isPrivateIp(firstIp)
+    case 'pod':
+      // Allowing the Service range is a common mistake, because policies see addresses after translation.
+      if (isIpInCidr(block.cidr, CLUSTER_DNS_IP)) return false
+      return isPrivateIp(firstIp) && range.bits <= MAX_POD_RANGE_BITS && !cidrContains(range, podRange.base)
+    case 'cluster DNS':
+      // Without ports, a public block is meant for some service on the internet.
+      return namesPort || isPrivateIp(firstIp) || isIpInCidr(LINK_LOCAL_CIDR, firstIp)
+    case 'external host':
+      // Without ports, a block such as 10.0.0.0/8 is the usual way to keep pods from the internet.
+      return namesPort || !matchesIpBlock(block, getIndexedIp(podRange, 0))
+  }
 }
 
 /** CoreDNS does not count, so that a selector for `kube-system` means the same with and without system pods. */

@@ -53,6 +53,11 @@ test.each<[keyof typeof TARGETS, object, string]>([
   ['dns', { to: [pods('db'), namespaces('other')] }, 'cluster DNS'],
   ['dns', { to: [pods('db')] }, 'denied'],
   ['dns', { to: [block('0.0.0.0/0', '10.0.0.0/8'), block('::/0')] }, 'denied'],
+  ['dns', { to: [block('203.0.113.0/24')] }, 'denied'],
+  ['dns', { to: [block('34.118.224.10/32')], ports: [{ port: 53 }] }, 'cluster DNS'],
+  ['dns', { to: [block('169.254.20.10/32')] }, 'cluster DNS'],
+  ['dns', { to: [block('172.20.0.0/16')] }, 'cluster DNS'],
+  ['dns', { to: [block('172.20.0.0/16')], ports: [{ port: 5432 }] }, 'denied'],
   ['api', { ports: [{ port: 6443 }] }, 'allowed'],
   ['api', { ports: [{ port: 443 }] }, 'API server'],
   ['api', { ports: [{ port: 444 }] }, 'denied'],
@@ -72,6 +77,7 @@ test.each<[keyof typeof TARGETS, object, string]>([
 })
 
 const SOURCES = {
+  proxy: { standIn: 'proxy' as const },
   pod: {},
   node: { source: undefined, sourceIp: getHostIp('node-300') },
   outside: { source: undefined, sourceIp: '198.51.100.1' },
@@ -80,6 +86,7 @@ test.each<[keyof typeof SOURCES, string, string]>([
   ['pod', '10.42.0.0/16', 'pod'],
   ['pod', '100.64.0.0/10', 'pod'],
   ['pod', '10.0.1.0/24', 'denied'],
+  ['proxy', '130.211.0.0/22', 'ingress proxy'],
   ['node', '10.0.1.0/24', 'node'],
   ['node', '10.244.0.0/16', 'denied'],
   ['node', '203.0.113.0/24', 'denied'],
