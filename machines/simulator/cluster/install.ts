@@ -137,7 +137,7 @@ const WEBHOOK_CONFIGURATIONS = [
 
 export const findLive = (cluster: InstallTarget, { resource, object: { metadata } }: ManifestObject) =>
   findResourceByName(cluster.profile, resource) && cluster.reader.find(resource, metadata.name, metadata.namespace)
-const isPlaceholder = ({ object }: ManifestObject) =>
+export const isPlaceholder = ({ object }: ManifestObject) =>
   ['requested', 'assumed'].includes(getPlaceholderReason(object) ?? '')
 
 /** The class of a volume that was provisioned by hand is only a name. */
@@ -145,7 +145,7 @@ const isClassOfVolume = ({ reader }: InstallTarget, { object: { kind, metadata }
   kind === 'StorageClass' &&
   (reader.list('persistentvolumes') as PersistentVolume[]).some(({ spec }) => spec.storageClassName === metadata.name)
 
-function listPlaceholderCrds(cluster: InstallTarget, manifests: readonly LocatedManifest[]): ManifestObject[] {
+export function listPlaceholderCrds(cluster: InstallTarget, manifests: readonly ManifestObject[]): ManifestObject[] {
   const defined = manifests
     .filter(({ resource }) => resource === CRD_RESOURCE)
     .map(({ object }) => object.metadata.name)

@@ -72,12 +72,8 @@ export function findAction(
       return findProbeAction(record, context as ProbeWorkerInput)
     case 'pod-worker':
       return findPullAction(record, (context as { pod: Pod }).pod)
-    case 'kubectl': {
-      const { container, command } = context as KubectlInput
-      if (container === undefined || record.event.type !== ACTOR_START_EVENT) return undefined
-      const label = formatKubectlCommand(command)
-      return { type: 'kubectl', key: `pods/${container.pod}`, container: container.name, label }
-    }
+    case 'kubectl':
+      return findKubectlAction(record, context as KubectlInput)
     case 'kube-apiserver': {
       // A request that is not authorized gets no handler.
       const isForbidden = findSentEvent<ApiResponse>(record, 'api.response')?.code === 403
@@ -90,6 +86,17 @@ export function findAction(
     default:
       return findExternalCall(record)
   }
+}
+
+/** Returns the start or the failure of a container's command. */
+function findKubectlAction(record: TraceRecord, { container, command }: KubectlInput): Action | undefined {
+  if (container === undefined) return undefined
+  const action = { type: 'kubectl', key: `pods/${container.pod}`, container: container.name } as const
+  const finished = findSentEvent<KubectlFinished>(record, 'kubectl.finished')
+  const detail = finished?.exitCode ? finished.stderr.trimEnd().replaceAll('\n', ' ') : ''
+  // A script may expect the error, so it does not count as a failure of the pod.
+  if (detail !== '') return { ...action, label: 'kubectl failed', detail }
+  return record.event.type === ACTOR_START_EVENT ? { ...action, label: formatKubectlCommand(command) } : undefined
 }
 
 /** Returns the start or the failure of a user's command. The command of a container is an action of its pod. */

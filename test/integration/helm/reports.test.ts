@@ -18,6 +18,7 @@ import { executeScenario, runScenario, scenario } from '#testing/scenario/scenar
 
 enableHelm()
 const directory = createTempDirectory()
+const routeChart = createTempDirectory()
 const booted = createCluster({ nodes: 1 })
 beforeEach((context) => skipUnlessInstalled(context, 'helm', isHelmInstalled()))
 
@@ -105,4 +106,26 @@ test('a failure names its workload and image, although a Secret has the name and
   expect(() =>
     cluster.helm(`install gallery docs/examples/chart --no-hooks --wait --timeout 20s --set ${values}`),
   ).toThrow(/Deployment\/default\/gallery did not become ready.*image "registry.invalid\/hook:2"/s)
+})
+
+test('the ingress add-on supplies the CRDs of the kinds that it reads', () => {
+  mkdirSync(join(routeChart, 'templates'))
+  writeFileSync(join(routeChart, 'Chart.yaml'), 'apiVersion: v2\nname: app\nversion: 1.0.0\n')
+  writeFileSync(
+    join(routeChart, 'templates/a.yaml'),
+    'apiVersion: gateway.networking.k8s.io/{{ .Values.version }}\nkind: {{ .Values.kind }}\nmetadata: { name: web }\n',
+  )
+  const deploy = (kind: string, version = 'v1') => [
+    'upgrade',
+    '--install',
+    'app',
+    routeChart,
+    `--set=kind=${kind},version=${version}`,
+  ]
+  expect(() => booted.fork().helm(deploy('HTTPRoute'))).toThrow(/no matches for kind.*ingress: true/s)
+  const cluster = createCluster({ nodes: 1, ingress: true })
+  expect(() => cluster.helm(deploy('HttpRoute'))).toThrow('no matches for kind')
+  cluster.helm(deploy('HTTPRoute', 'v1beta1'))
+  cluster.helm(deploy('HTTPRoute'))
+  expect(cluster.object('httproutes.gateway.networking.k8s.io', 'web')).toBeDefined()
 })

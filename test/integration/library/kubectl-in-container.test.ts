@@ -50,6 +50,15 @@ test('a command has its effect, and is attributed to its pod', () => {
   expect(changes[write?.cause ?? -1]?.sentence).toMatch(/ of Pod default\/script ran kubectl scale deployment\/web/)
 })
 
+test("the error of a command is the cause of its container's exit", () => {
+  const cluster = base.fork()
+  const script = 'kubectl get deploy/web && kubectl wait job/nope --for=condition=complete'
+  const changes = listChanges(recordTrace(cluster, () => startScript(script, cluster).run('5s')))
+  const exit = changes.find(({ topic }) => topic === 'exit')
+  expect(changes[exit?.cause ?? -1]?.reason).toBe('Error from server (NotFound): jobs.batch "nope" not found')
+  expect(changes.filter(({ sentence }) => sentence.startsWith('kubectl failed in container'))).toHaveLength(1)
+})
+
 const MANIFEST = `'{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"a"}}'`
 
 test.each([

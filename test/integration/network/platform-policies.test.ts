@@ -98,7 +98,7 @@ const CASES: [name: string, Case, assumption?: string][] = [
   ['the API server on 443', egress(API, ports(443), ports(8443)), 'policy-peer'],
   ['the API server on both ports', egress(API, ports(443, 6443), { to: [namespaces('kube-system')] })],
   ['the API server by address', egress(API, { to: [block('172.16.0.0/28')] }, { to: [INTERNET] }), 'policy-peer'],
-  ['the internet', egress('https://api.example.net/', { to: [INTERNET] }, { to: [block('10.0.0.0/8')] })],
+  ['the internet', egress('https://api.example.net/', { to: [INTERNET] }, { to: [{ namespaceSelector: {} }] })],
   [
     'a database in a VPC',
     egress(

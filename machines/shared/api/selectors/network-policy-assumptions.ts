@@ -12,7 +12,6 @@ import type { networking, Pod } from '#protocol/objects'
 import { CLUSTER_DNS_IP, type PodIdentity } from '#protocol/packet'
 import {
   listPolicyRules,
-  matchesIpBlock,
   matchesPeers,
   matchesPorts,
   type PolicyDirection,
@@ -38,6 +37,10 @@ const LINK_LOCAL_CIDR = '169.254.0.0/16'
 const MAX_POD_RANGE_BITS = 17
 /** The port on which the API servers of EKS, GKE and AKS listen. */
 const MANAGED_API_SERVER_PORT = 443
+/** The port on which the DNS pods of OpenShift listen. */
+const OPENSHIFT_DNS_PORT = 5353
+/** Programs that a policy admits to collect metrics. None of them is a proxy. */
+const SCRAPER_NAME = /^(?:prometheus|vmagent|grafana-agent|alloy|datadog|opentelemetry-collector|otel-collector)\b/
 const PROXY_IMAGE =
   /(?:^|\/)(?:traefik|kong|contour|ingress-nginx\/controller|nginx-ingress(?:-controller)?|nginx-gateway-fabric|haproxy-ingress|kubernetes-ingress|envoyproxy\/gateway)(?:[:@]|$)/
 /** The Gateway API asks implementations to put this label on the pods that they create for a Gateway (GEP-1762). */
@@ -88,6 +91,7 @@ export function mayAllowOnPlatform(
   target: PlatformPeer,
 ): boolean {
   const ports = target === 'API server' ? [API_SERVER_PORT, MANAGED_API_SERVER_PORT] : [flow.port]
+  if (target === 'cluster DNS' && flow.port === 53) ports.push(OPENSHIFT_DNS_PORT)
   if (!ports.some((port) => matchesPorts(rule, { ...flow, port }))) return false
   if (matchesPeers(table, rule, flow)) return true
   return rule.peers.some((peer) => {
@@ -115,12 +119,18 @@ function maySelectDns(
   return listWantedLabels(peer).some((wanted) => DNS_LABELS.some((label) => deepEqual(label, wanted)))
 }
 
+function selectsOnlyScrapers(peer: networking.NetworkPolicyPeer): boolean {
+  const names = listWantedLabels(peer).filter(([key]) => key === 'app' || key === 'app.kubernetes.io/name')
+  return names.length > 0 && names.every(([, name]) => SCRAPER_NAME.test(name))
+}
+
 function maySelectProxy(
   table: NetworkPolicyTable,
   policy: NetworkPolicyObject,
   peer: networking.NetworkPolicyPeer,
   { gateway }: PolicyFlow,
 ): boolean {
+  if (selectsOnlyScrapers(peer)) return false
   if (selectsSomePod(table, policy, peer, isProxyPod) || isUnmatchedSelector(table, policy, peer)) return true
   if (gateway === undefined) return false
   // Istio, kgateway and NGINX Gateway Fabric run the proxy of a Gateway in the Gateway's namespace.
@@ -139,10 +149,10 @@ function mayContain(block: networking.IPBlock, rule: PolicyRule, flow: PolicyFlo
   if (range === undefined || podRange === undefined || range.bits === 0) return false
   if (range.size <= podRange.size && cidrContains(podRange, range.base)) return false
   const firstIp = getIndexedIp(range, 0)
-  const namesPort = rule.ports.length > 0
   switch (target) {
     case 'ingress proxy':
     case 'API server':
+    case 'external host':
       return true
     case 'outside client':
       return !isPrivateIp(firstIp)
@@ -154,10 +164,7 @@ function mayContain(block: networking.IPBlock, rule: PolicyRule, flow: PolicyFlo
       return isPrivateIp(firstIp) && range.bits <= MAX_POD_RANGE_BITS && !cidrContains(range, podRange.base)
     case 'cluster DNS':
       // Without ports, a public block is meant for some service on the internet.
-      return namesPort || isPrivateIp(firstIp) || isIpInCidr(LINK_LOCAL_CIDR, firstIp)
-    case 'external host':
-      // Without ports, a block such as 10.0.0.0/8 is the usual way to keep pods from the internet.
-      return namesPort || !matchesIpBlock(block, getIndexedIp(podRange, 0))
+      return rule.ports.length > 0 || isPrivateIp(firstIp) || isIpInCidr(LINK_LOCAL_CIDR, firstIp)
   }
 }
 

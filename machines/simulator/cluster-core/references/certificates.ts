@@ -5,7 +5,14 @@ import { findGeneratedSecret } from '#manifests/generated-secrets'
 import { getKeys } from '#manifests/placeholders'
 import { type ApiObject, objectKey } from '#protocol/objects'
 import type { ObjectHistory } from '../queries/object-history.ts'
-import { formatAlternatives, listNeighbours, listTemplatesIn, type PodTemplate, type ReferenceRule } from './rule.ts'
+import {
+  describeMissingGrant,
+  formatAlternatives,
+  listNeighbours,
+  listTemplatesIn,
+  type PodTemplate,
+  type ReferenceRule,
+} from './rule.ts'
 import { listCustomHistory, mayActIn, mayOperatorCreate, wasGranted } from './suppliers.ts'
 
 interface CertificateUse {
@@ -68,10 +75,13 @@ function findProblem(history: ObjectHistory, use: CertificateUse, issued: readon
   if (!issued.some((each) => each.name === name && each.namespace === namespace) && !isSupplied(history, use)) {
     const certificates = history.list('secrets').filter((secret) => getKeys(secret).includes('tls.crt'))
     const candidates = listNeighbours(certificates, name, namespace).map(objectKey)
-    return `nothing ever supplied it ${formatAlternatives('TLS Secrets', `${namespace}/${name}`, candidates)}`
+    return {
+      problem: `nothing ever supplied it ${formatAlternatives('TLS Secrets', `${namespace}/${name}`, candidates)}`,
+    }
   }
-  if (isReferencePermitted(history.listVersions, from, { kind: 'Secret', name, namespace })) return undefined
-  return `no ReferenceGrant in ${namespace} ever admitted the Gateways of ${from.metadata.namespace} to it`
+  if (isReferencePermitted(history.listVersions, from, { kind: 'Secret', name, namespace }))
+    return { problem: undefined }
+  return describeMissingGrant(from, namespace)
 }
 
 export const tlsSecret: ReferenceRule = {
@@ -84,7 +94,7 @@ export const tlsSecret: ReferenceRule = {
     return uses.map((use) => ({
       from: use.from,
       claim: `takes a certificate from the Secret ${use.namespace}/${use.name}`,
-      problem: findProblem(history, use, issued),
+      ...findProblem(history, use, issued),
     }))
   },
   fix: 'Correct the name, or add the missing object to the test.',

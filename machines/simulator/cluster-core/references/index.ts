@@ -35,10 +35,10 @@ interface ReferenceResult {
 /** Resolves every reference that a rule knows. Of those with the same description, a broken one is kept. */
 export function resolveReferences(history: ObjectHistory, options: ReferenceOptions): ReferenceResult[] {
   const results = REFERENCE_RULES.flatMap((rule) =>
-    rule.resolve(history, options).map(({ from, claim, problem }) => {
+    rule.resolve(history, options).map(({ from, claim, problem, fix = rule.fix }) => {
       const object = getId(from)
       const description = `${object} ${claim}`
-      return { object, description, message: problem && `${description}, but ${problem}. ${rule.fix}` }
+      return { object, description, message: problem && `${description}, but ${problem}. ${fix}` }
     }),
   )
   return groupBy(results, ({ description }) => description).map((all) => all.find(({ message }) => message) ?? all[0])

@@ -21,7 +21,13 @@ import {
 import { deepEqual } from '#base/collections/equality'
 import { type ApiObject, type networking, objectKey, type Service } from '#protocol/objects'
 import type { ObjectHistory } from '../queries/object-history.ts'
-import { describeMissingService, formatAlternatives, listVersionsOf, type ReferenceRule } from './rule.ts'
+import {
+  describeMissingGrant,
+  describeMissingService,
+  formatAlternatives,
+  listVersionsOf,
+  type ReferenceRule,
+} from './rule.ts'
 import { mayOperatorCreate } from './suppliers.ts'
 
 /** The Service that an Ingress or HTTPRoute names. */
@@ -87,13 +93,11 @@ export const listRouteBackends = (list: ListObjects, listTargets = list): RouteB
 ]
 
 function describeBackendProblem(history: ObjectHistory, backend: RouteBackend): string | undefined {
-  const { route, name, namespace, port, problem } = backend
+  const { name, namespace, port, problem } = backend
   // With this port, the AWS Load Balancer Controller reads the name as that of an action in an annotation.
   if (problem === undefined || port === 'use-annotation') return undefined
   if (problem === 'BackendNotFound')
     return mayOperatorCreate(history, name, namespace) ? undefined : describeMissingService(history, name, namespace)
-  if (problem === 'RefNotPermitted')
-    return `no ReferenceGrant in ${namespace} ever admitted the HTTPRoutes of ${route.metadata.namespace} to it`
   const { ports = [] } = (history.find('services', name, namespace) as Service).spec
   const names = ports.map((each) => (each.name ? `${each.port} named ${each.name}` : String(each.port)))
   const alternatives = formatAlternatives('ports', String(port), names)
@@ -106,7 +110,9 @@ export const routeBackend: ReferenceRule = {
     listRouteBackends(history.list, history.listVersions).map((backend) => ({
       from: backend.route,
       claim: `routes to port ${backend.port ?? '<none>'} of the Service ${backend.namespace}/${backend.name}`,
-      problem: describeBackendProblem(history, backend),
+      ...(backend.problem === 'RefNotPermitted'
+        ? describeMissingGrant(backend.route, backend.namespace)
+        : { problem: describeBackendProblem(history, backend) }),
     })),
   fix: 'Name a Service that the route may use, and one of its ports.',
 }

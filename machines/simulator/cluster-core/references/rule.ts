@@ -15,7 +15,15 @@ export interface Reference {
   readonly claim: string
   /** Follows "but", and says what exists instead. Undefined if the reference has resolved, or is assumed to. */
   readonly problem: string | undefined
+  /** Replaces the rule's `fix` for this problem. */
+  readonly fix?: string
 }
+
+/** Describes a reference to an object of `namespace` that no ReferenceGrant has permitted. */
+export const describeMissingGrant = ({ kind, metadata }: ApiObject, namespace: string | undefined) => ({
+  problem: `no ReferenceGrant in ${namespace} ever admitted the ${kind}s of ${metadata.namespace} to it`,
+  fix: `Add such a ReferenceGrant to the namespace ${namespace}.`,
+})
 
 export type ReferenceOptions = Pick<ResolvedClusterOptions, 'externalHosts' | 'images' | 'ingress'>
 

@@ -273,7 +273,9 @@ function toAction(trace: ClusterTrace, action: TracedAction): UnlinkedChange {
     overload: `container ${container} of ${objectName} ${isFailure ? 'became' : 'was'} ${label}`,
     probe: `the ${label} for container ${container} of ${objectName}`,
     pull: `kubelet ${isFailure ? 'could not pull' : 'pulled'} an image for ${objectName}`,
-    kubectl: `container ${container} of ${objectName} ran ${label}`,
+    kubectl: detail
+      ? `${label} in container ${container} of ${objectName}`
+      : `container ${container} of ${objectName} ran ${label}`,
     call: isFailure ? label : `${component} called ${label}`,
     rejection: `${component} could not ${verb} ${objectName}`,
   }

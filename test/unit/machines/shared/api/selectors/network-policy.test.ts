@@ -58,6 +58,8 @@ test.each<[keyof typeof TARGETS, object, string]>([
   ['dns', { to: [block('169.254.20.10/32')] }, 'cluster DNS'],
   ['dns', { to: [block('172.20.0.0/16')] }, 'cluster DNS'],
   ['dns', { to: [block('172.20.0.0/16')], ports: [{ port: 5432 }] }, 'denied'],
+  ['dns', { to: [namespaces('openshift-dns')], ports: [{ port: 5353 }] }, 'cluster DNS'],
+  ['dns', { to: [namespaces('openshift-dns')], ports: [{ port: 5354 }] }, 'denied'],
   ['api', { ports: [{ port: 6443 }] }, 'allowed'],
   ['api', { ports: [{ port: 443 }] }, 'API server'],
   ['api', { ports: [{ port: 444 }] }, 'denied'],
@@ -69,7 +71,7 @@ test.each<[keyof typeof TARGETS, object, string]>([
   ['kubelet', { to: [block('10.244.0.0/15')] }, 'node'],
   ['literal address', { to: [block('172.16.0.0/16')] }, 'denied'],
   ['external', { ports: [{ port: 443 }] }, 'denied'],
-  ['external', { to: [block('10.0.0.0/8')] }, 'denied'],
+  ['external', { to: [block('10.0.0.0/8')] }, 'external host'],
   ['external', { to: [block('10.0.0.0/8')], ports: [{ port: 80 }] }, 'external host'],
   ['external', { to: [block('10.0.0.0/8', '10.244.0.0/16')] }, 'external host'],
 ])('egress to %s under %j: %s', (target, rule, expected) => {
@@ -215,8 +217,20 @@ test.each([
 test.each([
   ['53/TCP (DNS) from', TARGETS.dns],
   ['9153/TCP from', { ...TARGETS.dns, port: 9153 }],
+  ['from the proxy of Gateway infra/edge to', { gateway: 'infra/edge' }],
   ['53/TCP from', { port: 53 }],
 ])('a denial says "%s"', (text, target) => {
   const { denial } = evaluatePolicies(buildPolicyTable(egressPolicy()), { ...FLOW, ...target }, 'egress')
   expect(denial?.reason).toContain(text)
+})
+
+test.each([
+  [pods('prometheus'), 'denied'],
+  [pods('vmagent', 'app.kubernetes.io/name'), 'denied'],
+  [pods('edge'), 'ingress proxy'],
+  [pods('prometheus', 'release'), 'ingress proxy'],
+  [podsWith('app', 'In', 'prometheus', 'traefik'), 'ingress proxy'],
+])('the proxy in any namespace under %j: %s', (peer, expected) => {
+  const table = buildPolicyTable(ingressPolicy({ from: [{ namespaceSelector: {}, ...peer }] }))
+  expect(summarize(table, { ...FLOW, standIn: 'proxy' }, 'ingress')).toBe(expected)
 })

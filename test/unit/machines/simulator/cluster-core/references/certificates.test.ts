@@ -1,14 +1,17 @@
 import { expect, test } from 'vitest'
 import { tlsSecret } from '#cluster-core/references/certificates'
+import { resolveReferences } from '#cluster-core/references/index'
 import {
   type Case,
   database,
   describeBroken,
   gateway,
   NETWORKING_API,
+  OPTIONS,
   object,
   permit,
   referenceGrant,
+  toHistory,
   workload,
 } from './fixtures.ts'
 
@@ -80,4 +83,9 @@ test('the problem says what is missing', () => {
   expect(describeBroken(tlsSecret, foreign)).toBe(
     'takes a certificate from the Secret other/web-tls, but no ReferenceGrant in other ever admitted the Gateways of default to it',
   )
+})
+
+test('the advice for a reference that is not permitted is a ReferenceGrant', () => {
+  const messages = resolveReferences(toHistory(foreign), OPTIONS).map(({ message }) => message)
+  expect(messages.join()).toContain('to it. Add such a ReferenceGrant to the namespace other.')
 })

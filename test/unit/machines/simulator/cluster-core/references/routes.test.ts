@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { resolveReferences } from '#cluster-core/references/index'
 import { ingressClass, routeBackend, routeParent } from '#cluster-core/references/routes'
 import {
   type Case,
@@ -7,9 +8,11 @@ import {
   GATEWAY_API,
   gateway,
   NETWORKING_API,
+  OPTIONS,
   object,
   referenceGrant,
   service,
+  toHistory,
 } from './fixtures.ts'
 
 const ports = [{ name: 'http', port: 80, targetPort: 8080 }]
@@ -111,4 +114,9 @@ test('the class of the add-on does not come from the manifests', () => {
       ingress: true,
     }),
   ).toBe('has the class traefk, but no such IngressClass ever existed (classes: traefik, nginx)')
+})
+
+test('the advice for a reference that is not permitted is a ReferenceGrant', () => {
+  const messages = resolveReferences(toHistory(foreign), OPTIONS).map(({ message }) => message)
+  expect(messages.join()).toContain('to it. Add such a ReferenceGrant to the namespace other.')
 })
