@@ -46,6 +46,7 @@ test.each<[string, Pod | undefined, Pod | undefined, string[], Pod[]]>([
   ['an unscheduled pod', undefined, appPod('web'), [], []],
   ['a binding', appPod('web'), web, ['a'], []],
   ['a pod on a fake node', undefined, appPod('web', 'default', { nodeName: 'fake' }), [], []],
+  ['a deleted pod', web, undefined, [], []],
   ['a status', web, { ...web, status: { phase: 'Running' } }, [], []],
   ['a label', web, { ...web, metadata: { ...web.metadata, labels: {} } }, ['a'], []],
   ['a replaced pod', web, { ...web, metadata: { ...web.metadata, uid: '2' } }, ['a'], []],

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest'
-import { clusterHost } from '#cluster-core/references/hosts'
+import { clusterHost, isUnknownHost } from '#cluster-core/references/hosts'
+import type { Service } from '#protocol/objects'
+import { appPod } from '#test/support/network-policies'
 import {
   type Case,
   database,
@@ -106,6 +108,7 @@ test.each<Case>([
   ],
   ['an alias', false, [client('DB_HOST=db', { hostAliases: [{ hostnames: ['db'] }] })]],
   ['a search domain', false, [client('DB_HOST=db', { dnsConfig: { searches: ['corp'] } })]],
+  ['only resolver options', true, [client('DB_HOST=db', { dnsConfig: { options: [{ name: 'edns0' }] } })]],
   ['a name server', false, [client('DB_HOST=db', { dnsConfig: { nameservers: ['10.0.0.1'] } })]],
   ['the name of the pod', false, [client('DB_HOST=db', { hostname: 'db' })]],
   ['a node', false, [object('v1', 'Node', '/db-rw')]],
@@ -125,6 +128,18 @@ test.each<Case>([
 ])('the host of a pod with %s is broken: %s', (_, isBroken, objects) => {
   const all = [client('DB_HOST=pg-12.peers'), service('peers', { clusterIP: 'None', selector: labels }), ...objects]
   expect(describeBroken(clusterHost, all).includes('default/peers selects no pod with that hostname')).toBe(isBroken)
+})
+
+test('only the name of a pod under a Service with a selector needs that pod', () => {
+  const isUnknown = (host: string, spec: object) =>
+    isUnknownHost(appPod('web'), host, {
+      services: [service('db', spec) as Service],
+      otherHosts: [],
+      listPods: () => [],
+    })
+  expect(isUnknown('db-0.db', { clusterIP: 'None', selector: labels })).toBe(true)
+  expect(isUnknown('db', { clusterIP: 'None', selector: labels })).toBe(false)
+  expect(isUnknown('db-0.db', { clusterIP: 'None' })).toBe(false)
 })
 
 test('an external host resolves', () => {

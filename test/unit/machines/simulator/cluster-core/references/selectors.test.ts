@@ -53,7 +53,7 @@ test.each<Case>([
   ['an expression and an operator', false, [byExpression, database('db')]],
   ['an operator', false, [unrelated, database('db')]],
   ['an operator elsewhere', true, [unrelated, database('other/db')]],
-  ['an operator and a typo', true, [selecting({ app: 'shpo' }), database('db')]],
+  ['an operator and a typo', true, [selecting({ app: 'shpo' }), database('db'), workload('mailer')]],
   ['an operator and a namesake', true, [selecting({ app: 'postgres' }, 'web'), database('db')]],
   [
     'custom resources without pods',
@@ -61,6 +61,11 @@ test.each<Case>([
     [unrelated, gateway('edge'), object('monitoring.coreos.com/v1', 'ServiceMonitor', 'a')],
   ],
   ['the label of a Gateway', false, [selecting({ 'gateway.networking.k8s.io/gateway-name': 'edge' }), gateway('edge')]],
+  [
+    'a Gateway among its labels',
+    false,
+    [selecting({ 'istio.io/gateway-name': 'edge', tier: 'proxy' }), gateway('edge')],
+  ],
   ['the label of no Gateway', true, [selecting({ 'gateway.networking.k8s.io/gateway-name': 'edge' })]],
   ['a program that may create pods', false, [unrelated, ...permit('create', 'pods')]],
   ['a program that may patch its pod', false, [leader, ...permit('patch', 'pods')]],

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { type AnyMachineSnapshot, type AnyStateMachine, assign, createMachine } from 'xstate'
+import { type AnyMachineSnapshot, type AnyStateMachine, assign, createMachine, raise } from 'xstate'
 import { followEvents, formatPath, getLastStep, type PlannedPath, type PlannedStep } from '#testing/model/path'
 import { getStepClaims, listLastingStates } from '#testing/model/step-claims'
 import type { ModelTest } from '#testing/model/test-options'
@@ -223,6 +223,23 @@ describe('the claims of a statechart', () => {
   ])('%s', (type, isChange, keptStates) => {
     const claims = getStepClaims(machine, ...(follow(type) as [PlannedStep, PlannedStep]))
     expect({ isChange: claims.isChange, keptStates: claims.keptStates.toSorted() }).toEqual({ isChange, keptStates })
+  })
+
+  test.each(['fromAncestor', 'outAndBack', 'raising'])('%s reenters a state, whatever else the step does', (type) => {
+    const reentering = createMachine({
+      initial: 'up',
+      on: { fromAncestor: '.up' },
+      states: {
+        up: {
+          initial: 'starting',
+          on: { outAndBack: 'down', raising: { actions: raise({ type: 'outAndBack' }) } },
+          states: { starting: { always: 'ready' }, ready: {} },
+        },
+        down: { always: 'up' },
+      },
+    })
+    const path = plan(reentering, { paths: [[{ type }]] }).paths[0] as PlannedPath
+    expect(getStepClaims(reentering, ...(path as [PlannedStep, PlannedStep])).keptStates).toEqual([])
   })
 
   test.each([
