@@ -1,4 +1,4 @@
-/** The address ranges of pods. See docs/decisions/0062-a-second-pod-range.md. */
+/** The address ranges of pods. See docs/decisions/0058-a-second-pod-range.md. */
 
 export const POD_CIDR = '10.244.0.0/16'
 /** Serves the nodes for which `POD_CIDR` has no room. The range is reserved (RFC 1112), so it hides no external host. */

@@ -79,9 +79,9 @@ describe('a wait', () => {
     expect(cluster.now - base.now).toBeGreaterThanOrEqual(615_000)
   })
 
-  test('inside a condition is not extended', () => {
+  test('inside a condition is refused rather than extended', () => {
     const cluster = holdUpPod('1m')
-    expect(() => cluster.runUntil((c) => c.kubectl(WAIT) !== '')).toThrow('timed out')
+    expect(() => cluster.runUntil((c) => c.kubectl(WAIT) !== '')).toThrow('must not wait')
   })
 
   test('that cannot succeed fails five minutes after the fault', () => {
