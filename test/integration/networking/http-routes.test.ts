@@ -270,7 +270,7 @@ test.each([
     run('1s')
     kubectl(command)
     run('2s')
-    assert.equal(request('http://shop.local').failure, undefined)
+    assert.equal(request('http://shop.local').status, command.startsWith('patch') ? 200 : 302)
     assert.ok(requests.succeeded + requests.failed > 0)
   })
   const { status, warnings } = executeScenario(definition, { cluster: forkWithRedirect() })

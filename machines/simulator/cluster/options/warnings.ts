@@ -100,7 +100,7 @@ export const WARNINGS = {
   'redirected-traffic': {
     group: 'Conditions',
     meaning:
-      'The only successes of some traffic were redirects from an HTTPRoute. Redirects are not followed, so it has checked no pod.',
+      'The only successes of some traffic were redirects from an HTTPRoute. Redirects are not followed, so it has checked no pod. A single request is not reported.',
     cure: 'Send the traffic to the URL that the redirect leads to. To test the redirect itself, check the `status` of a `request`.',
     subject: 'the host of the URL',
   },
