@@ -204,7 +204,8 @@ describe('the live inspector', () => {
   test('"Run all" reports its progress, judges the model, and shows the path that fails', async () => {
     const { send } = await open('broken')
     const running = send({ type: 'run-all' })
-    await nextTurn()
+    // Unlike a turn of the event loop, this cannot lose a race with the timer before the first path.
+    await new Promise((resolve) => process.nextTick(resolve))
     expect((await send()).runOfAll).toEqual({ finishedPaths: 0 })
     const summary = await running
     expect(listStatuses(summary)).toEqual(['passed', 'passed', 'failed'])
