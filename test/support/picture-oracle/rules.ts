@@ -1,0 +1,14 @@
+import type { Cluster } from '#cluster/cluster'
+import { recordTrace } from '#inspection/recorder'
+import type { PictureRule, Story } from './types.ts'
+
+const RULES: readonly PictureRule[] = []
+
+/** Runs a story, and returns where its pictures disagree with the run. */
+export async function findWrongPictures(cluster: Cluster, story: Story, rules = RULES): Promise<string[]> {
+  const checks = rules.map((rule) => rule(cluster))
+  const trace = recordTrace(cluster, () => story(cluster))
+  const problems: string[] = []
+  for (const check of checks) problems.push(...(await check(trace)))
+  return problems
+}
