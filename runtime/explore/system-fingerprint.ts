@@ -4,8 +4,9 @@
  */
 import type { AnyMachineSnapshot } from 'xstate'
 import { hasPartitionTimedOut } from '../actor-system/faults.ts'
+import { listLiveMonitors } from '../actor-system/lifecycle.ts'
 import type { EventQueueItem } from '../actor-system/queue-item.ts'
-import type { ActorMonitor, ActorSystemState } from '../actor-system/state.ts'
+import type { ActorSystemState } from '../actor-system/state.ts'
 import type { ActorSystem } from '../actor-system.ts'
 import type { CompiledSnapshot } from '../compile/compile.ts'
 import { MachineData } from '../fingerprint.ts'
@@ -145,7 +146,10 @@ function normalizeEnvironment(state: ActorSystemState, timing: ExplorationTiming
     ),
     streams: normalizeStreams(state),
     outside: [...state.externalChannels.values()].map(({ number, from, to, kind }) => ({ number, from, to, kind })),
-    monitors: sortEntries(monitors).map(([address, watchers]) => [address, listLiveWatchers(state, watchers)]),
+    monitors: sortEntries(monitors).map(([address]) => [
+      address,
+      listLiveMonitors(state, address).map((each) => each.address),
+    ]),
   }
 }
 
@@ -161,10 +165,5 @@ function normalizeStreams({ streams }: ActorSystemState): readonly unknown[] {
 }
 
 /** Lists the monitoring actors whose incarnation is still running. */
-const listLiveWatchers = ({ actors }: ActorSystemState, watchers: readonly ActorMonitor[]): readonly string[] =>
-  watchers
-    .filter(({ address, startSeq }) => actors.get(address)?.incarnation.startSeq === startSeq)
-    .map(({ address }) => address)
-
 const sortEntries = <V>(table: ReadonlyMap<string, V>): (readonly [string, V])[] =>
   [...table].sort(([a], [b]) => (a < b ? -1 : 1))
