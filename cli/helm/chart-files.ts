@@ -1,6 +1,7 @@
 /** Reads the sources of a chart and its subcharts, packed or not. */
 
 import { basename, posix, relative, sep } from 'node:path'
+import { memoizeByText } from '#base/collections/memoize'
 import { listFileCredentials } from '#inspection/credential-values'
 import { listFolder } from '../common/confine.ts'
 import { readDecodedFile } from '../common/encoding.ts'
@@ -35,7 +36,10 @@ export function listDefaultCredentials(files: readonly string[]): string[] {
     visitArchive(archive, (content, entry) => {
       if (isDefaultsFile(entry)) texts.push(content.toString())
     })
-  return texts.flatMap((text) => listFileCredentials(text, 'chart'))
+  return texts.flatMap(listChartCredentials)
 }
+
+const DEFAULTS_CACHE_BYTES = 8 * 2 ** 20
+const listChartCredentials = memoizeByText((text) => listFileCredentials(text, 'chart'), DEFAULTS_CACHE_BYTES)
 
 const isDefaultsFile = (path: string): boolean => basename(path) === 'values.yaml'

@@ -4,7 +4,7 @@
  * affect the simulation.
  */
 import type { EventObject } from 'xstate'
-import { deepFreeze } from '#control-plane/kube-apiserver/storage/versioner'
+import { deepFreeze } from '#base/collections/deep-freeze'
 import type { EtcdRequest, EtcdWatchRequest, EtcdWatchResponse } from '#protocol/etcd'
 import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
 import type { Address } from '#runtime/contract'

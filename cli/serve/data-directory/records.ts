@@ -1,5 +1,6 @@
 /** Converts what survives a power loss (etcd's keys, the other disks and the set of hosts) to and from records. */
 import { deserialize, serialize } from 'node:v8'
+import { deepFreeze } from '#base/collections/deep-freeze'
 import {
   applyInitialEtcdMember,
   EMPTY_ETCD_REPLICATED_STATE,
@@ -7,7 +8,6 @@ import {
 } from '#control-plane/etcd/apply'
 import { attachKeyToLease, grantLease, lookupLease } from '#control-plane/etcd/lease/leases'
 import { getLatestKeyVersion, isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
-import { deepFreeze } from '#control-plane/kube-apiserver/storage/versioner'
 import type { KeyValue } from '#protocol/etcd'
 import type { HardState, RaftSnapshot } from '#protocol/raft'
 import type { Address } from '#runtime/contract'

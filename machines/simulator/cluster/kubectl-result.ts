@@ -1,6 +1,7 @@
 /** How a kubectl command ends. */
+
+import { deepFreeze } from '#base/collections/deep-freeze'
 import { isUnavailable } from '#client/errors'
-import { deepFreeze } from '#control-plane/kube-apiserver/storage/versioner'
 import { getRedactor, learnCommand } from '#inspection/cluster-redactor'
 import type { SecretRedactor } from '#inspection/redact'
 import type { Status } from '#protocol/api'

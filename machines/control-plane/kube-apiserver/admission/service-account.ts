@@ -1,12 +1,12 @@
 /** Assigns a ServiceAccount to each new Pod and mounts its token (plugin/pkg/admission/serviceaccount). */
 
 import { generateNameSuffix } from '#api/meta/names'
+import { deepFreeze } from '#base/collections/deep-freeze'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import type { core, Pod, ServiceAccount } from '#protocol/objects'
 import { deriveRandom } from '#runtime/contract'
 import { type RegistryWriteAttempt, rejectWrite } from '../registry/attempt.ts'
 import { newForbidden } from '../statuses.ts'
-import { deepFreeze } from '../storage/versioner.ts'
 import { getResourceCache } from '../watch-cache/watch-cache.ts'
 import { isCreateRequestFor, type MutatingAdmissionPlugin } from './plugin.ts'
 

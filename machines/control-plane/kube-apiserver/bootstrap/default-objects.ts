@@ -5,9 +5,9 @@
  */
 import { type ApiProfile, findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import { type BootstrapManifest, listBootstrapManifests } from '#api/versions/bootstrap'
+import { deepFreeze } from '#base/collections/deep-freeze'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { type ApiObject, type ResourceName, toNamespacedKey } from '#protocol/objects'
-import { deepFreeze } from '../storage/versioner.ts'
 
 export type { BootstrapManifest }
 

@@ -1,6 +1,7 @@
 /** Computes the etcd transactions that create missing bootstrap objects and correct modified ones. */
 
 import { generateUid } from '#api/meta/names'
+import { deepFreeze } from '#base/collections/deep-freeze'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import { formatRfc3339 } from '#base/time/time'
 import type { TxnRequest } from '#protocol/etcd'
@@ -10,7 +11,7 @@ import { getRegistryStrategy } from '../registry/strategy.ts'
 import { computeNextGeneration } from '../registry/update.ts'
 import { toEtcdKey } from '../storage/etcd-keys.ts'
 import { buildOptimisticPut } from '../storage/etcd-requests.ts'
-import { deepFreeze, withoutResourceVersion } from '../storage/versioner.ts'
+import { withoutResourceVersion } from '../storage/versioner.ts'
 import { getResourceCache, type WatchCache } from '../watch-cache/watch-cache.ts'
 import { type BootstrapObject, getDefaultBootstrapObjects } from './default-objects.ts'
 import { reconcileBootstrapObject } from './reconciliation.ts'

@@ -1,12 +1,13 @@
 /** Object creation (`rest.BeforeCreate` and each strategy's `PrepareForCreate`). */
 
 import { generateObjectName, generateUid } from '#api/meta/names'
+import { deepFreeze } from '#base/collections/deep-freeze'
 import { type Mutable, shallowMerge } from '#base/collections/shallow-merge'
 import { formatRfc3339 } from '#base/time/time'
 import { type ApiObject, toNamespacedKey } from '#protocol/objects'
 import { deriveRandom } from '#runtime/contract'
 import { newInternalError } from '../statuses.ts'
-import { deepFreeze, withoutResourceVersion } from '../storage/versioner.ts'
+import { withoutResourceVersion } from '../storage/versioner.ts'
 import {
   type PreAdmissionObject,
   type RegistryWriteAttempt,

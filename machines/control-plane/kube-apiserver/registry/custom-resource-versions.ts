@@ -4,9 +4,10 @@
  */
 import { coerceToServedSchema, coerceToStorageSchema } from '#api/conversion/custom-resources'
 import { convertToRequestedVersion, getRequestedResourceInfo } from '#api/conversion/index'
+import { deepFreeze } from '#base/collections/deep-freeze'
 import { deepEqual } from '#base/collections/equality'
 import type { ApiObject } from '#protocol/objects'
-import { deepFreeze, withoutResourceVersion } from '../storage/versioner.ts'
+import { withoutResourceVersion } from '../storage/versioner.ts'
 import type { RegistryWriteAttempt, RegistryWriteOutcome } from './attempt.ts'
 
 /** Returns the attempt and the stored object as the requested version sees them. */

@@ -1,6 +1,7 @@
 /** etcd's request size limit for API objects. The simulated etcd stores them by reference and only estimates sizes. */
 
 import type { ResourceInfo, Schema } from '#api/schema/schema'
+import { deepFreeze } from '#base/collections/deep-freeze'
 import { getOwnProperty } from '#base/collections/own-property'
 import { getBase64DecodedLength } from '#base/encoding/base64'
 import { estimateEtcdValueBytes } from '#protocol/etcd-value-size'
@@ -12,7 +13,6 @@ import {
   type WriteRejection,
 } from '../registry/attempt.ts'
 import { newInternalError } from '../statuses.ts'
-import { deepFreeze } from './versioner.ts'
 
 /** etcd's `--max-request-bytes`. */
 const MAX_REQUEST_BYTES = 1_572_864

@@ -1,14 +1,8 @@
 /** Objects are stored as frozen JSON without a resourceVersion, which is set from the etcd revision on read. */
+
+import { deepFreeze } from '#base/collections/deep-freeze'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import type { ApiObject } from '#protocol/objects'
-
-/** Freezes a value recursively, skipping subtrees that are already frozen. */
-export function deepFreeze<T>(value: T): T {
-  if (typeof value !== 'object' || value === null || Object.isFrozen(value)) return value
-  if (Array.isArray(value)) for (let i = 0; i < value.length; i++) deepFreeze(value[i])
-  else for (const key in value) if (typeof value[key] === 'object') deepFreeze(value[key])
-  return Object.freeze(value)
-}
 
 /**
  * Returns a stored value with its resourceVersion set. The result is memoized so that all readers share one object. The

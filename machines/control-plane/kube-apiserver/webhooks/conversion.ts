@@ -7,10 +7,10 @@ import { decodeObject } from '#api/schema/decoding'
 import { type ApiProfile, findResourceByKind, findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import { validateAnnotations, validateLabels } from '#api/validation/common/labels'
 import type { ErrorList } from '#api/validation/field-errors'
+import { deepFreeze } from '#base/collections/deep-freeze'
 import { isRecord } from '#base/collections/records'
 import type { ApiRequest } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
-import { deepFreeze } from '../storage/versioner.ts'
 import type { WatchCache } from '../watch-cache/watch-cache.ts'
 import {
   buildReviewSchema,

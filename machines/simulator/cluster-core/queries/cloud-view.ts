@@ -1,8 +1,9 @@
 /** Reads the resources of the simulated cloud, for `cluster.cloud`. */
+
+import { deepFreeze } from '#base/collections/deep-freeze'
 import { listCloudRoutes } from '#cloud/provider/calls'
 import { CLOUD_CONTROL_ADDRESS, getLoadBalancerAddress } from '#cloud/provider/messages'
 import type { LoadBalancerTarget } from '#cloud/provider/targets'
-import { deepFreeze } from '#control-plane/kube-apiserver/storage/versioner'
 import type { CloudInstance, CloudRoute } from '#protocol/cloud'
 import type { ActorSystem } from '#runtime/actor-system'
 import { reportOtherRead } from '#runtime/reads'

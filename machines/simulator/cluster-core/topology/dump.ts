@@ -15,9 +15,9 @@ import { type ApiProfile, findResourceByKind, type ResourceInfo } from '#api/sch
 import { RESTORED_ANNOTATION } from '#api/storage/binding'
 import { getKindReleaseHint } from '#api/versions/other-releases'
 import type { KubernetesVersion } from '#api/versions/releases'
+import { deepFreeze } from '#base/collections/deep-freeze'
 import { formatRfc3339, parseTime } from '#base/time/time'
 import { toEtcdKey } from '#control-plane/kube-apiserver/storage/etcd-keys'
-import { deepFreeze } from '#control-plane/kube-apiserver/storage/versioner'
 import { type ApiObject, type Node, objectKey, type Pod } from '#protocol/objects'
 import { hashString } from '#runtime/contract'
 
