@@ -31,6 +31,7 @@ export {
   type Warning,
 } from '#testing/engine/verdict'
 export type { ModelCoverage, ModelCoverageCount } from '#testing/graph/coverage'
+export { type CoverageRecorder, createCoverageRecorder } from '#testing/graph/coverage-recorder'
 export {
   createMachineModel,
   type MachineModel,

@@ -58,7 +58,7 @@ export function countEntries(
 }
 
 /** Follows the transitions, because a state that is left and entered again looks the same in the snapshots. */
-function listEnteredStates(
+export function listEnteredStates(
   machine: AnyStateMachine,
   before: ActorSnapshot | undefined,
   after: ActorSnapshot,
@@ -82,7 +82,7 @@ function listEnteredStates(
   return entered
 }
 
-function getActiveStates(snapshot: ActorSnapshot): ActiveStates {
+export function getActiveStates(snapshot: ActorSnapshot): ActiveStates {
   if ('configuration' in snapshot) return (snapshot as CompiledSnapshot).configuration
   const { _nodes, historyValue } = isXStateSnapshot(snapshot) ? snapshot.xstate : (snapshot as AnyMachineSnapshot)
   return { nodes: _nodes, history: historyValue }

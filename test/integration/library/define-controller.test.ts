@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import type { AnyStateMachine } from 'xstate'
 import {
   ApiError,
   type ControllerOptions,
@@ -8,7 +9,7 @@ import {
   defineExternalSystem,
   type ExternalSystem,
 } from '#machines/index'
-import { startSystemCoverage } from '#test/support/system-coverage'
+import { createCoverageRecorder } from '#testing/graph/coverage-recorder'
 import { normalizeClusterState } from '#testing/search/normalized-state'
 
 type Note = CustomObject<{ text: string }, { copies: number }>
@@ -85,7 +86,8 @@ test('the object statechart handles lost and late responses, and is fully covere
     },
     [printer],
   )
-  const coverage = startSystemCoverage(cluster.system)
+  const recorder = createCoverageRecorder(cluster.system.machine('note-reconciler') as AnyStateMachine)
+  recorder.observe(cluster)
   const actor = cluster.actor('note-controller/cp-1/default/a')
   const timeout = (state: string) => ({ type: `xstate.after.request timeout.note-reconciler.${state}` })
   const events = [
@@ -113,7 +115,7 @@ test('the object statechart handles lost and late responses, and is fully covere
   ])
   cluster.kubectl.delete('note/a')
   cluster.run('1s')
-  expect(coverage().byMachine.get('note-reconciler')?.missing).toEqual([])
+  expect(recorder.coverage).toMatchObject({ states: { unreached: [] }, transitions: { unreached: [] } })
 })
 
 test('a controller waits for a CRD that is applied later', () => {

@@ -1,6 +1,7 @@
 import { createTestModel, getPathsFromEvents, getSimplePaths } from '@xstate/graph'
 import { describe, expect, it } from 'vitest'
 import { type AnyStateMachine, setup } from 'xstate'
+import { createCluster } from '#cluster/create'
 import { builtInMachines } from '#machines/catalogue'
 import { leaderElectorMachine } from '#machines/machines'
 import { createMachineModel, type MachineModel, type ModelPath, type SampleRun } from '#machines/testing'
@@ -73,6 +74,19 @@ describe('models of built-in machines', { timeout: 120_000 }, () => {
     const events = [{ type: 'api.response', code: 404 }]
     const { logic, options } = createMachineModel(leaderElectorMachine, { paths: [events] })
     expect(getPathsFromEvents(logic, events, options)[0]?.state.matches('leading')).toBe(false)
+  })
+
+  it.each([
+    [{ guards: { succeeded: () => false } }, 'has no guard "succeeded"; did you mean "request succeeded"?'],
+    [{ guards: { 'request suceeded': () => false } }, 'did you mean "request succeeded"?'],
+    [{ actions: { nothing: () => undefined } }, 'has no action "nothing"'],
+    [{ delays: { never: 1 } }, 'has no delay "never"'],
+  ])('refuses to replace an implementation that the machine lacks: %#', (implementations, message) => {
+    const variant = getMachine('leader-elector').provide(implementations)
+    const model = getModel('leader-elector')
+    expect(() => model.replay(model.getPathTo('leading') as ModelPath, variant)).toThrow(message)
+    expect(() => createMachineModel(variant)).toThrow(message)
+    expect(() => createCluster({ machines: [variant] })).toThrow(message)
   })
 
   it('evaluates the real guards', () => {

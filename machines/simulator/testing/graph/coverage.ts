@@ -17,7 +17,10 @@ export interface ModelCoverage {
   readonly transitions: ModelCoverageCount
 }
 
-export function measureCoverage(machine: AnyStateMachine, steps: readonly ModelNode[]): ModelCoverage {
+export function measureCoverage(
+  machine: AnyStateMachine,
+  steps: readonly Pick<ModelNode, 'states' | 'transitions'>[],
+): ModelCoverage {
   const seen = new Set(steps.flatMap(({ states, transitions }) => [...states, ...transitions]))
   const count = (goals: readonly { definition: object; text: string }[]): ModelCoverageCount => {
     const unreached = goals.filter(({ definition }) => !seen.has(definition)).map(({ text }) => text)

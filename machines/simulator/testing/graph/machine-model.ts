@@ -9,6 +9,7 @@ import {
   type SnapshotFrom,
   type StateMachine,
 } from 'xstate'
+import { assertKnownImplementations } from '#cluster/machine-variant'
 import { machineCatalog } from '#machines/catalogue'
 import { formatStatePath, listStateNodes } from '#runtime/coverage'
 import { getErrorMessage } from '#runtime/error-message'
@@ -147,6 +148,7 @@ export function createMachineModel<M extends AnyStateMachine>(
   options: MachineModelOptions<M> = {},
 ): MachineModel<M> {
   const settings = resolveSettings(machine, options)
+  assertKnownImplementations(machine)
   const { graph, complete } = buildModelGraph(settings, options)
   const { logic, options: traversalOptions, root, findStimulus } = createGraphLogic(machine, graph)
   const replay = (variant: AnyStateMachine, path: ModelPath) => replayPath(variant, root, path, findStimulus)
@@ -260,6 +262,7 @@ function replayPath(
   { steps }: ModelPath,
   findStimulus: (step: object) => Stimulus | undefined,
 ): ModelNode[] {
+  assertKnownImplementations(machine)
   const nodes = [stepMachine(machine, undefined, root.stimulus)]
   for (const step of steps) {
     const completed = '$delivery' in step.event ? undefined : findStimulus(step)
