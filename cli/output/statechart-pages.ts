@@ -194,6 +194,6 @@ function formatIndexEntry({ machine, component, role }: MachineCatalogEntry): st
   return description === undefined ? link : `${link}: ${description}`
 }
 
-const formatSource = (source: string): string => `Source: [${source}](../../../${source}).`
+const formatSource = (source: string): string => `Source: \`${source}\`.`
 const renderMarkdownRow = (cells: string[]): string =>
   `| ${cells.map((cell) => cell.replaceAll('|', '\\|').replaceAll('\n', ' ')).join(' | ')} |`

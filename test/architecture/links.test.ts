@@ -1,10 +1,37 @@
+import { existsSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { unlinkSources } from '#cli/common/doc-links'
+import { listDocPages, replaceLinks, unlinkSources } from '#cli/dev/site/doc-links'
 import { findBrokenLinks, isResolvable } from '#test/support/links'
 import { listProjectFiles, readText } from '#test/support/repository-files'
 
 test('all relative links in Markdown files resolve', () => {
   expect(findBrokenLinks('.')).toEqual([])
+})
+
+const packageFiles: string[] = JSON.parse(readText('package.json')).files
+
+function isInPackage(path: string): boolean {
+  const lastMatch = packageFiles.findLast((pattern) => `${path}/`.startsWith(`${pattern.replace('!', '')}/`))
+  return lastMatch !== undefined && !lastMatch.startsWith('!')
+}
+
+test('no link leaves the package, whose pages name other files by their path in backticks', () => {
+  const leaving: string[] = []
+  for (const page of listDocPages('.').filter(isInPackage))
+    replaceLinks(page, readText(page), ({ path }) => {
+      if (!isInPackage(path)) leaving.push(`${page}: ${path}`)
+      return undefined
+    })
+  expect(leaving).toEqual([])
+})
+
+test('the files that the pages of the package name exist', () => {
+  const pages = listDocPages('.').filter(isInPackage)
+  const paths = pages.flatMap(
+    (page) => readText(page).match(/(?<=`)(cli|docs|machines|runtime|test)\/[\w./-]+(?=`)/g) ?? [],
+  )
+  expect(paths).not.toEqual([])
+  expect(paths.filter((path) => !existsSync(path))).toEqual([])
 })
 
 test('the guides, reference pages and headings that comments and messages name exist', () => {
@@ -23,6 +50,6 @@ test.each([
   ['[`api/`](../../machines/shared/api/)', '`machines/shared/api`'],
   ['[kubelet](../../machines/kubelet)', 'kubelet (`machines/kubelet`)'],
   ['[shop](../examples/shop), `[a](../../cli)`', '[shop](../examples/shop), `[a](../../cli)`'],
-])('a guide publishes %s as %s', (written, published) => {
+])('the site publishes %s as %s', (written, published) => {
   expect(unlinkSources('docs/internals/tour.md', written)).toBe(published)
 })

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { memoize } from '#base/collections/memoize'
-import { listDocPages, slugify } from '#cli/common/doc-links'
+import { listDocPages, slugify } from '#cli/dev/site/doc-links'
 
 const readProse = (page: string): string => readFileSync(page, 'utf8').replace(/^```.*?^```/gms, '')
 

@@ -4,11 +4,11 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, sym
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { Command } from '@commander-js/extra-typings'
-import { listDocFiles } from '../../common/doc-links.ts'
 import { PACKAGE_ROOT } from '../../common/package-root.ts'
 import { renderPlaygroundPage } from '../../inspector/page.ts'
 import { recordWalkthroughs } from '../../inspector/walkthroughs.ts'
 import { areToolsInstalled, importTool, TOOL_MODULES } from '../optional-tools.ts'
+import { listDocFiles } from './doc-links.ts'
 import { API_FOLDER, createSidebar, isImage, renderSitePages } from './pages.ts'
 
 const command = new Command('npm run docs:site --')

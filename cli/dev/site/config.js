@@ -1,5 +1,5 @@
 /** The VitePress configuration. It renders the Markdown as GitHub does. */
-import { slugify } from '../../common/doc-links.ts'
+import { slugify } from './doc-links.ts'
 import { SITE_NOTICES_FILE, siteNotices } from './notices.js'
 
 export const createConfig = ({ base, description, sidebar }) => ({

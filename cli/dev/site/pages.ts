@@ -1,9 +1,12 @@
 /** Derives the pages and the sidebar of the site from the Markdown in the repository. */
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { join, posix } from 'node:path'
-import { type DocLink, listDocFiles, listDocPages, replaceLinks, unlinkSources } from '../../common/doc-links.ts'
+import { type DocLink, listDocFiles, listDocPages, replaceLinks, unlinkSources } from './doc-links.ts'
 
 export const API_FOLDER = 'docs/reference/api'
+const INDEX = 'docs/README.md'
+/** Unlike the package, the site has the pages for contributors. */
+const INTERNALS = '\n## For contributors\n\n- [Internals](internals/README.md)\n'
 const GALLERY = 'docs/reference/statecharts/README.md'
 /** These pages repeat the API reference, or list the pages that a search should find instead. */
 const EXCLUDED_FROM_SEARCH = /^docs\/reference\/(api-report|(api|statecharts)\/(.*\/)?README)\.md$/
@@ -32,7 +35,7 @@ export function renderSitePages(root: string): Map<string, string> {
   const pages = new Map<string, string>()
   const linkedPaths = new Set<string>()
   for (const page of listDocPages(root)) {
-    const source = unlinkSources(page, readFileSync(join(root, page), 'utf8'))
+    const source = unlinkSources(page, readFileSync(join(root, page), 'utf8')) + (page === INDEX ? INTERNALS : '')
     const markdown = replaceLinks(page, page === GALLERY ? addThumbnails(root, source) : source, (link) => {
       if (isImage(link.path) || link.path === page) return undefined
       const { path, fragment } = resolveApiSection(root, link)

@@ -1,5 +1,5 @@
-/** Reads and rewrites the links of the documentation, for the package, the site and the link checker. */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+/** Reads and rewrites the links of the documentation, for the site and the link checker. */
+import { readdirSync } from 'node:fs'
 import { join, posix } from 'node:path'
 
 export interface DocLink {
@@ -13,7 +13,7 @@ export interface DocLink {
 /** Matches code or a Markdown link. Code is matched first, so that links inside it are skipped. */
 const CODE_OR_LINK = /^ *```.*?^ *```|`[^`\n]*`|(?<!\\)\[((?:`[^`\n]*`|\\.|[^[\]`\\])*)\]\(([^)\s]+)\)/gms
 
-/** Lists the files that the package and the site publish, relative to `root`, with forward slashes. */
+/** Lists the files that the site publishes, relative to `root`, with forward slashes. */
 export const listDocFiles = (root: string): string[] => [
   'README.md',
   ...readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' })
@@ -49,11 +49,3 @@ export const unlinkSources = (page: string, markdown: string): string =>
     const isFileName = name !== text || /[./]/.test(name)
     return isFileName && `/${path}`.endsWith(`/${name}`) ? `\`${path}\`` : `${text} (\`${path}\`)`
   })
-
-/** Applies `unlinkSources` to the pages in `root`, which must be a temporary copy. */
-export function unlinkSourcesInPlace(root: string): void {
-  for (const page of listDocPages(root)) {
-    const file = join(root, page)
-    writeFileSync(file, unlinkSources(page, readFileSync(file, 'utf8')))
-  }
-}
