@@ -24,7 +24,7 @@ jobs:
           - schedules,differential,model-check
           - faults
           - convergence,machine-models
-          - fuzz,causes
+          - fuzz,causes,pictures
           - oracle
           - model-oracle
           - idle-time,idle-week

@@ -1,7 +1,9 @@
 /** The parts of a manifest check that run on worker threads: deploying, running experiments and explaining findings. */
 
+import { getCauseKey } from '#check/change/compare-with-base'
 import { ManifestCheck } from '#check/check-manifests'
 import { judgeFinding } from '#check/report'
+import type { Severity } from '#check/rules/rule'
 import type { CheckHandlers } from '#check/steps'
 import type { ExperimentJob, ExperimentResult } from '#check/types'
 import { type CheckSettings, listExperimentNames, type ResolvedCheckSettings } from '#cluster/options/check-settings'
@@ -97,9 +99,13 @@ export const markFailure = (
   recording: RunRecording,
   { experiment }: ExperimentJob,
   failure: Diagnostic,
+  severity?: Severity,
 ): RunRecording => ({
   ...recording,
-  failure: toRecordedFailure(`${experiment}: ${failure.object ?? failure.property}`, failure),
+  failure: {
+    ...toRecordedFailure(`${experiment}: ${failure.object ?? failure.property}`, failure),
+    ...(severity && { severity }),
+  },
 })
 
 export function createManifestJobs(
@@ -140,5 +146,7 @@ export function repeatExperiment(test: ExperimentTest, config: Config | undefine
   const verdict = judgeFinding(result, test.finding)
   const recording = toRunRecording(check, result, test)
   const [failure] = verdict.failures
-  return { verdict, recording: failure === undefined ? recording : markFailure(recording, test.job, failure) }
+  const finding = result.violations.find((violation) => getCauseKey(violation) === test.finding)
+  const severity = result.result.failures.length === 0 ? finding?.severity : undefined
+  return { verdict, recording: failure === undefined ? recording : markFailure(recording, test.job, failure, severity) }
 }

@@ -4,6 +4,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util'
+import type { Severity } from '#check/rules/rule'
 import type { ExperimentJob } from '#check/types'
 import type { Cluster } from '#cluster/cluster'
 import { buildMachineRegistry, createCluster } from '#cluster/create'
@@ -122,6 +123,8 @@ export interface RunRecording extends Recording<RecordedClusterSetup> {
     readonly name: string
     readonly messages: readonly string[]
     readonly kind: Diagnostic['kind']
+    /** Set for a finding of the manifest check. */
+    readonly severity?: Severity
     readonly object?: string
     readonly objectAtMs?: number
     readonly reads?: Diagnostic['reads']

@@ -14,6 +14,7 @@ const DEFAULTS = {
   'oracle-cases': { full: 5_000, quick: 4 },
   'oracle-models': { full: 500, quick: 2 },
   'cause-cases': { full: 300, quick: 2 },
+  'picture-cases': { full: 300, quick: 2 },
   'idle-cases': { full: 1_000, quick: 1 },
   kills: { full: 200, quick: 2 },
   searches: { full: 10, quick: 1 },

@@ -1,11 +1,12 @@
 /** The Model view: a model's paths, its statechart and the map of the system that it drives. */
 
 import { isExplainable } from '#inspection/explanations/failure'
+import { VERDICT_LABELS } from '#inspection/verdict-labels'
 import { SystemMap, useFlow } from './map-panel.tsx'
 import { ModelChart } from './model-chart.tsx'
 import { ModelPaths, ModelSteps } from './model-paths.tsx'
 import { hasActors, type ModelProps } from './model-state.ts'
-import { type PanelProps, VERDICT_LABELS } from './state.ts'
+import type { PanelProps } from './state.ts'
 import { findQuestion, WhyPanel } from './why-panel.tsx'
 import { Words } from './words.tsx'
 

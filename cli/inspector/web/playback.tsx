@@ -3,7 +3,7 @@ import { listChanges } from '#inspection/changes/changes'
 import { shortenAddress } from '#inspection/labels'
 import { isRecovery } from '#inspection/outages'
 import { listSummaryMarkers } from '#inspection/timeline-diagram'
-import { type ClusterTrace, findLastAtMost } from '#inspection/trace'
+import { type ClusterTrace, findLastAtMost, type TimelineMarker } from '#inspection/trace'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { findModelStepIndex, formatEnteredState, showModelStep } from './model-state.ts'
 import { createSliderScale } from './slider-scale.ts'
@@ -13,6 +13,7 @@ import { isByMessage, type PanelProps } from './state.ts'
 const RATES_PER_SECOND = [0.5, 1, 2, 5, 20, 60]
 const CLUSTER_SPEEDS = [0, 1, 10, 60]
 const SLIDER_MARKS = new Set(['command', 'fault', 'failure'])
+const isSliderMark = ({ kind, purpose }: TimelineMarker): boolean => SLIDER_MARKS.has(kind) && purpose !== 'read'
 const MARK_POSITIONS = 400
 
 interface LiveCluster {
@@ -81,7 +82,7 @@ export function Playback({ live, ...props }: PanelProps & { live: LiveCluster | 
     if (!isPlaying && isAtEnd) seek(0)
     setPlaying(!isPlaying)
   }
-  const marks = useMemo(() => listSummaryMarkers(trace).filter(({ kind }) => SLIDER_MARKS.has(kind)), [trace, last])
+  const marks = useMemo(() => listSummaryMarkers(trace).filter(isSliderMark), [trace, last])
   useShortcuts({
     ArrowLeft: stepBack,
     ArrowRight: stepForward,

@@ -4,10 +4,11 @@ import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { isRecovery } from '#inspection/outages'
 import { listSummaryMarkers } from '#inspection/timeline-diagram'
 import { type ClusterTrace, findLastAtMost, type TimelineMarker } from '#inspection/trace'
+import { getVerdictLabel } from '#inspection/verdict-labels'
 import { formatRoundedDuration, formatVirtualTime } from '#runtime/options/duration'
 import type { ScriptStep, TestLine } from '../../runs/types.ts'
 import { hasActors } from './model-state.ts'
-import { getTimeColumnStyle, type PanelProps, VERDICT_LABELS } from './state.ts'
+import { getTimeColumnStyle, type PanelProps } from './state.ts'
 import { TraceTimeline } from './timeline-view.tsx'
 import { findQuestion, WhyPanel } from './why-panel.tsx'
 import { Words } from './words.tsx'
@@ -34,7 +35,7 @@ export function VerdictBanner({
 }: PanelProps & { failedLine: TestLine | undefined; hasDetails: boolean; caveats: readonly string[] }) {
   const marker = trace.markers.findLast(({ verdict }) => verdict !== undefined)
   if (marker?.verdict === undefined) return null
-  const status = VERDICT_LABELS[marker.verdict.status]
+  const status = getVerdictLabel(marker)
   const [message, ...details] = marker.text.split('\n')
   // The Model view shows the details itself, and needs the room.
   const isModel = trace.modelSteps.length > 0
@@ -43,7 +44,7 @@ export function VerdictBanner({
       <div>
         <strong>{status}</strong> <b class="clip">{marker.verdict.name}</b>{' '}
         <span class={hasDetails ? 'wrap grow' : 'clip'}>{status !== 'PASS' && <Words text={message ?? ''} />}</span>
-        {status === 'FAIL' && hasActors(trace) && (
+        {marker.verdict.status === 'failed' && hasActors(trace) && (
           <button
             class="link"
             onClick={() => select({ view: 'summary', step: String(marker.step), object: undefined })}

@@ -65,6 +65,10 @@ export interface ApiRequest {
     readonly secretValues?: readonly string[]
     /** Whether this is the command's first request. */
     readonly isStart: boolean
+    /** Whether the request belongs to a rollback, which a failed upgrade may have begun. */
+    readonly isRollback?: true
+    /** Set on the first request with which a failed command undoes itself: the command that would do the same. */
+    readonly undoLine?: string
   }
   /** Set on a watch of the user's own program in a pod. */
   readonly isFromProgram?: true

@@ -97,6 +97,9 @@ export function toForcedDrain(node: string): KubectlCommandLine {
 export type KubectlFlow = ApplyFlow | WaitFlow | DrainFlow
 export type KubectlCommand = KubectlCommandLine | KubectlFlow
 
+/** A command of kubectl or Helm may only `read`, `apply` manifests that its line does not show, or be a `rollback`. */
+export type CommandPurpose = 'read' | 'apply' | 'rollback'
+
 /** An object of a manifest with the resource that its kind belongs to. */
 export interface ManifestObject {
   readonly resource: ResourceName

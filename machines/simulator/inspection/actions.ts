@@ -6,6 +6,7 @@ import { formatCrashCause } from '#cluster-core/queries/programs'
 import type { HpaSyncContext } from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/sync'
 import type { Interception } from '#faults/observers'
 import { describeRequests } from '#faults/targets'
+import { findCommandPurpose } from '#machines/kubectl/command-purpose'
 import type { ContainerContext } from '#node/workload/container-context'
 import { describePendingConnection, type NetworkClientContext } from '#node/workload/network/client-context'
 import { PROGRAM_CRASH_TOPIC, type ProgramCrashNote } from '#node/workload/node-process/observation'
@@ -31,7 +32,7 @@ import type {
 import type { ApiObject, Pod } from '#protocol/objects'
 import type { ContainerExited, ContainerInput } from '#protocol/workload'
 import { ACTOR_START_EVENT, type ActorStepSnapshots, type TraceRecord } from '#runtime/trace'
-import { findHelmCommand, formatKubectlCommand, isKubectlCommand } from './labels.ts'
+import { findHelmStart, formatKubectlCommand, isKubectlCommand } from './labels.ts'
 import type { TimelineMarker, TracedAction, TraceStepDetails } from './trace.ts'
 
 type Action = Omit<TracedAction, 'step'>
@@ -102,14 +103,14 @@ function findKubectlAction(record: TraceRecord, { container, command }: KubectlI
 /** Returns the start or the failure of a user's command. The command of a container is an action of its pod. */
 export function listCommandMarkers(record: TraceRecord): Omit<TimelineMarker, 'step'>[] {
   const { machine, to, event } = record
-  const helmCommand = findHelmCommand(record)
-  if (helmCommand?.isStart) return [{ kind: 'command', text: helmCommand.line }]
+  const helm = findHelmStart(record)
+  if (helm !== undefined) return [{ kind: 'command', ...helm }]
   if (!isKubectlCommand(machine, to) || !kubectlActor.matches(to)) return []
   const { exitCode, stderr = '' } = findSentEvent<KubectlFinished>(record, 'kubectl.finished') ?? {}
   const failures = exitCode ? [{ kind: 'warning', text: `kubectl failed: ${stderr.trimEnd()}` } as const] : []
   if (event.type !== ACTOR_START_EVENT) return failures
   const { command } = Reflect.get(event, 'input') as KubectlInput
-  return [{ kind: 'command', text: formatKubectlCommand(command) }, ...failures]
+  return [{ kind: 'command', text: formatKubectlCommand(command), purpose: findCommandPurpose(command) }, ...failures]
 }
 
 /** Returns the reason that an actor has for the write that it sends in a step, if its context states one. */

@@ -44,6 +44,10 @@ export function findWatchedWrite(trace: ClusterTrace, change: SequenceEvent): Ch
   return change.atMs - cause.atMs <= MAX_GAP_MS ? cause : undefined
 }
 
+/** Returns the write that gets a watch arrow before the row of a change. A kubelet's work on a container has none. */
+export const findWriteBehindRow = (trace: ClusterTrace, change: SequenceEvent): Change | undefined =>
+  CONTAINER_TOPICS.has(change.topic) ? undefined : findWatchedWrite(trace, change)
+
 /** Separates a request from its outcome if that is a rejection, or the several writes of an eviction. */
 function splitRequests(trace: ClusterTrace, changes: readonly Change[]): SequenceEvent[] {
   const evictions = new Set(changes.flatMap(({ isEviction, decisionStep }) => (isEviction ? decisionStep : [])))
@@ -102,15 +106,13 @@ export function listSequenceEvents(trace: ClusterTrace): SequenceEvent[] {
 function getSignature(trace: ClusterTrace, change: SequenceEvent, lane: string): string {
   const { key, topic, label, isFailure = false } = change
   const resource = getResource(change)
-  const isCount = topic === 'readiness' && resource !== 'pods' && resource !== 'nodes'
   if (isIntervention(change)) return getPartitionKey(change.outage, change.atMs) ?? `${change.id}`
   if (change.callee !== undefined) return `${change.id}`
-  if (isCount) return [lane, key, isFailure].join()
+  if (change.readyCount !== undefined) return [lane, key, isFailure].join()
   const first = trace.objects.get(key)?.[0]
   const owner = first && parseRevision(first)?.metadata.ownerReferences?.[0]?.uid
   const family = resource === 'nodes' ? '' : (owner ?? key)
-  const isBinding = topic === 'spec' && resource === 'pods'
-  return [lane, resource, family, topic, isBinding ? '' : label].join()
+  return [lane, resource, family, topic, change.isBinding ? '' : label].join()
 }
 
 /** Groups changes into rows, keeping each change after its cause and after earlier changes of the same object. */
@@ -152,11 +154,23 @@ function formatObjectNames(changes: readonly SequenceEvent[], versions: PodVersi
   return `${prefix}${findCommonPrefix(names, '-') || findCommonPrefix(names, ' ')}* ×${names.length}`
 }
 
-/** For example `bind to node-1, node-2` for several objects, and `1/3 ready → 3/3 ready` for one. */
+/** Gives the count before the first write, wherever it turned, and after the last, as in `3 → 2 → 4 ready endpoints`. */
+export function formatCounts(group: readonly Pick<Change, 'label' | 'readyCount'>[]): string {
+  const earlier: string[] = []
+  let direction = 0
+  for (const { before, after, desired } of group.flatMap(({ readyCount }) => readyCount ?? [])) {
+    if (before === after || Math.sign(after - before) === direction) continue
+    direction = Math.sign(after - before)
+    earlier.push(desired === undefined ? `${before}` : `${before}/${desired}`)
+  }
+  return [...earlier, group.at(-1)?.label].join(' → ')
+}
+
+/** For example `bind to node-1, node-2` for several objects, and `0/3 → 3/3 ready` for one. */
 function formatLabels(group: Group): string {
+  if (group[0].readyCount !== undefined) return formatCounts(group)
   const labels = [...new Set(group.map(({ label }) => label))]
   if (labels.length === 1) return labels.join()
-  if (group.every(({ key }) => key === group[0].key)) return `${group[0].label} → ${group.at(-1)?.label}`
   const prefix = findCommonPrefix(labels, ' ')
   const endings = labels.map((label) => label.slice(prefix.length)).sort()
   const more = endings.length > MAX_LISTED_LABELS ? ` and ${endings.length - MAX_LISTED_LABELS} more` : ''
@@ -224,7 +238,7 @@ function toDetailedRows(
 }
 
 /**
- * A watch event precedes a component's first reaction to a write.
+ * A watch event precedes a component's first reaction to a write that is among `changes`.
  *
  * @param detailed The changes that are drawn with etcd and the container runtime.
  */
@@ -236,7 +250,7 @@ export function listChangeRows(
 ): SequenceMessage[] {
   const shown = changes.filter((change) => change.topic !== 'cri' || detailed.has(change))
   const groups = groupChanges(trace, shown, getLane)
-  const groupsByChange = new Map(groups.flatMap((group) => group.map((change) => [change, group] as const)))
+  const groupsByChange = new Map(groups.flatMap((group) => group.map((change) => [change.id, group] as const)))
   const versions = new PodVersions(trace, shown[0]?.step ?? 0, shown.at(-1)?.step)
   const delivered = new Set<string>()
   const rows = groups.flatMap((group): SequenceMessage[] => {
@@ -245,8 +259,8 @@ export function listChangeRows(
     const ownRows: SequenceMessage[] = []
     if (detailed.has(group[0])) ownRows.push(...toDetailedRows(trace, group, getLane, versions))
     else if (callee === undefined) ownRows.push(toRow(group, lane, versions))
-    const write = CONTAINER_TOPICS.has(group[0].topic) ? undefined : findWatchedWrite(trace, group[0])
-    const watched = write && (groupsByChange.get(write) ?? [write])
+    const write = findWriteBehindRow(trace, group[0])
+    const watched = write && groupsByChange.get(write.id)
     const delivery = `${lane} ${watched?.[0]?.id}`
     if (watched === undefined || delivered.has(delivery)) return ownRows
     delivered.add(delivery)

@@ -19,7 +19,9 @@ export function redactChunk(chunk: TraceChunk, redactor: SecretRedactor): TraceC
   return {
     ...chunk,
     details: chunk.details.map((json) => redactor.redactJson(json)),
-    revisions: chunk.revisions.map((each) => (each.json ? { ...each, json: redactor.redactJson(each.json) } : each)),
+    revisions: redactFields(chunk.revisions, 'redactedFields').map((each) =>
+      each.json ? { ...each, json: redactor.redactJson(each.json) } : each,
+    ),
     markers: chunk.markers.map(redactMarker),
     templates: redactFields(chunk.templates, 'label', 'reason'),
     actions: redactFields(chunk.actions, 'label', 'detail'),

@@ -8,6 +8,7 @@ import { isLongDuration } from '#runtime/options/duration'
 import {
   API_SERVER,
   CONTAINER_LANE,
+  findWriteBehindRow,
   type LaneResolver,
   listChangeRows,
   listSequenceEvents,
@@ -235,9 +236,24 @@ function isNodeStartup({ component, key, cause, revision }: SequenceEvent): bool
   return isNodeUpdate && cause < 0 && revision !== undefined && isReady(parseRevision(revision) as Node | undefined)
 }
 
+/** Leaves out commands that only read, and routine writes unless another component reacts to them. */
+function listNotableEvents(trace: ClusterTrace): SequenceEvent[] {
+  const watched = new Set<number>()
+  const notable: SequenceEvent[] = []
+  for (const event of listSequenceEvents(trace).toReversed()) {
+    const isRoutine = event.isBackground && !event.detail && !watched.has(event.id)
+    if (isRoutine || event.purpose === 'read') continue
+    notable.push(event)
+    const write = findWriteBehindRow(trace, event)
+    // The writer is unknown if its request was in flight when the trace began.
+    if (write !== undefined && write.component !== 'etcd') watched.add(write.id)
+  }
+  return notable.reverse()
+}
+
 function selectChanges(trace: ClusterTrace, key: string | undefined, filter: SequenceDiagramFilter): SequenceEvent[] {
   const changes = listChanges(trace)
-  const events = listSequenceEvents(trace).filter(({ isBackground, detail }) => !isBackground || detail)
+  const events = listNotableEvents(trace)
   const isShown = ({ atMs }: SequenceEvent) => isInRange(atMs, filter)
   if (key === undefined) return events.filter((event) => isShown(event) && !isNodeStartup(event))
   const keys = new Set(listRevisionsWithDependents(trace, key).map((revision) => revision.key))

@@ -10,7 +10,9 @@ import type {
   TimelineSegment,
   TimelineTone,
 } from '#runtime/diagrams/timeline/types'
-import { listChanges } from './changes/changes.ts'
+import { findOrigin, listChanges } from './changes/changes.ts'
+import { joinLabels } from './changes/edits.ts'
+import type { Change } from './changes/types.ts'
 import { plotConflict } from './conflict-diagram.ts'
 import { listNotes } from './notes.ts'
 import { listNodeLanes, listPodLanes, type PodLane } from './object-lanes.ts'
@@ -18,6 +20,7 @@ import { getPartitionKey, isRecovery } from './outages.ts'
 import { PodVersions } from './pod-versions.ts'
 import { applyRunFilter, type RunFilter } from './run-filter.ts'
 import type { ClusterTrace, TimelineMarker, TracedTrafficResult } from './trace.ts'
+import { getVerdictLabel } from './verdict-labels.ts'
 
 export interface TimelineFilter extends RunFilter {
   /** Shows the pods of one namespace. Default: all but the pods of the cluster's own components. */
@@ -169,21 +172,39 @@ export function listSummaryMarkers(trace: ClusterTrace): TimelineMarker[] {
   return [...foldPartitionMarkers(trace), ...writes].sort((a, b) => a.step - b.step)
 }
 
-const listMarks = (trace: ClusterTrace): TimelineMark[] => [
-  ...listNotes(trace),
-  ...listSummaryMarkers(trace).flatMap((marker): TimelineMark | [] => {
-    const { kind, step, text, verdict } = marker
-    if (kind !== 'command' && kind !== 'fault' && kind !== 'failure') return []
-    const [summary = ''] = text.split('\n')
-    const outcome = verdict?.status === 'inconclusive' ? 'INCONCLUSIVE' : 'FAIL'
-    return {
-      kind: isRecovery(marker) ? 'recovery' : kind,
-      step,
-      atMs: trace.getTimeMs(step),
-      label: kind === 'failure' ? `${outcome}: ${summary}` : summary,
+function listMarks(trace: ClusterTrace): TimelineMark[] {
+  const changes = trace.isCluster ? listChanges(trace) : []
+  const edits = changes.filter(({ isUserEdit }) => isUserEdit)
+  const marks = listSummaryMarkers(trace).flatMap((marker): TimelineMark | [] => {
+    const { kind, step, text, purpose, verdict } = marker
+    const [label = ''] = text.split('\n')
+    const mark = { step, atMs: trace.getTimeMs(step), label }
+    if (kind === 'fault') return { kind: isRecovery(marker) ? 'recovery' : kind, ...mark }
+    if (kind === 'failure') {
+      const isError = (verdict?.severity ?? 'error') === 'error'
+      return { kind: isError ? kind : 'warning', ...mark, label: `${getVerdictLabel(marker)}: ${label}` }
     }
-  }),
-]
+    if (kind !== 'command' || purpose === 'read') return []
+    const own = edits.filter(({ decisionStep }) => findOrigin(trace, decisionStep)?.step === step)
+    return { kind, ...mark, label: formatCommand(label, marker, own) }
+  })
+  return [...listNotes(trace), ...marks]
+}
+
+/** Adds what the line of a command does not say: the fields that its manifests changed, or that it is a rollback. */
+function formatCommand(line: string, { purpose }: TimelineMarker, edits: readonly Change[]): string {
+  if (purpose === 'apply' && edits.length > 0) {
+    // The change of a workload matters most to the pods below the label.
+    const labels = edits
+      .toSorted((a, b) => Number(b.isNewTemplate ?? false) - Number(a.isNewTemplate ?? false))
+      .map(({ objectName, label }) =>
+        edits.length === 1 ? label : `${objectName.replace(' default/', ' ')} (${label})`,
+      )
+    return `${line}: ${joinLabels(labels)}`
+  }
+  const isUnnamedRollback = edits.some(({ isRollback, component }) => isRollback && component !== 'helm')
+  return isUnnamedRollback ? `rollback: ${line}` : line
+}
 
 const hasFailed = ({ segments }: TimelineLane): boolean => segments.some(({ tone }) => tone === 'failed')
 

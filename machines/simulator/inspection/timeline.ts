@@ -4,13 +4,14 @@ import type { EventObject } from 'xstate'
 import { convertEventToCore } from '#api/conversion/events'
 import { ObjectReader } from '#cluster-core/queries/object-reader'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
+import { findCommandPurpose } from '#machines/kubectl/command-purpose'
 import type { ApiRequest } from '#protocol/api'
 import type { KubectlInput } from '#protocol/kubectl'
 import type { ApiObject, Event } from '#protocol/objects'
 import type { ExternalOperation } from '#runtime/actor-system'
 import { isLongDuration } from '#runtime/options/duration'
 import { ACTOR_START_EVENT, type TraceRecord } from '#runtime/trace'
-import { findHelmCommand, formatFaultOperation, formatKubectlCommand, formatSkip, isKubectlCommand } from './labels.ts'
+import { findHelmStart, formatFaultOperation, formatKubectlCommand, formatSkip, isKubectlCommand } from './labels.ts'
 
 export interface TimelineEntry {
   readonly at: number
@@ -42,12 +43,13 @@ export class ClusterTimeline {
   }
 
   private handleRecord(record: TraceRecord): void {
-    const helmCommand = findHelmCommand(record)
-    if (helmCommand?.isStart) this.addEntry(record.at, { source: 'user', text: helmCommand.line, kind: 'command' })
+    const helm = findHelmStart(record)
+    if (helm !== undefined) this.addEntry(record.at, { source: 'user', text: helm.text, kind: 'command' })
     if (record.event.type !== ACTOR_START_EVENT) return
     const { machine, input } = record.event as EventObject & { machine: string; input: unknown }
     if (isKubectlCommand(machine, record.to)) {
       const { command, container } = input as KubectlInput
+      if (findCommandPurpose(command) === 'read') return
       const source = container === undefined ? 'user' : `Pod ${container.pod}`
       this.addEntry(record.at, { source, text: formatKubectlCommand(command), kind: 'command' })
     }

@@ -6,6 +6,7 @@ import type { ConditionReads } from '#cluster-core/queries/read-log'
 import type { Interception } from '#faults/observers'
 import type { FailedConnection, PendingConnection } from '#node/workload/network/types'
 import type { ProgramCrashNote } from '#node/workload/node-process/observation'
+import type { CommandPurpose } from '#protocol/kubectl'
 import type { NoteTarget } from '#runtime/actor-system'
 import type { SequenceMessage } from '#runtime/diagrams/sequence'
 import type { Statechart } from '#runtime/diagrams/statechart/model'
@@ -89,6 +90,8 @@ export interface ObjectRevision {
   readonly cause: number
   /** The object as JSON; absent for a deletion. */
   readonly json?: string
+  /** The paths of the changed fields whose old and new values are both redacted, such as `data.password`. */
+  readonly redactedFields?: readonly string[]
 }
 
 /** What is known of a failure besides its trace. Objects are given as `Kind/namespace/name` or `Kind/name`. */
@@ -105,6 +108,8 @@ export interface TimelineMarker {
   readonly step: number
   readonly kind: 'command' | 'fault' | 'event' | 'warning' | 'failure' | 'assumption' | 'note' | 'skip'
   readonly text: string
+  /** What a command is for. */
+  readonly purpose?: CommandPurpose | undefined
   /** The step to explain when asked why, if it is not `step`. */
   readonly cause?: number
   /** Set where an announced fault starts, or extends to a new container. */
@@ -112,6 +117,8 @@ export interface TimelineMarker {
   /** Set on the last marker of a test's run. */
   readonly verdict?: {
     readonly status: VerdictStatus
+    /** Set if the run shows a finding of the manifest check. */
+    readonly severity?: 'error' | 'warning' | 'info' | undefined
     /** The name of the test. */
     readonly name: string
     readonly check?: FailedCheck | undefined

@@ -62,7 +62,7 @@ export interface TimelineSection {
 export interface TimelineMark {
   readonly atMs: number
   readonly step: number
-  readonly kind: 'command' | 'fault' | 'recovery' | 'failure' | 'note'
+  readonly kind: 'command' | 'fault' | 'recovery' | 'failure' | 'warning' | 'note'
   readonly label: string
 }
 

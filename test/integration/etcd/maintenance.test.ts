@@ -258,7 +258,7 @@ describe('why', () => {
       "Why is Deployment default/web not ready (1/2 available)?
        1m12.012s  etcd was restored from a snapshot
        1m12.609s  kubectl scale deployment/web --replicas=2
-       1m13.014s  kubectl scaled the Deployment to 2
+       1m13.014s  kubectl scaled the Deployment from 1 to 2
        1m33.015s  etcd was restored without a sufficient revision bump, so caches have missed the restore and the writes after it"
     `)
     expect(why(cluster, 'configmap/kept')).not.toContain('restore')

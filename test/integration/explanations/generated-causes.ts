@@ -226,25 +226,35 @@ interface TimedFault {
 const CAUSE_AT_MS = 2_000
 const ACTION_AT_MS = 4_000
 
+function runScript(
+  cluster: Cluster,
+  effect: Effect,
+  faults: readonly TimedFault[],
+  inject: (timed: TimedFault) => void,
+): void {
+  const startMs = cluster.now
+  const script = [
+    ...faults.map((timed) => ({ atMs: timed.atMs, act: () => inject(timed) })),
+    { atMs: ACTION_AT_MS, act: () => effect.act?.(cluster) },
+    { atMs: ACTION_AT_MS + effect.durationMs, act: () => undefined },
+  ]
+  for (const { atMs, act } of script.sort((a, b) => a.atMs - b.atMs)) {
+    cluster.run(Math.max(0, startMs + atMs - cluster.now))
+    act()
+  }
+}
+
 /** Runs a scenario on a fork of `initial`. Returns whether the effect occurs, and the fault behind each recorded step. */
 function play(effect: Effect, initial: Cluster, faults: readonly TimedFault[], { isRecorded = false } = {}) {
   const cluster = initial.fork()
   const recorder = isRecorded ? new TraceRecorder(cluster, { payloads: false }) : undefined
   const faultsByStep = new Map<number, TimedFault>()
-  const inject = (timed: TimedFault) => (): void => {
+  const inject = (timed: TimedFault): void => {
     const firstStep = recorder?.stepCount ?? 0
     cluster.faults.inject(timed.fault)
     for (let step = firstStep; step < (recorder?.stepCount ?? 0); step++) faultsByStep.set(step, timed)
   }
-  const script = [
-    ...faults.map((timed) => ({ atMs: timed.atMs, act: inject(timed) })),
-    { atMs: ACTION_AT_MS, act: () => effect.act?.(cluster) },
-    { atMs: ACTION_AT_MS + effect.durationMs, act: () => undefined },
-  ]
-  for (const { atMs, act } of script.sort((a, b) => a.atMs - b.atMs)) {
-    cluster.run(Math.max(0, initial.now + atMs - cluster.now))
-    act()
-  }
+  runScript(cluster, effect, faults, inject)
   recorder?.stop()
   return { hasOccurred: effect.hasOccurred(cluster, initial), recorder, faultsByStep }
 }
@@ -268,12 +278,8 @@ export interface CauseVerdict {
   readonly report: string
 }
 
-/**
- * Runs the case with a number. Every fifth has a second cause, which suffices too.
- *
- * @throws When the generated cause does not have its effect.
- */
-export function checkGeneratedCase(number: number): CauseVerdict {
+/** Every fifth case has a second cause, which suffices too. */
+function generateCase(number: number) {
   const pick = <T>(name: string, options: readonly T[]): T =>
     options[deriveRandom(number, name, 0) % options.length] as T
   const effect = EFFECTS[number % EFFECTS.length] as Effect
@@ -285,7 +291,24 @@ export function checkGeneratedCase(number: number): CauseVerdict {
   const decoy = effect.decoys && pick('is decoy', [true, true, true, false]) ? pick('decoy', effect.decoys) : undefined
   const faults = [...causes, decoy ? { fault: decoy, atMs: 0 } : { fault: pick('unrelated', UNRELATED_FAULTS), atMs }]
   const title = `${effect.name}, with ${faults.map((each) => `${describeFault(each.fault)} at ${each.atMs} ms`).join('; ')}`
+  return { effect, initial, causes, faults, title }
+}
 
+/** Returns the case with a number as a function that plays it on a fork of `initial`. */
+export function generateStory(number: number) {
+  const { effect, initial, faults, title } = generateCase(number)
+  const story = (cluster: Cluster): void =>
+    runScript(cluster, effect, faults, ({ fault }) => cluster.faults.inject(fault))
+  return { initial, story, title }
+}
+
+/**
+ * Runs the case with a number.
+ *
+ * @throws When the generated cause does not have its effect.
+ */
+export function checkGeneratedCase(number: number): CauseVerdict {
+  const { effect, initial, causes, faults, title } = generateCase(number)
   const alone = runAndAsk(effect, initial, causes)
   const mixed = runAndAsk(effect, initial, faults)
   if (alone === undefined || mixed === undefined) throw new Error(`case ${number} did not lead to ${title}`)

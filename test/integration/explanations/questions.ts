@@ -561,7 +561,7 @@ export const QUESTIONS: Readonly<Record<string, Question>> = {
       apply(web({ container: 'env: [{ name: A, valueFrom: { configMapKeyRef: { name: env, key: a } } }],' })),
     ),
     question: /not ready/,
-    lines: [/changed data\.a of ConfigMap/, /couldn't find key a/],
+    lines: [/removed data\.a from ConfigMap/, /couldn't find key a/],
     never: /data\.c/,
   },
   'a misspelled port, before a harmless edit of the Service': {
@@ -572,7 +572,7 @@ export const QUESTIONS: Readonly<Record<string, Question>> = {
       patch('svc/web', { spec: { sessionAffinity: 'ClientIP' } }),
     ),
     question: /not reach its pods\?$/,
-    lines: [/changed spec\.ports/, /port named htpp/],
+    lines: [/set spec\.ports\[0\]\.targetPort=htpp/, /port named htpp/],
     never: /sessionAffinity/,
   },
   'a request that a fault delayed': {
@@ -622,7 +622,7 @@ export const QUESTIONS: Readonly<Record<string, Question>> = {
       'deployment/web',
     ),
     question: /1\/2 available/,
-    lines: [/^kubectl changed data.*ConfigMap default\/env/, /couldn't find key a/],
+    lines: [/^kubectl removed data\.a from ConfigMap default\/env, and added data\.c$/, /couldn't find key a/],
   },
   'a pod that fits nowhere, beside a cordon and a stopped scheduler': {
     script(c) {
@@ -765,7 +765,7 @@ export const QUESTIONS: Readonly<Record<string, Question>> = {
     script: after(web(), (c) => c.apply(AUTOSCALER), 'deployment/web'),
     question: /2\/2 ready/,
     lines: [
-      /^horizontal-pod-autoscaler.* scaled the Deployment to 2: Current number of replicas below Spec.MinReplicas$/,
+      /^horizontal-pod-autoscaler.* scaled the Deployment from 1 to 2: Current number of replicas below Spec.MinReplicas$/,
     ],
   },
   'a stopped scheduler': {
@@ -785,7 +785,7 @@ export const QUESTIONS: Readonly<Record<string, Question>> = {
     question: /1\/2 available/,
     lines: [
       /^kube-controller-manager on cp-1 was paused$/,
-      /scaled the Deployment to 2/,
+      /scaled the Deployment from 1 to 2/,
       /cannot act on the Deployment/,
     ],
   },

@@ -1,8 +1,9 @@
 import type { Cluster } from '#cluster/cluster'
 import { recordTrace } from '#inspection/recorder'
 import type { PictureRule, Story } from './types.ts'
+import { checkWrites } from './writes.ts'
 
-const RULES: readonly PictureRule[] = []
+const RULES: readonly PictureRule[] = [checkWrites]
 
 /** Runs a story, and returns where its pictures disagree with the run. */
 export async function findWrongPictures(cluster: Cluster, story: Story, rules = RULES): Promise<string[]> {

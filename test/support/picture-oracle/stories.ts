@@ -65,6 +65,69 @@ export const STORIES: Readonly<Record<string, Story>> = {
     makeWorkload('web', { image: 'nginx:1.27' }, { replicas: 4 }),
     '30s',
   ),
+  manyFields: play(
+    makeWorkload('web', { env: [{ name: 'DB', value: 'postgres://app:first-pass@db' }] }, { replicas: 4 }),
+    '10s',
+    makeWorkload(
+      'web',
+      {
+        image: 'nginx:1.27',
+        resources: { limits: { memory: '128Mi' } },
+        env: [
+          { name: 'DB', value: 'postgres://app:second-pass@db' },
+          ...[...'ABCDEFGHIJKL'].map((letter) => ({ name: `FEATURE_${letter}`, value: 'on' })),
+        ],
+      },
+      { replicas: 2, minReadySeconds: 1 },
+    ),
+    '15s',
+  ),
+  settings: play(
+    'create configmap settings --from-literal=colour=red --from-literal=shape=round',
+    `patch configmap settings -p '{"metadata":{"labels":{"tier":"a"}},"data":{"colour":"blue","shape":null,"size":"9"}}'`,
+    'label configmap settings tier- team=shop',
+    'annotate configmap settings contact=ops',
+    'create secret generic login --from-literal=user=first-user --from-literal=phrase=first-phrase',
+    `patch secret login -p '{"stringData":{"phrase":"second-phrase"}}'`,
+    'taint node node-1 gpu=a:NoSchedule',
+    'taint node node-1 gpu=b:NoSchedule --overwrite',
+    `patch node node-1 -p '{"spec":{"unschedulable":true,"taints":[{"key":"spot","effect":"NoSchedule"}]}}'`,
+    'create deployment web --image=nginx',
+    'expose deployment web --port=80',
+    '10s',
+    `patch service web -p '{"spec":{"sessionAffinity":"ClientIP","ports":[{"port":80,"targetPort":81}]}}'`,
+    '3s',
+  ),
+  customResource: play(
+    {
+      apiVersion: 'apiextensions.k8s.io/v1',
+      kind: 'CustomResourceDefinition',
+      metadata: { name: 'caches.example.com' },
+      spec: {
+        group: 'example.com',
+        scope: 'Namespaced',
+        names: { plural: 'caches', kind: 'Cache' },
+        versions: [
+          {
+            name: 'v1',
+            served: true,
+            storage: true,
+            schema: { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } },
+          },
+        ],
+      },
+    },
+    '2s',
+    { apiVersion: 'example.com/v1', kind: 'Cache', metadata: { name: 'a' }, spec: { replicas: 1, paused: true } },
+    {
+      apiVersion: 'example.com/v1',
+      kind: 'Cache',
+      metadata: { name: 'a', finalizers: ['example.com/backup'] },
+      spec: { replicas: 2, template: 'small', storage: { disk: { size: '2Gi' } } },
+      status: { phase: 'Resizing', shards: 3 },
+    },
+    '1s',
+  ),
   stateful: play(
     makeWorkload(
       'db',

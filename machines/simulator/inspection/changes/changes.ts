@@ -5,7 +5,9 @@ import { type Pod, toNamespacedKey } from '#protocol/objects'
 import { parseRevision } from '../objects.ts'
 import { formatOutage } from '../outages.ts'
 import type { ClusterTrace, ObjectRevision, TimelineMarker, TracedAction, TracedInterception } from '../trace.ts'
-import { describeWrite, OBJECT, ROUTINE_WRITE } from './describe-write.ts'
+import { describeWrite, ROUTINE_WRITE } from './describe-write.ts'
+import { OBJECT } from './edits.ts'
+import { restoresEarlierTemplate } from './rollbacks.ts'
 import type { Change } from './types.ts'
 
 type UnlinkedChange = Omit<Change, 'id' | 'cause'>
@@ -15,6 +17,7 @@ const RELAY_COMPONENTS = new Set(['etcd', 'kube-apiserver', 'load-balancer'])
 const RELAY_MACHINES = new Set(['api-client', 'status-manager'])
 /** The API server starts one of these for each request that writes. */
 const HANDLER_MACHINES = new Set(['api-request', 'api-collection-deletion', 'api-converting-read'])
+const USER_COMPONENTS = new Set(['kubectl', 'helm'])
 const BACKGROUND_RESOURCES = new Set(['leases.coordination.k8s.io', 'events'])
 const READINESS_TAINTS = new Set(['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'])
 const SHUTDOWN_TAINT = 'node.cloudprovider.kubernetes.io/shutdown'
@@ -39,6 +42,9 @@ export function formatObjectKey(trace: ClusterTrace, key: string): string {
   const [resource = '', namespace, name = ''] = key.split('/')
   return `${trace.resources.get(resource)?.kind ?? resource} ${toNamespacedKey(namespace || undefined, name)}`
 }
+
+/** Whether a key is that of a Secret in which Helm stores a revision. */
+export const isReleaseKey = (key: string): boolean => key.includes('/sh.helm.release.v1.')
 
 class ChangeListBuilder {
   private readonly trace: ClusterTrace
@@ -111,7 +117,12 @@ class ChangeListBuilder {
       this.origins[decisionStep] ??
       -1
     const reason = change.reason ?? this.trace.steps[this.timers[decisionStep] ?? -1]?.reason
-    this.changes.push({ ...change, id, cause, ...(reason !== undefined && { reason }) })
+    const rollback = this.isRollback(change) && {
+      isRollback: true,
+      label: `rollback: ${change.label}`,
+      sentence: `rollback: ${change.sentence}`,
+    }
+    this.changes.push({ ...change, ...rollback, id, cause, ...(reason !== undefined && { reason }) })
     // What follows a restore is caused by the restore, not by the last of the objects that it has changed.
     if (revision?.isRestored) return
     if (revision !== undefined) this.writes.set(revision.cause, id)
@@ -127,6 +138,13 @@ class ChangeListBuilder {
       revision !== undefined &&
       readObject(this.trace, revision)?.metadata.uid
     if (uid) this.lastChanges.set(`delete ${uid}`, id)
+  }
+
+  private isRollback({ isUserEdit, isNewTemplate, decisionStep, key, revision }: UnlinkedChange): boolean {
+    if (isUserEdit && this.changes[this.origins[decisionStep] ?? -1]?.purpose === 'rollback') return true
+    if (!isNewTemplate || revision === undefined) return false
+    const revisions = this.trace.objects.get(key) ?? []
+    return restoresEarlierTemplate(revisions.slice(0, revisions.lastIndexOf(revision) + 1).map(parseRevision))
   }
 
   /** Finds the interception that delayed a write on its way to the API server. */
@@ -252,6 +270,7 @@ function toIntervention(trace: ClusterTrace, marker: TimelineMarker): UnlinkedCh
     objectName: '',
     ...(outage && { outage }),
     ...(faultId && { faultId }),
+    ...(marker.purpose && { purpose: marker.purpose }),
     ...(marker.endsFault && { endsFault: true }),
     ...(failedZone && { failedZone }),
     ...(marker.endedFaultId && { endedFaultId: marker.endedFaultId }),
@@ -357,17 +376,22 @@ function describeRestoredWrite(existedBefore: boolean, exists: boolean): Pick<Ch
 
 function toWrite(trace: ClusterTrace, revision: ObjectRevision, previous: ObjectRevision | undefined): UnlinkedChange {
   if (revision.isRestored) return toRestoredWrite(trace, revision, previous)
-  const { key } = revision
+  const { key, redactedFields } = revision
   const location = locate(trace, revision.step, findDecisionStep(trace, revision.cause))
   const objectName = formatObjectKey(trace, key)
   const isRoutineResource = BACKGROUND_RESOURCES.has(key.split('/')[0] ?? '')
   const isUpdate = previous?.json !== undefined && revision.json !== undefined
+  const isPartOfEviction = () => isEvictionRequest(trace, revision.cause, location.decisionStep)
+  // The API server decides what an eviction writes to the status of the pod and of its budget.
+  const isByUser = USER_COMPONENTS.has(location.component) && !isPartOfEviction()
   const description =
     isUpdate && key.startsWith('events/')
       ? ROUTINE_WRITE
-      : describeWrite(previous && parseRevision(previous), parseRevision(revision))
+      : describeWrite(previous && parseRevision(previous), parseRevision(revision), { isByUser, redactedFields })
+  const isEdit = isUpdate && description.topic !== 'delete' && description.topic !== 'routine'
+  const isUserEdit = isByUser && isEdit && !isReleaseKey(key)
   const object = isRoutineResource ? undefined : parseRevision(revision)
-  const isEviction = description.topic === 'delete' && isEvictionRequest(trace, revision.cause, location.decisionStep)
+  const isEviction = description.topic === 'delete' && isPartOfEviction()
   const { label, predicate } = isEviction ? { label: 'evict', predicate: `evicted ${OBJECT}` } : description
   const statedReason = description.topic === 'spec' ? trace.getDetails(location.decisionStep).reason : undefined
   const reason = trace.steps[location.decisionStep]?.reason ?? description.reason ?? statedReason
@@ -383,6 +407,7 @@ function toWrite(trace: ClusterTrace, revision: ObjectRevision, previous: Object
     ownerUid: object && getControllerOf(object)?.uid,
     ...(reason && { reason }),
     ...description.facts,
+    ...(isUserEdit && { isUserEdit }),
     ...(isEviction && { isEviction }),
     ...(description.detail && { detail: description.detail }),
     ...(description.isNewTemplate && { isNewTemplate: true }),

@@ -1,4 +1,5 @@
 /** What happened in a run, in terms of objects and decisions. `why`, the diagrams and the inspector all read it. */
+import type { CommandPurpose } from '#protocol/kubectl'
 import type { AffectedPart, Outage } from '../outages.ts'
 import type { ObjectRevision, TracedAction } from '../trace.ts'
 import type { WriteDescription, WriteFacts } from './describe-write.ts'
@@ -44,6 +45,12 @@ export interface Change extends WriteFacts, Pick<TracedAction, 'probe' | 'isRequ
   readonly cause: number
   /** Whether a write changed the pod template of a workload. */
   readonly isNewTemplate?: boolean
+  /** Whether kubectl or Helm changed fields of an existing object, other than Helm's record of a release. */
+  readonly isUserEdit?: boolean
+  /** Whether a write is part of a rollback command, or brings back an earlier pod template. */
+  readonly isRollback?: boolean
+  /** What a command is for. */
+  readonly purpose?: CommandPurpose
   /** Whether a pod was deleted through the Eviction API. */
   readonly isEviction?: boolean
   /** What a rejected or intercepted request was to do, such as `create` or `evict`. */

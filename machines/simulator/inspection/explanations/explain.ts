@@ -186,8 +186,9 @@ function diagnoseActor(snapshot: TraceSnapshot, actor: number): Diagnosis {
 const COMMAND_RANK = 4
 
 /** Ranks a change by importance. A long explanation drops the lowest ranks first, and rank 0 is never shown. */
-function rankLink({ kind, topic, isFailure, isEviction, component, cause }: Change, all: readonly Change[]): number {
-  if (kind === 'command' || kind === 'fault' || topic === 'overload' || isEviction) return COMMAND_RANK
+function rankLink(change: Change, all: readonly Change[]): number {
+  const { kind, topic, isFailure, isEviction, isUserEdit, component, cause } = change
+  if (kind === 'command' || kind === 'fault' || topic === 'overload' || isEviction || isUserEdit) return COMMAND_RANK
   const isFromUser = cause < 0 || all[cause]?.kind === 'command'
   if (topic === 'metadata' && isFromUser) return 2
   if (topic === 'status' || topic === 'metadata' || topic === 'routine') return isFailure ? 2 : 0
@@ -289,15 +290,21 @@ export function render(snapshot: TraceSnapshot, key: string, diagnosis: Diagnosi
     limit = Math.max(limit, Math.min(needed, MAX_LINES))
   }
   const lines = [...shorten(links, limit), ...present]
-  return { question, lines: lines.map((line) => ({ ...line, text: abbreviate(trace, key, line.text) })) }
+  const fit = (line: ExplanationLine): ExplanationLine => {
+    const change = snapshot.changes[line.change ?? -1]
+    // The sentence of a write names its fields, so only the reason after it may be cut.
+    const keptLength = change?.kind === 'write' ? change.sentence.length + 1 : 0
+    return { ...line, text: abbreviate(trace, key, line.text, Math.max(MAX_LINE_LENGTH, keptLength)) }
+  }
+  return { question, lines: lines.map(fit) }
 }
 
 /** Shortens the name of the object with this key, for example to `the pod`, and fits a message on one line. */
-function abbreviate(trace: ClusterTrace, key: string, text: string): string {
+function abbreviate(trace: ClusterTrace, key: string, text: string, maxLength: number): string {
   const name = formatObjectKey(trace, key)
   const [kind = ''] = name.split(' ')
   const noun = `the ${kind === 'Pod' || kind === 'Node' ? kind.toLowerCase() : kind}`
   const replaceName = (match: string): string => (match === name ? noun : match)
   const line = text.replaceAll(/\s+/g, ' ').replaceAll(/\b[A-Z]\w* [a-z0-9][\w./*-]*/g, replaceName)
-  return line.length > MAX_LINE_LENGTH ? `${line.slice(0, MAX_LINE_LENGTH - 1)}…` : line
+  return line.length > maxLength ? `${line.slice(0, maxLength - 1)}…` : line
 }

@@ -1,7 +1,7 @@
 /** Explains a failed check by what it was about, for the terminal and for the inspector. */
 
 import type { ConditionReads } from '#cluster-core/queries/read-log'
-import { listChanges } from '../changes/changes.ts'
+import { isReleaseKey, listChanges } from '../changes/changes.ts'
 import type { Explanation } from '../changes/types.ts'
 import type { ClusterTrace, FailedCheck } from '../trace.ts'
 import { explainBlockers, explainChange, explainEtcdProblem, explainObject, explainProblem } from './explain.ts'
@@ -66,5 +66,5 @@ function findCommandTarget(trace: ClusterTrace): string | undefined {
   const command = changes.findLast(({ kind }) => kind === 'command')
   const key = changes.find(({ cause, kind }) => kind === 'write' && cause === command?.id)?.key
   // Helm first stores the revision, whose fate is only a result of the failure.
-  return key?.includes('/sh.helm.release.v1.') ? undefined : key
+  return isReleaseKey(key ?? '') ? undefined : key
 }

@@ -19,11 +19,11 @@ test('lists commands, Events and faults in chronological order', () => {
   const timestamps = timeline.entries.map(({ at }) => at)
   expect(timestamps).toEqual([...timestamps].sort((a, b) => a - b))
   const summaries = timeline.entries.map(({ source, text }) => `${source}: ${text}`)
+  expect(summaries.join()).not.toContain('kubectl get')
   const expected = [
     'user: kubectl apply Pod/web',
     'default-scheduler: Pod default/web: Scheduled: Successfully assigned default/web to node-1',
     'kubelet node-1: Pod default/web: Started: Container started',
-    'user: kubectl get deployments -n kube-system',
     'fault: crash kube-scheduler/cp-1',
     'fault: power off node-1',
   ]

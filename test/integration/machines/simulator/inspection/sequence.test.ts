@@ -43,9 +43,9 @@ test('a Deployment of three replicas is drawn as its changes, with the replicas 
       "kubelet: start container web Pod web-H-* ×3",
       "kubelet: Ready=True Pod web-H-* ×3",
       "watch: watch Pod web-H-* ×3",
-      "replicaset-controller: 1/3 ready → 3/3 ready ReplicaSet web-H",
+      "replicaset-controller: 0/3 → 3/3 ready ReplicaSet web-H",
       "watch: watch ReplicaSet web-H",
-      "deployment-controller: 1/3 ready → 3/3 ready Deployment web: Available=True",
+      "deployment-controller: 0/3 → 3/3 ready Deployment web: Available=True",
     ]
   `)
 })
@@ -57,9 +57,9 @@ test('the diagram of an object starts at the fault behind its changes', () => {
       "node-lifecycle-controller: Ready=Unknown Node node-2: no heartbeat for 50s",
       "node-lifecycle-controller: Ready=False Pod web-H",
       "watch: watch Pod web-H",
-      "replicaset-controller: 2/3 ready ReplicaSet web-H",
+      "replicaset-controller: 3/3 → 2/3 ready ReplicaSet web-H",
       "watch: watch ReplicaSet web-H",
-      "deployment-controller: 2/3 ready Deployment web: Available=False",
+      "deployment-controller: 3/3 → 2/3 ready Deployment web: Available=False",
     ]
   `)
   expect(drawSequence(trace, { object, format: 'mermaid' })).toMatch(/Note over p0,p\d: \S+ node-2 lost power/)

@@ -13,10 +13,10 @@ const nominated = { nominatedNodeName: 'node-1' }
 const unschedulable = { conditions: [{ type: 'PodScheduled', status: 'False' }] }
 
 test.each([
-  ['set spec.claimRef', volume({}), bound],
-  ['update spec.claimRef', bound, volume({ claimRef: { name: 'a', uid: '1' } })],
-  ['clear spec.claimRef', bound, volume({})],
-  ['update spec.mountOptions, spec.claimRef', bound, volume({ mountOptions: ['ro'] })],
+  ['spec.claimRef.name=a', volume({}), bound],
+  ['spec.claimRef.uid=1', bound, volume({ claimRef: { name: 'a', uid: '1' } })],
+  ['remove spec.claimRef.name', bound, volume({})],
+  ['remove spec.claimRef.name, add spec.mountOptions', bound, volume({ mountOptions: ['ro'] })],
   ['remove finalizer example.com/a', terminating(['example.com/a']), undefined],
   ['remove', terminating([]), undefined],
   ['PodScheduled=False, nominatedNodeName=node-1', pod({}), pod({ ...unschedulable, ...nominated })],

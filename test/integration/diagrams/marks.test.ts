@@ -1,0 +1,123 @@
+/** What timelines, sequences and causes say about commands and verdicts. */
+import { expect, test } from 'vitest'
+import { enableHelm } from '#cli/helm/program'
+import { traceCluster } from '#cli/inspector/report'
+import { createCluster } from '#cluster/create'
+import { selectTimeline } from '#inspection/timeline-diagram'
+import { ClusterTrace } from '#inspection/trace'
+import { drawSequence, drawTimeline, recordTrace } from '#machines/diagrams'
+import { formatExplanation } from '#machines/index'
+import { renderTimelineSvg } from '#runtime/diagrams/timeline/render-svg'
+import { isHelmInstalled } from '#test/support/helm'
+import { checkWrites } from '#test/support/picture-oracle/writes'
+import { skipUnlessInstalled } from '#test/support/prerequisites'
+import { formatDiagnostics } from '#testing/engine/verdict'
+import { runScenario, scenario } from '#testing/scenario/scenario'
+
+const web = (image: string, replicas: number) => `
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: ${replicas}
+  selector: { matchLabels: { app: web } }
+  template: { metadata: { labels: { app: web } }, spec: { containers: [{ name: app, image: '${image}' }] } }`
+
+enableHelm()
+const booted = createCluster({ nodes: 1 })
+booted.apply(web('nginx:1', 4))
+booted.waitForReady()
+
+const listLabels = (trace: ClusterTrace) => selectTimeline(trace).marks.map(({ label }) => label)
+const withoutTooltips = (svg: string) => svg.replaceAll(/<title>.*?<\/title>/g, '')
+
+test('the causes of a failure name each field of an apply', () => {
+  const release = scenario('release', {}, ({ apply, run, always }) => {
+    always('three are up', (c) => c.deployment('web').availableReplicas >= 3)
+    apply(web('nginx:2', 1))
+    run('5s')
+  })
+  expect(formatDiagnostics(runScenario(release, { cluster: booted.fork() }))).toContain(
+    'kubectl scaled Deployment default/web from 4 to 1, and set the image to app=nginx:2',
+  )
+})
+
+test('reads are left out, and a rollback is called one however it is made', () => {
+  const cluster = booted.fork()
+  cluster.kubectl('set image deployment/web app=nginx:2')
+  const trace = recordTrace(cluster, () => {
+    cluster.kubectl('rollout status deployment/web')
+    cluster.kubectl('get pods')
+    cluster.kubectl('delete deployment web --dry-run=server')
+    cluster.kubectl('rollout undo deployment/web')
+    cluster.apply(web('nginx:3', 2))
+    cluster.kubectl('set image deployment/web app=nginx:1')
+  })
+  expect(listLabels(trace)).toEqual([
+    'rollback: kubectl rollout undo deployment/web',
+    'kubectl apply Deployment/web: scale to 2, set image app=nginx:3',
+    'rollback: kubectl set image deployment/web app=nginx:1',
+  ])
+  const sequence = drawSequence(trace, { format: 'mermaid' })
+  expect(sequence).not.toMatch(/rollout status|get pods|dry-run/)
+  expect(sequence).toContain('rollback: set image app=nginx:1')
+})
+
+test("Helm's upgrades name their fields, and its rollbacks have marks of their own", async (context) => {
+  skipUnlessInstalled(context, 'helm', isHelmInstalled())
+  const cluster = booted.fork()
+  const release = 'shop docs/examples/chart --no-hooks'
+  cluster.helm(`install ${release} --wait`)
+  const check = checkWrites(cluster)
+  const trace = recordTrace(cluster, () => {
+    cluster.helm('history shop')
+    cluster.helm(`upgrade ${release} --set replicas=1 --wait`)
+    cluster.helm('rollback shop --no-hooks --wait')
+    cluster.helm.attempt(`upgrade ${release} --set image=registry.invalid/a --atomic --timeout 10s`)
+  })
+  expect(await check(trace)).toEqual([])
+  expect(listLabels(trace)).toEqual([
+    expect.stringMatching(/^helm upgrade .*: scale to 1$/),
+    'helm rollback shop --no-hooks --wait',
+    expect.stringMatching(/^helm upgrade .*: set image \w+=registry.invalid\/a/),
+    'helm rollback shop (automatic, as the upgrade failed)',
+  ])
+  expect(drawSequence(trace, { format: 'mermaid' })).toContain('rollback: scale to')
+  expect(formatExplanation(cluster.why('deployment/shop'))).toMatch(/--atomic.*helm rollback.*rollback: helm set/s)
+})
+
+test('a label without room is listed below the timeline, or counted', () => {
+  const cluster = booted.fork()
+  const trace = recordTrace(cluster, () => {
+    for (let i = 0; i < 36; i++) cluster.kubectl(`create configmap c${i}`)
+    cluster.run('3s')
+  })
+  const page = withoutTooltips(drawTimeline(trace))
+  expect(page.match(/create configmap/g)).toHaveLength(35)
+  expect(page).toContain('and 1 more')
+  const slide = withoutTooltips(drawTimeline(trace, { slide: true })[0] ?? '')
+  expect(slide).toContain(`and ${36 - (slide.match(/create configmap/g)?.length ?? 0)} more`)
+})
+
+test('a state that no bar has room for is named below the timeline', () => {
+  const draw = (endMs: number) => {
+    const segments = [
+      { label: 'Running', startMs: 0, endMs: 1_000, step: 0, tone: 'healthy' },
+      { label: 'Error', startMs: 1_000, endMs, step: 0, tone: 'failed' },
+      { label: 'Running', startMs: endMs, endMs: 3_000, step: 0, tone: 'healthy' },
+    ] as const
+    const sections = [{ title: 'web', plots: [], lanes: [{ label: 'web-1', segments }] }]
+    return renderTimelineSvg({ startMs: 0, endMs: 3_000, changesMs: [], marks: [], sections })
+  }
+  expect(draw(1_010)).toContain('>Too brief for a label: Error<')
+  expect(draw(2_000)).not.toContain('Too brief')
+})
+
+test.each([
+  ['error', 'failure', 'FAIL: slow'],
+  ['warning', 'warning', 'WARN: slow'],
+  ['info', 'warning', 'INFO: slow'],
+] as const)('a finding with the severity %s is a mark of the kind %s', (severity, kind, label) => {
+  const chunk = traceCluster(booted, { name: 'drain', messages: ['slow'], kind: 'invariant', severity })
+  expect(selectTimeline(new ClusterTrace().append(chunk)).marks.at(-1)).toMatchObject({ kind, label })
+})

@@ -1,0 +1,163 @@
+import { expect, test } from 'vitest'
+import { formatCounts } from '#inspection/change-rows'
+import { describeWrite } from '#inspection/changes/describe-write'
+import { joinLabels } from '#inspection/changes/edits'
+import { listRedactedFields } from '#inspection/changes/redacted-fields'
+import { restoresEarlierTemplate } from '#inspection/changes/rollbacks'
+import { SecretRedactor } from '#inspection/redact'
+import type { ApiObject } from '#protocol/objects'
+
+const create = (kind: string, fields: object) => ({ apiVersion: 'v1', kind, metadata: {}, ...fields }) as ApiObject
+const custom = (spec: object) => create('Cache', { spec })
+const withMetadata = (metadata: object) => create('Cache', { metadata })
+const deployment = (container: object, spec = {}) =>
+  create('Deployment', { spec: { ...spec, template: { spec: { containers: [{ name: 'app', ...container }] } } } })
+const withVariable = (value: string) => deployment({ env: [{ name: 'A', value }] })
+const tainted = (value: string) => create('Node', { spec: { taints: [{ key: 'a', value, effect: 'NoSchedule' }] } })
+const slice = (port: number, ...ips: string[]) =>
+  create('EndpointSlice', { ports: [{ port, protocol: 'TCP' }], endpoints: ips.map((ip) => ({ addresses: [ip] })) })
+const REVISION = { 'deployment.kubernetes.io/revision': '2' }
+
+test.each([
+  [
+    'scale to 1, set image app=b',
+    'scaled X from 4 to 1, and set the image to app=b',
+    deployment({ image: 'a' }, { replicas: 4 }),
+    deployment({ image: 'b' }, { replicas: 1 }),
+  ],
+  [
+    'add containers[app].env[A]',
+    'added spec.template.spec.containers[app].env[A] to X',
+    deployment({}),
+    withVariable('1'),
+  ],
+  [
+    'update containers[app].env[A].value',
+    'changed spec.template.spec.containers[app].env[A].value of X',
+    withVariable('1'),
+    withVariable('2'),
+  ],
+  [
+    'add data.a, add data.b',
+    'added data.a, data.b to X',
+    create('ConfigMap', {}),
+    create('ConfigMap', { data: { a: '1', b: '2' } }),
+  ],
+  [
+    'add taint a=1:NoSchedule, remove taint a:NoSchedule',
+    'added the taint a=1:NoSchedule to X, and removed the taint a:NoSchedule',
+    tainted(''),
+    tainted('1'),
+  ],
+  [
+    'set label a=2, remove label b=1, add label c=1',
+    'changed the label a of X from 1 to 2, removed the label b=1, and added the label c=1',
+    withMetadata({ labels: { a: '1', b: '1' } }),
+    withMetadata({ labels: { a: '2', c: '1' } }),
+  ],
+  [
+    'add annotation a',
+    'added the annotation a to X',
+    withMetadata({}),
+    withMetadata({ annotations: { a: '1', ...REVISION } }),
+  ],
+  [
+    'remove annotation deployment.kubernetes.io/revision',
+    'removed the annotation deployment.kubernetes.io/revision from X',
+    withMetadata({ annotations: REVISION }),
+    withMetadata({}),
+  ],
+  [
+    'add finalizer b, remove finalizer a',
+    'added the finalizer b to X, and removed the finalizer a',
+    withMetadata({ finalizers: ['a'] }),
+    withMetadata({ finalizers: ['b'] }),
+  ],
+  [
+    'update metadata.finalizers',
+    'changed metadata.finalizers of X',
+    withMetadata({ finalizers: ['a', 'b'] }),
+    withMetadata({ finalizers: ['b', 'a'] }),
+  ],
+  [
+    'add owner Job/a',
+    'added the owner Job/a to X',
+    withMetadata({}),
+    withMetadata({ ownerReferences: [{ kind: 'Job', name: 'a' }] }),
+  ],
+  ['resume, cordon', 'resumed X, and cordoned it', custom({ paused: true }), custom({ unschedulable: true })],
+  ['uncordon, pause', 'uncordoned X, and paused it', custom({ unschedulable: true }), custom({ paused: true })],
+  [
+    'spec.replicas=all, spec.paused=false, spec.taints=1',
+    'set spec.replicas=all, spec.paused=false, spec.taints=1 of X',
+    custom({ replicas: 1 }),
+    custom({ replicas: 'all', paused: false, taints: 1 }),
+  ],
+  ['add spec.tls', 'added spec.tls to X', custom({}), custom({ tls: {} })],
+  ['1 ready endpoint', 'updated X to 1 ready endpoint, with b, without a', slice(80, 'a'), slice(80, 'b')],
+  ['1 ready endpoint', 'updated X to 1 ready endpoint, on 81/TCP', slice(80, 'a'), slice(81, 'a')],
+  ['1 ready endpoint', 'updated X to 1 ready endpoint', slice(80), slice(81, 'a')],
+  ['update', 'updated X', custom({ renewTime: '1' }), custom({ renewTime: '2' })],
+  [
+    'status.observedGeneration=2',
+    'set status.observedGeneration=2 of X',
+    create('Cache', {}),
+    create('Cache', { status: { observedGeneration: 2 } }),
+  ],
+])('a write is "%s", or in a sentence "%s"', (label, predicate, before, after) => {
+  expect(describeWrite(before, after)).toMatchObject({ label, predicate: predicate.replace('X', '{object}') })
+})
+
+test.each([
+  [{ a: 'x'.repeat(24) }, true],
+  [{ a: 'x'.repeat(25) }, false],
+  [{ a: 'x\ny' }, false],
+  [{ a: 'token=x' }, false],
+  [{ password: 1234 }, false],
+  [{ apiKey: { current: 'x' } }, false],
+  [{ useToken: true }, true],
+])('the value in %j is shown: %s', (spec, isShown) => {
+  expect(describeWrite(custom({}), custom(spec)).predicate.includes('=')).toBe(isShown)
+})
+
+test("a controller's counters are routine, but not when a user writes them", () => {
+  const versions = [create('Deployment', {}), create('Deployment', { status: { replicas: 2 } })] as const
+  expect(describeWrite(...versions)).toMatchObject({ topic: 'routine', label: 'status.replicas=2' })
+  expect(describeWrite(...versions, { isByUser: true }).topic).toBe('status')
+})
+
+test('a label counts what exceeds 64 characters', () => {
+  const long = 'x'.repeat(61)
+  expect(joinLabels([long, 'a'])).toBe(`${long}, a`)
+  expect(joinLabels([long, 'ab', 'c'])).toBe(`${long} and 2 more`)
+})
+
+test('a change between two redacted values is known by its path', () => {
+  const list = (kind: string) =>
+    listRedactedFields(
+      create(kind, { data: { same: '1', short: '1', url: 'db://a:one@db' } }),
+      create(kind, { data: { same: '1', short: '2', url: 'db://a:two@db', added: '1' } }),
+      new SecretRedactor(),
+    )
+  expect(list('Secret')).toEqual(['data.short', 'data.url'])
+  expect(list('ConfigMap')).toEqual(['data.url'])
+})
+
+test.each(Object.entries({ ab: false, aba: true, abaa: false, abab: false, abcb: true, 'a-ba': false }))(
+  'the templates %s end in a rollback: %s',
+  (images, isRollback) => {
+    const versions = [...images].map((image) => (image === '-' ? undefined : deployment({ image })))
+    expect(restoresEarlierTemplate(versions)).toBe(isRollback)
+  },
+)
+
+test.each([
+  [[0, 1, 2, 3], '0 → 3'],
+  [[3, 2, 1, 1, 2, 3], '3 → 1 → 3'],
+  [[1, 1], '1'],
+])('the counts %j share the label %s', (counts, expected) => {
+  const group = counts
+    .slice(1)
+    .map((after, i) => ({ label: `${after}`, readyCount: { before: counts[i] ?? 0, after } }))
+  expect(formatCounts(group)).toBe(expected)
+})
