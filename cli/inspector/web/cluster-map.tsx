@@ -6,14 +6,15 @@ import { groupBy } from '#base/collections/group-by'
 import { getLoadBalancerAddress } from '#cloud/provider/messages'
 import type { CloudLoadBalancerView } from '#cluster-core/queries/cloud-view'
 import type { Application } from '#inspection/application/types'
-import { isFailureStatus } from '#inspection/application/warnings'
 import { HIDDEN_PROGRAMS } from '#inspection/architecture'
 import { listChanges } from '#inspection/changes/changes'
 import { CLIENT_PLACE, type Flow, KUBECTL_PLACE } from '#inspection/flows'
 import { getProgram, type HostSummary, type PodSummary, type ProcessSummary, summarizeHosts } from '#inspection/hosts'
 import { isSystemKey } from '#inspection/ownership'
 import { CLOUD_HOST } from '#protocol/cloud'
+import { getVersionColor } from '#runtime/diagrams/versions'
 import { FailureBadge } from './application-map.tsx'
+import { SEVERITY_CLASSES, VersionBadge } from './pod-marks.tsx'
 import { type PanelProps, showActor, showProcess } from './state.ts'
 import { Words } from './words.tsx'
 
@@ -33,13 +34,11 @@ const API_PROGRAMS = ['kube-apiserver', 'etcd']
 const runsProgram = (host: HostSummary, ...programs: string[]): boolean =>
   host.processes.some(({ address }) => programs.includes(getProgram(address)))
 
+/** Rates the STATUS of a node. */
 export function getStatusClass(status: string): string {
-  if (/^(running|leader|ready|completed|healthy)$/i.test(status)) return 'good'
-  return isFailureStatus(status) ? 'bad' : 'pending'
+  if (status === 'Ready') return 'good'
+  return /NotReady|Unknown/.test(status) ? 'bad' : 'pending'
 }
-
-/** A pod that is not ready may only be starting. */
-const getPodStatusClass = (status: string): string => (status === 'NotReady' ? 'pending' : getStatusClass(status))
 
 const isPartOfFlow = (flow: Flow | undefined, id: string): boolean =>
   flow !== undefined &&
@@ -57,7 +56,8 @@ function getArrowTargetAttributes(flow: Flow | undefined, id: string, className:
 
 export function ClusterMap(props: MapProps) {
   const { trace, step } = props
-  const hosts = useMemo(() => summarizeHosts(trace, step), [trace, step])
+  // Later steps of a live trace can give a pod its letter.
+  const hosts = useMemo(() => summarizeHosts(trace, step), [trace, step, trace.steps.length])
   const { loadBalancers = [] } = trace.topologies.findLast((topology) => topology.step <= step) ?? {}
   const controlPlanes = hosts.filter((host) => runsProgram(host, ...API_PROGRAMS))
   const workers = hosts.filter((host) => host.name !== '' && !controlPlanes.includes(host))
@@ -294,22 +294,23 @@ function Pods({ pods, limit, flow, selection, select }: MapProps & { pods: reado
   const [showsAll, setShowsAll] = useState(false)
   const isInvolved = ({ key }: PodSummary) => key === selection.object || isPartOfFlow(flow, key)
   const sorted = pods.toSorted((a, b) => Number(isSystemKey(a.key)) - Number(isSystemKey(b.key)))
-  const notable = sorted.filter(({ key, status }) => !isSystemKey(key) || status !== 'Running')
+  const notable = sorted.filter(({ key, severity }) => !isSystemKey(key) || severity !== 'healthy')
   const chosen = new Set([...new Set([...pods.filter(isInvolved), ...notable])].slice(0, limit))
   const hidden = pods.filter((pod) => !chosen.has(pod))
   const noun = hidden.every(({ key }) => isSystemKey(key)) ? 'system' : 'more'
   return (
     <>
-      {(showsAll ? sorted : sorted.filter((pod) => chosen.has(pod))).map(({ key, status, version }) => (
+      {(showsAll ? sorted : sorted.filter((pod) => chosen.has(pod))).map(({ key, label, severity, version }) => (
         <button
           key={key}
-          {...getArrowTargetAttributes(flow, key, `pod ${getPodStatusClass(status)} ${version ?? ''}`)}
-          title={`${key}: ${status}`}
+          {...getArrowTargetAttributes(flow, key, `pod ${SEVERITY_CLASSES[severity]}`)}
+          style={version && severity === 'healthy' ? { '--tint': getVersionColor(version) } : {}}
+          title={`${key}: ${label}`}
           aria-current={key === selection.object}
           onClick={() => select({ object: key })}
         >
-          {version && <span class="version">{version}</span>}
-          <PodName name={key.split('/')[2] ?? ''} /> <small class="clip">{status}</small>
+          {version && <VersionBadge version={version} />}
+          <PodName name={key.split('/')[2] ?? ''} /> <small class="clip">{label}</small>
         </button>
       ))}
       {hidden.length > 0 && (
@@ -322,7 +323,7 @@ function Pods({ pods, limit, flow, selection, select }: MapProps & { pods: reado
 }
 
 function getNodeStatusClass({ isUp, nodeStatus = '', pods }: HostSummary): string {
-  const tones = [isUp ? getStatusClass(nodeStatus) : 'bad', ...pods.map(({ status }) => getPodStatusClass(status))]
+  const tones = [isUp ? getStatusClass(nodeStatus) : 'bad', ...pods.map(({ severity }) => SEVERITY_CLASSES[severity])]
   return ['bad', 'pending'].find((tone) => tones.includes(tone)) ?? 'good'
 }
 

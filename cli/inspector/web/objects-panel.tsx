@@ -3,12 +3,13 @@ import { stringify } from 'yaml'
 import { formatObjectKey, listChanges } from '#inspection/changes/changes'
 import { listFieldChanges } from '#inspection/field-changes'
 import { parseRevision } from '#inspection/objects'
-import { buildOwnershipTree, type OwnershipNode, summarizeObject } from '#inspection/ownership'
+import { buildOwnershipTree, type ObjectSummary, type OwnershipNode, summarizeObject } from '#inspection/ownership'
 import { findLastAtMost, type ObjectRevision } from '#inspection/trace'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { getStatusClass } from './cluster-map.tsx'
 import { FieldDiff } from './field-diff.tsx'
 import { usePaging } from './paged.tsx'
+import { SEVERITY_CLASSES, VersionBadge } from './pod-marks.tsx'
 import { type PanelProps } from './state.ts'
 
 /** The objects by namespace and owner, and the revisions of the selected object. */
@@ -33,6 +34,11 @@ export function ObjectsPanel(props: PanelProps) {
 
 const someNode = (node: OwnershipNode, matches: (node: OwnershipNode) => boolean): boolean =>
   matches(node) || node.children.some((child) => someNode(child, matches))
+
+function getSummaryClass({ text, isHealthy, severity }: ObjectSummary): string {
+  if (isHealthy) return 'muted'
+  return severity === undefined ? getStatusClass(text) : SEVERITY_CLASSES[severity]
+}
 
 function ObjectTree({ trace, step, selection, select }: PanelProps) {
   const [query, setQuery] = useState('')
@@ -84,9 +90,10 @@ function ObjectTree({ trace, step, selection, select }: PanelProps) {
                   onClick={() => select({ object: key })}
                 >
                   <span class="clip">
-                    <span class="muted">{kind}</span> {name}
+                    <span class="muted">{kind}</span> {status.version && <VersionBadge version={status.version} />}{' '}
+                    {name}
                   </span>{' '}
-                  <span class={status.isHealthy ? 'muted' : getStatusClass(status.text)}>{status.text}</span>
+                  <span class={getSummaryClass(status)}>{status.text}</span>
                 </button>
               )}
             </div>

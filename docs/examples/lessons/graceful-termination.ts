@@ -22,7 +22,7 @@ export default scenario(
     cluster.note('After the hook comes SIGTERM. SIGKILL would follow at the end of the grace period.', {
       message: 'container.stop',
     })
-    cluster.note('The kubelet reports the end, and removes the Pod object.', { change: 'as Succeeded' })
+    cluster.note('The kubelet reports the end, and removes the Pod object.', { change: 'as Completed' })
     kubectl.delete('pod/web-1')
     run('10s')
     assert.equal(cluster.pod('web-1').object, undefined)

@@ -21,7 +21,7 @@ export default scenario('scheduling', { nodes: 2 }, ({ cluster, kubectl, apply, 
   run('5s')
   assert.equal(getNode('large'), undefined)
   cluster.note('A deleted pod keeps its CPU until the kubelet reports that it has ended.')
-  cluster.note('The phase Succeeded frees the CPU, and the scheduler tries again.', { change: 'as Succeeded' })
+  cluster.note('The phase Succeeded frees the CPU, and the scheduler tries again.', { change: 'as Completed' })
   kubectl.delete('pod/small')
   run('5s')
   assert.notEqual(getNode('large'), undefined)

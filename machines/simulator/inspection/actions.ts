@@ -292,3 +292,10 @@ function describeMemoryLimits({ resources }: ContainerContext['config']): string
   const limits = [own && `its memory limit is ${own}`, shared && `its pod's memory limit is ${shared}`]
   return limits.filter(Boolean).join(', and ') || undefined
 }
+
+/** Returns the UID of the pod of a container, or of one of the kubelet's workers. */
+export function identifyPod(context: unknown): Pick<Action, 'podUid'> {
+  const { podUid, pod } = (context ?? {}) as Partial<Pick<ContainerInput, 'podUid'> & Pick<ContainerKillerInput, 'pod'>>
+  const uid = podUid ?? pod?.metadata?.uid
+  return uid === undefined ? {} : { podUid: uid }
+}

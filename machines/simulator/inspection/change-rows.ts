@@ -7,7 +7,7 @@ import type { Change } from './changes/types.ts'
 import { listExternalCallRows } from './external-call-rows.ts'
 import { parseRevision } from './objects.ts'
 import { formatOutage, getPartitionKey, isRecovery } from './outages.ts'
-import { PodVersions } from './pod-versions.ts'
+import { findPodVersion } from './pod-versions.ts'
 import type { ClusterTrace, TracedActivity } from './trace.ts'
 
 /** A change, an activity, or a request whose outcome is drawn separately. */
@@ -102,6 +102,9 @@ export function listSequenceEvents(trace: ClusterTrace): SequenceEvent[] {
     .filter(isNew)
 }
 
+const findVersion = (trace: ClusterTrace, { key, step, podUid }: SequenceEvent): string | undefined =>
+  findPodVersion(trace, key, step, podUid)
+
 /** Changes with the same signature may share a row. */
 function getSignature(trace: ClusterTrace, change: SequenceEvent, lane: string): string {
   const { key, topic, label, isFailure = false } = change
@@ -112,7 +115,7 @@ function getSignature(trace: ClusterTrace, change: SequenceEvent, lane: string):
   const first = trace.objects.get(key)?.[0]
   const owner = first && parseRevision(first)?.metadata.ownerReferences?.[0]?.uid
   const family = resource === 'nodes' ? '' : (owner ?? key)
-  return [lane, resource, family, topic, change.isBinding ? '' : label].join()
+  return [lane, resource, family, findVersion(trace, change), topic, change.isBinding ? '' : label].join()
 }
 
 /** Groups changes into rows, keeping each change after its cause and after earlier changes of the same object. */
@@ -145,13 +148,13 @@ function findCommonPrefix([first = '', ...others]: readonly string[], separator:
   return prefixes.findLast((prefix) => others.every((text) => text.startsWith(prefix))) ?? ''
 }
 
-/** For example `Pod web-5d4f-x2v4q` or `old Pod web-5d4f-* ×3`. */
-function formatObjectNames(changes: readonly SequenceEvent[], versions: PodVersions): string {
-  const [version, ...others] = new Set(changes.map(({ key, step }) => versions.find(key, step)))
-  const prefix = version !== undefined && others.length === 0 ? `${version} ` : ''
+/** For example `Pod web-5d4f-x2v4q` or `Pod web-5d4f-* ×3 (template B)`. The pods of a row have one template. */
+function formatObjectNames(trace: ClusterTrace, changes: readonly SequenceEvent[]): string {
+  const version = changes[0] && findVersion(trace, changes[0])
+  const suffix = version === undefined ? '' : ` (template ${version})`
   const names = [...new Set(changes.map(({ objectName }) => objectName.replace(' default/', ' ')))]
-  if (names.length === 1) return prefix + names.join()
-  return `${prefix}${findCommonPrefix(names, '-') || findCommonPrefix(names, ' ')}* ×${names.length}`
+  if (names.length === 1) return names.join() + suffix
+  return `${findCommonPrefix(names, '-') || findCommonPrefix(names, ' ')}* ×${names.length}${suffix}`
 }
 
 /** Gives the count before the first write, wherever it turned, and after the last, as in `3 → 2 → 4 ready endpoints`. */
@@ -192,7 +195,7 @@ function getEnds(event: SequenceEvent, lane: string, runtime?: string): Pick<Seq
   return { from: lane, to: event.topic === 'request' || isApiRequest(event) ? API_SERVER : lane }
 }
 
-function toRow(group: Group, lane: string, versions: PodVersions, runtime?: string): SequenceMessage {
+function toRow(trace: ClusterTrace, group: Group, lane: string, runtime?: string): SequenceMessage {
   const [first] = group
   const { step, atMs, kind, reason, outage } = first
   if (kind === 'command' || kind === 'fault') {
@@ -206,7 +209,7 @@ function toRow(group: Group, lane: string, versions: PodVersions, runtime?: stri
   const details = [sharesReason && reason, ...new Set(group.map(({ detail }) => detail))].filter(Boolean).join('; ')
   const ends = getEnds(first, lane, runtime)
   // The runtime is drawn for only one pod, whose name would just widen the picture.
-  const names = ends.from === runtime || ends.to === runtime ? '' : formatObjectNames(group, versions)
+  const names = ends.from === runtime || ends.to === runtime ? '' : formatObjectNames(trace, group)
   const sublabel = [names, details].filter(Boolean).join(': ')
   return {
     step,
@@ -221,17 +224,12 @@ function toRow(group: Group, lane: string, versions: PodVersions, runtime?: stri
 }
 
 /** Returns the rows of a change with the parts that etcd and the container runtime have in it. */
-function toDetailedRows(
-  trace: ClusterTrace,
-  group: Group,
-  getLane: LaneResolver,
-  versions: PodVersions,
-): SequenceMessage[] {
+function toDetailedRows(trace: ClusterTrace, group: Group, getLane: LaneResolver): SequenceMessage[] {
   const { step, atMs, host, revision, topic, isFailure } = group[0]
   // As with every other call, a successful response has no row.
   if (topic === 'pull' && !isFailure) return []
   const runtime = trace.actors.find((actor) => actor.host === host && isContainerRuntimeName(actor.component))
-  const row = toRow(group, getLane(group[0]), versions, runtime && getLane(runtime))
+  const row = toRow(trace, group, getLane(group[0]), runtime && getLane(runtime))
   const member = trace.actors[trace.steps[revision?.cause ?? -1]?.actor ?? -1]
   if (member === undefined) return [row]
   return [row, { step, atMs, from: API_SERVER, to: getLane(member), label: revision?.json ? 'store' : 'delete' }]
@@ -251,20 +249,19 @@ export function listChangeRows(
   const shown = changes.filter((change) => change.topic !== 'cri' || detailed.has(change))
   const groups = groupChanges(trace, shown, getLane)
   const groupsByChange = new Map(groups.flatMap((group) => group.map((change) => [change.id, group] as const)))
-  const versions = new PodVersions(trace, shown[0]?.step ?? 0, shown.at(-1)?.step)
   const delivered = new Set<string>()
   const rows = groups.flatMap((group): SequenceMessage[] => {
     const { step, atMs, callee } = group[0]
     const lane = getLane(group[0])
     const ownRows: SequenceMessage[] = []
-    if (detailed.has(group[0])) ownRows.push(...toDetailedRows(trace, group, getLane, versions))
-    else if (callee === undefined) ownRows.push(toRow(group, lane, versions))
+    if (detailed.has(group[0])) ownRows.push(...toDetailedRows(trace, group, getLane))
+    else if (callee === undefined) ownRows.push(toRow(trace, group, lane))
     const write = findWriteBehindRow(trace, group[0])
     const watched = write && groupsByChange.get(write.id)
     const delivery = `${lane} ${watched?.[0]?.id}`
     if (watched === undefined || delivered.has(delivery)) return ownRows
     delivered.add(delivery)
-    const sublabel = formatObjectNames(watched, versions)
+    const sublabel = formatObjectNames(trace, watched)
     return [{ step, atMs, from: API_SERVER, to: lane, kind: 'watch', label: 'watch', sublabel }, ...ownRows]
   })
   const calls = changes.filter((change): change is Change => change.callee !== undefined)

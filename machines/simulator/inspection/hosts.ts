@@ -1,27 +1,24 @@
 /** Summarizes the hosts of a trace for the inspector's map. */
 
+import { compareStrings } from '#base/collections/compare'
 import type { leaderElectorMachine } from '#client/leader-election/leader-elector'
-import { isReady } from '#cluster-core/queries/views'
+import { describePodState, type PodState } from '#cluster-core/queries/pod-state'
 import type { etcdMachine } from '#control-plane/etcd/member'
 import { COMPONENTS } from '#machines/components'
 import type { Pod } from '#protocol/objects'
 import { isInState } from '#protocol/states'
-import type { PodVersion } from '#runtime/diagrams/timeline/types'
 import { getObjectTable, parseRevision } from './objects.ts'
-import { describeCompletion } from './pod-completion.ts'
-import { PodVersions } from './pod-versions.ts'
+import { findPodVersion } from './pod-versions.ts'
 import type { ClusterTrace } from './trace.ts'
 
 export interface ProcessSummary {
   readonly address: string
   readonly status: 'running' | 'leader' | 'paused' | 'down'
 }
-export interface PodSummary {
+export interface PodSummary extends PodState {
   readonly key: string
-  /** The STATUS column of `kubectl get pods`, or `NotReady` for a running pod that is not ready. */
-  readonly status: string
-  /** Set while the pod's workload has an old pod. */
-  readonly version: PodVersion | undefined
+  /** The letter of the pod's template, if its workload has several. */
+  readonly version: string | undefined
 }
 export interface HostSummary {
   /** Empty for the entry that holds unscheduled pods. */
@@ -80,18 +77,11 @@ export function summarizeHosts(trace: ClusterTrace, step: number): HostSummary[]
     summaries
       .get(address.split('/')[1] ?? '')
       ?.processes.push({ address, status: pausedProcesses.includes(address) ? 'paused' : status })
-  const versions = new PodVersions(trace, step)
-  const pods = new Map(
-    trace.listObjects('pods', step).map((revision) => [revision.key, parseRevision(revision) as Pod]),
-  )
-  for (const {
-    key,
-    cells: { Status: status = '', Node: node = '' },
-  } of getObjectTable(trace, 'pods', step).rows) {
-    const pod = pods.get(key) as Pod
-    const shown = status === 'Running' && !isReady(pod) ? 'NotReady' : status
-    const host = summaries.get(node) ?? summaries.get('')
-    host?.pods.push({ key, status: describeCompletion(pod) ?? shown, version: versions.find(key, step) })
+  for (const revision of trace.listObjects('pods', step).sort((a, b) => compareStrings(a.key, b.key))) {
+    const { key } = revision
+    const pod = parseRevision(revision) as Pod
+    const host = summaries.get(pod.spec.nodeName ?? '') ?? summaries.get('')
+    host?.pods.push({ key, ...describePodState(pod), version: findPodVersion(trace, key, step) })
   }
   return [...summaries.values()].filter(
     (host) => host.nodeStatus !== undefined || host.processes.length + host.pods.length > 0,

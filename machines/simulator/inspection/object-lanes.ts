@@ -1,16 +1,17 @@
 /** The states of pods and nodes over time, as lanes of a timeline diagram. */
 
-import { summarizePod } from '#api/printers/pod-row'
-import { getObjectCondition, isReady } from '#cluster-core/queries/views'
+import { groupBy } from '#base/collections/group-by'
+import { describePodState } from '#cluster-core/queries/pod-state'
+import { isReady } from '#cluster-core/queries/views'
 import type { Node, Pod } from '#protocol/objects'
 import type { TimelineLane, TimelineSegment } from '#runtime/diagrams/timeline/types'
 import { isAddon } from './addons.ts'
-import { listControllers } from './application/workloads.ts'
-import { listLives, parseRevision } from './objects.ts'
-import { describeCompletion } from './pod-completion.ts'
+import { findWorkloadKey, listControllers } from './application/workloads.ts'
+import { listLives, type ObjectLife, parseRevision } from './objects.ts'
+import { findPodVersion } from './pod-versions.ts'
 import { type ClusterTrace, findAtStep } from './trace.ts'
 
-type LaneState = Pick<TimelineSegment, 'label' | 'tone'>
+type LaneState = Pick<TimelineSegment, 'label' | 'tone' | 'version'>
 
 /** The life of one pod. A StatefulSet gives its successor the same `object`. */
 export interface PodLane extends TimelineLane {
@@ -18,36 +19,37 @@ export interface PodLane extends TimelineLane {
   /** The top-level controller, such as `Deployment shop/web`, or `Pods in shop`. */
   readonly workload: string
   readonly isAddon: boolean
-  readonly images: string
 }
-
-const NORMAL_WAITING_REASONS = [undefined, 'ContainerCreating', 'PodInitializing']
 
 /** Lists every pod of a trace in the order of its first appearance. */
 export function listPodLanes(trace: ClusterTrace): PodLane[] {
-  return listLives(trace, 'pods')
-    .sort((a, b) => a.revisions[0].step - b.revisions[0].step)
-    .map(({ key, revisions, lastObject, lastStep }) => {
-      const pod = lastObject as Pod
-      const { name, namespace = '' } = pod.metadata
-      const owner = listControllers(trace, key, lastStep).at(-1)
-      let wasReady = false
-      const states = revisions.map((revision) => {
-        const version = parseRevision(revision) as Pod | undefined
-        wasReady ||= isReady(version)
-        return [revision.step, version && addRestarts(describePod(version, wasReady), version)] as const
-      })
-      return {
-        label: name,
-        detail: pod.spec.nodeName,
-        object: key,
-        segments: toSegments(trace, states),
-        namespace,
-        workload: owner === undefined ? `Pods in ${namespace}` : `${owner.kind} ${namespace}/${owner.name}`,
-        isAddon: isAddon(pod),
-        images: pod.spec.containers.map(({ image = '' }) => image.split('/').at(-1)).join(', '),
-      }
+  const lives = listLives(trace, 'pods').sort((a, b) => a.revisions[0].step - b.revisions[0].step)
+  const workloads = groupBy(lives, ({ key, lastStep }) => findWorkloadKey(trace, key, lastStep))
+  const keysWithImages = new Set(
+    workloads
+      .filter(hasSeveralImages)
+      .flat()
+      .map(({ key }) => key),
+  )
+  return lives.map(({ key, revisions, lastObject, lastStep }) => {
+    const pod = lastObject as Pod
+    const { name, namespace = '' } = pod.metadata
+    const owner = listControllers(trace, key, lastStep).at(-1)
+    const states = revisions.map((revision) => {
+      const stored = parseRevision(revision) as Pod | undefined
+      const version = findPodVersion(trace, key, revision.step)
+      return [revision.step, stored && { ...describePod(stored, keysWithImages.has(key)), version }] as const
     })
+    return {
+      label: name,
+      detail: pod.spec.nodeName,
+      object: key,
+      segments: toSegments(trace, states),
+      namespace,
+      workload: owner === undefined ? `Pods in ${namespace}` : `${owner.kind} ${namespace}/${owner.name}`,
+      isAddon: isAddon(pod),
+    }
+  })
 }
 
 /** Lists the nodes, and any other host that lost power. */
@@ -93,7 +95,7 @@ function toSegments(
 ): TimelineSegment[] {
   const changes = states.filter(([, state], i) => {
     const previous = states[i - 1]?.[1]
-    return state?.label !== previous?.label || state?.tone !== previous?.tone
+    return state?.label !== previous?.label || state?.tone !== previous?.tone || state?.version !== previous?.version
   })
   return changes.flatMap(([step, state], i) => {
     const endStep = changes[i + 1]?.[0]
@@ -102,34 +104,19 @@ function toSegments(
   })
 }
 
-/** The label is the STATUS of `kubectl get pods`, except that it tells readiness and partial completion apart. */
-function describePod(pod: Pod, wasReady: boolean): LaneState {
-  const { metadata, spec, status } = pod
-  const { phase, initContainerStatuses = [], containerStatuses = [] } = status ?? {}
-  const { reason: label } = summarizePod(pod)
-  if (metadata.deletionTimestamp !== undefined) return { label: 'Terminating', tone: 'ending' }
-  const completion = describeCompletion(pod)
-  if (completion !== undefined) return { label: completion, tone: 'completed' }
-  if (getObjectCondition(pod, 'PodScheduled')?.reason === 'Unschedulable')
-    return { label: 'Unschedulable', tone: 'failed' }
-  if (spec.nodeName === undefined) return { label, tone: 'waiting' }
-  if (isReady(pod)) return { label: 'Ready', tone: 'healthy' }
-  const isFailing = [...initContainerStatuses, ...containerStatuses].some(
-    ({ state }) => !NORMAL_WAITING_REASONS.includes(state?.waiting?.reason) || Boolean(state?.terminated?.exitCode),
-  )
-  const tone = isFailing || wasReady || phase === 'Failed' ? 'failed' : 'starting'
-  return { label: label === 'Running' ? 'Not ready' : label, tone }
-}
+const formatImages = ({ spec }: Pod): string =>
+  spec.containers.map(({ image = '' }) => image.split('/').at(-1)).join(', ')
 
-/** A container can restart without a change of STATUS, as it does after a failed liveness probe. */
-function addRestarts(state: LaneState, pod: Pod): LaneState {
-  const { restarts } = summarizePod(pod)
-  if (restarts === 0) return state
-  return {
-    // The count comes first because a narrow segment truncates its label.
-    label: `${restarts} ${restarts === 1 ? 'restart' : 'restarts'}, ${state.label}`,
-    tone: state.tone === 'starting' ? 'failed' : state.tone,
-  }
+const hasSeveralImages = (lives: readonly ObjectLife[]): boolean =>
+  new Set(lives.map(({ lastObject }) => formatImages(lastObject as Pod))).size > 1
+
+function describePod(pod: Pod, namesImages: boolean): LaneState {
+  const { label, severity, restarts } = describePodState(pod)
+  const parts = [label]
+  // A container can restart without a change of STATUS, as it does after a failed liveness probe.
+  if (restarts > 0) parts.push(`${restarts} ${restarts === 1 ? 'restart' : 'restarts'}`)
+  if (namesImages && severity === 'healthy') parts.push(formatImages(pod))
+  return { label: parts.join(', '), tone: severity }
 }
 
 function describeNode(node: Node, isUp: boolean): LaneState {

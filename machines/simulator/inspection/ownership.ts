@@ -4,10 +4,11 @@ import { getTableColumns } from '#api/printers/columns'
 import { buildTableRow } from '#api/printers/rows'
 import { compareStrings } from '#base/collections/compare'
 import { groupBy } from '#base/collections/group-by'
+import { describePodState, type PodSeverity } from '#cluster-core/queries/pod-state'
 import { isReady } from '#cluster-core/queries/views'
 import type { ApiObject, Deployment, Pod } from '#protocol/objects'
 import { parseRevision } from './objects.ts'
-import { describeCompletion } from './pod-completion.ts'
+import { findPodVersion } from './pod-versions.ts'
 import { type ClusterTrace, findAtStep, type ObjectRevision } from './trace.ts'
 
 /** An object or, without a revision, a group such as a namespace. */
@@ -74,16 +75,23 @@ const getGroupName = ({ key }: OwnershipNode): string =>
 const rankGroup = ({ name }: OwnershipNode): number =>
   SYSTEM_NAMESPACES.has(name) ? 3 : ['default', NODES, CLUSTER_SCOPED].indexOf(name)
 
+export interface ObjectSummary {
+  readonly text: string
+  readonly isHealthy: boolean
+  /** Only a pod has a severity, and a version. */
+  readonly severity?: PodSeverity
+  readonly version?: string | undefined
+}
+
 /** Returns the STATUS or READY that `kubectl get` prints for an object. */
-export function summarizeObject(
-  trace: ClusterTrace,
-  revision: ObjectRevision,
-  step: number,
-): { readonly text: string; readonly isHealthy: boolean } {
+export function summarizeObject(trace: ClusterTrace, revision: ObjectRevision, step: number): ObjectSummary {
   const object = parseRevision(revision) as ApiObject
   const resource = trace.resources.get(revision.key.split('/')[0] ?? '')
-  const completion = resource?.name === 'pods' ? describeCompletion(object as Pod) : undefined
-  if (completion !== undefined) return { text: completion, isHealthy: true }
+  if (resource?.name === 'pods') {
+    const { label, severity } = describePodState(object as Pod)
+    const isHealthy = severity === 'healthy' || severity === 'completed'
+    return { text: label, isHealthy, severity, version: findPodVersion(trace, revision.key, step) }
+  }
   if (object.metadata.deletionTimestamp !== undefined) return { text: 'Terminating', isHealthy: false }
   if (resource === undefined) return { text: '', isHealthy: true }
   if (['deployments.apps', 'replicasets.apps', 'statefulsets.apps'].includes(resource.name)) {
@@ -94,8 +102,5 @@ export function summarizeObject(
   const { cells } = buildTableRow(resource, object, trace.epochMs + trace.getTimeMs(step))
   const columns = getTableColumns(resource).map(({ name }) => name)
   const text = String(cells[columns.indexOf('Status')] ?? cells[columns.indexOf('Ready')] ?? '')
-  const phase = (object as Pod).status?.phase
-  const hasReadiness = resource.name === 'nodes' || resource.name === 'pods'
-  const isHealthy = !hasReadiness || isReady(object)
-  return { text: !isHealthy && text === phase && phase === 'Running' ? 'Not ready' : text, isHealthy }
+  return { text, isHealthy: resource.name !== 'nodes' || isReady(object) }
 }

@@ -10,6 +10,7 @@ import type {
   TimelineSegment,
   TimelineTone,
 } from '#runtime/diagrams/timeline/types'
+import { sortVersions } from '#runtime/diagrams/versions'
 import { findOrigin, listChanges } from './changes/changes.ts'
 import { joinLabels } from './changes/edits.ts'
 import type { Change } from './changes/types.ts'
@@ -17,7 +18,6 @@ import { plotConflict } from './conflict-diagram.ts'
 import { listNotes } from './notes.ts'
 import { listNodeLanes, listPodLanes, type PodLane } from './object-lanes.ts'
 import { getPartitionKey, isRecovery } from './outages.ts'
-import { PodVersions } from './pod-versions.ts'
 import { applyRunFilter, type RunFilter } from './run-filter.ts'
 import type { ClusterTrace, TimelineMarker, TracedTrafficResult } from './trace.ts'
 import { getVerdictLabel } from './verdict-labels.ts'
@@ -40,9 +40,8 @@ const MAX_WORKLOADS = 12
 const MAX_EXAMPLE_LANES = 4
 const MAX_REQUEST_SAMPLES = 600
 const [MIN_FINAL_STATE_MS, MAX_FINAL_STATE_MS] = [1_000, 7_000]
-const READY_TONES: readonly TimelineTone[] = ['superseded', 'healthy']
 const MODEL_TONES = { passed: 'healthy', failed: 'failed', inconclusive: 'waiting' } as const
-const ALL_TONES: readonly TimelineTone[] = ['completed', ...READY_TONES, 'starting', 'waiting', 'ending', 'failed']
+const ALL_TONES: readonly TimelineTone[] = ['completed', 'healthy', 'starting', 'waiting', 'ending', 'failed']
 
 /** @param options.isInteractive Links each interval with failed requests to the first of them. */
 export function selectTimeline(
@@ -60,11 +59,7 @@ export function selectTimeline(
       .map((lane) => ({ ...lane, segments: clipSegments(lane.segments, startMs, endMs) }))
       .filter(({ segments }) => segments.length > 0)
   const nodes = clip(allNodes)
-  const versions = new PodVersions(trace, trace.findStepAt(startMs), trace.findStepAt(endMs))
-  const pods = clip(allPods).map((pod) => ({
-    ...pod,
-    version: versions.findAtEnd(pod.object, pod.segments[0]?.step ?? 0),
-  }))
+  const pods = clip(allPods)
   const model = clip([createModelLane(trace)])
   const requests = startMs <= endMs ? plotRequests(trace, results, startMs, endMs, isInteractive) : []
   const marks = listMarks(trace).filter(({ atMs }) => atMs >= startMs && atMs <= endMs)
@@ -212,9 +207,9 @@ const hasFailed = ({ segments }: TimelineLane): boolean => segments.some(({ tone
 function createWorkloadSections(pods: readonly PodLane[]): TimelineSection[] {
   const countChanges = (lanes: readonly PodLane[]): number =>
     lanes.reduce((sum, { segments }) => sum + segments.length - 1, 0)
-  const workloads = groupBy(pods, ({ workload }) => workload)
-    .map(markReadySegments)
-    .sort((a, b) => Number(b.some(hasFailed)) - Number(a.some(hasFailed)) || countChanges(b) - countChanges(a))
+  const workloads = groupBy(pods, ({ workload }) => workload).sort(
+    (a, b) => Number(b.some(hasFailed)) - Number(a.some(hasFailed)) || countChanges(b) - countChanges(a),
+  )
   const others = workloads.length > MAX_WORKLOADS ? workloads.splice(MAX_WORKLOADS - 1) : []
   let remainingLanes = MAX_POD_LANES
   const sections = workloads.map((lives): TimelineSection => {
@@ -222,41 +217,34 @@ function createWorkloadSections(pods: readonly PodLane[]): TimelineSection[] {
     const lanes = groupBy(lives, ({ object }) => object).map(joinLives)
     if (lanes.length > remainingLanes) return summarizeLanes(title, 'pods', lanes)
     remainingLanes -= lanes.length
-    const wasReady = lanes.some(({ segments }) => segments.some(({ tone }) => READY_TONES.includes(tone)))
-    return { title, plots: wasReady && lanes.length > 1 ? [countLanes('Ready pods', lanes, READY_TONES)] : [], lanes }
+    const wasReady = lanes.some(({ segments }) => segments.some(({ tone }) => tone === 'healthy'))
+    return { title, plots: wasReady && lanes.length > 1 ? [countLanes('Ready pods', lanes, ['healthy'])] : [], lanes }
   })
   return others.length === 0
     ? sections
-    : [...sections, summarizeLanes(`${others.length} more workloads`, 'pods', others.flat())]
-}
-
-/** Gives the old pods of a workload their own colour while they are ready, and names the images if those differ. */
-function markReadySegments(pods: readonly PodLane[]): PodLane[] {
-  const hasSeveralImages = new Set(pods.filter(({ version }) => version).map(({ images }) => images)).size > 1
-  return pods.map((pod) => ({
-    ...pod,
-    segments: pod.segments.map((segment) => {
-      if (segment.tone !== 'healthy') return segment
-      const label = hasSeveralImages ? `${segment.label}, ${pod.images}` : segment.label
-      return { ...segment, label, tone: pod.version === 'old' ? 'superseded' : 'healthy' }
-    }),
-  }))
+    : [
+        ...sections,
+        summarizeLanes(
+          `${others.length} more workloads`,
+          'pods',
+          others.flat().map((life) => joinLives([life])),
+        ),
+      ]
 }
 
 /** Puts the successive pods of one name in one lane. If their versions differ, each segment states its own. */
 function joinLives(lives: readonly [PodLane, ...PodLane[]]): TimelineLane {
-  const [{ label, object, version }] = lives
+  const [{ label, object }] = lives
   const nodes = lives.flatMap(({ detail }) => detail ?? []).filter((node, i, all) => node !== all[i - 1])
   const lane = { label, object, detail: nodes.join(' → ') }
-  if (lives.every((life) => life.version === version))
-    return { ...lane, version, segments: lives.flatMap(({ segments }) => segments) }
-  return { ...lane, segments: lives.flatMap(prefixSegmentsWithVersion) }
+  const segments = lives.flatMap((life) => life.segments)
+  const version = segments[0]?.version
+  if (segments.every((segment) => segment.version === version)) return { ...lane, version, segments }
+  return { ...lane, segments: segments.map(prefixWithVersion) }
 }
 
-function prefixSegmentsWithVersion({ version, segments }: PodLane): readonly TimelineSegment[] {
-  if (version === undefined) return segments
-  return segments.map((segment) => ({ ...segment, label: `${version}: ${segment.label}` }))
-}
+const prefixWithVersion = (segment: TimelineSegment): TimelineSegment =>
+  segment.version === undefined ? segment : { ...segment, label: `${segment.version}: ${segment.label}` }
 
 const summarizeLanes = (title: string, noun: string, lanes: readonly TimelineLane[]): TimelineSection => ({
   title,
@@ -264,20 +252,36 @@ const summarizeLanes = (title: string, noun: string, lanes: readonly TimelineLan
   lanes: lanes.filter(hasFailed).slice(0, MAX_EXAMPLE_LANES),
 })
 
+interface PlotLayer {
+  readonly tone: TimelineTone
+  readonly version: string
+  readonly members: readonly TimelineSegment[]
+}
+
+/** Ready pods have a layer for each template. */
 function countLanes(label: string, lanes: readonly TimelineLane[], tones: readonly TimelineTone[]): TimelinePlot {
-  const deltas = lanes
-    .flatMap(({ segments }) => segments.filter(({ tone }) => tones.includes(tone)))
-    .flatMap(({ startMs, endMs, tone }) => [
-      { atMs: startMs, index: tones.indexOf(tone), delta: 1 },
-      { atMs: endMs, index: tones.indexOf(tone), delta: -1 },
-    ])
+  const segments = lanes.flatMap((lane) => lane.segments)
+  const layers = tones.flatMap((tone): PlotLayer[] => {
+    const matching = segments.filter((segment) => segment.tone === tone)
+    if (tone !== 'healthy') return [{ tone, version: '', members: matching }]
+    return ['', ...sortVersions(matching.map(({ version }) => version))]
+      .map((version) => ({ tone, version, members: matching.filter((each) => (each.version ?? '') === version) }))
+      .filter(({ members }) => members.length > 0)
+  })
+  const deltas = layers
+    .flatMap(({ members }, index) =>
+      members.flatMap(({ startMs, endMs }) => [
+        { atMs: startMs, index, delta: 1 },
+        { atMs: endMs, index, delta: -1 },
+      ]),
+    )
     .sort((a, b) => a.atMs - b.atMs)
-  const counts = tones.map(() => 0)
+  const counts = layers.map(() => 0)
   const samples = groupBy(deltas, ({ atMs }) => atMs).map((simultaneous) => {
     for (const { index, delta } of simultaneous) counts[index] = (counts[index] ?? 0) + delta
     return [simultaneous[0].atMs, [...counts]] as const
   })
-  return { label, tones, samples }
+  return { label, tones: layers.map(({ tone }) => tone), versions: layers.map(({ version }) => version), samples }
 }
 
 const COUNTERS = ['failed', 'succeeded'] as const

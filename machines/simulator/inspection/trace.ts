@@ -165,6 +165,8 @@ export interface TracedAction {
   /** The key of the object that it is about, as in {@link ObjectRevision}. Empty for a call of an external system. */
   readonly key: string
   readonly container?: string
+  /** The UID of the pod on which a node acted. After a forced deletion, another pod may already have its key. */
+  readonly podUid?: string
   /** The UID of the controller of an object that could not be created. */
   readonly ownerUid?: string | undefined
   readonly label: string
@@ -188,7 +190,8 @@ export interface TracedAction {
 }
 
 /** Work between two changes, which only sequence diagrams show. */
-export interface TracedActivity extends Pick<TracedAction, 'step' | 'key' | 'label' | 'detail' | 'isFailure'> {
+export interface TracedActivity
+  extends Pick<TracedAction, 'step' | 'key' | 'podUid' | 'label' | 'detail' | 'isFailure'> {
   readonly type: 'scheduling' | 'cri' | 'hook' | 'signal' | 'probe' | 'back-off' | 'rules'
 }
 

@@ -1,12 +1,8 @@
 /** A timeline diagram as plain data. Times are virtual, in milliseconds. */
 
-/**
- * What a colour says about a state. `superseded` is a ready pod that is old. `median` and `tail` are the
- * percentiles of a latency.
- */
+/** What a colour says about a state. `median` and `tail` are the percentiles of a latency. */
 export type TimelineTone =
   | 'healthy'
-  | 'superseded'
   | 'starting'
   | 'waiting'
   | 'failed'
@@ -25,15 +21,15 @@ export interface TimelineSegment {
   readonly step: number
   readonly label: string
   readonly tone: TimelineTone
+  /** The letter of a pod's template, which gives a `healthy` segment its colour. */
+  readonly version?: string | undefined
 }
-
-/** Tells a pod that is outdated or replaced from the pods that take its place. */
-export type PodVersion = 'old' | 'new'
 
 /** The successive states of one thing. */
 export interface TimelineLane {
   readonly label: string
-  readonly version?: PodVersion | undefined
+  /** Set if all segments have this version. */
+  readonly version?: string | undefined
   /** Shown beside the label, such as the node of a pod. */
   readonly detail?: string | undefined
   /** Identifies the lane to the caller; the SVG has it as `data-object`. */
@@ -46,6 +42,8 @@ export interface TimelinePlot {
   readonly label: string
   /** From the bottom up. */
   readonly tones: readonly TimelineTone[]
+  /** For each tone, the letter of the pod template that it counts, or an empty string. */
+  readonly versions?: readonly string[]
   /** Each sample has one value per tone, and lasts until the next. */
   readonly samples: readonly (readonly [atMs: number, values: readonly number[]])[]
   /** The intervals that can be clicked. The SVG has the step of each as `data-link`. */

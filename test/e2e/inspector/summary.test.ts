@@ -136,7 +136,7 @@ test('objects are listed under their owners, and an unknown one has a message', 
   await expectText(tree.locator('b').first()).toBe('default')
   await expectText(tree.locator('[data-depth="1"]').first()).toMatch(/Deployment web 1\/2/)
   await expectText(tree.locator('[data-depth="2"]').first()).toMatch(/ReplicaSet web-/)
-  await tree.locator('[data-depth="3"]').getByText('Not ready').click()
+  await tree.locator('[data-depth="3"]').getByText('Running (not ready)').click()
   await expectText(getRegion(page, 'Revision')).toContain('status.conditions[Ready].status')
   await expectText(getRegion(page, 'Why')).toContain('node-2 lost power')
 })

@@ -109,7 +109,7 @@ test.each([
     objects: afterExit.some((revision) => !summarizeObject(trace, revision, revision.step).isHealthy),
     sequence: selectSequence(trace, { object: `pod/${name}` }).messages.some(({ isFailure }) => isFailure),
   }).toEqual({ timeline: isFailing, objects: isFailing, sequence: isFailing })
-  if (!isFailing) expect(onMap.filter(({ status }) => !/completed/i.test(status))).toEqual([])
+  if (!isFailing) expect(onMap.filter(({ severity }) => severity !== 'completed')).toEqual([])
 })
 
 test.each([
@@ -119,6 +119,6 @@ test.each([
   const revisions = listRevisions(name)
   const start = revisions.findIndex((revision) => findTrouble(parseRevision(revision) as Pod))
   const summaries = revisions.map((revision) => summarizeObject(trace, revision, revision.step))
-  expect(summaries[start - 1]).toEqual({ text: 'Partly completed', isHealthy: true })
+  expect(summaries[start - 1]).toMatchObject({ text: 'NotReady (partly completed)', isHealthy: true })
   expect(summaries[start]?.isHealthy).toBe(false)
 })

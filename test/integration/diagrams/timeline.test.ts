@@ -33,14 +33,14 @@ test('a rolling update shows both revisions, and never fewer than three ready po
   )
   expect(diagram.sections.map(({ title }) => title)).toEqual(['Nodes', 'Deployment default/web'])
   const { lanes = [], plots = [] } = diagram.sections[1] ?? {}
-  expect(lanes.map(({ version }) => version)).toEqual(['old', 'old', 'old', 'new', 'new', 'new'])
-  expect(listStates(lanes[0])).toEqual(['Ready, nginx:1.27/superseded', 'Terminating/ending'])
+  expect(lanes.map(({ version }) => version)).toEqual(['A', 'A', 'A', 'B', 'B', 'B'])
+  expect(listStates(lanes[0])).toEqual(['Running, nginx:1.27/healthy', 'Terminating/ending', 'Completed/completed'])
   expect(listStates(lanes[5])).toEqual([
     'Pending/waiting',
     'Pending/starting',
     'ContainerCreating/starting',
-    'Not ready/starting',
-    'Ready, nginx:1.28/healthy',
+    'Running (not ready)/starting',
+    'Running, nginx:1.28/healthy',
   ])
   const counts = plots[0]?.samples.slice(0, -1).map(([, values]) => values.join('+'))
   expect(counts).toEqual(['3+0', '3+1', '2+1', '2+2', '1+2', '1+3', '0+3'])
@@ -64,7 +64,7 @@ test('the loss of a node shows the fault, the time until it is noticed, and the 
   expect(summary).toMatch(/^[1-9]/)
   expect(findSection(diagram, 'Requests per second')?.plots).toMatchObject([{ label: summary }])
   const pod = findSection(diagram, 'Deployment default/web')?.lanes.find(({ detail }) => detail === 'node-2')
-  expect(listStates(pod)).toEqual(['Ready/healthy', 'Not ready/failed'])
+  expect(listStates(pod)).toEqual(['Running/healthy', 'Running (not ready)/failed'])
   const late = selectTimeline(recorded, { fromMs: diagram.endMs - 1_000 })
   expect([late.marks, listStates(late.sections[0]?.lanes[1])]).toEqual([[], ['Off, NotReady/failed']])
   expect(() => drawTimeline(recorded, { fromMs: 1e9 })).toThrow('the run lasts from')
@@ -147,16 +147,6 @@ test('the end of a fault is a recovery, and a write is never a failure', () => {
   expect(drawSequence(recorded)).toContain('>node-lifecycle-controller<')
 })
 
-test('a deleted pod is old, its replacement is new, and the others are neither', () => {
-  const recorded = trace((cluster) => {
-    cluster.kubectl(`delete pod ${cluster.get('pods')[0]?.metadata.name}`)
-    cluster.run('3s')
-  })
-  const { lanes = [] } = findSection(selectTimeline(recorded), 'Deployment default/web') ?? {}
-  expect(lanes.flatMap(({ version }) => version ?? [])).toEqual(['old', 'new'])
-  expect(drawSequence(recorded)).toMatch(/>old Pod web-.*>new Pod web-/s)
-})
-
 test('a restart begins a segment, even if the pod was never ready', () => {
   const recorded = trace((cluster) => {
     cluster.apply(`
@@ -172,7 +162,9 @@ test('a restart begins a segment, even if the pod was never ready', () => {
     cluster.run('20s')
   })
   const states = listStates(findSection(selectTimeline(recorded), 'Pods in default')?.lanes[0])
-  expect(states).toEqual(expect.arrayContaining(['Not ready/starting', '1 restart, Not ready/failed']))
+  expect(states).toEqual(
+    expect.arrayContaining(['Running (not ready)/starting', 'Running (not ready), 1 restart/failed']),
+  )
 })
 
 test('the requests of a check are plotted by Service, without warm-up requests and connectivity tests', () => {

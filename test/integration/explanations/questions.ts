@@ -265,7 +265,7 @@ export const QUESTIONS: Readonly<Record<string, Question>> = {
   },
   'a pod with a scheduling gate': {
     script: askAboutPod({ pod: 'schedulingGates: [{ name: example.com/approval }],' }),
-    question: /Pending\?$/,
+    question: /SchedulingGated\?$/,
     lines: [/scheduling gate example.com\/approval/],
   },
   'an image that cannot be pulled': {
@@ -279,7 +279,7 @@ export const QUESTIONS: Readonly<Record<string, Question>> = {
   },
   'a missing Secret in the environment': {
     script: askAboutPod({ container: 'envFrom: [{ secretRef: { name: token } }],' }),
-    question: /Pending\?$/,
+    question: /CreateContainerConfigError\?$/,
     lines: [/CreateContainerConfigError: secret "token" not found/],
   },
   'a mounted Secret that was deleted': {
@@ -313,7 +313,7 @@ export const QUESTIONS: Readonly<Record<string, Question>> = {
       }),
       () => undefined,
     ),
-    question: /not ready/,
+    question: /(not ready|CrashLoopBackOff)\?$/,
     lines: [
       /^kubectl apply/,
       /liveness probe failed .*connection refused/,
@@ -655,7 +655,7 @@ export const QUESTIONS: Readonly<Record<string, Question>> = {
   },
   'a pod that its kubelet evicted': {
     script: after(web(), (c) => c.faults.consumeMemory(nodeOf(c), '500Gi')),
-    question: /Succeeded\?$/,
+    question: /Completed\?$/,
     lines: [/^fault: consume/, /it was evicted: The node was low on resource: memory/],
   },
   minReadySeconds: {

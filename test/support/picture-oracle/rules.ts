@@ -1,9 +1,11 @@
 import type { Cluster } from '#cluster/cluster'
 import { recordTrace } from '#inspection/recorder'
+import { checkPodStates } from './pod-states.ts'
+import { checkPodVersions } from './pod-versions.ts'
 import type { PictureRule, Story } from './types.ts'
 import { checkWrites } from './writes.ts'
 
-const RULES: readonly PictureRule[] = [checkWrites]
+const RULES: readonly PictureRule[] = [checkPodStates, checkPodVersions, checkWrites]
 
 /** Runs a story, and returns where its pictures disagree with the run. */
 export async function findWrongPictures(cluster: Cluster, story: Story, rules = RULES): Promise<string[]> {

@@ -202,6 +202,66 @@ export const STORIES: Readonly<Record<string, Story>> = {
     makeWorkload('typo', { image: 'Web:${TAG}' }),
     '40s',
   ),
+  initPull: play(
+    makeWorkload('web', {}, {}, { initContainers: [{ name: 'one', image: 'registry.invalid/one' }] }),
+    '30s',
+  ),
+  unscheduled: play(
+    makeWorkload('gated', {}, {}, { schedulingGates: [{ name: 'example.com/gate' }] }),
+    makeWorkload('large', { resources: { requests: { cpu: '500' } } }),
+    '5s',
+  ),
+  barePods: play(
+    'run done --image=busybox --restart=Never -- sleep 2',
+    'run failed --image=busybox --restart=Never -- false',
+    `patch pod failed -p '{"metadata":{"finalizers":["example.com/keep"]}}'`,
+    '15s',
+    'delete pod done failed --wait=false',
+    '5s',
+  ),
+  twoContainers: play(
+    makeWorkload(
+      'web',
+      {},
+      {},
+      {
+        containers: [
+          { name: 'app', ...runScript('sleep 4') },
+          { name: 'proxy', ...runScript('sleep 9; exit 2') },
+        ],
+      },
+    ),
+    '40s',
+  ),
+  cronEdit: play(
+    'create cronjob tick --image=busybox --schedule="* * * * *" -- sleep 5',
+    '2m',
+    'set image cronjob/tick tick=busybox:1.36',
+    '2m',
+  ),
+  replicaSetEdit: play(
+    makeWorkload('web', {}, {}, {}, 'ReplicaSet'),
+    '10s',
+    makeWorkload('web', { image: 'nginx:1.27' }, { replicas: 2 }, {}, 'ReplicaSet'),
+    '10s',
+    'delete replicaset web --cascade=orphan',
+    '5s',
+  ),
+  partition: play(
+    makeWorkload('db', {}, { replicas: 2, updateStrategy: { rollingUpdate: { partition: 1 } } }, {}, 'StatefulSet'),
+    '15s',
+    'set image statefulset/db app=nginx:1.27',
+    '15s',
+    'delete pod db-0 db-1',
+    '15s',
+    'rollout undo statefulset/db',
+    '15s',
+  ),
+  manyRestarts: play(
+    makeWorkload('web'),
+    '8s',
+    ...Array.from({ length: 5 }, () => ['rollout restart deployment/web', '5s']).flat(),
+  ),
   slowStop: play(makeWorkload('web', runScript('sleep 3600')), '15s', 'rollout restart deployment/web', '50s'),
   nodeLoss: (cluster) => {
     play(makeWorkload('web', {}, { replicas: 2 }), '15s')(cluster)

@@ -1,15 +1,14 @@
 /** Finds what the ready count of a workload does not show. */
-import { summarizePod } from '#api/printers/pod-row'
+
 import { groupBy } from '#base/collections/group-by'
+import { describePodState } from '#cluster-core/queries/pod-state'
 import type { ApiObject, Pod } from '#protocol/objects'
 import { getStateNames, ROLLOUT_STATES } from '../lifecycle/states.ts'
 import type { WorkloadWarning } from './types.ts'
 
-/** Whether the STATUS of a pod or a node, or the state of a process, is a failure. */
-export const isFailureStatus = (status: string): boolean =>
-  /down|unhealthy|NotReady|Err|BackOff|Failed|Killed|Evicted|Unknown/.test(status)
-
 export function listWorkloadWarnings(workload: ApiObject, pods: readonly Pod[]): WorkloadWarning[] {
+  // The box of a bare pod already has its state.
+  if (workload.kind === 'Pod') return []
   const podWarnings = pods.flatMap((pod) => findPodWarning(pod) ?? [])
   const counted = groupBy(podWarnings, ({ text }) => text).map((group) => {
     const [{ text, health }] = group
@@ -23,10 +22,9 @@ export function listWorkloadWarnings(workload: ApiObject, pods: readonly Pod[]):
 }
 
 function findPodWarning(pod: Pod): WorkloadWarning | undefined {
-  const [state] = getStateNames(pod)
-  if (state === 'Unschedulable') return { text: state, health: 'unready' }
   // A pod that has failed for good stays in the API long after its workload has replaced it.
-  if (state === 'Failed') return undefined
-  const { reason } = summarizePod(pod)
-  return isFailureStatus(reason) ? { text: reason, health: 'failed' } : undefined
+  if (pod.status?.phase === 'Failed') return undefined
+  const { status, label, severity } = describePodState(pod)
+  // The ready count already shows a pod that only lacks readiness.
+  return severity === 'failed' && status !== 'Running' ? { text: label, health: 'failed' } : undefined
 }

@@ -1,5 +1,7 @@
 /** Relates the pods of a trace to their workloads. */
-import { hasTrueCondition, isReady } from '#cluster-core/queries/views'
+
+import { describePodState } from '#cluster-core/queries/pod-state'
+import { hasTrueCondition } from '#cluster-core/queries/views'
 import { countReplicas, getController, WORKLOAD_RESOURCES } from '#cluster-core/queries/workloads'
 import type { ApiObject, CronJob, DaemonSet, Deployment, Pod } from '#protocol/objects'
 import { findKeyOfObjectId } from '../explanations/object-reference.ts'
@@ -76,10 +78,9 @@ export function describeWorkloadStatus(object: ApiObject): WorkloadStatus {
       if (hasTrueCondition(object, 'Complete')) return { status: 'Complete', health: 'ready' }
       return { status: 'not complete', health: 'unready' }
     case 'Pod': {
-      const phase = (object as Pod).status?.phase
-      if (phase === 'Failed') return { status: phase, health: 'failed' }
-      if (phase === 'Succeeded') return { status: phase, health: 'ready' }
-      return describeCount(Number(isReady(object)), 1)
+      const { label, severity } = describePodState(object as Pod)
+      if (severity === 'failed') return { status: label, health: 'failed' }
+      return { status: label, health: severity === 'healthy' || severity === 'completed' ? 'ready' : 'unready' }
     }
     case 'DaemonSet':
       return describeCount((object as DaemonSet).status?.numberReady ?? 0, countReplicas(object).desired)

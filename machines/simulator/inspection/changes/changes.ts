@@ -307,6 +307,7 @@ function toAction(trace: ClusterTrace, action: TracedAction): UnlinkedChange {
     objectName,
     label,
     sentence: sentences[type],
+    ...(action.podUid && { podUid: action.podUid }),
     ownerUid,
     ...(container !== undefined && { container }),
     ...(detail && { reason: detail }),

@@ -61,6 +61,8 @@ export interface Change extends WriteFacts, Pick<TracedAction, 'probe' | 'isRequ
   readonly endsFault?: boolean
   /** The zone whose outage begins. */
   readonly failedZone?: string
+  /** @internal The UID of the pod on which a node acted. */
+  readonly podUid?: string
   /** @internal The announced fault that ends here. */
   readonly endedFaultId?: number
   /** @internal */

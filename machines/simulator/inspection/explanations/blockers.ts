@@ -1,6 +1,7 @@
 /** Diagnoses a blocked object: phrases the question, and adds the changes in the trace that led to the blockers. */
 import type { Blocker, BlockerReason } from '#cluster-core/diagnosis/blocker'
 import { diagnose, diagnoseEviction } from '#cluster-core/diagnosis/diagnose'
+import { describePodState } from '#cluster-core/queries/pod-state'
 import { isReady } from '#cluster-core/queries/views'
 import { WORKLOAD_RESOURCES } from '#cluster-core/queries/workloads'
 import { type ApiObject, isTerminating, type Node, type Pod } from '#protocol/objects'
@@ -60,8 +61,8 @@ function askAbout(snapshot: TraceSnapshot, { object, reason, message }: Blocker)
   const goal = object.kind === 'Job' ? 'complete' : 'ready'
   switch (object.kind) {
     case 'Pod': {
-      const phase = (object as Pod).status?.phase ?? 'Pending'
-      return `Why is ${name} ${phase === 'Running' ? 'not ready' : phase}?`
+      const { status } = describePodState(object as Pod)
+      return `Why is ${name} ${status === 'Running' ? 'not ready' : status}?`
     }
     case 'Service':
       if (reason === 'WrongTargetPort') return `Why does ${name} not reach its pods?`

@@ -1,10 +1,12 @@
 /** Answers why something happened to an object, or why it is not happening. */
 
 import { describeUndeclaredPorts } from '#cluster-core/diagnosis/workloads'
-import type { ApiObject, Service } from '#protocol/objects'
+import { describePodState } from '#cluster-core/queries/pod-state'
+import type { ApiObject, Pod, Service } from '#protocol/objects'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { findOrigin, formatObjectKey, listChanges } from '../changes/changes.ts'
 import type { Change, Explanation, ExplanationLine } from '../changes/types.ts'
+import { parseRevision } from '../objects.ts'
 import { type ClusterTrace, findLastAtMost } from '../trace.ts'
 import { diagnoseWithHistory } from './blockers.ts'
 import { describeBlockedAutoscalers, describeSlowdown } from './capacity.ts'
@@ -83,11 +85,14 @@ export function explainProblem(trace: ClusterTrace, keys: readonly string[]): Ex
   return explainBlockers(trace, keys) ?? (setback && explainChange(trace, setback))
 }
 
-function askAbout({ key, topic, objectName, label, phase, condition, isFailure }: Change): string {
+function askAbout({ key, revision, topic, objectName, label, phase, condition, isFailure }: Change): string {
   if (objectName === '') return `Why did this happen: ${label}?`
   if (topic === 'create') return `Why was ${objectName} created?`
   if (topic === 'delete' || topic === 'removal') return `Why was ${objectName} deleted?`
-  if (isFinalPhase(phase)) return `Why is ${objectName} ${phase}?`
+  if (isFinalPhase(phase)) {
+    const pod = key.startsWith('pods/') && revision && (parseRevision(revision) as Pod | undefined)
+    return `Why is ${objectName} ${pod ? describePodState(pod).status : phase}?`
+  }
   if (topic !== 'readiness') return `Why did ${objectName} change (${label})?`
   if (condition?.type === 'Ready')
     return `Why ${isFailure ? 'was' : 'is'} ${objectName} ${isFailure ? 'not ' : ''}ready?`

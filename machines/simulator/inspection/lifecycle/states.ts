@@ -1,11 +1,11 @@
 /** Names the state that an API object is in. See docs/reference/lifecycle-rules.md. */
 import { assertSynchronousResult } from '#cluster-core/condition'
+import { describePodState } from '#cluster-core/queries/pod-state'
 import { type Condition, getObjectCondition, hasTrueCondition } from '#cluster-core/queries/views'
 import { countReplicas, getContainerStatuses } from '#cluster-core/queries/workloads'
 import type {
   ApiObject,
   CronJob,
-  core,
   DaemonSet,
   Deployment,
   Job,
@@ -54,7 +54,8 @@ function callStateFunction(state: StateFunction, object: ApiObject): StateNames 
 function getDefaultStateNames(object: ObjectWithStatus): StateNames {
   switch (`${object.apiVersion}/${object.kind}`) {
     case 'v1/Pod':
-      return getPodState(object as Pod)
+      // A watch log may have been stripped of its specs.
+      return getPodState({ spec: {}, ...object } as Pod)
     case 'v1/Node':
       return getNodeState(object as Node)
     case 'batch/v1/Job':
@@ -92,41 +93,34 @@ function formatCondition({ type, status }: Condition): string {
 }
 
 function getPodState(pod: Pod): StateNames {
+  const { status, label } = describePodState(pod)
   const phase = pod.status?.phase ?? 'Pending'
-  if (phase !== 'Pending' && phase !== 'Running') return [phase]
-  if (pod.metadata.deletionTimestamp) return ['Terminating', phase]
-  const containers = getContainerStatuses(pod)
-  if (phase === 'Running') {
-    if (hasTrueCondition(pod, 'Ready')) return ['Ready', phase]
-    return [isWaitingFor(containers, 'CrashLoopBackOff') ? 'CrashLoopBackOff' : 'NotReady', phase]
-  }
-  if (!pod.spec?.nodeName) {
-    const { reason } = getObjectCondition(pod, 'PodScheduled') ?? {}
-    return [reason === 'Unschedulable' || reason === 'SchedulingGated' ? reason : 'Created', 'Unscheduled', phase]
-  }
-  if (containers.length === 0) return ['Scheduled', 'Starting', phase]
-  return [...getStartingState(pod), 'Starting', phase]
+  // In a machine, the plain name of a phase stands for all of its states, so no single state may have that name.
+  let name = label
+  if (label === 'Running') name = 'Running (ready)'
+  if (label === 'Pending') name = pod.spec.nodeName ? 'Pending (scheduled)' : 'Pending (unscheduled)'
+  const groups = new Set([...listPodGroups(pod, status, phase), phase])
+  groups.delete(name)
+  return [name, ...groups]
 }
 
-const isWaitingFor = (containers: readonly core.ContainerStatus[], reason: string): boolean =>
-  containers.some(({ state }) => state?.waiting?.reason === reason)
-
-/** The kubelet's reasons for not creating a container, other than a failed pull. */
-const CREATION_ERRORS = ['InvalidImageName', 'ErrImageNeverPull', 'CreateContainerConfigError', 'CreateContainerError']
-
-function getStartingState(pod: Pod): StateNames {
-  const containers = getContainerStatuses(pod)
+/** Lists the names between a pod's status and its phase that a machine may use, most specific first. */
+function listPodGroups(pod: Pod, status: string, phase: string): string[] {
+  if (phase !== 'Pending' && phase !== 'Running') return []
+  if (pod.metadata.deletionTimestamp) return ['Terminating']
+  if (phase === 'Running') {
+    if (hasTrueCondition(pod, 'Ready')) return ['Ready']
+    return [status.endsWith('CrashLoopBackOff') ? 'CrashLoopBackOff' : 'NotReady']
+  }
+  if (!pod.spec.nodeName) {
+    const { reason } = getObjectCondition(pod, 'PodScheduled') ?? {}
+    return [reason === 'Unschedulable' || reason === 'SchedulingGated' ? reason : 'Created', 'Unscheduled']
+  }
+  if (getContainerStatuses(pod).length === 0) return ['Scheduled', 'Starting']
   // These two alternate, so a machine may have one state for both.
-  if (isWaitingFor(containers, 'ErrImagePull')) return ['ErrImagePull', 'ImagePullBackOff']
-  if (isWaitingFor(containers, 'ImagePullBackOff')) return ['ImagePullBackOff']
+  if (/(ErrImagePull|ImagePullBackOff)$/.test(status)) return ['ImagePullBackOff', 'Starting']
   const isInitializing = getObjectCondition(pod, 'Initialized')?.status === 'False'
-  const stage = isInitializing ? 'Initializing' : 'ContainerCreating'
-  const error = CREATION_ERRORS.find((reason) => isWaitingFor(containers, reason))
-  if (error !== undefined) return [error, stage]
-  const initContainers = pod.status?.initContainerStatuses ?? []
-  if (isWaitingFor(initContainers, 'CrashLoopBackOff')) return ['Init:CrashLoopBackOff', stage]
-  if (initContainers.some(({ state }) => state?.terminated?.exitCode)) return ['Init:Error', stage]
-  return [stage]
+  return [isInitializing ? 'Initializing' : 'ContainerCreating', 'Starting']
 }
 
 function getNodeState(node: Node): StateNames {

@@ -27,7 +27,9 @@ spec: { schedulingGates: [{ name: g }], containers: [{ name: c, image: nginx }] 
 const runWhy = (...args: string[]) => runCliCommand(whyCommand(), ...args, manifest, '--nodes', '1', '--for', '5s')
 
 test('prints the explanation, as text or as JSON', async () => {
-  expect((await runWhy('pod/gated')).out).toMatch(/^Why is Pod default\/gated Pending\?\n +[\d.]+s  kubectl apply/)
+  expect((await runWhy('pod/gated')).out).toMatch(
+    /^Why is Pod default\/gated SchedulingGated\?\n +[\d.]+s  kubectl apply/,
+  )
   expect(JSON.parse((await runWhy('pod/gated', '--json')).out).lines.at(-1).text).toContain('scheduling gate g')
 })
 test('explains a scenario', async () => {

@@ -57,7 +57,7 @@ test('workloads that cannot create pods are unready, with the Warning Event as t
 test('a failed Job or Pod is unready', () => {
   const cluster = deploy(workload('Job', once('exit 3')), workload('Pod', once('exit 4')))
   expect(() => cluster.waitForReady({ within: '20s' })).toThrow(
-    /job: Failed: BackoffLimitExceeded.*pod: Failed.*exit code 4/s,
+    /job: Failed: BackoffLimitExceeded.*pod: Error.*exit code 4/s,
   )
 })
 

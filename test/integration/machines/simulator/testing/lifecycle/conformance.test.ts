@@ -155,9 +155,9 @@ describe('in a cluster', () => {
     judge((context) => {
       const lifecycle = observeLifecycle(context.cluster, 'pods', { namespace: 'default' })
       play(context)
-      expect(lifecycle.transitions).toContainEqual(expect.objectContaining({ to: 'Created', count: 2 }))
+      expect(lifecycle.transitions).toContainEqual(expect.objectContaining({ to: 'Pending (unscheduled)', count: 2 }))
       expect(lifecycle.transitions).toContainEqual(
-        expect.objectContaining({ to: 'Scheduled', writer: 'kube-scheduler' }),
+        expect.objectContaining({ to: 'Pending (scheduled)', writer: 'kube-scheduler' }),
       )
       machine = lifecycle.machine
     })

@@ -5,7 +5,7 @@ import type { ApiObject } from '#protocol/objects'
 const create = (kind: string, fields: object) =>
   ({ apiVersion: 'v1', kind, metadata: { name: 'a' }, ...fields }) as ApiObject
 const volume = (spec: object) => create('PersistentVolume', { spec })
-const pod = (status: object) => create('Pod', { status })
+const pod = (status: object) => create('Pod', { spec: {}, status })
 const terminating = (finalizers: string[]) =>
   create('Pod', { metadata: { deletionTimestamp: '2025-01-01T00:00:00Z', finalizers } })
 const bound = volume({ claimRef: { name: 'a' } })

@@ -83,9 +83,10 @@ test.each([
   [undefined, 'InvalidImageName', 'InvalidImageName ContainerCreating'],
   [undefined, 'ErrImageNeverPull', 'ErrImageNeverPull ContainerCreating'],
   [undefined, 'CreateContainerError', 'CreateContainerError ContainerCreating'],
-  [undefined, 'CrashLoopBackOff', 'ContainerCreating'],
-  ['PodInitializing', 'PodInitializing', 'Initializing'],
-  ['CreateContainerConfigError', 'PodInitializing', 'CreateContainerConfigError Initializing'],
+  [undefined, 'CrashLoopBackOff', 'CrashLoopBackOff ContainerCreating'],
+  ['PodInitializing', 'PodInitializing', 'Init:0/2 Initializing'],
+  ['ErrImagePull', 'PodInitializing', 'Init:ErrImagePull ImagePullBackOff'],
+  ['CreateContainerConfigError', 'PodInitializing', 'Init:CreateContainerConfigError Initializing'],
   ['CrashLoopBackOff', 'PodInitializing', 'Init:CrashLoopBackOff Initializing'],
 ])('a pending pod whose init container waits with %s and whose container with %s is %s', (init, main, names) => {
   const status = {
@@ -93,16 +94,34 @@ test.each([
     initContainerStatuses: init && [{ state: { waiting: { reason: init } } }],
     containerStatuses: [{ state: { waiting: { reason: main } } }],
   }
-  expect(nameState('v1', 'Pod', { nodeName: 'node-1' }, status)).toBe(`${names} Starting Pending`)
+  expect(nameState('v1', 'Pod', { nodeName: 'node-1', initContainers: [{}, {}] }, status)).toBe(
+    `${names} Starting Pending`,
+  )
 })
 
 test.each([
-  [0, 'Initializing'],
-  [1, 'Init:Error Initializing'],
+  [0, 'Init:1/2 Initializing'],
+  [1, 'Init:ExitCode:1 Initializing'],
 ])('a pending pod whose first init container has exited with %i is %s', (exitCode, names) => {
   const status = {
     conditions: [{ type: 'Initialized', status: 'False' }],
     initContainerStatuses: [{ state: { terminated: { exitCode } } }, {}],
   }
-  expect(nameState('v1', 'Pod', { nodeName: 'node-1' }, status)).toBe(`${names} Starting Pending`)
+  expect(nameState('v1', 'Pod', { nodeName: 'node-1', initContainers: [{}, {}] }, status)).toBe(
+    `${names} Starting Pending`,
+  )
+})
+
+const runningWith = (state: object) => ({ phase: 'Running', containerStatuses: [{ state }] })
+
+test.each([
+  [{}, { phase: 'Pending' }, 'Pending (unscheduled) Created Unscheduled Pending'],
+  [{ nodeName: 'a' }, { phase: 'Pending' }, 'Pending (scheduled) Scheduled Starting Pending'],
+  [{}, { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] }, 'Running (ready) Ready Running'],
+  [{}, runningWith({ running: {} }), 'Running (not ready) NotReady Running'],
+  [{}, runningWith({ terminated: { reason: 'OOMKilled' } }), 'OOMKilled NotReady Running'],
+  [{}, runningWith({ waiting: { reason: 'CrashLoopBackOff' } }), 'CrashLoopBackOff Running'],
+  [{}, { phase: 'Failed', reason: 'Evicted' }, 'Evicted Failed'],
+])('a pod with %j and %j is %s', (spec, status, names) => {
+  expect(nameState('v1', 'Pod', spec, status)).toBe(names)
 })

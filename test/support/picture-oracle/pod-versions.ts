@@ -1,0 +1,105 @@
+/** Rule 2: the pods of one template look alike in all views, and unlike the other pods of their workload. */
+import { isDeepStrictEqual } from 'node:util'
+import { drawTimeline } from '#inspection/draw'
+import { selectSequence } from '#inspection/sequence'
+import { selectTimeline } from '#inspection/timeline-diagram'
+import type { ClusterTrace, ObjectRevision } from '#inspection/trace'
+import type { ApiObject, ReplicaSet } from '#protocol/objects'
+import { formatVersion, getVersionColor } from '#runtime/diagrams/versions'
+import { formatPlace, listPodRevisions, readPodViews } from './pod-views.ts'
+import type { PictureRule } from './types.ts'
+
+type VersionReader = (revision: ObjectRevision) => string | undefined
+
+const TEMPLATE_RESOURCES = ['replicasets', 'replicationcontrollers', 'jobs', 'controllerrevisions']
+const GENERATED_LABEL = /(pod-template-hash|controller-uid|job-name)$/
+
+const findOwner = (object: ApiObject | undefined) => object?.metadata.ownerReferences?.find((each) => each.controller)
+
+/** Reads the content of a pod's template from the object that its controller created it from. */
+function findOrigin(pod: ApiObject, sources: ReadonlyMap<string, ApiObject>) {
+  const { namespace, labels } = pod.metadata
+  const owner = findOwner(pod)
+  const hash = labels?.['controller-revision-hash']
+  const source =
+    sources.get(`${namespace}/${owner?.kind}/${owner?.name}`) ??
+    sources.get(`${namespace}/ControllerRevision/${owner?.kind === 'DaemonSet' ? `${owner.name}-${hash}` : hash}`)
+  if (owner === undefined || source === undefined) return undefined
+  const { kind, name } = findOwner(source) ?? owner
+  const { metadata, spec } = ((Reflect.get(source, 'data') ?? source) as ReplicaSet).spec.template ?? {}
+  const ownLabels = Object.entries(metadata?.labels ?? {}).filter(([key]) => !GENERATED_LABEL.test(key))
+  const template = [Object.fromEntries(ownLabels), metadata?.annotations, spec]
+  return { workload: `${namespace}/${kind}/${name}`, template }
+}
+
+/** No workload may be in the middle of a rollout when the story begins. */
+export const checkPodVersions: PictureRule = (cluster) => {
+  const sources = new Map<string, ApiObject>()
+  const templatesByWorkload = new Map<string, unknown[]>()
+  const uidsByRevision = new Map<number, string | undefined>()
+  const podsByUid = new Map<string | undefined, { readonly templates: unknown[]; readonly index: number }>()
+  const addSource = (object: ApiObject) =>
+    sources.set(`${object.metadata.namespace}/${object.kind}/${object.metadata.name}`, object)
+  const addPod = (pod: ApiObject) => {
+    const { uid, resourceVersion } = pod.metadata
+    if (!uidsByRevision.has(Number(resourceVersion))) uidsByRevision.set(Number(resourceVersion), uid)
+    const origin = findOrigin(pod, sources)
+    if (origin === undefined || podsByUid.has(uid)) return
+    const templates = templatesByWorkload.get(origin.workload) ?? []
+    templatesByWorkload.set(origin.workload, templates)
+    const isSame = (template: unknown) => isDeepStrictEqual(template, origin.template)
+    if (!templates.some(isSame)) templates.push(origin.template)
+    podsByUid.set(uid, { templates, index: templates.findIndex(isSame) })
+  }
+  const subscriptions = [
+    ...TEMPLATE_RESOURCES.map((resource) => cluster.watch$(resource).subscribe(({ object }) => addSource(object))),
+    cluster.watch$('pods').subscribe(({ object }) => addPod(object)),
+  ]
+  const getVersion: VersionReader = ({ revision }) => {
+    const pod = podsByUid.get(uidsByRevision.get(revision))
+    return pod && pod.templates.length > 1 ? formatVersion(pod.index) : undefined
+  }
+  return (trace) => {
+    for (const subscription of subscriptions) subscription.unsubscribe()
+    return [checkViews, checkSequences, checkColors].flatMap((check) => [...check(trace, getVersion)])
+  }
+}
+
+function* checkViews(trace: ClusterTrace, getVersion: VersionReader): Generator<string> {
+  for (const { revision, views } of readPodViews(trace))
+    for (const { view, version } of views)
+      if (version !== getVersion(revision))
+        yield `${formatPlace(trace, revision)} has the version ${getVersion(revision)}, but the ${view} says ${version}`
+}
+
+function* checkSequences(trace: ClusterTrace, getVersion: VersionReader): Generator<string> {
+  const revisions = listPodRevisions(trace)
+  const middleMs = trace.getTimeMs(Math.floor(trace.steps.length / 2))
+  const rows = [{}, { toMs: middleMs }, { fromMs: middleMs }].flatMap(
+    (range) => selectSequence(trace, { ...range, limit: Infinity }).messages,
+  )
+  for (const { step, kind, sublabel = '' } of rows) {
+    const match = /^Pod (?:(\S+)\/)?([\w.-]*)(?:\* ×(\d+))?(?: \(template (\w+)\))?/.exec(sublabel)
+    if (match === null) continue
+    const [, namespace = 'default', name, count, version] = match
+    const key = `pods/${namespace}/${name}`
+    const named = revisions.filter((each) => (count ? each.key.startsWith(key) : each.key === key))
+    // Only a write is certain to be about the pod that has the name at its step.
+    const written = count || kind === 'watch' ? undefined : named.find((each) => each.step === step)
+    const matching = (written ? [written] : named).filter((each) => getVersion(each) === version)
+    const hasEnoughPods = new Set(matching.map((each) => each.key)).size >= Number(count ?? 1)
+    if (named.length > 0 && !hasEnoughPods) yield `at step ${step}, the sequence has the wrong version: ${sublabel}`
+  }
+}
+
+function* checkColors(trace: ClusterTrace, getVersion: VersionReader): Generator<string> {
+  if (selectTimeline(trace).sections.length === 0) return
+  const lanes = drawTimeline(trace).split('\n')
+  for (const { revision, views } of readPodViews(trace)) {
+    if (views[0]?.severity !== 'healthy') continue
+    const lane = lanes.find((line) => line.startsWith(`<g data-object="${revision.key}"`)) ?? ''
+    const fill = new RegExp(`data-step="${revision.step}">.*? fill="(.*?)"`).exec(lane)?.[1]
+    const expected = getVersionColor(getVersion(revision) ?? 'A')
+    if (fill !== undefined && fill !== expected) yield `${formatPlace(trace, revision)} is ${fill}, not ${expected}`
+  }
+}
