@@ -1,5 +1,6 @@
-/** Selects the major version of Helm for a test. */
-import { delimiter, dirname } from 'node:path'
+/** Selects the major version of Helm for a test, and writes charts. */
+import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
+import { delimiter, dirname, join } from 'node:path'
 import { type TestContext, vi } from 'vitest'
 import { getHelmVersion } from '#cli/helm/process'
 import { enableHelm } from '#cli/helm/program'
@@ -15,4 +16,14 @@ export function useHelm(context: TestContext, major: 3 | 4): void {
   context.onTestFinished(() => void vi.unstubAllEnvs())
   skipUnlessInstalled(context, `Helm ${major}`, isHelmInstalled() && getHelmVersion().major === major)
   enableHelm()
+}
+
+/** Writes the chart `app` into a new folder below `directory`, and returns that folder. */
+export function writeChartOf(directory: string, objects: readonly object[]): string {
+  const chart = mkdtempSync(join(directory, 'chart-'))
+  mkdirSync(join(chart, 'templates'))
+  writeFileSync(join(chart, 'Chart.yaml'), 'apiVersion: v2\nname: app\nversion: 1.0.0')
+  for (const [i, object] of objects.entries())
+    writeFileSync(join(chart, `templates/${i}.yaml`), `# YAML\n${JSON.stringify(object)}`)
+  return chart
 }

@@ -14,6 +14,7 @@ export const HIDDEN_PROGRAMS = new Set([
   'pod-sandbox',
   'addon-installer',
   'ingress-installer',
+  'placeholder-installer',
   'gateway-recorder',
   'kwokctl',
   'default-storage-class',

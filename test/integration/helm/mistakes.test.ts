@@ -1,11 +1,9 @@
 /** What a test says about a mistake in a chart or in a Helm command. */
-import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { beforeEach, describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { createTempDirectory } from '#test/support/cli'
-import { useHelm } from '#test/support/helm'
+import { useHelm, writeChartOf } from '#test/support/helm'
 import { explainVerdict } from '#testing/engine/explain'
 import { runTest } from '#testing/engine/run'
 import { judge } from '#testing/engine/verdict'
@@ -13,14 +11,7 @@ import { judge } from '#testing/engine/verdict'
 const booted = createCluster({ nodes: 1 })
 const directory = createTempDirectory()
 
-function writeChart(...objects: object[]): string {
-  const chart = mkdtempSync(join(directory, 'chart-'))
-  mkdirSync(join(chart, 'templates'))
-  writeFileSync(join(chart, 'Chart.yaml'), 'apiVersion: v2\nname: app\nversion: 1.0.0')
-  for (const [i, object] of objects.entries())
-    writeFileSync(join(chart, `templates/${i}.yaml`), `# YAML\n${JSON.stringify(object)}`)
-  return `${chart} --disable-openapi-validation`
-}
+const writeChart = (...objects: object[]) => `${writeChartOf(directory, objects)} --disable-openapi-validation`
 
 const SETTINGS = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' } }
 const createHook = (event: string, image: string, command: string[], annotations = {}) => ({

@@ -133,7 +133,7 @@ function sumMemoryUsage(runtime: ContainerdContext, sandbox: SandboxRecord): num
 const getBehaviour = (runtime: ContainerdContext, record: ContainerRecord, sandbox: SandboxRecord) =>
   resolveContainerProgram(buildContainerInput(runtime, record, sandbox, '')).behaviour
 
-function buildContainerInput(
+export function buildContainerInput(
   runtime: ContainerdContext,
   { id, config, image }: ContainerRecord,
   sandbox: SandboxRecord,

@@ -5,6 +5,7 @@ import { findGeneratedSecret } from '#manifests/generated-secrets'
 import { getKeys } from '#manifests/placeholders'
 import { type ApiObject, objectKey } from '#protocol/objects'
 import type { ObjectHistory } from '../queries/object-history.ts'
+import { containsName } from '../queries/object-writers.ts'
 import {
   describeMissingGrant,
   formatAlternatives,
@@ -48,10 +49,7 @@ const COPY_ANNOTATION = /reflection-auto-enabled|mittwald\.de\/replicate-to|kube
 const SECRET_KIND = /Secret|Certificate|Password/
 
 const isCopied = (object: ApiObject): boolean => COPY_ANNOTATION.test(JSON.stringify(object))
-const mentionsName = (object: object, name: string): boolean =>
-  JSON.stringify(object)
-    .split(/[^\w.-]+/)
-    .includes(name)
+const mentionsName = (object: object, name: string): boolean => containsName(JSON.stringify(object), name)
 
 function isSupplied(history: ObjectHistory, { name, namespace }: CertificateUse): boolean {
   const reachesNamespace = (object: ApiObject): boolean => mayActIn(object, namespace) || isCopied(object)

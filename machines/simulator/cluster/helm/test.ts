@@ -1,5 +1,5 @@
 /** `helm test`, which is a check only if the result of a test was simulated and not assumed. */
-import type { SimulationGapId } from '#api/assumptions/features'
+import { SCRIPT_GAPS } from '#cluster-core/queries/object-writers'
 import { listContainers } from '#cluster-core/queries/programs'
 import { getManifestId } from '#manifests/source-position'
 import type { ContainerContext } from '#node/workload/container-context'
@@ -14,9 +14,6 @@ import type { Revision } from './storage.ts'
 
 export const NO_TESTS_WARNING =
   'no test has run, so nothing was checked. A test is a Pod or Job with the annotation helm.sh/hook: test'
-
-/** The assumptions under which a script succeeds without having done all its work. */
-const SCRIPT_GAPS: readonly SimulationGapId[] = ['unknown-program', 'network-client', 'shell-syntax', 'shell-limit']
 
 export function test(session: HelmSession, history: readonly Revision[]): string {
   const { cluster, warnings } = session

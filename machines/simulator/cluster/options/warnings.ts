@@ -138,6 +138,13 @@ export const WARNINGS = {
     cure: 'Add the profile, or change the path or the probe, as the warning says. If the program needs no Service, give it `dependsOn: []`.',
     subject: 'the workload, such as `Deployment/default/api`',
   },
+  'written-object': {
+    group: 'Setup',
+    meaning:
+      'A missing Secret or ConfigMap got a placeholder, because a workload that is no hook [may have written it](inputs.md#objects-that-a-program-writes). That workload may also only read it.',
+    cure: 'If the program writes the object, list it under `creates` in its profile. Otherwise add the object to the test.',
+    subject: 'the object, such as `Secret/default/tls`',
+  },
   'unused-code': {
     group: 'Setup',
     meaning: 'A controller, a webhook function or an external system of yours was never called.',

@@ -1,0 +1,31 @@
+/** Warns of a placeholder whose assumed writer is no hook. Such a workload may only read the object. */
+import { getKeys } from '#manifests/placeholders'
+import { getManifestId } from '#manifests/source-position'
+import type { ApiObject } from '#protocol/objects'
+import type { Monitor, RunContext } from '../run-context.ts'
+
+/** The test around a matcher has this monitor. */
+export function monitorWrittenObjects({ cluster, options, diagnostics }: RunContext): Monitor | undefined {
+  if (options.isBuiltIn || options.scope === 'matcher') return undefined
+  return {
+    finish() {
+      for (const { placeholder, writer, isHook } of cluster.assumedWrites.list()) {
+        if (isHook) continue
+        const object = getManifestId(placeholder)
+        const message =
+          `${object} was missing, and got a placeholder because ${writer} is given its name and may create it. ` +
+          `If that program does so, ${suggestProfile(placeholder.object, writer)}. If it only reads the object, add the object to the test.`
+        diagnostics.warn({ id: `written-object:${object}`, property: `${object} is written`, object, message })
+      }
+    },
+  }
+}
+
+function suggestProfile(object: ApiObject, writer: string): string {
+  const advice = 'list the object under `creates` in its profile'
+  // The annotation cannot name another namespace.
+  if (writer.split('/')[1] !== object.metadata.namespace) return advice
+  const path = `${object.kind.toLowerCase()}/${object.metadata.name}`
+  const entries = getKeys(object).map((key) => `${path}/${key}`)
+  return `${advice}, as in the annotation orrery.dev/behaviour: "creates: ${entries.join(' ') || path}"`
+}
