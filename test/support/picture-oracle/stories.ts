@@ -32,7 +32,7 @@ function play(...steps: readonly (string | object)[]): Story {
   return (cluster) => {
     for (const step of steps) {
       if (typeof step !== 'string') cluster.apply(JSON.stringify(step))
-      else if (/^\d/.test(step)) cluster.run(step)
+      else if (/^\d/.test(step)) cluster.run(step as Parameters<typeof cluster.run>[0])
       else cluster.kubectl(step)
     }
   }

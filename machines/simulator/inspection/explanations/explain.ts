@@ -188,12 +188,15 @@ function diagnoseActor(snapshot: TraceSnapshot, actor: number): Diagnosis {
   }
 }
 
-const COMMAND_RANK = 4
+const USER_EDIT_RANK = 4
+const COMMAND_RANK = 5
+const ESSENTIAL_RANK = 6
 
 /** Ranks a change by importance. A long explanation drops the lowest ranks first, and rank 0 is never shown. */
 function rankLink(change: Change, all: readonly Change[]): number {
   const { kind, topic, isFailure, isEviction, isUserEdit, component, cause } = change
-  if (kind === 'command' || kind === 'fault' || topic === 'overload' || isEviction || isUserEdit) return COMMAND_RANK
+  if (kind === 'command' || kind === 'fault' || topic === 'overload' || isEviction) return COMMAND_RANK
+  if (isUserEdit) return USER_EDIT_RANK
   const isFromUser = cause < 0 || all[cause]?.kind === 'command'
   if (topic === 'metadata' && isFromUser) return 2
   if (topic === 'status' || topic === 'metadata' || topic === 'routine') return isFailure ? 2 : 0
@@ -238,7 +241,7 @@ function listLinks(snapshot: TraceSnapshot, results: readonly Change[], isAboutP
   const links = new Map<string, Link>()
   for (const change of [...chain].sort((a, b) => a.id - b.id)) {
     const isEssential = results.includes(change) || callReasons.has(change)
-    const rank = isEssential ? 5 : rankLink(change, all)
+    const rank = isEssential ? ESSENTIAL_RANK : rankLink(change, all)
     // A loop, such as that of a crashing container, is shown by its last round.
     const id = change.kind === 'action' ? change.sentence : String(change.id)
     const earlier = links.get(id)
@@ -291,7 +294,7 @@ export function render(snapshot: TraceSnapshot, key: string, diagnosis: Diagnosi
   let limit = MAX_LINES - present.length
   if (diagnosis.followsRequest) {
     // One more line counts the omitted changes.
-    const needed = links.filter(({ rank }) => rank >= COMMAND_RANK).length + 1
+    const needed = links.filter(({ rank }) => rank >= USER_EDIT_RANK).length + 1
     limit = Math.max(limit, Math.min(needed, MAX_LINES))
   }
   const lines = [...shorten(links, limit), ...present]
