@@ -8,6 +8,7 @@ import { CONFIG_SCHEMA_PATH, renderConfigSchema } from './config-schema.ts'
 import { renderFindingsReference } from './findings.ts'
 import { KUBECTL_PAGE, renderKubectlReference } from './kubectl-reference.ts'
 import { renderMachineExports } from './machine-exports.ts'
+import { MODEL_COVERAGE_PAGE, renderModelCoverageReference } from './model-coverage.ts'
 import { renderShellToolsReference, SHELL_TOOLS_PAGE } from './shell-tools.ts'
 import { renderWarningsReference, WARNINGS_PAGE } from './warnings.ts'
 
@@ -17,6 +18,7 @@ writeFileSync(FINDINGS_PAGE, renderFindingsReference())
 writeFileSync(WARNINGS_PAGE, renderWarningsReference())
 writeFileSync(KUBECTL_PAGE, renderKubectlReference())
 writeFileSync(SHELL_TOOLS_PAGE, renderShellToolsReference())
+writeFileSync(MODEL_COVERAGE_PAGE, renderModelCoverageReference())
 writeFileSync(CONFIG_SCHEMA_PATH, renderConfigSchema())
 for (const machine of lifecycleMachines)
   writeFileSync(`docs/guides/pictures/${machine.id}.svg`, await drawStatechart(machine, { depth: Infinity }))

@@ -1,11 +1,11 @@
-import { createTestModel, getPathsFromEvents, getSimplePaths } from '@xstate/graph'
+import { createTestModel, getPathsFromEvents, getShortestPaths, getSimplePaths } from '@xstate/graph'
 import { describe, expect, it } from 'vitest'
 import { type AnyStateMachine, setup } from 'xstate'
 import { createCluster } from '#cluster/create'
 import { builtInMachines } from '#machines/catalogue'
 import { leaderElectorMachine } from '#machines/machines'
 import { createMachineModel, type MachineModel, type ModelPath, type SampleRun } from '#machines/testing'
-import { assertPathsReplay } from '#test/support/model-paths'
+import { assertBuiltInModel } from '#test/support/built-in-model'
 import { sampleRows } from '#test/support/soak'
 
 const models = new Map<string, MachineModel<AnyStateMachine>>()
@@ -18,17 +18,25 @@ function getModel(id: string): MachineModel<AnyStateMachine> {
 
 describe('models of built-in machines', { timeout: 120_000 }, () => {
   // `npm run soak -- --only machine-models` checks all machines.
-  it.each(['etcd', 'api-request', 'scheduler', 'deployment', 'kubelet', 'pod-worker', 'kube-proxy'])(
-    '%s reaches four fifths of its states on paths that replay',
-    (id) => {
-      assertPathsReplay(getModel(id))
-      const { reached, total } = getModel(id).coverage.states
-      expect(reached / total).toBeGreaterThanOrEqual(0.8)
-    },
+  it.each(['etcd', 'api-request', 'scheduler', 'deployment', 'kubelet', 'pod-worker', 'container', 'kube-proxy'])(
+    '%s reaches all its states on paths that replay',
+    (id) => assertBuiltInModel(getModel(id)),
   )
 
-  it('reaches every etcd role', () => {
-    expect(getModel('etcd').coverage.states.unreached.filter((state) => state.startsWith('serving.role'))).toEqual([])
+  it.each(['maxDepth', 'maxStates'])('says that %s keeps a state out of reach', (limit) => {
+    const { unreachedReasons, replay, getPathTo } = createMachineModel(getMachine('kubelet'), { [limit]: 1 })
+    expect(unreachedReasons['pods.serving']).toContain(`limited by ${limit}.`)
+    expect(() => replay(getPathTo('pods.serving') as ModelPath)).toThrow('model.unreachedReasons says why')
+  })
+
+  it('replays paths that begin at fromState, and does not count the way there', () => {
+    const { logic, options, replay, getCoverage } = getModel('kubelet')
+    const serving = getShortestPaths(logic, options).filter(({ state }) => state.matches('pods.serving'))
+    const paths = getShortestPaths(logic, { ...options, fromState: serving[0]?.state })
+    expect(paths.length).toBeGreaterThan(1)
+    for (const path of paths) expect(replay(path).value).toEqual(path.state.value)
+    expect(getCoverage(paths).states.unreached).toContain('pods.waitingForPods')
+    expect(getCoverage(paths.slice(0, 1)).transitions.reached).toBe(0)
   })
 
   it.each(['deployment', 'api-read'])('%s works with the other functions of @xstate/graph', (id) => {
@@ -95,7 +103,7 @@ describe('models of built-in machines', { timeout: 120_000 }, () => {
     const path = model.getPathTo('leading') as ModelPath
     expect(model.replay(path).matches('leading')).toBe(true)
     expect(model.replay(path, variant).matches('leading')).toBe(false)
-    expect(createMachineModel(variant).coverage.states.unreached).toContain('leading')
+    expect(createMachineModel(variant).unreachedReasons['leading']).toContain('"request succeeded" was never true')
   })
 
   it('records the payloads of a custom machine from a custom run', () => {

@@ -12,7 +12,7 @@ import { UsageError } from '#runtime/options/usage-error'
 import { ACTOR_START_EVENT } from '#runtime/trace'
 import { createEventKeys } from './identity.ts'
 import type { ModelGraph } from './search.ts'
-import { type ModelEvent, type ModelNode, type Stimulus, toModelEvent } from './step.ts'
+import { type ModelEvent, type ModelNode, toModelEvent } from './step.ts'
 import { hasFields, summarizeEvent } from './written-events.ts'
 
 interface Edge {
@@ -80,13 +80,13 @@ export function createGraphLogic(machine: AnyStateMachine, graph: ModelGraph) {
       return (findHandWrittenEdge(current, event) ?? rejectHandWrittenEvent(machine, current, event)).key
     },
   }
-  /** Returns the complete recorded event for a step of a path. The step's own event may be hand-written and partial. */
-  const findStimulus = ({ state }: { readonly state?: AnyMachineSnapshot }): Stimulus | undefined => {
-    const node = isRecorded ? state && vertices.get(state)?.node : undefined
-    return node === root ? undefined : node?.stimulus
+  /** Returns the node at which a step of a path ends, unless that is the root or the step has no snapshot of the model. */
+  const findNode = ({ state }: { readonly state?: AnyMachineSnapshot }): ModelNode | undefined => {
+    const node = state && vertices.get(state)?.node
+    return node === root ? undefined : node
   }
   // Hiding `__xstatenode` makes `getPathsFromEvents` compare snapshots by name instead of by their large contexts.
-  return { logic: isRecorded ? hideKey(logic, '__xstatenode') : logic, options, root, findStimulus }
+  return { logic: isRecorded ? hideKey(logic, '__xstatenode') : logic, options, root, findNode }
 }
 
 function indexGraph(graph: ModelGraph, isRecorded: boolean) {

@@ -72,7 +72,10 @@ export class GuidedSearch {
     for (const end of [...this.shortest.values()].sort((a, b) => a.depth - b.depth)) {
       const missing: ModelNode[] = []
       for (let node = end; !graph.has(node); node = node.parent ?? root) missing.push(node)
-      if (graph.size + missing.length > this.settings.maxStates) continue
+      if (graph.size + missing.length > this.settings.maxStates) {
+        this.settings.log.limits.add('maxStates')
+        continue
+      }
       for (const step of missing.reverse())
         graph
           .set(step, [])
@@ -132,7 +135,10 @@ export class GuidedSearch {
   }
 
   private canExtend({ depth, snapshot }: ModelNode): boolean {
-    return depth < this.settings.maxDepth && snapshot.status === 'active'
+    if (snapshot.status !== 'active') return false
+    if (depth < this.settings.maxDepth) return true
+    this.settings.log.limits.add('maxDepth')
+    return false
   }
 
   private keepIfShorter(node: ModelNode): void {
@@ -142,6 +148,7 @@ export class GuidedSearch {
 
   private replay([start, ...stimuli]: readonly Stimulus[]): void {
     let node = { ...stepMachine(this.settings.machine, undefined, start as Stimulus), depth: this.hasStarted ? 1 : 0 }
+    this.settings.log.addStep(node)
     this.keepIfShorter(node)
     for (const stimulus of stimuli) {
       const { cause, event } = stimulus

@@ -23,7 +23,8 @@ import { GuidedSearch } from './guided-search.ts'
 import { recordSamples, type SampleRun } from './record.ts'
 import { BUILT_IN_SAMPLE_RUNS } from './runs/index.ts'
 import { GRAPH_OPTIONS, type GraphOptions, type ModelGraph, type SearchSettings, searchExhaustively } from './search.ts'
-import { type ModelEvent, type ModelNode, type Stimulus, stepMachine, toModelEvent } from './step.ts'
+import { type ModelEvent, type ModelNode, stepMachine, toModelEvent } from './step.ts'
+import { explainUnreachedStates, SearchLog } from './unreached.ts'
 
 /** An event of the machine, or one that XState sends for a timer or an invoked actor. */
 export type SampleEvent<M extends AnyStateMachine> =
@@ -69,18 +70,27 @@ export interface MachineModel<M extends AnyStateMachine> {
     readonly serializeEvent: (event: EventObject) => string
   }
   readonly coverage: ModelCoverage
+  /**
+   * What kept the search from each state in `coverage.states.unreached`, by the state's name: a guard that was never
+   * true, an event that never arrived, another unreached state, or a limit. Other events may still reach the state.
+   */
+  readonly unreachedReasons: Readonly<Record<string, string>>
   /** Whether the graph has every reachable snapshot. Always false for a built-in machine, or with `runs`. */
   readonly complete: boolean
   /** The first exception for each event type on which the machine threw. Those steps are not in the graph. */
   readonly errors: readonly { readonly event: string; readonly message: string }[]
   /**
    * Returns the shortest path in the graph that enters a state, such as `rolling.scalingUpNew`, even if it is transient.
-   * Returns undefined if the state was not reached.
+   * Returns undefined if the state was not reached; `unreachedReasons` says why.
    *
    * @throws {UsageError} When the machine has no such state.
    */
   getPathTo(state: string): ModelPath | undefined
-  /** Runs a path on the unmodified machine, or on a variant of it, and returns the last snapshot. */
+  /**
+   * Runs a path on the unmodified machine, or on a variant of it, and returns the last snapshot.
+   *
+   * @throws {UsageError} When the variant replaces a guard, action or delay that the built-in machine does not have.
+   */
   replay(path: ModelPath, machine?: M): SnapshotFrom<M>
   /** Returns the states and transitions that the paths cover. */
   getCoverage(paths: readonly ModelPath[]): ModelCoverage
@@ -150,13 +160,15 @@ export function createMachineModel<M extends AnyStateMachine>(
   const settings = resolveSettings(machine, options)
   assertKnownImplementations(machine)
   const { graph, complete } = buildModelGraph(settings, options)
-  const { logic, options: traversalOptions, root, findStimulus } = createGraphLogic(machine, graph)
-  const replay = (variant: AnyStateMachine, path: ModelPath) => replayPath(variant, root, path, findStimulus)
+  const { logic, options: traversalOptions, root, findNode } = createGraphLogic(machine, graph)
+  const replay = (variant: AnyStateMachine, path: ModelPath) => replayPath(variant, root, path, findNode)
   const steps = [root, ...[...graph.values()].flat().map(({ step }) => step)].sort((a, b) => a.depth - b.depth)
+  const coverage = measureCoverage(machine, steps)
   return {
     logic: logic as M,
     options: traversalOptions as MachineModel<M>['options'],
-    coverage: measureCoverage(machine, steps),
+    coverage,
+    unreachedReasons: explainUnreachedStates(machine, coverage.states.unreached, settings.log),
     complete: complete && settings.errors.size === 0,
     errors: [...settings.errors].map(([event, message]) => ({ event, message })),
     getPathTo: (state) => findPathTo(machine, steps, state),
@@ -192,7 +204,15 @@ export function resolveSettings<M extends AnyStateMachine>(
   if (typeof events !== 'function' && !isEventList(events))
     throw new UsageError('events: expected a list of events, such as [{ "type": "scale", "replicas": 2 }]')
   const getEvents = (typeof events === 'function' ? events : () => events) as SearchSettings['events']
-  return { ...(others as unknown as GraphOptions), machine, events: getEvents, maxDepth, maxStates, errors: new Map() }
+  return {
+    ...(others as unknown as GraphOptions),
+    machine,
+    events: getEvents,
+    maxDepth,
+    maxStates,
+    errors: new Map(),
+    log: new SearchLog(),
+  }
 }
 
 export const isEventList = (events: unknown): events is readonly EventObject[] =>
@@ -249,27 +269,44 @@ function findPathTo(machine: AnyStateMachine, nodes: readonly ModelNode[], name:
     const advice = explainMachineCaption(machine, name) ?? `choose from ${states.map(formatStatePath).join(', ')}`
     throw new UsageError(`${machine.id} has no state "${name}"; ${advice}`)
   }
-  let node = nodes.find((candidate) => candidate.states.has(state))
-  if (node === undefined) return undefined
+  const node = nodes.find((candidate) => candidate.states.has(state))
+  return node && toPath(node)
+}
+
+const INIT_EVENT = 'xstate.init'
+
+function toPath(end: ModelNode): ModelPath {
   const events: EventObject[] = []
-  for (; node !== undefined && node.depth > 0; node = node.parent) events.unshift(toModelEvent(node.stimulus))
-  return { steps: [{ type: 'xstate.init' }, ...events].map((event) => ({ event })) }
+  for (let node: ModelNode | undefined = end; node !== undefined && node.depth > 0; node = node.parent)
+    events.unshift(toModelEvent(node.stimulus))
+  return { steps: [{ type: INIT_EVENT }, ...events].map((event) => ({ event })) }
 }
 
 function replayPath(
   machine: AnyStateMachine,
   root: ModelNode,
-  { steps }: ModelPath,
-  findStimulus: (step: object) => Stimulus | undefined,
+  path: ModelPath | undefined,
+  findNode: (step: object) => ModelNode | undefined,
 ): ModelNode[] {
   assertKnownImplementations(machine)
-  const nodes = [stepMachine(machine, undefined, root.stimulus)]
-  for (const step of steps) {
-    const completed = '$delivery' in step.event ? undefined : findStimulus(step)
-    const { $delivery: delivery, ...event } = completed ? toModelEvent(completed) : (step.event as ModelEvent)
-    const isStart = delivery !== undefined && event.type === ACTOR_START_EVENT
-    if (event.type !== 'xstate.init')
+  if (path?.steps === undefined)
+    throw new UsageError(
+      `${machine.id}: expected a path with "steps". If getPathTo has returned undefined, model.unreachedReasons says why.`,
+    )
+  let nodes = [stepMachine(machine, undefined, root.stimulus)]
+  for (const step of path.steps) {
+    const node = findNode(step)
+    if (step.event.type !== INIT_EVENT) {
+      // A hand-written event may be partial. Its node has the complete recorded event.
+      const isPartial = node?.stimulus.delivery !== undefined && !('$delivery' in step.event)
+      const { $delivery: delivery, ...event } = isPartial ? toModelEvent(node.stimulus) : (step.event as ModelEvent)
+      const isStart = delivery !== undefined && event.type === ACTOR_START_EVENT
       nodes.push(stepMachine(machine, isStart ? undefined : nodes.at(-1), { event, delivery }))
+    } else if (node !== undefined) {
+      // The path was generated with `fromState`. The way to that snapshot is replayed, but the path does not cover it.
+      const start = replayPath(machine, root, toPath(node), findNode).at(-1) as ModelNode
+      nodes = [{ ...start, transitions: [], states: new Set(start.snapshot._nodes) }]
+    }
   }
   return nodes
 }

@@ -40,6 +40,9 @@ test('suggests a sample for an event on which the machine throws', async () => {
 test('lists unreached states', async () => {
   const { out } = await paths(file, '--input', '{"code":7}', '--json')
   expect(JSON.parse(out).coverage.states.unreached).toEqual(['open', 'alarm'])
+  const reason = 'It follows "open", which was not reached.'
+  expect(JSON.parse(out).unreachedReasons.alarm).toBe(reason)
+  expect((await paths(file, '--input', '{"code":7}')).out).toContain(`Not reached: alarm\n    ${reason}`)
 })
 
 test('rejects a missing machine, an unknown id and missing input', async () => {

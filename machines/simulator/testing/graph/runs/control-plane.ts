@@ -1,6 +1,7 @@
 /** Sample runs for the API server, the scheduler and etcd. */
 import { setup } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
+import { createCommandLine } from '#cluster/kubectl-line'
 import { etcdMemberActor } from '#control-plane/etcd/context'
 import type { EtcdMembersReply } from '#protocol/etcd-admin'
 import { type ExtenderRequest, type PermitRequest, toExtenderAddress } from '#protocol/extender'
@@ -8,13 +9,17 @@ import { createActionHelpers, respond } from '#runtime/contract'
 import { buildObject, buildPod } from '../manifests.ts'
 import { callActor, callApi } from './requests.ts'
 
-export function runApiRequestsScenario(cluster: Cluster): void {
+function buildWidgetDefinition() {
   const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }]
+  return buildObject('apiextensions.k8s.io/v1', 'CustomResourceDefinition', 'widgets.example.com', {
+    spec: { group: 'example.com', scope: 'Namespaced', names: { kind: 'Widget', plural: 'widgets' }, versions },
+  })
+}
+
+export function runApiRequestsScenario(cluster: Cluster): void {
   const rbac = 'rbac.authorization.k8s.io/v1'
   cluster.apply([
-    buildObject('apiextensions.k8s.io/v1', 'CustomResourceDefinition', 'widgets.example.com', {
-      spec: { group: 'example.com', scope: 'Namespaced', names: { kind: 'Widget', plural: 'widgets' }, versions },
-    }),
+    buildWidgetDefinition(),
     buildObject('example.com/v1', 'Widget', 'first'),
     buildObject('v1', 'Namespace', 'team'),
     buildObject('v1', 'ConfigMap', 'settings', {}, { namespace: 'team' }),
@@ -52,6 +57,11 @@ export function runApiRequestsScenario(cluster: Cluster): void {
     options: { dryRun: true },
   })
   cluster.kubectl('get pods')
+  callApi(cluster, { verb: 'list', resource: 'pods', options: { limit: 1 } })
+  // Admission waits for the default ServiceAccount of a new namespace.
+  cluster.faults.inject({ kind: 'hold-request', verb: 'create', resource: 'serviceaccounts', duration: '300ms' })
+  cluster.kubectl('create namespace new')
+  cluster.kubectl.attempt('create -n new -f -', { stdin: buildPod('early') })
   for (const object of ['crd/widgets.example.com', 'quota/pods', 'secret/token', 'namespace/team'])
     cluster.kubectl.delete(object)
 }
@@ -94,6 +104,11 @@ export const SCHEDULING_OPTIONS = {
         weight: 1,
         nodeCacheCapable: true,
       },
+      {
+        urlPrefix: EXTENDER_URL,
+        bindVerb: 'bind',
+        managedResources: [{ name: 'example.com/gpu', ignoredByScheduler: true }],
+      },
     ],
   },
 }
@@ -113,7 +128,7 @@ export function runSchedulingScenario(cluster: Cluster): void {
     ])
     cluster.run('8s')
   }
-  cluster.apply(buildPod('waiting'))
+  cluster.apply([buildPod('waiting'), buildPod('gpu', { resources: { limits: { 'example.com/gpu': '1' } } })])
   cluster.run('5s')
 }
 
@@ -131,4 +146,43 @@ export function runControlPlaneChangesScenario(cluster: Cluster): void {
   cluster.faults.crash('kube-apiserver/cp-1')
   cluster.faults.crash('etcd/cp-2')
   cluster.run('12s')
+  for (const { id } of reply.members.slice(-1)) callActor(cluster, 'etcd/cp-1', { type: 'etcd.MemberRemove', id })
+  // A member that is told to found a cluster first asks its peers whether that has already happened.
+  const founder = etcdMemberActor.at('workstation')
+  const founderInput = { name: 'workstation', members: [...addresses, founder], initialClusterState: 'new' }
+  cluster.system.operate({ op: 'spawn', address: founder, machine: 'etcd', input: founderInput })
+  cluster.run('2s')
+}
+
+/** A leader loses its Lease, an API server falls behind a compaction, and then all API servers stop. */
+export function runControlPlaneOutageScenario(cluster: Cluster): void {
+  const { faults } = cluster
+  faults.inject({ kind: 'fail-request', verb: 'update', resource: 'leases', name: 'kube-scheduler', duration: '15s' })
+  cluster.run('20s')
+  cluster.etcd.restore(cluster.etcd.snapshot(), { bumpRevision: 1_000 })
+  cluster.run('5s')
+  faults.inject({ kind: 'break-watch', resource: 'pods', code: 429 })
+  for (const host of ['cp-1', 'cp-2']) faults.stop(`kube-apiserver/${host}`)
+  cluster.run('20s')
+}
+
+/** Waits for the first compaction, while a finalizer keeps a CustomResourceDefinition from being deleted. */
+export function runCompactionScenario(cluster: Cluster): void {
+  cluster.apply([
+    buildWidgetDefinition(),
+    buildObject('example.com/v1', 'Widget', 'held', {}, { finalizers: ['example.com/hold'] }),
+  ])
+  cluster.kubectl.delete('crd/widgets.example.com', { wait: false })
+  cluster.run('11m')
+}
+
+/** Runs the commands that follow a stream, and one that finds no API server. */
+export function runKubectlScenario(cluster: Cluster): void {
+  cluster.apply(buildPod('web'))
+  cluster.run('5s')
+  cluster.kubectl('get pods --watch')
+  cluster.kubectl('logs web --follow')
+  cluster.faults.stop('kube-apiserver/cp-1')
+  cluster.kubectl.runner.start(createCommandLine(['get', 'pods']))
+  cluster.run('1s')
 }

@@ -12,6 +12,26 @@ metadata: { name: client }
 spec: { restartPolicy: Never, containers: [{ name: client, image: registry.k8s.io/kubectl, args: [get, pods] }] }
 ---
 apiVersion: v1
+kind: Pod
+metadata: { name: curl }
+spec:
+  restartPolicy: Never
+  containers:
+    - name: curl
+      image: curlimages/curl
+      command:
+        - sh
+        - -c
+        - |
+          token=$(cat /var/run/secrets/kubernetes.io/serviceaccount/token)
+          curl -k -H "Authorization: Bearer $token" https://kubernetes.default.svc/api/v1/pods
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: GatewayClass
+metadata: { name: edge }
+spec: { controllerName: example.com/gateway }
+---
+apiVersion: v1
 kind: Service
 metadata: { name: web }
 spec: { selector: { app: web }, ports: [{ port: 80 }] }

@@ -3,19 +3,33 @@
 import type { SampleRun } from '../record.ts'
 import {
   runApiRequestsScenario,
+  runCompactionScenario,
   runControlPlaneChangesScenario,
+  runControlPlaneOutageScenario,
+  runKubectlScenario,
   runSchedulingScenario,
   SCHEDULING_OPTIONS,
 } from './control-plane.ts'
+import {
+  runDeletionsScenario,
+  runDisruptionScenario,
+  runJobChangesScenario,
+  runRevisionsScenario,
+  runSilentNodeScenario,
+  runStaticVolumesScenario,
+} from './controllers.ts'
 import { runDataPathScenario } from './data-path.ts'
 import {
+  runCloudRepairsScenario,
   runCloudScenario,
   runNetworkPolicyScenario,
+  runNetworkRestartScenario,
   runNodeBootstrapScenario,
   runNodePressureScenario,
   runStorageScenario,
   runSystemPodsScenario,
 } from './infrastructure.ts'
+import { CONTAINER_OPTIONS, KUBELET_OPTIONS, runContainerFailuresScenario, runKubeletFailuresScenario } from './node.ts'
 import { PROGRAM_OPTIONS, runProgramScenario } from './programs.ts'
 import { runWebhooksScenario } from './webhooks.ts'
 import {
@@ -59,7 +73,7 @@ export const BUILT_IN_SAMPLE_RUNS: readonly BuiltInSampleRun[] = [
   { machines: /^host|\/node-|pod-(eviction|garbage)/, run: runNodeFailureScenario },
   { machines: /^kube-scheduler/, options: SCHEDULING_OPTIONS, run: runSchedulingScenario },
   {
-    machines: /^(etcd|client-go)|apiserver\/(load|kube|api-health)/,
+    machines: /^(etcd|client-go)|apiserver(-load|\/kube|\/api-health)/,
     options: { nodes: 1, controlPlanes: 3 },
     run: runControlPlaneChangesScenario,
   },
@@ -82,8 +96,29 @@ export const BUILT_IN_SAMPLE_RUNS: readonly BuiltInSampleRun[] = [
     run: runNodePressureScenario,
   },
   {
-    machines: /^(cni|logging|coredns)|pod-unit|mirror-pod/,
+    machines: /^(cni|logging|coredns)|pod-unit|mirror-pod|\/container$/,
     options: { nodes: 1, systemPods: true, logging: true, cni: 'calico', runtime: 'cri-o', proxyMode: 'ipvs' },
     run: runSystemPodsScenario,
   },
+  { machines: /\/container$/, options: CONTAINER_OPTIONS, run: runContainerFailuresScenario },
+  { machines: /^(kubelet|containerd)/, options: KUBELET_OPTIONS, run: runKubeletFailuresScenario },
+  {
+    machines: /^(client-go|apiserver-load)|\/kube-apiserver/,
+    options: { nodes: 0, controlPlanes: 2 },
+    run: runControlPlaneOutageScenario,
+  },
+  { machines: /compactor|definition-deletion/, options: { nodes: 0 }, run: runCompactionScenario },
+  { machines: /\/kubectl$/, options: { nodes: 1 }, run: runKubectlScenario },
+  { machines: /deployment|daemonset|statefulset/, options: { nodes: 1 }, run: runRevisionsScenario },
+  { machines: /job/, options: { nodes: 1 }, run: runJobChangesScenario },
+  {
+    machines: /garbage-attempt|namespace|token-secret|root-cert|role|slices/,
+    options: { nodes: 0 },
+    run: runDeletionsScenario,
+  },
+  { machines: /persistent-volume/, options: { nodes: 0 }, run: runStaticVolumesScenario },
+  { machines: /disruption|drain/, options: { nodes: 1 }, run: runDisruptionScenario },
+  { machines: /^host|node-(health|range)/, options: { nodes: 1, bootMs: 0 }, run: runSilentNodeScenario },
+  { machines: /^cloud/, options: { nodes: 2, cloud: 'aws' }, run: runCloudRepairsScenario },
+  { machines: /felix|bird|coredns/, options: { nodes: 2, cni: 'calico' }, run: runNetworkRestartScenario },
 ]

@@ -1,6 +1,7 @@
 /** Sample runs for clouds, storage, certificates and the optional node components. */
 import type { Cluster } from '#cluster/cluster'
 import { buildClaimSpec, buildObject, buildPod, buildService } from '../manifests.ts'
+import { callActor, editStoredObject } from './requests.ts'
 
 const buildPodWithVolume = (name: string, source: object) =>
   buildPod(name, { volumeMounts: [{ name: 'data', mountPath: '/data' }] }, { volumes: [{ name: 'data', ...source }] })
@@ -13,6 +14,23 @@ export function runCloudScenario(cluster: Cluster): void {
   cluster.run('70s')
   cluster.faults.startInstance('node-1')
   cluster.kubectl.delete('service/web')
+}
+
+/** Changes what the cloud controllers maintain, behind their backs, and then disturbs the cloud. */
+export function runCloudRepairsScenario(cluster: Cluster): void {
+  const { kubectl, faults } = cluster
+  cluster.apply(buildService('web', { type: 'LoadBalancer' }))
+  cluster.run('10s')
+  editStoredObject(cluster, 'services/specs/default/web', {
+    metadata: { ...cluster.object('services', 'web')?.metadata, uid: 'recreated' },
+  })
+  kubectl('label node/node-1 topology.kubernetes.io/zone-')
+  kubectl.patch('node/node-1', { status: { addresses: null } }, { subresource: 'status' })
+  faults.stopInstance('node-2')
+  cluster.run('5m')
+  faults.interruptSpot('node-1')
+  faults.throttleCloudApi(1)
+  cluster.run('1s')
 }
 
 export function runStorageScenario(cluster: Cluster): void {
@@ -63,8 +81,11 @@ export function runNodeBootstrapScenario(cluster: Cluster): void {
     }),
   ])
   cluster.run('30s')
-  cluster.kubectl.delete('csr/node-1')
-  cluster.run('1s')
+  // The cleaner deletes a request an hour after its denial, and makes a pass when it starts.
+  const conditions = [{ type: 'Denied', status: 'True', lastUpdateTime: '2020-01-01T00:00:00Z' }]
+  editStoredObject(cluster, 'certificatesigningrequests/node-1', { status: { conditions } })
+  cluster.faults.inject({ kind: 'restart', process: 'kube-controller-manager/cp-1' })
+  cluster.run('25s')
 }
 
 export function runNodePressureScenario(cluster: Cluster): void {
@@ -74,6 +95,9 @@ export function runNodePressureScenario(cluster: Cluster): void {
   cluster.faults.inject({ kind: 'consume-memory', pods: 'pod/node-1', quantity: '1Gi', duration: '1s' })
   cluster.faults.shutdown('node-2')
   cluster.run('40s')
+  cluster.faults.stop('docker/node-1')
+  cluster.faults.inject({ kind: 'restart', process: 'flanneld/node-1' })
+  cluster.run('1s')
 }
 
 export function runNetworkPolicyScenario(cluster: Cluster): void {
@@ -89,4 +113,12 @@ export function runSystemPodsScenario(cluster: Cluster): void {
   cluster.kubectl.rolloutRestart('deployment/coredns', { namespace: 'kube-system' })
   cluster.kubectl.delete('pod/etcd-cp-1', { namespace: 'kube-system', wait: false })
   cluster.run('20s')
+}
+
+/** Restarts Calico while the node's packet filter is gone, and shuts CoreDNS down. */
+export function runNetworkRestartScenario(cluster: Cluster): void {
+  cluster.faults.crash('netfilter/node-1')
+  cluster.faults.inject({ kind: 'restart', process: 'calico-node/node-1' })
+  cluster.run('5s')
+  callActor(cluster, 'coredns/network', { type: 'coredns.stop' })
 }

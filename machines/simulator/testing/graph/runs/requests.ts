@@ -2,6 +2,7 @@
 import type { EventObject } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import type { ApiRequest } from '#protocol/api'
+import type { RangeReply } from '#protocol/etcd'
 import type { Address } from '#runtime/contract'
 
 const SAMPLE_CLIENT_ADDRESS: Address = 'sample-client/workstation'
@@ -20,4 +21,12 @@ export function callActor<E extends EventObject>(cluster: Cluster, to: Address, 
 /** Sends an API request for the `default` namespace as the administrator. */
 export function callApi(cluster: Cluster, request: Omit<ApiRequest, 'type' | 'user'>): void {
   cluster.kubectl.request({ namespace: 'default', ...request })
+}
+
+/** Replaces top-level fields of an object in etcd, for a change that the API server would reject. */
+export function editStoredObject(cluster: Cluster, path: string, fields: object): void {
+  const key = `/registry/${path}`
+  const { reply } = callActor(cluster, 'etcd/cp-1', { type: 'etcd.Range', key }) as { reply: RangeReply }
+  for (const { value } of reply.kvs)
+    callActor(cluster, 'etcd/cp-1', { type: 'etcd.Put', key, value: { ...(value as object), ...fields } })
 }

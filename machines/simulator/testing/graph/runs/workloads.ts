@@ -148,8 +148,15 @@ export function runAutoscalingScenario(cluster: Cluster): void {
 }
 
 export function runFakeNodesScenario(cluster: Cluster): void {
-  cluster.apply(buildPod('web', {}, { tolerations: [{ operator: 'Exists' }] }))
+  const spec = { tolerations: [{ operator: 'Exists' }] }
+  cluster.apply(buildPod('web', {}, spec))
   cluster.run('15s')
+  // Slow responses keep all of KWOK's workers busy.
+  cluster.faults.inject({ kind: 'delay-response', verb: 'patch', resource: 'pods', delay: '1s', times: 4 })
+  cluster.apply(buildWorkload('ReplicaSet', 'many', { replicas: 5, template: buildTemplate('many', {}, spec) }))
+  cluster.kubectl.patch('lease/kwok-node-0', { spec: { holderIdentity: 'other' } }, { namespace: 'kube-node-lease' })
+  cluster.run('60s')
+  cluster.kubectl.patch('pod/web', { metadata: { finalizers: ['example.com/hold'] } })
   cluster.kubectl.delete('pod/web')
   cluster.kubectl.delete('node/kwok-node-0')
   cluster.run('2s')
