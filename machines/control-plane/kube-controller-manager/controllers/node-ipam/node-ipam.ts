@@ -9,6 +9,7 @@ import type { CacheDelta, ControllerInput, InformerCacheChanged, RecordEventMess
 import type { Node } from '#protocol/objects'
 import {
   type Address,
+  cancelTimer,
   createActionHelpers,
   type Effect,
   initialContext,
@@ -182,7 +183,9 @@ function assignCidr(context: Context, node: string, self: Address): Decision {
     return [{ nodes, ...change }, [...recordNodeStatusChange(context, node, 'CIDRNotAvailable'), ...effects]]
   }
   const [cidr, nextSet] = allocation
-  return [{ nodes, set: nextSet, cidrByNode: cidrByNode.set(node, cidr) }, [spawnCidrWriter(context, node, cidr, self)]]
+  // An update of the node can come before a scheduled retry, which would start a second writer.
+  const effects = [cancelTimer(toRetryKey(node)), spawnCidrWriter(context, node, cidr, self)]
+  return [{ nodes, set: nextSet, cidrByNode: cidrByNode.set(node, cidr) }, effects]
 }
 
 function spawnCidrWriter(
@@ -206,11 +209,13 @@ function releaseAndRetry(context: Context, node: string): Decision {
   ]
 }
 
+const toRetryKey = (node: string): string => `again ${node}`
+
 function scheduleRetry({ failures }: Context, node: string): Decision {
   const count = failures.get(node) ?? 0
   const backOffMs = Math.min(BACK_OFF_BASE_MS * 2 ** count, BACK_OFF_MAX_MS)
   const due: AssignmentDue = { type: 'assignment.due', node }
-  return [{ failures: failures.set(node, count + 1) }, [setTimer(`again ${node}`, backOffMs, due)]]
+  return [{ failures: failures.set(node, count + 1) }, [setTimer(toRetryKey(node), backOffMs, due)]]
 }
 
 function recordNodeStatusChange({ recorder, nodes }: Context, name: string, status: string): readonly Effect[] {

@@ -63,6 +63,17 @@ describe('the allocator', () => {
     expect(observed.on(assignmentFailed('a', '10.244.0.0/24', false)).effects).toEqual([])
   })
 
+  test('cancels the retry if an update of the node starts the next attempt first', () => {
+    const waiting = start()
+      .on(cacheFilledEvent('nodes', [makeNode('a')]))
+      .on(assignmentFailed('a', '10.244.0.0/24', false))
+    const updated = waiting.on(cacheChangedEvent('nodes', [], [makeNode('a'), makeNode('a')]))
+    expect(updated.effects).toMatchObject([
+      { do: 'cancel', key: waiting.effectsOfType('setTimer')[0]?.key },
+      { do: 'spawn' },
+    ])
+  })
+
   test('accepts a CIDR set by another client, and starts over for a recreated node', () => {
     const writing = start().on(cacheFilledEvent('nodes', [makeNode('a')]))
     const other = writing.on(cacheChangedEvent('nodes', [], [makeNode('a'), nodeWithCidr('a', '10.244.1.0/24')]))
@@ -71,7 +82,7 @@ describe('the allocator', () => {
     ).toEqual(['10.244.0.0/24'])
     const recreated = makeNode('a', 'True', { metadata: { uid: 'second' } })
     const again = writing.on(cacheChangedEvent('nodes', [recreated], [makeNode('a'), recreated]))
-    expect(again.effects.map((effect) => effect.do)).toEqual(['stop', 'spawn'])
+    expect(again.effects.map((effect) => effect.do)).toEqual(['stop', 'cancel', 'spawn'])
     expect(writing.on(cacheChangedEvent('nodes', [makeNode('a')], [makeNode('a'), makeNode('a')])).effects).toEqual([])
     expect(writing.on({ type: 'assignment.due', node: 'unknown' }).effects).toEqual([])
   })
