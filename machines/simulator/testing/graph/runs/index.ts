@@ -20,6 +20,7 @@ import {
 } from './controllers.ts'
 import { runDataPathScenario } from './data-path.ts'
 import {
+  NODE_BOOTSTRAP_OPTIONS,
   runCloudRepairsScenario,
   runCloudScenario,
   runNetworkPolicyScenario,
@@ -89,7 +90,7 @@ export const BUILT_IN_SAMPLE_RUNS: readonly BuiltInSampleRun[] = [
     options: { nodes: 1, cloud: 'aws' },
     run: runStorageScenario,
   },
-  { machines: /csr|cluster-info|bootstrap-token/, options: { nodes: 1 }, run: runNodeBootstrapScenario },
+  { machines: /csr|cluster-info|bootstrap-token/, options: NODE_BOOTSTRAP_OPTIONS, run: runNodeBootstrapScenario },
   {
     machines: /^host|(eviction|shutdown)-manager|flannel/,
     options: { nodes: 2, runtime: 'docker', proxyMode: 'nftables' },

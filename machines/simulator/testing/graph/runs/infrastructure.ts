@@ -1,5 +1,7 @@
 /** Sample runs for clouds, storage, certificates and the optional node components. */
 import type { Cluster } from '#cluster/cluster'
+import type { ClusterOptions } from '#cluster-core/options/options'
+import { createCsrCleanerRegistration } from '#control-plane/kube-controller-manager/controllers/certificates/index'
 import { buildClaimSpec, buildObject, buildPod, buildService } from '../manifests.ts'
 import { callActor, editStoredObject } from './requests.ts'
 
@@ -56,6 +58,12 @@ export function runStorageScenario(cluster: Cluster): void {
 const NODE_CERTIFICATE_REQUEST =
   'LS0tLS1CRUdJTiBDRVJUSUZJQ0FURSBSRVFVRVNULS0tLS0KTUlIdk1JR1dBZ0VBTURReEZUQVRCZ05WQkFvTURITjVjM1JsYlRwdWIyUmxjekViTUJrR0ExVUVBd3dTYzNsegpkR1Z0T201dlpHVTZibTlrWlMweE1Ga3dFd1lIS29aSXpqMENBUVlJS29aSXpqMERBUWNEUWdBRVRnRWthVGQ3Ck9qcm51NzViSmZ6TGlFL3ptYisvMzhNTjB1TmZWYVY5ZVlhd0JEd0dQSFY5ZUFjSlN5MVZyK2hpWWR1MVlXMDgKcmcwRDQremJHaDdHb3FBQU1Bb0dDQ3FHU000OUJBTUNBMGdBTUVVQ0lGRTIvZWtGL0puMkhqVSsySGF0aTQyRwo3ZDdWOVNFWmRPVEdNZEp1N0szQ0FpRUF2NlJGN0dLY3JtTmRnRTJ2MVFER0hXOUlOUTh0em5FQzRtQjROeTVPCkRTOD0KLS0tLS1FTkQgQ0VSVElGSUNBVEUgUkVRVUVTVC0tLS0tCg=='
 
+/** The cleaner of certificate requests makes a pass every 10 s instead of every hour. */
+export const NODE_BOOTSTRAP_OPTIONS: ClusterOptions = {
+  nodes: 1,
+  machines: createCsrCleanerRegistration(10_000).machines,
+}
+
 export function runNodeBootstrapScenario(cluster: Cluster): void {
   const stringData = {
     'token-id': 'abcdef',
@@ -81,11 +89,10 @@ export function runNodeBootstrapScenario(cluster: Cluster): void {
     }),
   ])
   cluster.run('30s')
-  // The cleaner deletes a request an hour after its denial, and makes a pass when it starts.
+  // The cleaner deletes a request an hour after its denial.
   const conditions = [{ type: 'Denied', status: 'True', lastUpdateTime: '2020-01-01T00:00:00Z' }]
   editStoredObject(cluster, 'certificatesigningrequests/node-1', { status: { conditions } })
-  cluster.faults.inject({ kind: 'restart', process: 'kube-controller-manager/cp-1' })
-  cluster.run('25s')
+  cluster.run('11s')
 }
 
 export function runNodePressureScenario(cluster: Cluster): void {

@@ -38,8 +38,12 @@ export function runKubeletFailuresScenario(cluster: Cluster): void {
     buildPod('misplaced', {}, { nodeName: 'node-1', nodeSelector: { disk: 'ssd' } }),
     buildPod(
       'unhealthy',
-      { livenessProbe: { exec: { command: ['false'] }, periodSeconds: 1 } },
-      { restartPolicy: 'Never' },
+      {
+        image: 'busybox',
+        command: ['sleep', '999'],
+        livenessProbe: { exec: { command: ['false'] }, periodSeconds: 1 },
+      },
+      { restartPolicy: 'Never', terminationGracePeriodSeconds: 1 },
     ),
     buildPod('resized', { image: 'large', resources }),
     buildPod(
