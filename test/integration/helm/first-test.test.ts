@@ -17,13 +17,15 @@ const HOST_PORT = { containers: [{ name: 'web', image: 'acme/web:1', ports: [{ c
 
 beforeEach((context) => useHelm(context, 4))
 
-async function runFirstTest(...objects: object[]) {
-  const chart = writeChartOf(directory, objects)
+const runFirstTest = (...objects: object[]) => initAndRun(writeChartOf(directory, objects))
+
+async function initAndRun(chart: string) {
   writeFileSync(join(chart, 'package.json'), JSON.stringify({ devDependencies: { 'kube-orrery': '*' } }))
   await runCliCommand(initCommand(), chart)
   const code = readFileSync(join(chart, 'chart.test.ts'), 'utf8')
     .replaceAll(/^import .*/gm, '')
     .replace('import.meta.dirname', 'folder')
+    .replace(' as const', '')
     .replace('scenarioTest(', 'return scenario(')
   return runScenario(compileFunction(code, ['folder', 'join', 'scenario'])(chart, join, scenario))
 }
@@ -66,4 +68,19 @@ test.each([
   const result = await runFirstTest(...objects)
   expect(result.status, formatDiagnostics(result)).toBe('passed')
   expect(result.warnings).toEqual([])
+})
+
+test.for([
+  [3, 'LoadBalancer', true],
+  [3, 'ClusterIP', false],
+  [4, 'LoadBalancer', false],
+] as const)('under Helm %i, a Service of type %s passes, on a cloud: %s', async ([major, type, hasCloud], context) => {
+  useHelm(context, major)
+  const spec = { type: '{{ .Values.service.type }}', selector: { app: 'web' }, ports: [{ port: 80 }] }
+  const service = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec }
+  const chart = writeChartOf(directory, [service, createWorkload('web')])
+  writeFileSync(join(chart, 'values.yaml'), `service:\n  # type: LoadBalancer\n  type: ${type}`)
+  const result = await initAndRun(chart)
+  expect(result.status, formatDiagnostics(result)).toBe('passed')
+  expect(readFileSync(join(chart, 'chart.test.ts'), 'utf8').includes('cloud:')).toBe(hasCloud)
 })

@@ -160,3 +160,11 @@ describe('under Helm', () => {
     expect(() => booted.fork().helm(release(...objects))).toThrow(/secret "(tls|tsl)" not found/)
   })
 })
+
+test('a replay repeats the write', () => {
+  const cluster = start(createWriterJob())
+  cluster.run('30s')
+  const replayed = cluster.rewind('-1s')
+  expect(replayed.exists('secrets', 'tls')).toBe(true)
+  expect(listAssumed(replayed)).toEqual(listAssumed(cluster))
+})
