@@ -135,8 +135,17 @@ const VERBS: Readonly<Record<string, VerbSyntax>> = {
 
 /** On a real cluster, Helm also changes releases. */
 const ACTING: VerbSyntax = {
-  switches: [...RENDERING.switches, 'wait', 'wait-for-jobs', 'atomic', 'rollback-on-failure', 'keep-history'],
-  valueFlags: [...RENDERING.valueFlags, 'timeout'],
+  switches: [
+    ...RENDERING.switches,
+    'wait',
+    'wait-for-jobs',
+    'atomic',
+    'rollback-on-failure',
+    'keep-history',
+    'cleanup-on-fail',
+    'logs',
+  ],
+  valueFlags: [...RENDERING.valueFlags, 'timeout', 'history-max'],
   shorthands: RENDERING.shorthands,
 }
 const ACTING_VERBS = ['install', 'upgrade', 'rollback', 'test', 'uninstall']

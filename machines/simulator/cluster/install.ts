@@ -416,6 +416,8 @@ export interface HookRunner {
   delete(hook: LocatedManifest): Iterable<InstallStep>
   /** Is called when a hook has ended, before it is deleted. Returns whether to run it again. */
   onEnd?(hook: LocatedManifest, failure: KubectlFailure | undefined): boolean
+  /** Is called after the last hook that runs, before the policies for success and failure delete any. */
+  readonly beforeCleanup?: (() => void) | undefined
 }
 
 const createKubectlHookRunner = (
@@ -455,12 +457,14 @@ export function* planHooks(
     if (hasDeletePolicy(hook, 'before-hook-creation')) yield* runner.delete(hook)
     const failure = yield* runHook(cluster, hook, event, within, runner)
     if (failure === undefined) continue
+    runner.beforeCleanup?.()
     if (runner.cleansUpAfterFailure) {
       if (hasDeletePolicy(hook, 'hook-failed')) yield* runner.delete(hook)
       yield* deleteSucceeded(hooks.slice(0, index))
     }
     throw new HookFailedError(cluster, hook, event, failure)
   }
+  runner.beforeCleanup?.()
   yield* deleteSucceeded([...hooks].reverse())
 }
 

@@ -1,6 +1,6 @@
 /**
  * The real Helm, acting on a served cluster, is the oracle of `cluster.helm`. After each command of a generated sequence,
- * both must agree on its success, the objects, the order of hooks and the history.
+ * both must agree on its success, the objects, the order of hooks, the history and the logs of tests.
  * Repeat sequences with `ORRERY_HELM_SEEDS=3,17 npm test -- helm/oracle`.
  */
 import { execFile } from 'node:child_process'
@@ -59,7 +59,7 @@ function observe(cluster: Cluster) {
   }
   // A minute of the real Helm is half an hour here, in which etcd compacts its history. So read it at every request.
   cluster.system.observers.operations.subscribe(collectChanges)
-  return (hasSucceeded: boolean) => {
+  return (hasSucceeded: boolean, stdout = '') => {
     cluster.run(SETTLE_TIME)
     const resources = ['configmaps', 'services', 'deployments', 'statefulsets', 'daemonsets', 'jobs']
     if (cluster.exists('crd', 'widgets.example.com')) resources.push('widgets.example.com')
@@ -67,6 +67,7 @@ function observe(cluster: Cluster) {
     collectChanges()
     return {
       hasSucceeded,
+      logs: /\n*POD LOGS: .*/s.exec(stdout)?.[0],
       order: order.splice(0),
       history: cluster.get('secrets', 'default').map(describeRevision),
       objects: objects.filter(({ metadata }) => !metadata.name.startsWith('kube')).map(describeObject),
@@ -74,9 +75,14 @@ function observe(cluster: Cluster) {
   }
 }
 
-function runRealHelm({ folder }: KubectlSession, args: readonly string[]): Promise<string | undefined> {
+function runRealHelm(
+  { folder }: KubectlSession,
+  args: readonly string[],
+): Promise<{ realError: string | undefined; stdout: string }> {
   const env = { PATH: process.env['PATH'], HOME: folder, KUBECONFIG: join(folder, 'kubeconfig') }
-  return new Promise((resolve) => execFile('helm', args, { env }, (error) => resolve(error?.message)))
+  return new Promise((resolve) =>
+    execFile('helm', args, { env }, (error, stdout) => resolve({ realError: error?.message, stdout })),
+  )
 }
 
 /**
@@ -100,13 +106,13 @@ async function findDifference(lines: readonly string[], shortTimeout: string) {
       const hasTimedOut = cluster.now - startMs >= 120_000
       // Validation is left to the server either way, and the OpenAPI documents take most of a command's time.
       const flags = ['install', 'upgrade'].includes(args[0] ?? '') ? ['--disable-openapi-validation'] : []
-      const realError = await runRealHelm(session, [
+      const { realError, stdout } = await runRealHelm(session, [
         ...args,
         ...flags,
         `--timeout=${hasTimedOut ? shortTimeout : '90s'}`,
       ])
-      const simulated = describeSimulated(result.exitCode === 0)
-      const real = describeReal(realError === undefined)
+      const simulated = describeSimulated(result.exitCode === 0, result.stdout)
+      const real = describeReal(realError === undefined, stdout)
       if (isDeepStrictEqual(simulated, real)) continue
       const message = [...lines.slice(0, index + 1), `Simulated: ${result.stderr}`, `Real: ${realError}`].join('\n')
       return { simulated, real, message, hasTimedOut }

@@ -33,6 +33,29 @@ export const FIXED_SEQUENCES: Readonly<Record<string, readonly string[]>> = {
   'a StatefulSet that crashes before it becomes ready': [deployAndWait('workload=StatefulSet,crashes=2')],
   'a DaemonSet that crashes before it becomes ready': [deployAndWait('workload=DaemonSet,crashes=2')],
   'a Pod that crashes before it becomes ready': [deployAndWait('workload=Pod,crashes=2')],
+  'the flag --logs': [
+    `testPods=${SUCCEEDS},policy=hook-succeeded`,
+    `testPods=${FAILS},policy=hook-succeeded+hook-failed`,
+    `testPods=${SUCCEEDS}`,
+    `testPods=${FAILS}`,
+    'mark=jobs',
+  ].flatMap((values) => [deploy(values, '--no-hooks'), 'helm test app --logs']),
+  'the flag --cleanup-on-fail': [
+    deploy('kept=false,service=false', '--no-hooks --cleanup-on-fail'),
+    deploy('name=second,selector=b', '--no-hooks --cleanup-on-fail'),
+    'helm rollback app 2 --no-hooks --cleanup-on-fail',
+    deploy('fail=post-upgrade', '--cleanup-on-fail'),
+    deploy('name=second,selector=b', '--no-hooks --cleanup-on-fail --atomic'),
+    deploy('name=second,selector=b', '--no-hooks'),
+  ],
+  'the flags --history-max and --description': [
+    deploy('mark=a', '--no-hooks --description first --debug'),
+    deploy('mark=b', '--no-hooks --description second --history-max 0'),
+    deploy('selector=b', '--no-hooks --description third --history-max 3'),
+    'helm rollback app 1 --no-hooks --history-max 2',
+    deploy('selector=b', '--no-hooks --history-max 1 --atomic'),
+    'helm uninstall app --no-hooks --keep-history --description last',
+  ],
   'a claim that no pod uses': [deployAndWait('claim=true')],
   'a CRD among the templates, and a kind in two groups': [
     deploy('namesake=true', '--no-hooks'),
@@ -72,11 +95,14 @@ export function generateSequence(seed: number, major: 3 | 4): string[] {
     const later = ['upgrade', 'upgrade -i', 'upgrade -i', 'upgrade -i', 'rollback', 'rollback', 'kubectl', 'kubectl']
     const verb = pick(index === 0 ? ['install', 'upgrade -i'] : [...later, 'uninstall', 'test', 'install'])
     if (verb === 'kubectl') return `kubectl ${pick(INTERFERENCE)}`
-    if (verb === 'test') return 'helm test app'
+    if (verb === 'test') return ['helm test app', ...oneIn(2, '--logs')].join(' ')
     let words: string[]
     if (verb === 'rollback') words = ['rollback app', ...oneIn(2, '1'), ...drawWait(), ...drawConflicts()]
     else if (verb === 'uninstall') words = ['uninstall app', ...oneIn(2, '--keep-history'), ...oneIn(2, '--wait')]
     else words = drawDeployment(verb, index)
+    if (verb !== 'rollback') words.push(...oneIn(4, `--description=d${index}`))
+    if (verb !== 'install' && verb !== 'uninstall')
+      words.push(...oneIn(3, '--cleanup-on-fail'), ...oneIn(4, `--history-max=${pick([0, 1, 2, 3])}`))
     return ['helm', ...words, ...oneIn(8, '--no-hooks')].join(' ')
   }
   return Array.from({ length: LENGTH }, (_, index) => drawCommand(index))

@@ -1,4 +1,6 @@
 /** `helm test`, which is a check only if the result of a test was simulated and not assumed. */
+
+import { isNotFound } from '#client/errors'
 import { SCRIPT_GAPS } from '#cluster-core/queries/object-writers'
 import { listContainers } from '#cluster-core/queries/programs'
 import { getManifestId } from '#manifests/source-position'
@@ -6,17 +8,20 @@ import type { ContainerContext } from '#node/workload/container-context'
 import { failsIfRefused, findForegroundWait } from '#node/workload/network/blocking'
 import { isListedHost, isPublicName } from '#protocol/external-hosts'
 import type { ManifestObject } from '#protocol/kubectl'
-import { catchReleaseError, ReleaseError } from './client.ts'
-import { formatStatus } from './format-status.ts'
+import { catchReleaseError, joinErrors, ReleaseError } from './client.ts'
+import { formatStatus, listTests } from './format-status.ts'
 import { listHookPods } from './hook-faults.ts'
 import type { HelmSession, HelmTarget } from './session.ts'
-import type { Revision } from './storage.ts'
+import type { Release, Revision } from './storage.ts'
 
 export const NO_TESTS_WARNING =
   'no test has run, so nothing was checked. A test is a Pod or Job with the annotation helm.sh/hook: test'
 
+const MISSING_POD_HINT =
+  'With --logs, Helm needs every test hook to be a Pod that has run. Helm 3 also needs its delete policy to keep it'
+
 export function test(session: HelmSession, history: readonly Revision[]): string {
-  const { cluster, warnings } = session
+  const { cluster, warnings, command, major } = session
   const release = history.at(-1)?.read()
   if (release === undefined) throw new ReleaseError('release: not found')
   // The containers are gone by the time that their hook has ended.
@@ -33,11 +38,23 @@ export function test(session: HelmSession, history: readonly Revision[]): string
         if (awaitsRequiredServer(cluster, container)) needsServer.add(id)
       }
   }
+  let logs: TestLogs | undefined
+  // Helm 3 reads the logs only after the delete policies have been applied.
+  const beforeCleanup = (): void => {
+    if (command.logs && major === 4) logs = readTestLogs(session, release)
+  }
   const error = catchReleaseError(() =>
-    session.runHooks(release, 'test', session.isServerSide(release), collectContainers),
+    session.runHooks(release, 'test', session.isServerSide(release), { observe: collectContainers, beforeCleanup }),
   )
   session.storage.tryUpdate(release)
-  if (error !== undefined) throw error
+  let output = formatStatus(release, major, major === 3)
+  if (command.logs) {
+    logs ??= readTestLogs(session, release)
+    output += `\n${logs.text}`
+    session.failureOutput = output
+  }
+  const errors = [error, logs?.error].filter((each) => each !== undefined)
+  if (errors.length > 0) throw joinErrors(errors)
   const assumed = [...containers].filter(([, container]) => isSuccessAssumed(cluster, container))
   for (const [name] of assumed)
     if (needsServer.has(name))
@@ -50,7 +67,41 @@ export function test(session: HelmSession, history: readonly Revision[]): string
       )
   if (containers.size === 0) warnings.add(NO_TESTS_WARNING)
   if (assumed.length < containers.size || needsServer.size > 0) cluster.clock.checkedWaits++
-  return formatStatus(release, session.major, session.major === 3)
+  return output
+}
+
+interface TestLogs {
+  readonly text: string
+  /** The error at which the text ends. */
+  readonly error?: ReleaseError
+}
+
+/** As Helm's `GetPodLogs` does, this takes every test hook for a Pod in the release's namespace. */
+function readTestLogs({ client }: HelmSession, release: Release): TestLogs {
+  const { namespace } = release
+  const tests = listTests(release).map(({ name = '', weight = 0 }) => ({ name, weight }))
+  tests.sort((a, b) => a.weight - b.weight || Number(a.name > b.name) - Number(a.name < b.name))
+  let text = ''
+  for (const { name } of tests) {
+    const error = catchReleaseError(() => {
+      const { log = [] } = client.request({
+        verb: 'get',
+        resource: 'pods',
+        subresource: 'log',
+        namespace,
+        name,
+        body: {},
+      })
+      text += `POD LOGS: ${name}\n${log.map((line) => line.text).join('')}\n`
+    })
+    if (error === undefined) continue
+    const details = isNotFound(error) ? [MISSING_POD_HINT] : []
+    return {
+      text,
+      error: new ReleaseError(`unable to get pod logs for ${name}: ${error.message}`, { ...error, details }),
+    }
+  }
+  return { text }
 }
 
 /** Whether the script waits for a server without which it fails. A server outside the cluster is only assumed to respond. */

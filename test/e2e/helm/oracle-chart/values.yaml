@@ -24,3 +24,5 @@ claim: false
 quirks: false
 # A CRD for another kind Widget among the templates, and from the next revision an instance.
 namesake: false
+# Replaces the test hooks with two Pods, the second of which ends with this command.
+testPods: ''
