@@ -1,7 +1,7 @@
 import { useMemo, useState } from 'preact/hooks'
+import { listFieldChanges } from '#base/collections/field-changes'
 import { getActorState } from '#inspection/actor-state'
 import { listVisitedStates } from '#inspection/component-state'
-import { listFieldChanges } from '#inspection/field-changes'
 import { formatTimerName, toProgramMachineId } from '#inspection/labels'
 import { findLastAtMost } from '#inspection/trace'
 import { findComponentOfActor } from '#machines/components'

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import { stringify } from 'yaml'
-import type { FieldChange } from '#inspection/field-changes'
+import type { FieldChange } from '#base/collections/field-changes'
 import { usePaging } from './paged.tsx'
 
 const PREVIEW_LINES = 6

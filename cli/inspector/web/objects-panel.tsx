@@ -1,7 +1,7 @@
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { stringify } from 'yaml'
+import { listFieldChanges } from '#base/collections/field-changes'
 import { formatObjectKey, listChanges } from '#inspection/changes/changes'
-import { listFieldChanges } from '#inspection/field-changes'
 import { parseRevision } from '#inspection/objects'
 import { buildOwnershipTree, type ObjectSummary, type OwnershipNode, summarizeObject } from '#inspection/ownership'
 import { findLastAtMost, type ObjectRevision } from '#inspection/trace'

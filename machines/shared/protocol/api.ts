@@ -147,6 +147,8 @@ export interface Status {
   readonly isContainerDown?: true
   /** Names another Kubernetes release that accepts what was refused. Over HTTP it is sent as a warning. */
   readonly releaseHint?: string
+  /** The immutable fields that an update has changed, where its causes name only a parent. It is not sent over HTTP. */
+  readonly changedFields?: readonly string[]
 }
 export interface StatusDetails {
   readonly name?: string

@@ -2,11 +2,13 @@
  * Installs an application with a sequence of kubectl commands. The steps yield what they wait for, so the caller can
  * advance time synchronously, or asynchronously when etcd is external.
  */
+
 import type { SimulationGapOccurrence } from '#api/assumptions/assumption'
 import { CRD_RESOURCE, type CustomResourceDefinition } from '#api/crd/crd'
 import { type ApiProfile, findResourceByKind, findResourceByName } from '#api/schema/schema'
 import { groupBy } from '#base/collections/group-by'
 import type { JsonObject } from '#base/collections/records'
+import { createLiveReader } from '#cluster-core/diagnosis/live-reader'
 import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { hasControllerForCrd } from '#cluster-core/queries/assumptions'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
@@ -34,6 +36,7 @@ import { type Duration, toMilliseconds } from '#runtime/options/duration'
 import type { Kubectl } from './kubectl.ts'
 import { createCommandLine, toDeleteCommand } from './kubectl-line.ts'
 import { formatCommandFailure, KubectlError, type KubectlResult, toFailedResult } from './kubectl-result.ts'
+import { describeLateObjects } from './late-objects.ts'
 import { DEFAULT_WITHIN } from './waiting.ts'
 
 export interface ApplyOptions {
@@ -95,12 +98,18 @@ export class HookFailedError extends KubectlError {
   readonly summary: string
 
   /** @param failure Its reason is `HookFailed`, `HookTimeout`, or that of the failure to delete the hook. */
-  constructor(cluster: InstallTarget, hook: LocatedManifest, event: HookEvent, failure: KubectlFailure) {
+  constructor(
+    cluster: InstallTarget,
+    hook: LocatedManifest,
+    event: HookEvent,
+    failure: KubectlFailure,
+    causes: readonly string[] = [],
+  ) {
     super('kubectl apply', toFailedResult(failure))
     this.object = getManifestId(hook)
     this.event = event
     this.summary = failure.message
-    this.message = getRedactor(cluster).redactText(formatObjectProblem(hook, failure.message))
+    this.message = getRedactor(cluster).redactText([formatObjectProblem(hook, failure.message), ...causes].join('\n  '))
   }
 }
 
@@ -428,7 +437,16 @@ const createKubectlHookRunner = (
 ): HookRunner => ({
   cleansUpAfterFailure: false,
   *create(hook) {
-    yield* applyObjects(cluster, [hook], manifests, within)
+    try {
+      yield* applyObjects(cluster, [hook], manifests, within)
+    } catch (error) {
+      // Admission rejects a Pod whose ServiceAccount is missing.
+      if (error instanceof ManifestRejectedError && error.reason === 'Forbidden')
+        error.message = [error.message, ...describeLateObjects(createLiveReader(cluster), hook, event, manifests)].join(
+          '\n  ',
+        )
+      throw error
+    }
     yield* awaitUsable(cluster, [hook])
   },
   delete: (hook) => deleteHook(cluster, hook, event, within),
@@ -462,7 +480,13 @@ export function* planHooks(
       if (hasDeletePolicy(hook, 'hook-failed')) yield* runner.delete(hook)
       yield* deleteSucceeded(hooks.slice(0, index))
     }
-    throw new HookFailedError(cluster, hook, event, failure)
+    throw new HookFailedError(
+      cluster,
+      hook,
+      event,
+      failure,
+      describeLateObjects(createLiveReader(cluster), hook, event, manifests),
+    )
   }
   runner.beforeCleanup?.()
   yield* deleteSucceeded([...hooks].reverse())

@@ -1,6 +1,7 @@
 /** How a kubectl command ends. */
 
 import { deepFreeze } from '#base/collections/deep-freeze'
+import { formatFieldPaths } from '#base/collections/field-changes'
 import { isUnavailable } from '#client/errors'
 import { getRedactor, learnCommand } from '#inspection/cluster-redactor'
 import type { SecretRedactor } from '#inspection/redact'
@@ -21,7 +22,7 @@ export interface KubectlResult {
   readonly reason?: KubectlFailure['reason']
   /** The API Status of that error, if the server responded. */
   readonly status?: Status
-  /** After a timeout or a progress deadline: what holds up the objects that were waited for, one per line. */
+  /** The causes, one per line: what holds up the objects of a wait, or the immutable fields that an update changes. */
   readonly details?: readonly string[]
 }
 
@@ -46,7 +47,15 @@ export function toResult({
   const output = { exitCode, stdout, stderr, warnings }
   if (exitCode === 0) return deepFreeze(output)
   const { reason = 'CommandFailed', status } = selectMainFailure(failures) ?? {}
-  return deepFreeze({ ...output, failures, reason, ...(status && { status }) })
+  const details = failures?.flatMap((failure) => describeChangedFields(failure.status)) ?? []
+  return deepFreeze({ ...output, failures, reason, ...(status && { status }), ...(details.length > 0 && { details }) })
+}
+
+/** Returns a line that names the immutable fields for which an update was rejected, if the message does not. */
+export function describeChangedFields(status: Status | undefined): string[] {
+  if (status?.changedFields === undefined) return []
+  const { kind, name } = status.details ?? {}
+  return [`The update of ${kind} ${name} changes what is immutable: ${formatFieldPaths(status.changedFields)}`]
 }
 
 /** The result of a command that ended with one error. */

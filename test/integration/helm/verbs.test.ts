@@ -359,3 +359,18 @@ describe.for(sampleRows([4, 3] as const, 1))('Helm %i', (major) => {
     })
   })
 })
+
+test('an upgrade follows --cleanup-on-fail, --history-max and --description', (context) => {
+  useHelm(context, 4)
+  const cluster = booted.fork()
+  const upgrade = (flags: string) =>
+    cluster.helm.attempt(`upgrade -i app test/e2e/helm/oracle-chart --no-hooks --disable-openapi-validation ${flags}`)
+  const listNames = (resource: string) => cluster.get(resource, 'default').map(({ metadata }) => metadata.name)
+  expect(upgrade('--description first').stdout).toContain('DESCRIPTION: first')
+  upgrade('--set name=second,selector=b')
+  upgrade('--set name=third,selector=b --cleanup-on-fail --history-max 0')
+  expect(listNames('configmaps')).toEqual(['first', 'kept', 'kube-root-ca.crt', 'second'])
+  expect(listNames('secrets')).toHaveLength(3)
+  expect(upgrade('--description last --history-max 2').stdout).toContain('DESCRIPTION: last')
+  expect(listNames('secrets')).toEqual(['sh.helm.release.v1.app.v1', 'sh.helm.release.v1.app.v4'])
+})

@@ -33,9 +33,14 @@ function rejectInvalid(
   validate: (resource: ResourceInfo) => readonly FieldError[],
 ): WriteRejection | undefined {
   const resource = getRequestedVersionInfo(attempt)
-  const causes = validate(resource)
-  if (causes.length === 0) return undefined
-  const status = newInvalidStatus(kind, attempt.resourceInfo.group, object.metadata.name, causes)
+  const errors = validate(resource)
+  if (errors.length === 0) return undefined
+  const causes = errors.map(({ changedFields: _, ...cause }) => cause)
+  const changedFields = [...new Set(errors.flatMap((error) => error.changedFields ?? []))]
+  const status = {
+    ...newInvalidStatus(kind, attempt.resourceInfo.group, object.metadata.name, causes),
+    ...(changedFields.length > 0 && { changedFields }),
+  }
   if (resource.custom === true) return rejectWrite(status)
   const releaseHint =
     explainRefusal(resource.features, (features) =>

@@ -1,6 +1,7 @@
 /** A validation error for one field, with upstream's message text (k8s.io/apimachinery/pkg/util/validation/field). */
 
 import { deepEqual } from '#base/collections/equality'
+import { listFieldChanges } from '#base/collections/field-changes'
 import { getOwnProperty } from '#base/collections/own-property'
 import { formatGoSyntax } from '#base/encoding/go-format'
 import { roundLargeInteger, stringifyExactJson } from '#base/encoding/int64'
@@ -10,6 +11,8 @@ export interface FieldError {
   readonly message: string
   /** The field path, such as `spec.containers[0].image`. */
   readonly field: string
+  /** The paths of the immutable fields that an update has changed. Upstream's error does not have them. */
+  readonly changedFields?: readonly string[]
 }
 /** The list that validators append errors to, in the order in which the API server reports them. */
 export type ErrorList = FieldError[]
@@ -169,7 +172,13 @@ export function validateImmutableField(
 ): void {
   if (deepEqual(next ?? null, previous ?? null)) return
   const value = goType === undefined || next === undefined ? next : elideGoStruct(goType)
-  errors.push(fieldInvalid(field, value, FIELD_IMMUTABLE_MESSAGE))
+  errors.push(withChangedFields(fieldInvalid(field, value, FIELD_IMMUTABLE_MESSAGE), next, previous))
+}
+
+/** Adds the fields in which the immutable values at `path` differ, unless the error already names the only one. */
+export function withChangedFields(error: FieldError, next: unknown, previous: unknown, path = error.field): FieldError {
+  const changedFields = listFieldChanges(previous, next, path).map((change) => change.path)
+  return changedFields.every((field) => field === error.field) ? error : { ...error, changedFields }
 }
 
 /** Stands in for upstream's dump of a struct. */

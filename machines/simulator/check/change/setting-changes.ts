@@ -1,6 +1,7 @@
 /** Compares what each container receives in the base and in the input. */
 
 import { distance } from 'fastest-levenshtein'
+import { type FieldChange, listFieldChanges } from '#base/collections/field-changes'
 import { MAX_TYPO_EDITS } from '#cluster-core/queries/misspelt-hosts'
 import { getId, getTemplatePod } from '#cluster-core/queries/pod-templates'
 import {
@@ -10,7 +11,6 @@ import {
   type Setting,
 } from '#cluster-core/queries/settings'
 import { getRedactor, learnCluster } from '#inspection/cluster-redactor'
-import { type FieldChange, listFieldChanges } from '#inspection/field-changes'
 import type { core, PersistentVolumeClaim, StatefulSet } from '#protocol/objects'
 import type { DeployedApplication } from '../deployed-application.ts'
 import type { ClusterView } from '../queries/objects.ts'

@@ -93,7 +93,13 @@ interface FactFields {
     readonly symptoms: Symptoms | undefined
     readonly isRollback: boolean
   }
-  rejection: { readonly object: string; readonly message: string; readonly isRollback: boolean }
+  rejection: {
+    readonly object: string
+    readonly message: string
+    /** The paths of the fields for which it was rejected. */
+    readonly fields: readonly string[]
+    readonly isRollback: boolean
+  }
   /** The cluster just after all manifests were applied over an existing installation. */
   apply: { readonly cluster: ClusterView }
   /** An object that the new version lacks was deleted. `isCertain` says that the user's tool is known to prune it. */

@@ -25,6 +25,7 @@ import type { HarmKind } from './types.ts'
 interface HarmDetails extends Record<HarmKind, object> {
   stuck: { readonly stuck: FactOf<'stuck'> }
   'failed-hook': { readonly hook: FactOf<'failed-hook'> }
+  rejection: Pick<FactOf<'rejection'>, 'fields'>
   'blocked-eviction': { readonly eviction: FactOf<'blocked-eviction'> }
   'undeleted-object': { readonly deletion: FactOf<'undeleted-object'> }
   disturbance: { readonly first: Disturbance }
@@ -143,7 +144,15 @@ function listBlockedOperations(observation: Observation): Harm[] {
       case 'rejection': {
         const { object, isRollback } = fact
         const message = `the API rejected it during ${observation.description}`
-        return { kind: fact.type, ...common, object, message, evidence: [fact.message], isRollback }
+        return {
+          kind: fact.type,
+          ...common,
+          object,
+          message,
+          evidence: [fact.message],
+          fields: fact.fields,
+          isRollback,
+        }
       }
       case 'blocked-eviction':
         return { kind: fact.type, ...common, ...describeBlockedEviction(observation, fact), eviction: fact }

@@ -1,11 +1,8 @@
 /** The rule for rejected updates. Objects that hold data get their own advice, because recreating them can lose it. */
 
-import { listMutableStatefulSetFields } from '#api/validation/apps/stateful-sets'
+import { formatFieldPaths } from '#base/collections/field-changes'
 import { getId } from '#cluster-core/queries/pod-templates'
-import { listFieldChanges } from '#inspection/field-changes'
-import type { ApiObject } from '#protocol/objects'
-import { getInput, type Observation } from '../observation/observation.ts'
-import { findStored } from '../queries/objects.ts'
+import { getInput } from '../observation/observation.ts'
 import { defineRule, listHarmOf } from './rule.ts'
 
 const ADVICE_BY_KIND: Readonly<Record<string, string>> = {
@@ -20,19 +17,6 @@ const ADVICE_BY_KIND: Readonly<Record<string, string>> = {
 const CLAIM_TEMPLATE_ADVICE =
   'Existing claims do not follow the template: to enlarge them, patch each PersistentVolumeClaim, which needs allowVolumeExpansion in its StorageClass.'
 
-/** Lists the changed fields that may be why the update was rejected. It compares stored objects, which have defaults. */
-function listChangedFields(observation: Observation, object: ApiObject): string[] {
-  const [before, after] = [observation.before, getInput(observation)].map(({ cluster }) => findStored(cluster, object))
-  // Each version is installed on its own cluster, so the bindings of claims and volumes differ anyway.
-  const ignored =
-    object.kind === 'StatefulSet'
-      ? listMutableStatefulSetFields(observation.after.profile.features)
-      : ['volumeName', 'claimRef']
-  return listFieldChanges(before, after)
-    .map(({ path }) => path)
-    .filter((path) => path.startsWith('spec.') && !ignored.includes(path.split('.')[1] ?? ''))
-}
-
 export const updateRejected = defineRule({
   id: 'rejected',
   summary: 'The API server rejects an object when it is applied over the running one.',
@@ -41,9 +25,9 @@ export const updateRejected = defineRule({
     listHarmOf(observation, 'rejection').map((harm) => {
       const object = getInput(observation).objects.find((each) => getId(each) === harm.object)
       const advice = object && ADVICE_BY_KIND[object.kind]
-      if (object === undefined || advice === undefined) return { harm }
-      const fields = listChangedFields(observation, object)
-      const changes = fields.slice(0, 3).join(', ') + (fields.length > 3 ? ' and other fields' : '')
+      if (advice === undefined) return { harm }
+      const { fields } = harm
+      const changes = formatFieldPaths(fields)
       const changesClaims = fields.some((path) => path.startsWith('spec.volumeClaimTemplates'))
       return {
         harm,

@@ -92,6 +92,17 @@ export function mayBeDestination({ name, scheme, prefix }: HostMention): boolean
   return !isFilter && !STORAGE_SCHEME.test(scheme ?? '')
 }
 
+/**
+ * Whether a `--host` has the names for a certificate: it lists one host under several names, as in `web,web.shop.svc`,
+ * or stands beside kube-webhook-certgen's `--secret-name`.
+ */
+function listsCertificateNames({ text }: ConfigurationText, all: readonly ConfigurationText[]): boolean {
+  const hosts = /^--hosts?=(\S+)$/.exec(text)?.[1]?.split(',')
+  if (hosts === undefined) return false
+  const hasAlias = hosts.some((host) => hosts.some((other) => other.startsWith(`${host}.`)))
+  return hasAlias || all.some(({ name }) => name === '--secret-name')
+}
+
 /** Whether the form of the word, or the name of its setting, shows that it is an address in the cluster. */
 function isAddress(mention: HostMention, service: Service | undefined, owner: ApiObject, all: readonly Service[]) {
   const { kind, name, text, scheme, host, port, prefix } = mention
@@ -124,7 +135,10 @@ export function findAddresses(
   services: readonly Service[],
   previous: readonly Dependency[] = [],
 ): Dependency[] {
-  const mentions = texts.flatMap(listHostMentions).filter(({ host }) => !/^(localhost|kubernetes)(\.|$)/.test(host))
+  const mentions = texts
+    .filter((each) => !listsCertificateNames(each, texts))
+    .flatMap(listHostMentions)
+    .filter(({ host }) => !/^(localhost|kubernetes)(\.|$)/.test(host))
   const listLostPlaces = ({ host, places }: Dependency) => {
     // Two containers can have the same setting, of which only one changes.
     const remaining = mentions.filter((each) => each.host === host).map(({ place }) => place)

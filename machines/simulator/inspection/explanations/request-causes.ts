@@ -19,6 +19,7 @@ import { attachHistory } from './history.ts'
 import { findKeyOfObjectId } from './object-reference.ts'
 import { findCreation, isServedBy, listOverloads } from './pods.ts'
 import { traceDenial } from './policies.ts'
+import { traceProxyLag } from './proxy-lag.ts'
 import { findRouteLoss } from './routes.ts'
 import { type History, isIntent, mergeHistories, TraceSnapshot } from './trace-snapshot.ts'
 
@@ -40,19 +41,22 @@ function toHistory(changes: History['changes']): History | undefined {
 /** Diagnoses the object of a failure at the first instant of the request at which something was wrong with it. */
 export function findRequestCause(
   trace: ClusterTrace,
-  { failure, startMs, endMs }: Pick<FailedRequest, 'failure' | 'startMs' | 'endMs'>,
+  request: Omit<FailedRequest, 'destination'>,
 ): RequestCause | undefined {
+  const { failure, startMs, endMs } = request
   const start = trace.findStepAt(startMs)
   const end = new TraceSnapshot(trace, trace.findStepAt(endMs))
+  const sent = new TraceSnapshot(trace, start)
+  const lag = traceProxyLag(sent, end, request)
+  if (lag !== undefined) return { snapshot: sent, history: lag, isProblem: true }
   const later = end.changes.filter(({ step, isBackground }) => step > start && !isBackground).map(({ step }) => step)
   for (const step of new Set([start, ...later.slice(0, MAX_EXAMINED_STEPS), end.step])) {
     const snapshot = new TraceSnapshot(trace, step)
     const history = traceFailure(snapshot, failure)
     if (history !== undefined) return { snapshot, history, isProblem: true }
   }
-  const snapshot = new TraceSnapshot(trace, start)
-  const history = traceHealthyObject(snapshot, failure)
-  return history && { snapshot, history, isProblem: failure.refusedPort !== undefined }
+  const history = traceHealthyObject(sent, failure)
+  return history && { snapshot: sent, history, isProblem: failure.refusedPort !== undefined }
 }
 
 /** Returns undefined if nothing is wrong with the object of the failure. */

@@ -15,6 +15,7 @@ import {
   fieldRequired,
   GoLiteral,
   validateNonNegativeField,
+  withChangedFields,
 } from '../field-errors.ts'
 import { toGoIntOrString, toGoLabelSelector, toGoStringMap } from '../go-values.ts'
 
@@ -148,7 +149,8 @@ export function validateSelectorUpdate(
   previous: LabelSelector | undefined,
 ): void {
   if (deepEqual(next ?? null, previous ?? null)) return
-  errors.push(fieldInvalid('spec.selector', toGoLabelSelector(next ?? undefined), FIELD_IMMUTABLE_MESSAGE))
+  const error = fieldInvalid('spec.selector', toGoLabelSelector(next ?? undefined), FIELD_IMMUTABLE_MESSAGE)
+  errors.push(withChangedFields(error, next, previous))
 }
 
 type Counts = Readonly<Record<string, number | undefined>>

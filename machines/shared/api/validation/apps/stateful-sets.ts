@@ -21,6 +21,7 @@ import {
   GoLiteral,
   validateNested,
   validateNonNegativeFields,
+  withChangedFields,
 } from '../field-errors.ts'
 import { toGoIntOrString, toGoLabelSelector, toGoStringMap } from '../go-values.ts'
 import type { PersistentVolumeClaim } from '../storage/persistent-volumes.ts'
@@ -148,7 +149,7 @@ function validateSelector(errors: ErrorList, spec: Spec, features: Features): vo
 }
 
 /** Lists the fields of `spec` that an update may change. */
-export const listMutableStatefulSetFields = (features: Features): string[] => [
+const listMutableStatefulSetFields = (features: Features): string[] => [
   'replicas',
   'ordinals',
   'template',
@@ -170,7 +171,8 @@ export function validateStatefulSetUpdate(
   if (deepEqual(getImmutableFields(next), getImmutableFields(previous))) return
   const quoted = mutableFields.map((name) => `'${name}'`)
   const names = `${quoted.slice(0, -1).join(', ')} and ${quoted.at(-1)}`
-  errors.push(fieldForbidden('spec', `updates to statefulset spec for fields other than ${names} are forbidden`))
+  const error = fieldForbidden('spec', `updates to statefulset spec for fields other than ${names} are forbidden`)
+  errors.push(withChangedFields(error, getImmutableFields(next), getImmutableFields(previous)))
 }
 
 const STATUS_COUNT_FIELDS = ['replicas', 'readyReplicas', 'currentReplicas', 'updatedReplicas', 'availableReplicas']

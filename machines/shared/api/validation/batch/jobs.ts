@@ -21,6 +21,7 @@ import {
   validateImmutableField,
   validateNonNegativeField,
   validateNonNegativeFields,
+  withChangedFields,
 } from '../field-errors.ts'
 import { toGoLabelSelector, toGoStringMap } from '../go-values.ts'
 import { validateIndexes } from './indexes.ts'
@@ -72,7 +73,9 @@ export function validateJobUpdate(errors: ErrorList, next: Job, previous: Job, f
   validateCompletions(errors, spec, old)
   const requireUnchanged = (name: keyof JobSpec, value: unknown): void => {
     if (!deepEqual(spec[name] ?? null, old[name] ?? null))
-      errors.push(fieldInvalid(`spec.${name}`, value, FIELD_IMMUTABLE_MESSAGE))
+      errors.push(
+        withChangedFields(fieldInvalid(`spec.${name}`, value, FIELD_IMMUTABLE_MESSAGE), spec[name], old[name]),
+      )
   }
   requireUnchanged('selector', toGoLabelSelector(spec.selector))
   const getImmutablePart = ({ template }: JobSpec) => omitMutableTemplateFields(template, previous, features)

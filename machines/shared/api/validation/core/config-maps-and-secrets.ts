@@ -13,6 +13,7 @@ import {
   fieldInvalid,
   fieldRequired,
   fieldTooLong,
+  withChangedFields,
 } from '../field-errors.ts'
 
 const MAX_DATA_BYTES = 1_024 * 1_024
@@ -39,9 +40,12 @@ const IMMUTABLE_DATA_MESSAGE = 'field is immutable when `immutable` is set'
 export function validateImmutableData(errors: ErrorList, next: ImmutableData, previous: ImmutableData): void {
   if (previous.immutable !== true) return
   if (next.immutable !== true) errors.push(fieldForbidden('immutable', IMMUTABLE_DATA_MESSAGE))
-  if (!deepEqual(next.data ?? {}, previous.data ?? {})) errors.push(fieldForbidden('data', IMMUTABLE_DATA_MESSAGE))
+  if (!deepEqual(next.data ?? {}, previous.data ?? {}))
+    errors.push(withChangedFields(fieldForbidden('data', IMMUTABLE_DATA_MESSAGE), next.data, previous.data))
   if (!deepEqual(next.binaryData ?? {}, previous.binaryData ?? {}))
-    errors.push(fieldForbidden('binaryData', IMMUTABLE_DATA_MESSAGE))
+    errors.push(
+      withChangedFields(fieldForbidden('binaryData', IMMUTABLE_DATA_MESSAGE), next.binaryData, previous.binaryData),
+    )
 }
 
 export function validateSecret(errors: ErrorList, { metadata, type, data = {} }: Secret): void {

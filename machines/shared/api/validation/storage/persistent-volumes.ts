@@ -21,6 +21,7 @@ import {
   fieldRequired,
   validateImmutableField,
   validateOptionalEnum,
+  withChangedFields,
 } from '../field-errors.ts'
 import { validateAllowedTopologies, validateVolumeNodeAffinity } from '../storage.ts'
 import { type ClaimDataSources, validateDataSources } from './references.ts'
@@ -111,16 +112,28 @@ export function validatePersistentVolumeUpdate(
     ? spec.csi
     : spec.csi && { ...spec.csi, controllerExpandSecretRef: undefined }
   const getSources = (volumeSpec: object) =>
-    Object.keys(PERSISTENT_VOLUME_SOURCES).map((name) => (volumeSpec as Record<string, unknown>)[name])
+    Object.fromEntries(Object.keys(PERSISTENT_VOLUME_SOURCES).map((name) => [name, Reflect.get(volumeSpec, name)]))
   if (!deepEqual(getSources({ ...spec, csi }), getSources(old)))
     errors.push(
-      fieldForbidden('spec.persistentvolumesource', 'spec.persistentvolumesource is immutable after creation'),
+      withChangedFields(
+        fieldForbidden('spec.persistentvolumesource', 'spec.persistentvolumesource is immutable after creation'),
+        getSources({ ...spec, csi }),
+        getSources(old),
+        'spec',
+      ),
     )
   validateImmutableField(errors, 'volumeMode', spec.volumeMode, old.volumeMode)
   const isAffinityFixed = old.nodeAffinity !== undefined && !isEnabled(features, 'MutablePVNodeAffinity')
   if (isAffinityFixed && !deepEqual(spec.nodeAffinity, old.nodeAffinity)) {
     const detail = 'field is immutable, except for updating from beta label to GA'
-    errors.push(fieldInvalid('nodeAffinity', elideGoStruct('core.VolumeNodeAffinity'), detail))
+    errors.push(
+      withChangedFields(
+        fieldInvalid('nodeAffinity', elideGoStruct('core.VolumeNodeAffinity'), detail),
+        spec.nodeAffinity,
+        old.nodeAffinity,
+        'spec.nodeAffinity',
+      ),
+    )
   }
   if (old.volumeAttributesClassName !== undefined && spec.volumeAttributesClassName === undefined)
     errors.push(fieldForbidden(ATTRIBUTES_CLASS_PATH, 'update from non-nil value to nil is forbidden'))
@@ -221,7 +234,13 @@ export function validatePersistentVolumeClaimUpdate(
       : {}),
   })
   if (!deepEqual(maskMutableFields(spec), maskMutableFields(old)))
-    errors.push(fieldForbidden('spec', IMMUTABLE_SPEC_MESSAGE))
+    errors.push(
+      withChangedFields(
+        fieldForbidden('spec', IMMUTABLE_SPEC_MESSAGE),
+        maskMutableFields(spec),
+        maskMutableFields(old),
+      ),
+    )
   validateResize(errors, spec, previous)
   validateImmutableField(errors, 'volumeMode', spec.volumeMode, old.volumeMode)
 }
@@ -287,7 +306,9 @@ export function validateStorageClassUpdate(errors: ErrorList, next: StorageClass
   validateStorageClass(errors, next)
   for (const name of ['parameters', 'provisioner', 'reclaimPolicy'] as const)
     if (!deepEqual(next[name] ?? null, previous[name] ?? null))
-      errors.push(fieldForbidden(name, `updates to ${name} are forbidden.`))
+      errors.push(
+        withChangedFields(fieldForbidden(name, `updates to ${name} are forbidden.`), next[name], previous[name]),
+      )
   if (next.volumeBindingMode !== previous.volumeBindingMode)
     errors.push(fieldInvalid('volumeBindingMode', next.volumeBindingMode ?? '', FIELD_IMMUTABLE_MESSAGE))
 }

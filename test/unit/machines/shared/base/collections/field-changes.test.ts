@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { listFieldChanges } from '#inspection/field-changes'
+import { formatFieldPaths, listFieldChanges } from '#base/collections/field-changes'
 
 test('reports the fields that were replaced, added and removed', () => {
   expect(listFieldChanges({ spec: { a: 1, b: 2, same: [1] } }, { spec: { a: 0, c: { d: null }, same: [1] } })).toEqual([
@@ -24,4 +24,9 @@ test('reports a list whose order alone has changed', () => {
   expect(listFieldChanges(before, before.toReversed(), 'env')).toEqual([
     { path: 'env', before, after: before.toReversed() },
   ])
+})
+
+test('names at most three paths', () => {
+  expect(formatFieldPaths(['a', 'b', 'c'])).toBe('a, b, c')
+  expect(formatFieldPaths(['a', 'b', 'c', 'd'])).toBe('a, b, c and other fields')
 })

@@ -1,6 +1,6 @@
 /** Compares two JSON values field by field. */
-import { deepEqual } from '#base/collections/equality'
-import { isRecord } from '#base/collections/records'
+import { deepEqual } from './equality.ts'
+import { isRecord } from './records.ts'
 
 /** A field that was added, removed or replaced. The side on which it does not exist is undefined. */
 export interface FieldChange {
@@ -39,4 +39,12 @@ function pairFields(before: unknown, after: unknown, path: string) {
   return pair<Record<string, unknown>[]>(before, after, (items) =>
     items.map((item, i) => [`${path}[${mergeKey === undefined ? i : String(item[mergeKey])}]`, item]),
   )
+}
+
+const MAX_NAMED_FIELDS = 3
+
+/** Names the first few of the paths. */
+export function formatFieldPaths(paths: readonly string[]): string {
+  const named = paths.slice(0, MAX_NAMED_FIELDS).join(', ')
+  return paths.length > MAX_NAMED_FIELDS ? `${named} and other fields` : named
 }

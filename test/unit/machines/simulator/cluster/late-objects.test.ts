@@ -1,0 +1,53 @@
+import { expect, test } from 'vitest'
+import { describeLaterOrder, describeUnmetNeed } from '#cluster/late-objects'
+import type { HookEvent } from '#manifests/hooks'
+import type { ApiObject } from '#protocol/objects'
+
+const create = (kind: string, metadata = {}, fields = {}): ApiObject => ({
+  apiVersion: 'v1',
+  kind,
+  metadata: { name: 'a', namespace: 'shop', ...metadata },
+  ...fields,
+})
+const annotate = (events: string, weight: number) =>
+  events ? { annotations: { 'helm.sh/hook': events, 'helm.sh/hook-weight': String(weight) } } : {}
+
+test.each<[HookEvent, string, number, string | undefined]>([
+  ['pre-install', '', 0, 'after the pre-install hooks'],
+  ['pre-upgrade', 'post-upgrade', 0, 'as a post-upgrade hook'],
+  ['test', 'test', 1, 'as a later test hook'],
+  ['test', 'test', 0, undefined],
+  ['pre-install', 'pre-upgrade', 1, undefined],
+  ['post-install', '', 0, undefined],
+  ['pre-delete', '', 0, undefined],
+])('for a %s hook, an object with the events %j and weight %i comes %s', (event, events, weight, expected) => {
+  const hook = { resource: 'pods', object: create('Pod', annotate(event, 0)) }
+  const other = { resource: 'secrets', object: create('Secret', annotate(events, weight)) }
+  expect(describeLaterOrder(hook, event, other)?.split('.')[0]).toBe(expected)
+})
+
+const env = [{ name: 'A', valueFrom: { secretKeyRef: { name: 'a', key: 'url' } } }]
+const HOOK = create(
+  'Pod',
+  {},
+  {
+    spec: { priorityClassName: 'a', containers: [{ env, envFrom: [{ configMapRef: { name: 'a', optional: true } }] }] },
+  },
+)
+const WITH_KEY = create('Secret', {}, { data: { url: '' } })
+
+test.each([
+  [WITH_KEY, undefined, 'Secret/shop/a'],
+  [WITH_KEY, create('Secret'), 'the key url of Secret/shop/a'],
+  [WITH_KEY, WITH_KEY, undefined],
+  [create('Secret'), create('Secret'), undefined],
+  [create('Secret', { name: 'db' }), undefined, undefined],
+  [create('Secret', { namespace: 'other' }), undefined, undefined],
+  [create('ConfigMap'), undefined, undefined],
+  [create('PriorityClass', { namespace: undefined }), undefined, 'PriorityClass/a'],
+  [create('Service', { name: 'db' }), undefined, 'Service/shop/db'],
+  [create('Service', { name: 'db' }), create('Service'), undefined],
+  [create('Service'), undefined, undefined],
+])('finds the unmet need %#', (object, live, expected) => {
+  expect(describeUnmetNeed(HOOK, ['db'], object, () => live)).toBe(expected)
+})
