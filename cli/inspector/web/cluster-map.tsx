@@ -66,6 +66,7 @@ export function ClusterMap(props: MapProps) {
   const others = workers.filter(
     (host) => !nodes.includes(host) && host.processes.some(({ address }) => !HIDDEN_PROGRAMS.has(getProgram(address))),
   )
+  const hasVersions = hosts.some(({ pods }) => pods.some(({ version }) => version))
   const unscheduled = hosts.find(({ name }) => name === '')?.pods ?? []
   return (
     <>
@@ -92,6 +93,7 @@ export function ClusterMap(props: MapProps) {
           <h2>
             <span>Nodes</span>
           </h2>
+          {unscheduled.length === 0 && hasVersions && <small class="muted">Letters mark pod templates</small>}
           {unscheduled.length > 0 && (
             <section aria-label="Unscheduled">
               <span class="muted">Unscheduled</span>

@@ -79,7 +79,9 @@ function* checkSequences(trace: ClusterTrace, getVersion: VersionReader): Genera
     (range) => selectSequence(trace, { ...range, limit: Infinity }).messages,
   )
   for (const { step, kind, sublabel = '' } of rows) {
-    const match = /^Pod (?:(\S+)\/)?([\w.-]*)(?:\* ×(\d+))?(?: \(template (\w+)\))?/.exec(sublabel)
+    const match = /\bPod (?:(\S+)\/)?([\w.-]*)(?:\* ×(\d+))?(?: \(template (\w+)\))?/.exec(
+      sublabel.split(': ')[0] ?? '',
+    )
     if (match === null) continue
     const [, namespace = 'default', name, count, version] = match
     const key = `pods/${namespace}/${name}`

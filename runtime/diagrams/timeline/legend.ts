@@ -1,0 +1,90 @@
+/** The colours of a timeline, and the legend that explains them. */
+import { type Box, renderRect, renderText } from '../svg.ts'
+import { LINE_HEIGHT_PX, measureText } from '../text.ts'
+import { getVersionColor, sortVersions } from '../versions.ts'
+import type { TimelineDiagram, TimelinePlot, TimelineTone } from './types.ts'
+
+/** Each fill is legible on both themes, under dark text. Segments are labelled, so colour is never the only clue. */
+const TONES: Readonly<Record<TimelineTone, { readonly fill: string; readonly legend: string }>> = {
+  waiting: { fill: '#c3cad5', legend: 'waiting' },
+  starting: { fill: '#f6cd61', legend: 'starting or impaired' },
+  healthy: { fill: '#6fcf97', legend: 'ready' },
+  failed: { fill: '#f4796b', legend: 'failing' },
+  ending: { fill: '#c5a8e8', legend: 'terminating or cordoned' },
+  completed: { fill: '#a5d8d8', legend: 'completed' },
+  answered: { fill: '#8fc1e3', legend: 'answered' },
+  unanswered: { fill: '#d9d4c7', legend: 'unanswered: may happen later, or never' },
+  impossible: { fill: '#ff8fa3', legend: 'no order explains this response' },
+  median: { fill: '#d98e4a', legend: 'p50' },
+  tail: { fill: '#f0cfae', legend: 'p99' },
+}
+export const SEGMENT_INK = '#10161f'
+export const BADGE_GAP_PX = 4
+const MAX_LEGEND_VERSIONS = 6
+const ENTRY_GAP_PX = 14
+
+export const getFill = (tone: TimelineTone, version?: string): string =>
+  tone === 'healthy' && version ? getVersionColor(version) : TONES[tone].fill
+
+export const renderFill = (box: Box, tone: TimelineTone, version?: string): string =>
+  renderRect(box, tone, 2).replace('/>', ` fill="${getFill(tone, version)}"/>`)
+
+export const measureBadge = (version: string): number => 7 + 10 * version.length
+
+export function renderBadge(version: string, x: number, y: number): string {
+  const box = { x, y, width: measureBadge(version), height: LINE_HEIGHT_PX }
+  const text = renderText([version], { x: x + box.width / 2, y }, 'letter', 'middle')
+  return renderFill(box, 'healthy', version) + text.replace('<text', `<text style="fill:${SEGMENT_INK}"`)
+}
+
+const listVisibleLayers = ({ tones, versions = [], samples }: TimelinePlot) =>
+  tones
+    .map((tone, i) => ({ tone, version: versions[i] || undefined }))
+    .filter((_, i) => samples.some(([, values]) => values[i]))
+
+interface LegendEntry {
+  readonly text: string
+  readonly symbols: readonly { readonly widthPx: number; readonly render: (x: number, y: number) => string }[]
+}
+
+function listEntries({ sections }: TimelineDiagram): LegendEntry[] {
+  const segments = sections.flatMap(({ lanes }) => lanes).flatMap((lane) => lane.segments)
+  const shown = [...segments, ...sections.flatMap(({ plots }) => plots).flatMap(listVisibleLayers)]
+  const used = new Set(shown.filter(({ tone, version }) => tone !== 'healthy' || !version).map(({ tone }) => tone))
+  const entries = (Object.keys(TONES) as TimelineTone[])
+    .filter((tone) => used.has(tone))
+    .map(
+      (tone): LegendEntry => ({
+        text: TONES[tone].legend,
+        symbols: [{ widthPx: 16, render: (x, y) => renderFill({ x, y: y + 2, width: 12, height: 12 }, tone) }],
+      }),
+    )
+  const versions = sortVersions(shown.map(({ version }) => version))
+  if (versions.length === 0) return entries
+  const symbols = versions.slice(0, MAX_LEGEND_VERSIONS).map((version) => ({
+    widthPx: measureBadge(version) + BADGE_GAP_PX,
+    render: (x: number, y: number) => renderBadge(version, x, y),
+  }))
+  return [...entries, { text: `${symbols.length < versions.length ? '… ' : ''}ready, by pod template`, symbols }]
+}
+
+/** Explains the colours that a diagram uses, and then adds the notes. An entry that does not fit begins a new line. */
+export function layoutLegend(diagram: TimelineDiagram, notes: readonly string[], area: Omit<Box, 'height'>) {
+  const entries: LegendEntry[] = [...listEntries(diagram), ...notes.map((text) => ({ text, symbols: [] }))]
+  const parts: string[] = []
+  let { x, y } = area
+  for (const { text, symbols } of entries) {
+    const entryPx = symbols.reduce((sum, { widthPx }) => sum + widthPx, measureText(text))
+    if (x + entryPx > area.x + area.width) {
+      x = area.x
+      y += LINE_HEIGHT_PX + 2
+    }
+    for (const { widthPx, render } of symbols) {
+      parts.push(render(x, y))
+      x += widthPx
+    }
+    parts.push(renderText([text], { x, y }, 'muted'))
+    x += measureText(text) + ENTRY_GAP_PX
+  }
+  return { svg: parts.join(''), bottom: y + LINE_HEIGHT_PX }
+}

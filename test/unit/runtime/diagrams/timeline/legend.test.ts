@@ -1,0 +1,45 @@
+import { expect, test } from 'vitest'
+import { LINE_HEIGHT_PX, measureText } from '#runtime/diagrams/text'
+import { layoutLegend } from '#runtime/diagrams/timeline/legend'
+import { renderTimelineSvg } from '#runtime/diagrams/timeline/render-svg'
+import type { TimelineDiagram, TimelineSegment } from '#runtime/diagrams/timeline/types'
+
+/** Each state gets a bar of about 20 pixels. */
+function createDiagram(states: readonly Partial<TimelineSegment>[]): TimelineDiagram {
+  const segments = states.map(
+    (state, i): TimelineSegment => ({ startMs: i, endMs: i + 1, step: i, label: 'Running', tone: 'healthy', ...state }),
+  )
+  const sections = [{ title: 'Pods', plots: [], lanes: [{ label: 'db-0', segments }] }]
+  return { startMs: 0, endMs: 45, changesMs: [], marks: [], sections }
+}
+const withVersions = (letters: string) =>
+  createDiagram(letters.split('').map((version) => ({ version, label: `${version}: Running` })))
+const readText = (svg: string) => [...svg.matchAll(/>([^<]+)<\/text/g)].map(([, text]) => text).join('|')
+
+test.each([
+  ['BA', 'A|B|ready, by pod template'],
+  ['ABCDEF', 'A|B|C|D|E|F|ready, by pod template'],
+  ['ABCDEFG', 'A|B|C|D|E|F|… ready, by pod template'],
+])('the legend of the versions %s is %s', (letters, text) => {
+  expect(readText(layoutLegend(withVersions(letters), [], { x: 0, y: 0, width: 900 }).svg)).toBe(text)
+})
+
+test('an entry that does not fit begins a new line', () => {
+  const neededPx = 30 + measureText('ready') + measureText('note')
+  const measure = (width: number) => layoutLegend(createDiagram([{}]), ['note'], { x: 10, y: 0, width }).bottom
+  expect([measure(neededPx), measure(neededPx - 1)]).toEqual([LINE_HEIGHT_PX, 2 * LINE_HEIGHT_PX + 2])
+})
+
+test('narrow bars keep their letters, and their state needs naming only once', () => {
+  const text = readText(renderTimelineSvg(withVersions('BAC')))
+  expect(text).toContain('db-0|B|A|C|← C: Running')
+  expect(text).not.toContain('Too brief')
+})
+
+test('a deleted pod does not look as if it had completed by itself', () => {
+  const diagram = createDiagram([
+    { label: 'Terminating', tone: 'ending' },
+    { label: 'Completed', tone: 'completed' },
+  ])
+  expect(renderTimelineSvg(diagram)).toContain('← Terminating › Completed')
+})
