@@ -1,4 +1,7 @@
 /** The stub resolver of a container; see resolv.conf(5) and hosts(5). */
+
+import { deepFreeze } from '#base/collections/deep-freeze'
+import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { parseIpv4 } from '#base/net/ipv4'
 import { createClusterResolverConfig } from '#protocol/dns'
 import type { ResolverConfig } from '#protocol/network'
@@ -9,7 +12,12 @@ const readFields = (files: ContainerFileSystem, path: string) =>
     ?.content.split('\n')
     .map((line) => line.replace(/#.*/, '').trim().split(/\s+/) as [string, ...string[]])
 
-export function readResolverConfig(files: ContainerFileSystem): ResolverConfig {
+/** A container reads this for each call to a dependency, and its files rarely change. */
+export const readResolverConfig = memoizeByIdentity((files: ContainerFileSystem) =>
+  deepFreeze(parseResolverConfig(files)),
+)
+
+function parseResolverConfig(files: ContainerFileSystem): ResolverConfig {
   const lines = readFields(files, '/etc/resolv.conf')
   if (lines === undefined) return createClusterResolverConfig('default')
   const listValues = (keyword: string) => lines.flatMap(([first, ...values]) => (first === keyword ? values : []))

@@ -6,7 +6,7 @@ import { memoizeReadiness } from './memoize-readiness.ts'
 import { getId } from './pod-templates.ts'
 import { reportFieldRead, WORKLOADS_RESOURCE } from './reads.ts'
 import { listUnrunWorkloads } from './unrun-workloads.ts'
-import { assessClusterWorkloads } from './workload-coverage.ts'
+import { assessClusterWorkloads, listRemovals } from './workload-coverage.ts'
 
 /**
  * A summary of all workloads, apart from the cluster's own components. Like the other views, it does not update: reading
@@ -33,7 +33,7 @@ const assess = memoizeReadiness((source, namespace: string | undefined): Assessm
   const { reader, system, options } = source
   const get = <T extends ApiObject>(resource: string) => reader.list(resource, namespace) as T[]
   const isInScope = ({ metadata }: ApiObject): boolean => namespace === undefined || metadata.namespace === namespace
-  const isStored = ({ kind, metadata }: ApiObject) => reader.find(kind, metadata.name, metadata.namespace) !== undefined
+  const removed = new Set(listRemovals(source))
   const all = assessClusterWorkloads({ system, get }, options.epochMs + reader.nowMs).filter(({ object }) =>
     isInScope(object),
   )
@@ -42,7 +42,7 @@ const assess = memoizeReadiness((source, namespace: string | undefined): Assessm
   const unrun = listUnrunWorkloads(source).filter(isInScope)
   const workloads = [...get('cronjobs.batch'), ...ready, ...unready.toReversed()]
   return {
-    workloads: workloads.filter(isStored),
+    workloads: workloads.filter((object) => !removed.has(object)),
     unready: [...unready, ...unrun],
     isEmpty: workloads.length === 0 && unrun.length === 0,
   }
