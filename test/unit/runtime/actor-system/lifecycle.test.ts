@@ -137,6 +137,23 @@ describe('a monitor', () => {
     expect(harness.receivedTypes('friend/b')).toEqual([])
   })
 
+  test('of an earlier incarnation is not notified of a lost host', () => {
+    const harness = crash(withMonitor(), 'friend/b')
+    harness.system.spawn('friend/b', 'puppet', {})
+    harness.system.operate({ op: 'powerOff', host: 'a' })
+    expect(harness.wait(60_000).receivedTypes('friend/b')).toEqual([])
+  })
+
+  test('that has ended is forgotten when another is added', () => {
+    const harness = crash(withMonitor().perform('left/a', monitor('boss/a')), 'friend/b')
+    harness.system.spawn('other/b', 'puppet', {})
+    harness.perform('other/b', monitor('boss/a'))
+    expect(harness.system.internals.monitors.get('boss/a')).toMatchObject([
+      { address: 'left/a' },
+      { address: 'other/b' },
+    ])
+  })
+
   test('recreated by the next incarnation is notified once', () => {
     const harness = crash(withMonitor(), 'friend/b')
     harness.system.spawn('friend/b', 'puppet', {})

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { withCustomResources } from '#api/schema/custom-resource'
-import { readManifests } from '#manifests/manifests'
+import { readManifests, readUnvalidatedManifests } from '#manifests/manifests'
 import { formatManifestProblem } from '#manifests/problems'
 import { profile as v132 } from '#test/support/profile'
 
@@ -137,4 +137,28 @@ test('validates custom resources against their schema', () => {
   expect(readManifests(text.replace('3', '"3"'), 'a.yaml', profile).objects[0]?.resource).toBe(
     'lighthouses.coast.example',
   )
+})
+
+const render = (...texts: string[]) => texts.map((text, i) => `---\n# Source: app/${i}.yaml\n${text}`).join('')
+
+test('a rendered document is parsed once, but resolved for each cluster and namespace', () => {
+  const widget = 'apiVersion: example.com/v1\nkind: Widget\nmetadata: {name: a, labels: {a: b}}\n'
+  const withWidgets = withCustomResources(v132, [
+    { group: 'example.com', version: 'v1', kind: 'Widget', plural: 'widgets', namespaced: true },
+  ])
+  const [first] = readUnvalidatedManifests(render(widget, POD), v132, 'default')
+  const [second] = readUnvalidatedManifests(render(widget, POD.replace('nginx', 'httpd')), withWidgets, 'shop')
+  expect(first?.resource).toBe('')
+  expect(second).toMatchObject({ resource: 'widgets.example.com', object: { metadata: { namespace: 'shop' } } })
+  expect(second?.object.metadata.labels).toBe(first?.object.metadata.labels)
+})
+
+test('a rendered text is not split inside a value, and an error names its own template', () => {
+  const objects = readUnvalidatedManifests(
+    render('kind: A\ntext: |\n  ---\n# Source: other\nmore: 1\n'),
+    v132,
+    'default',
+  )
+  expect(objects).toMatchObject([{ object: { text: '---\n', more: 1 } }])
+  expect(() => readUnvalidatedManifests(render(POD, 'a: [\n', POD), v132, 'default')).toThrow('app/1.yaml renders')
 })

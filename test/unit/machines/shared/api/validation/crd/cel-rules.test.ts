@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { CelEnvironment } from '#api/cel/engine'
 import { validateCrdCelRules } from '#api/validation/crd/cel-rules'
 import type { CrdValidationRule, JsonSchemaProps } from '#api/validation/crd/json-schema-props'
 import { resolveFeatures } from '#api/versions/features'
@@ -58,4 +59,15 @@ test('a root rule can read kind and metadata.name, but not metadata.uid', () => 
   const schema = { ...schemaWithRule({ rule: "self.metadata.name != 'x' && self.kind != ''" }) }
   expect(validate(schema)).toEqual([])
   expect(validate({ ...schema, 'x-kubernetes-validations': [{ rule: 'self.metadata.uid' }] })).toHaveLength(1)
+})
+test.each([
+  [[{ rule: 'self.a > 1' }], 1],
+  [[{ rule: 'self.a > oldSelf.a' }, { rule: 'oldSelf.hasValue()', optionalOldSelf: true }], 3],
+])('any number of the rules %j declare the schema %i times', (rules, count) => {
+  const declare = vi.spyOn(CelEnvironment.prototype, 'withVariables')
+  onTestFinished(() => declare.mockRestore())
+  expect(
+    validate({ ...schemaWithRule({ rule: 'true' }), 'x-kubernetes-validations': [...rules, ...rules, ...rules] }),
+  ).toEqual([])
+  expect(declare).toHaveBeenCalledTimes(count)
 })

@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { CelEnvironment } from '#api/cel/engine'
 import { validateCrdVersionFields } from '#api/validation/crd/version-fields'
 import { resolveFeatures } from '#api/versions/features'
 import { collectValidationErrors } from '../collect-errors.ts'
@@ -104,4 +105,24 @@ test('selectable fields must be unique, declared and scalar', () => {
   const schema = { openAPIV3Schema: { type: 'object', properties: { spec } } }
   const selectableFields = ['.spec.a', '.spec.a', '.spec.b', '.spec.c'].map((jsonPath) => ({ jsonPath }))
   expect(validate({ schema, selectableFields })).toHaveLength(3)
+})
+
+test('an equal schema is validated once for each release, path and subresource', () => {
+  const compile = vi.spyOn(CelEnvironment.prototype, 'compile')
+  onTestFinished(() => compile.mockRestore())
+  const check = (kubernetesVersion: '1.32' | '1.33', field = 'spec', hasStatus = false) => {
+    const openAPIV3Schema = {
+      type: 'object',
+      minProperties: 1,
+      'x-kubernetes-validations': [{ rule: '[1].first().hasValue()' }],
+    }
+    const features = resolveFeatures({ kubernetesVersion })
+    return collectValidationErrors((errors) =>
+      validateCrdVersionFields(errors, field, { schema: { openAPIV3Schema } }, 'schema', hasStatus, features),
+    )
+  }
+  expect([check('1.33'), check('1.32'), check('1.33'), check('1.32')].map(({ length }) => length)).toEqual([0, 1, 0, 1])
+  expect(compile).toHaveBeenCalledTimes(2)
+  expect(check('1.32', 'other')).toEqual([expect.stringMatching(/^other\./)])
+  expect(check('1.33', 'spec', true)).toEqual([expect.stringContaining('if the status subresource is enabled')])
 })
