@@ -27,7 +27,7 @@ jobs:
           - fuzz,causes,pictures
           - oracle
           - model-oracle
-          - idle-time,idle-week
+          - idle-time,idle-week,state-growth
     steps:
       - uses: actions/checkout@v5
         with:
