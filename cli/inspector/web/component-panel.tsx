@@ -43,14 +43,15 @@ function createMainBox(props: PictureProps, part: ComponentPart, flow: Statechar
   const { trace, step } = props
   const box = createBox(props, part)
   const actor = trace.actors[box.actor]
-  if (actor === undefined) return { ...box, flow }
-  const { layout, takenTransitions } = markLatestPass(flow, listVisitedStates(trace, box.actor, step))
+  const statechart = trace.statecharts.get(part.machine)
+  if (actor === undefined || statechart === undefined) return { ...box, flow }
   const hasEnded = step >= actor.stoppedAt
   // An actor that has finished stays in its final state, but one that was killed is in none.
-  const isFinal = (path: string) => flow.nodes.some(({ state }) => state?.path === path && state.type === 'final')
+  const isFinal = (path: string) => statechart.states.some((state) => state.path === path && state.type === 'final')
   const activeStates = trace
     .getStates(box.actor, step)
     .filter((path) => !hasEnded || (isFinal(path) && !box.isTroubled))
+  const pass = markLatestPass(flow, statechart, listVisitedStates(trace, box.actor, step), activeStates)
 
   let shown = shortenAddress(actor.address)
   // The address of a request's actor is only a number.
@@ -59,9 +60,9 @@ function createMainBox(props: PictureProps, part: ComponentPart, flow: Statechar
   if (hasEnded) shown += `, which ended at ${formatVirtualTime(trace.getTimeMs(actor.stoppedAt))}`
   return {
     ...box,
-    status: part.count === 'one' ? box.status : `${box.status} · Shown: ${shown}`,
-    flow: layout,
-    overlay: { activeStates, takenTransitions },
+    status: [box.status, part.count !== 'one' && `Shown: ${shown}`, pass.remark].filter(Boolean).join(' · '),
+    flow: pass.layout,
+    overlay: pass.overlay,
   }
 }
 

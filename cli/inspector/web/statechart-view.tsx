@@ -10,7 +10,7 @@ import {
   type Statechart,
   type StatechartState,
 } from '#runtime/diagrams/statechart/model'
-import { renderStatechartSvg, type StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
+import { listActivePaths, renderStatechartSvg, type StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
 import { listFocusableStates } from '#runtime/diagrams/statechart/view'
 import type { Point } from '#runtime/diagrams/svg'
 import { ChartCanvas, useZoom, ZoomButtons } from './chart-canvas.tsx'
@@ -69,11 +69,13 @@ function useChart(
   return { chart, isPending: chart?.key !== key }
 }
 
-function renderChart({ form, layout }: Chart, { overlay, visitedStates = [] }: StatechartViewProps): string {
-  if (form !== 'flow') return renderStatechartSvg(layout, { overlay, linkTo: () => '#' })
-  const pass = markLatestPass(layout, visitedStates)
-  const activeStates = overlay?.activeStates ?? []
-  return renderStatechartSvg(pass.layout, { overlay: { activeStates, takenTransitions: pass.takenTransitions } })
+/** Only the main flow of an actor has a `remark`. */
+function renderChart({ form, layout }: Chart, props: StatechartViewProps): { svg: string; remark?: string } {
+  const { statechart, overlay, visitedStates = [] } = props
+  if (form !== 'flow') return { svg: renderStatechartSvg(layout, { overlay, linkTo: () => '#' }) }
+  if (overlay === undefined) return { svg: renderStatechartSvg(layout) }
+  const pass = markLatestPass(layout, statechart, visitedStates, listActivePaths(overlay))
+  return { svg: renderStatechartSvg(pass.layout, { overlay: pass.overlay }), remark: pass.remark }
 }
 
 const readTransitions = (arrow: Element): number[] =>
@@ -89,7 +91,7 @@ function markEnabledArrows(canvas: Element | null, enabled: readonly number[] = 
 interface StatechartViewProps extends Pick<PanelProps, 'selection' | 'select'> {
   readonly statechart: Statechart
   readonly overlay?: StatechartOverlay
-  /** The actor's recent states, newest first, from which a main flow shows the latest pass. */
+  /** The actor's recent states, oldest first, from which a main flow shows the latest pass. */
   readonly visitedStates?: readonly string[]
   /** Default: the main flow, or else the full chart if it is legible without scrolling, or else the outline. */
   readonly opensAs?: ChartForm
@@ -106,6 +108,7 @@ export function StatechartView(props: StatechartViewProps) {
   const hasFlow = useMemo(() => findMainFlow(statechart, focus) !== undefined, [statechart, focus])
   const [chosen, setChosen] = useState<ChartForm>()
   const wanted = chosen === 'flow' && !hasFlow ? opensAs : (chosen ?? opensAs)
+  const showsFlow = hasFlow && (wanted ?? 'flow') === 'flow'
   const zoom = useZoom(`${statechart.id} ${focus} ${wanted}`)
   const { canvas } = zoom
   const { chart, isPending } = useChart(statechart, focus, wanted, overlay?.takenTransitions ?? [], canvas)
@@ -114,6 +117,7 @@ export function StatechartView(props: StatechartViewProps) {
     const start = canvas.current?.querySelector('.active > .box') ?? canvas.current?.querySelector('.dot')
     start?.scrollIntoView({ block: 'center', inline: 'center' })
   }, [chart?.layout, String(overlay?.activeStates)])
+  const drawn = chart && renderChart(chart, props)
   const handleClick = (event: MouseEvent) => {
     const state = (event.target as Element).closest('a')?.querySelector('[data-state]')
     if (state) select({ focus: state.getAttribute('data-state') ?? '' })
@@ -135,9 +139,11 @@ export function StatechartView(props: StatechartViewProps) {
         <ZoomButtons zoom={zoom} />
       </div>
       {showTable && <TransitionTable statechart={statechart} focus={focus} />}
+      {/* The line is there before the layout measures the canvas, and while there is nothing to remark. */}
+      {showsFlow && overlay && <p class="flow-remark">{drawn?.remark}</p>}
       <ChartCanvas
         label="Statechart"
-        svg={chart ? renderChart(chart, props) : ''}
+        svg={drawn?.svg ?? ''}
         isPending={isPending}
         zoom={zoom}
         onClick={handleClick}

@@ -110,7 +110,7 @@ export const csiAttachmentMachine = createSidecarMachine<VolumeAttachment>({
     arrows: {
       'idle > writing': 'a VolumeAttachment is created: add a finalizer',
       'writing > callingDriver': 'then attach',
-      'idle > callingDriver': 'a VolumeAttachment is deleted: detach',
+      'idle > callingDriver': 'it is deleted: detach; or a retry',
       'callingDriver > writing': 'mark it attached, or remove the finalizer',
       'writing > done': 'the result is stored',
     },

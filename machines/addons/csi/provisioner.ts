@@ -188,12 +188,13 @@ export const csiClaimMachine = createSidecarMachine<Claim>({
     title: 'How the CSI provisioner creates a volume',
     states: {
       idle: 'Idle',
-      callingDriver: 'Create the disk: through the CSI driver',
+      callingDriver: 'Create the disk: through the CSI driver, if the claim needs one',
       writing: 'Create the PersistentVolume: which stands for the disk',
-      done: 'Done: the volume binder then binds the claim to it',
+      done: 'Done: the volume binder then binds any new volume',
     },
+    optional: ['callingDriver', 'writing'],
     arrows: {
-      'idle > callingDriver': 'a claim needs a volume of a CSI StorageClass',
+      'idle > callingDriver': 'a claim changes',
       'callingDriver > writing > done': '',
     },
   },
@@ -228,12 +229,13 @@ export const csiVolumeMachine = createSidecarMachine<PersistentVolume>({
     title: 'How the CSI provisioner deletes a volume',
     states: {
       idle: 'Idle',
-      callingDriver: 'Delete the disk: through the CSI driver, once no node has it attached',
+      callingDriver: 'Delete the disk: if it is released and detached, and the reclaim policy is Delete',
       writing: 'Delete the PersistentVolume',
       done: 'Done',
     },
+    optional: ['callingDriver', 'writing'],
     arrows: {
-      'idle > callingDriver': 'the claim is gone, and the reclaim policy is Delete',
+      'idle > callingDriver': 'a volume changes',
       'callingDriver > writing > done': '',
     },
   },

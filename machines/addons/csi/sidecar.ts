@@ -41,6 +41,7 @@ export interface DriverOperation<T extends ApiObject = ApiObject> {
 interface SidecarFlow {
   readonly title: string
   readonly states: Readonly<Record<'idle' | 'callingDriver' | 'writing' | 'done', string>>
+  readonly optional?: readonly string[]
   readonly arrows: Readonly<Record<string, string>>
 }
 export interface Sidecar<T extends ApiObject> {
@@ -175,5 +176,5 @@ export const createSidecarMachine = <T extends ApiObject>(sidecar: Sidecar<T>) =
       reportingError: { entry: 'record error', always: 'deciding' },
       done: { type: 'final', entry: 'finish sync' },
     },
-    meta: { slide: sidecar.flow },
+    meta: { slide: { ...sidecar.flow, sidePaths: ['reportingError'] } },
   })

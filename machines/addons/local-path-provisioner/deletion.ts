@@ -75,12 +75,13 @@ export const localPathVolumeMachine = setup({
       title: 'How the local-path provisioner deletes a volume',
       states: {
         idle: 'Idle',
-        removingDirectory: 'Remove the directory: and its data from the node',
+        removingDirectory: 'Remove the directory: if the claim is gone, and the reclaim policy is Delete',
         deleting: 'Delete the PersistentVolume',
         done: 'Done',
       },
+      optional: ['removingDirectory', 'deleting'],
       arrows: {
-        'idle > removingDirectory': 'the claim is gone, and the reclaim policy is Delete',
+        'idle > removingDirectory': 'a volume changes',
         'removingDirectory > deleting > done': '',
       },
     },

@@ -138,12 +138,13 @@ export const localPathClaimMachine = setup({
       title: 'How the local-path provisioner creates a volume',
       states: {
         idle: 'Idle',
-        creatingDirectory: 'Create a directory: on the node that the scheduler selected',
+        creatingDirectory: 'Create a directory: on the selected node, if the claim needs a local-path volume',
         creatingVolume: 'Create the PersistentVolume: which only that node can use',
-        done: 'Done: the volume binder then binds the claim to it',
+        done: 'Done: the volume binder then binds any new volume',
       },
+      optional: ['creatingDirectory', 'creatingVolume'],
       arrows: {
-        'idle > creatingDirectory': 'a claim needs a local-path volume',
+        'idle > creatingDirectory': 'a claim changes',
         'creatingDirectory > creatingVolume > done': '',
       },
     },

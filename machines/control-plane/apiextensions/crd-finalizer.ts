@@ -229,14 +229,16 @@ export const definitionDeletionMachine = setup({
         waiting: 'Wait 5 s',
         removingFinalizer: 'Remove the finalizer: so that the CRD disappears',
       },
+      owns: { deletingResources: ['listingResources', 'selectingNamespace'] },
       arrows: {
         'idle > markingTerminating': 'a CRD is being deleted',
         'markingTerminating > deletingResources > checkingRemaining': '',
-        'checkingRemaining > waiting': 'some remain',
+        'checkingRemaining > waiting': 'some may remain',
         'waiting > checkingRemaining': '',
         'checkingRemaining > removingFinalizer': 'all are gone',
         'removingFinalizer > idle': '',
       },
+      sidePaths: ['reportingTimeout'],
     },
   },
 })

@@ -125,6 +125,7 @@ export const definitionNamingControllerMachine = setup({
         'checkingNames > idle': 'nothing to change',
         'updatingStatus > waitingForCache > idle': '',
       },
+      sidePaths: ['waitingToRetry'],
     },
   },
 })

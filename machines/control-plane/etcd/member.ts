@@ -70,9 +70,10 @@ export const etcdMachine = etcdSetup.createMachine({
         'candidate > leader': 'a majority votes for it',
         'preCandidate > follower': 'refused, or hears a leader',
         'candidate > follower': 'loses, or hears a leader',
-        'candidate > preCandidate': 'split vote',
+        'candidate > preCandidate': 'no majority in time',
         'leader > follower': 'sees a higher term, or loses its majority',
       },
+      sidePaths: ['joining', 'checkingBootstrap', 'learner'],
     },
   },
 })

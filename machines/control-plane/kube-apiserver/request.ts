@@ -401,11 +401,15 @@ export const apiRequestMachine = setup({
       states: {
         authenticating: 'Authenticate: who is asking?',
         authorizing: 'Authorize: may they do this?',
-        buildingObject: 'Decode: apply the patch, set defaults',
+        buildingObject: 'Decode: load the object, patch it, set defaults',
         admitting: 'Mutate: admission plugins and webhooks',
-        validating: 'Validate: the object, then admission policies and webhooks',
+        validating: 'Validate: the object, then policies, webhooks and limits',
         committing: 'Store: in etcd, by compare-and-swap',
         done: 'Respond',
+      },
+      owns: {
+        buildingObject: ['loading', 'convertingCurrent'],
+        validating: ['checkingQuota', 'checkingDisruptionBudget'],
       },
       arrows: { 'authenticating > authorizing > buildingObject > admitting > validating > committing > done': '' },
     },

@@ -232,6 +232,16 @@ export const schedulerMachine = schedulerSetup.createMachine({
         permitting: 'Permit: plugins may delay the binding',
         startingBindingCycle: 'Bind: set nodeName, in the background',
       },
+      owns: {
+        idle: ['reportingFailure'],
+        filtering: [
+          'attempting',
+          'snapshotting',
+          'preFiltering',
+          'filteringWithExtenders',
+          'loop.scheduling.checkingExtenderResult',
+        ],
+      },
       arrows: {
         'idle > filtering': 'next pod',
         'filtering > scoring': 'several',
@@ -241,6 +251,7 @@ export const schedulerMachine = schedulerSetup.createMachine({
         'scoring > reserving > permitting > startingBindingCycle': '',
         'startingBindingCycle > idle': 'done with this pod',
       },
+      sidePaths: ['waitingForCaches'],
     },
   },
 })

@@ -280,6 +280,7 @@ export const kubeProxyMachine = setup({
         'synced > dirty': 'a Service or an endpoint changes',
         'dirty > syncing': 'when minSyncPeriod allows',
       },
+      sidePaths: ['findingTables'],
     },
   },
 })

@@ -274,7 +274,7 @@ export const containerMachine = containerSetup.createMachine({
         'created > starting': 'start',
         'starting > running': '',
         'running > stopping': 'stop',
-        'running > exited': 'process ends, or is OOM-killed',
+        'running > exited': 'process ends, or is killed',
         'stopping > exited': 'process ends, or SIGKILL after the grace period',
         'exited > deleted': 'remove',
       },

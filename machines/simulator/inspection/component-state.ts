@@ -1,7 +1,7 @@
 /** What the actors of a component are doing at a step of a trace. */
 import { groupBy } from '#base/collections/group-by'
 import { type ComponentPart, findComponentOfActor } from '#machines/components'
-import { isWithinState } from '#runtime/diagrams/statechart/model'
+import { isWithinState, listInitialStatePaths } from '#runtime/diagrams/statechart/model'
 import { getProgram, type HostSummary, summarizeHosts } from './hosts.ts'
 import { type ClusterTrace, findLastAtMost, type TraceStep } from './trace.ts'
 
@@ -17,13 +17,23 @@ function listRecentSteps(trace: ClusterTrace, actor: number, step: number): Trac
   return recent.reverse().flatMap((id) => trace.steps[id] ?? [])
 }
 
-/** Lists the paths of the states that an actor has recently been in, including transient ones, newest first. */
+/** Lists the paths of the innermost states that an actor has recently been in, also transient ones, oldest first. */
 export function listVisitedStates(trace: ClusterTrace, actor: number, step: number): string[] {
-  const definitions = trace.statecharts.get(trace.actors[actor]?.machine ?? '')?.transitions ?? []
-  return listRecentSteps(trace, actor, step).flatMap(({ states, transitions }) => {
-    const taken = transitions.toReversed().flatMap((id) => definitions[id] ?? [])
-    return [...states, ...taken.flatMap(({ source, targets }) => [...targets, source])]
-  })
+  const statechart = trace.statecharts.get(trace.actors[actor]?.machine ?? '')
+  if (statechart === undefined) return []
+  const parents = new Set(statechart.states.map(({ parent }) => parent))
+  return listRecentSteps(trace, actor, step)
+    .toReversed()
+    .flatMap(({ states, transitions }) => {
+      const passed = transitions
+        .flatMap((id) => statechart.transitions[id] ?? [])
+        .flatMap(({ source, targets }) => [
+          // An enclosing state does not tell which of its children was active.
+          ...(parents.has(source) ? [] : [source]),
+          ...targets.flatMap((target) => listInitialStatePaths(statechart, target)),
+        ])
+      return [...passed, ...states]
+    })
 }
 
 /**

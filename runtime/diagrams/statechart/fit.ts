@@ -20,6 +20,8 @@ const MAX_SPARSE_NODES = 6
 const MAX_NODES = 48
 /** A less conventional layout is chosen only if it can be shown this much larger. */
 const MIN_GAIN = 1.1
+/** The height of a footnote of one line, with its margin. */
+const NOTE_HEIGHT_PX = 30
 const COMPACT = { ...SPACIOUS, textWidthPx: 110, isCompact: true }
 const ALTERNATIVE_STYLES = [
   COMPACT,
@@ -28,7 +30,12 @@ const ALTERNATIVE_STYLES = [
   { ...COMPACT, direction: 'RIGHT' },
 ]
 /** The captions of a main flow are words, which can wrap more narrowly than the names of events and guards. */
-const FLOW_STYLES = [COMPACT, { ...COMPACT, direction: 'RIGHT' }, { ...COMPACT, direction: 'RIGHT', textWidthPx: 70 }]
+const FLOW_STYLES = [
+  { ...COMPACT, textWidthPx: 340 },
+  COMPACT,
+  { ...COMPACT, direction: 'RIGHT' },
+  { ...COMPACT, direction: 'RIGHT', textWidthPx: 70 },
+]
 
 /** Lays out all levels below `focus`, in the style that has to be reduced least to fit into `panel`. */
 async function layoutStatechartToFit(statechart: Statechart, focus: string, panel: Size): Promise<StatechartLayout> {
@@ -51,6 +58,17 @@ async function layoutViewToFit(
     if (getScale(layout, panel) > Math.min(MIN_LEGIBLE_SCALE, MIN_GAIN * getScale(best, panel))) best = layout
   }
   return best
+}
+
+/** Leaves out the details below the headings if only that lets the whole flow be seen. */
+async function layoutFlowToFit(flow: StatechartView, panel: Size): Promise<StatechartLayout> {
+  const room = { width: panel.width, height: panel.height - flow.notes.length * NOTE_HEIGHT_PX }
+  const detailed = await layoutViewToFit(flow, room, FLOW_STYLES)
+  if (getScale(detailed, room) >= MIN_LEGIBLE_SCALE) return detailed
+  // A question stays, because the arrows answer it.
+  const headings = flow.nodes.map((node) => ({ ...node, body: node.body.filter((text) => text.endsWith('?')) }))
+  const brief = await layoutViewToFit({ ...flow, nodes: headings }, room, FLOW_STYLES)
+  return getScale(brief, room) >= MIN_LEGIBLE_SCALE ? brief : detailed
 }
 
 /** The steps that `meta.slide` selects, the names of the states, or the states with every label. */
@@ -89,7 +107,7 @@ export async function layoutChartForm(
 ): Promise<StatechartLayout> {
   if (form === 'full') return layoutStatechartToFit(statechart, focus, panel)
   const flow = form === 'flow' && findMainFlow(statechart, focus)
-  if (flow) return layoutViewToFit(flow, panel, FLOW_STYLES)
+  if (flow) return layoutFlowToFit(flow, panel)
 
   const outline = createOutlineView(statechart, focus, taken)
   if (outline.nodes.length <= MAX_SPARSE_NODES) {

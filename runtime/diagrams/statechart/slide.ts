@@ -5,6 +5,7 @@ import {
   formatTransitionLabel,
   isWithinState,
   listChildStates,
+  listSideStates,
   type Statechart,
   type StatechartState,
   type StatechartTransition,
@@ -33,6 +34,9 @@ interface ArrowExit {
   readonly isSidePath: boolean
 }
 
+/** The step that each state belongs to, by the state's path. */
+type Owners = ReadonlyMap<string, StatechartState>
+
 const getNodeId = ({ path }: StatechartState): string => `state:${path}`
 
 /**
@@ -40,7 +44,7 @@ const getNodeId = ({ path }: StatechartState): string => `state:${path}`
  * if `statechart`, `depth` or `detail` asks for the real states.
  *
  * @throws {DiagramOptionsError} When the meta names a state or an arrow that the machine lacks, has a text that is
- * not a string, or leaves no step.
+ * not a string, leaves no step, gives a state to two steps, or uses as a step a state that is none.
  */
 export function createSelectedStepsView(
   statechart: Statechart,
@@ -61,7 +65,17 @@ export function createSelectedStepsView(
   const steps = meta.states ? Object.keys(meta.states).map(resolve) : listChildStates(statechart, focus.path)
   if (steps.length === 0) throw new DiagramOptionsError(`the slide of ${name} is empty; set meta.slide.states`)
   const captions = meta.states ? Object.values(meta.states) : steps.map((step) => step.name)
-  const allArrows = findArrows(statechart, steps)
+  const resolveStep = (text: string) => {
+    const state = resolve(text)
+    if (steps.includes(state)) return state
+    throw new DiagramOptionsError(`meta.slide of ${name} uses "${text}" as a step; add it to meta.slide.states`)
+  }
+  const optional = [meta.optional ?? []].flat().map(resolveStep)
+  const claims = Object.entries(meta.owns ?? {}).flatMap(([step, owned]) =>
+    [owned].flat().map((state) => ({ state: resolve(state), step: resolveStep(step) })),
+  )
+  const owners = findOwners(inner, [...steps.map((step) => ({ state: step, step })), ...claims], name)
+  const allArrows = findArrows(statechart, steps, owners)
   const selected = Object.entries(meta.arrows ?? {}).flatMap(([chain, label]) => {
     const ids = chain.split('>').map((state) => getNodeId(resolve(state)))
     const keys = ids.slice(1).map((id, i) => `${ids[i]} > ${id}`)
@@ -70,9 +84,9 @@ export function createSelectedStepsView(
   })
   const arrows = meta.arrows
     ? selected
-    : listLabels(findArrows(omitSidePaths(statechart, focus.path, steps).main, steps))
+    : listLabels(findArrows(omitSidePaths(statechart, focus.path, steps).main, steps, owners))
   const listTriggers = (key: string) => listMainTriggers(allArrows.get(key) ?? [])
-  const starts = findNextSteps(statechart, steps, [focus.path]).slice(0, 1)
+  const starts = findNextSteps(statechart, owners, [focus.path]).slice(0, 1)
   const edges = [
     ...starts.map((step) => ({ source: START.id, target: getNodeId(step), labels: [], transitions: [] })),
     ...arrows.map(([key, labels]) => {
@@ -97,7 +111,18 @@ export function createSelectedStepsView(
   const nodes = steps.map((state, i): StatechartViewNode => {
     const [title = '', ...body] = captions[i]?.split(': ') ?? []
     const kind = state.type === 'final' ? 'final' : 'state'
-    return { id: getNodeId(state), kind, parent: undefined, title, body, state }
+    const owned = inner.filter(({ path }) => owners.get(path) === state)
+    const isTransient = state.isTransient && claims.every((claim) => claim.step !== state || claim.state.isTransient)
+    return {
+      id: getNodeId(state),
+      kind,
+      parent: undefined,
+      title,
+      body,
+      state: { ...state, isTransient },
+      ownedStates: owned.map(({ path }) => path),
+      isOptional: optional.includes(state),
+    }
   })
   return {
     title: meta.title ?? name,
@@ -110,6 +135,23 @@ export function createSelectedStepsView(
       ...listLegendNotes(nodes).map((note) => ({ ...note, text: TRANSIENT_STEPS_NOTE })),
     ],
   }
+}
+
+/** Gives each state to the step that claims it or its nearest ancestor. Parents come first in `states`. */
+function findOwners(
+  states: readonly StatechartState[],
+  claims: readonly { state: StatechartState; step: StatechartState }[],
+  name: string,
+): Owners {
+  const owners = new Map<string, StatechartState>()
+  for (const state of states) {
+    const [claim, rival] = claims.filter((each) => each.state === state)
+    if (rival !== undefined)
+      throw new DiagramOptionsError(`meta.slide of ${name} names the state "${state.path}" twice; give it to one step`)
+    const owner = claim?.step ?? owners.get(state.parent ?? '')
+    if (owner !== undefined) owners.set(state.path, owner)
+  }
+  return owners
 }
 
 /** Removes the side paths within `focus`, apart from initial states and `steps`. `note` names them, if there are any. */
@@ -126,9 +168,9 @@ export function omitSidePaths(statechart: Statechart, focus: string, steps: read
     throw new DiagramOptionsError(
       `meta.slide of ${statechart.id} has the side path "${unknown}"; name a state, an event type or a delay of the machine`,
     )
-  const marked = statechart.states
-    .filter(({ path, name }) => sidePaths.includes(path) || sidePaths.includes(name))
-    .filter(({ path }) => path !== focus && isWithinState(path, focus) && !isNeeded(path))
+  const marked = listSideStates(statechart).filter(
+    ({ path }) => path !== focus && isWithinState(path, focus) && !isNeeded(path),
+  )
   const isOmitted = (path: string) => marked.some((state) => isWithinState(path, state.path))
   const main: Statechart = {
     ...statechart,
@@ -144,16 +186,16 @@ export function omitSidePaths(statechart: Statechart, focus: string, steps: read
 }
 
 /** Finds the arrows between steps. Each is labelled with the transitions by which it leaves its source. */
-function findArrows(statechart: Statechart, steps: readonly StatechartState[]): Arrows {
+function findArrows(statechart: Statechart, steps: readonly StatechartState[], owners: Owners): Arrows {
   const arrows: Arrows = new Map()
   for (const source of steps)
-    for (const exit of listExits(statechart, source)) {
+    for (const exit of listStepExits(statechart, source, owners)) {
       const trigger = exit.trigger.startsWith('done') ? '' : exit.trigger
       const guard = exit.guard === 'else' && exit.source !== source.path ? undefined : exit.guard
       const label = formatTransitionLabel({ ...exit, trigger, guard }, false)
       // A transient step waits for nothing, even if it raises an event for itself.
       const awaited = source.isTransient ? '' : (exit.replacedTrigger ?? exit.trigger)
-      for (const target of findNextSteps(statechart, steps, exit.targets)) {
+      for (const target of findNextSteps(statechart, owners, exit.targets)) {
         const key = `${getNodeId(source)} > ${getNodeId(target)}`
         if (target !== source)
           arrows.set(key, [...(arrows.get(key) ?? []), { label, trigger: awaited, isSidePath: isSideTransition(exit) }])
@@ -172,7 +214,7 @@ const listLabels = (arrows: Arrows): (readonly [key: string, labels: string[]])[
   [...arrows].map(([key, exits]) => [key, [...new Set(exits.map(({ label }) => label))]])
 
 /** Enters some states, and follows transitions as far as the first step on each way. The nearest step comes first. */
-function findNextSteps(statechart: Statechart, steps: readonly StatechartState[], entered: readonly string[]) {
+function findNextSteps(statechart: Statechart, owners: Owners, entered: readonly string[]) {
   const listSuccessors = (state: StatechartState): readonly string[] => {
     if (state.type === 'parallel') return listChildStates(statechart, state.path).map(({ path }) => path)
     if (state.type === 'compound' || state.type === 'history') return [state.initial ?? state.parent ?? '']
@@ -181,12 +223,25 @@ function findNextSteps(statechart: Statechart, steps: readonly StatechartState[]
   const paths = new Set(entered)
   const found = new Set<StatechartState>()
   for (const path of paths) {
-    const step = steps.find((each) => isWithinState(path, each.path))
+    const step = owners.get(path)
     const state = statechart.states.find((each) => each.path === path)
-    if (step !== undefined) found.add(step)
+    // The initial child of a compound state may belong to another step.
+    if (step !== undefined && state?.type !== 'compound') found.add(step)
     else if (state !== undefined) for (const next of listSuccessors(state)) paths.add(next)
   }
   return [...found]
+}
+
+/** Lists the transitions that leave the states of a step. */
+function listStepExits(statechart: Statechart, step: StatechartState, owners: Owners): StatechartTransition[] {
+  const isOwned = (path = '') => owners.get(path) === step
+  const outermost = statechart.states.filter(({ path, parent }) => isOwned(path) && !isOwned(parent))
+  const outwards = outermost.flatMap((state) =>
+    listExits(statechart, state).filter(({ source }) => isOwned(source) || isWithinState(state.path, source)),
+  )
+  // A transition can also leave the step for a nested state that belongs to another.
+  const own = statechart.transitions.filter(({ source, targets }) => isOwned(source) && !targets.every(isOwned))
+  return [...new Set([...outwards, ...own])]
 }
 
 /** Lists the transitions that leave a state. Unless it is a decision, that includes those that it inherits. */

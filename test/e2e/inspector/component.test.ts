@@ -60,7 +60,7 @@ test('a click on each component shows its work, and a box opens its actor', asyn
   const page = await openPage(context, getUrl(), SMALL_WINDOW)
   for (const [address, machine, text] of [
     ['etcd/cp-1', 'etcd', /\)(follower|leader).*Candidate/s],
-    ['kubelet/node-1', 'pod-worker', /1 idle.*pod-worker\/node-1\/default\/web-.*Create sandbox/s],
+    ['kubelet/node-1', 'pod-worker', /1 idle.*pod-worker\/node-1\/default\/web-.*Prepare sandbox/s],
     ['containerd/node-1', 'container', /1 running/],
     ['kube-proxy/node-1', 'netfilter', /programmed/],
     ['cloud-controller-manager/cp-1', 'leader-elector', /leading/],

@@ -20,7 +20,7 @@ test.each(
     kcm: /Watch.*Queue.*Compare.*Act.*Workloads.*deployment-controller.*Storage/,
     'node-controller': /heartbeats stop/,
     ccm: /Watch.*Queue.*Compare.*Act.*Nodes.*load balancers for Services/,
-    Kubelet: /one for each pod.*Mount volumes.*Create sandbox.*Pull image.*Start container/,
+    Kubelet: /one for each pod.*Mount volumes.*Prepare sandbox.*Pull image.*Start container/,
     'kube-proxy': /Write rules.*netfilter/,
     'container-runtime': /^containerd.*Created.*Running.*Exited.*pod-sandbox/,
     crio: /^cri-o.*cri-o one per process/,

@@ -6,9 +6,12 @@ import { findBuiltInMachine } from '#cluster/machine-name'
 import { CONTROL_LOOP } from '#inspection/component-boxes'
 import { builtInMachines } from '#machines/catalogue'
 import { drawStatechart } from '#machines/diagrams'
+import { layoutChartForm, MIN_LEGIBLE_SCALE } from '#runtime/diagrams/statechart/fit'
 import { createMainFlowView, layoutFlow } from '#runtime/diagrams/statechart/flow'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
+import { renderStatechartSvg } from '#runtime/diagrams/statechart/render-svg'
 import { isReachable } from '#runtime/diagrams/statechart/view'
+import { readSvgSize } from '#runtime/diagrams/svg'
 import { resolveStateNodes } from '#runtime/inspect/checked-matches'
 import { findSlideDefects } from '#test/support/slide-geometry'
 import { findGeometryDefects } from './geometry.ts'
@@ -34,6 +37,13 @@ test.each(machinesWithFlow)('the main flow of $id is a legible projection of its
   // A flow usually starts on the left.
   expect(defects.filter((defect) => !defect.endsWith('start at the top'))).toEqual([])
   expect((await drawStatechart(machine, { slide: true })).map(findSlideDefects)).toEqual([[]])
+})
+
+test.each(machinesWithFlow)('the main flow of $id fits beside the map on a screen of 1,366 × 768', async (machine) => {
+  const panel = { width: 614, height: 479 }
+  const layout = await layoutChartForm(describeStatechart(machine), '', 'flow', panel, [])
+  const { width, height } = readSvgSize(renderStatechartSvg(layout))
+  expect(Math.min(panel.width / width, panel.height / height)).toBeGreaterThanOrEqual(MIN_LEGIBLE_SCALE)
 })
 
 test.each(CONTROL_LOOP.nodes)('the step $title of the control loop is a real state', (step) => {

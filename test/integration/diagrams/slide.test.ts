@@ -130,6 +130,10 @@ test.each<[SlideMeta, string]>([
   [{ states: { chargin: 'Charge' } }, 'has no state "chargin": did you mean paying.charging?'],
   [{ arrows: { 'open > sent': '' } }, 'the arrow "open > sent", but no transitions join these steps'],
   [{ states: { a: 1 as unknown as string } }, 'needs a string as the text of "a", not 1'],
+  [{ arrows: {}, owns: { open: ['chargin'] } }, 'has no state "chargin"'],
+  [{ arrows: {}, owns: { charging: ['settled'] } }, 'uses "charging" as a step; add it to meta.slide.states'],
+  [{ arrows: {}, optional: ['charging'] }, 'uses "charging" as a step'],
+  [{ arrows: {}, owns: { open: ['sent'] } }, 'names the state "sent" twice'],
   [{ states: {} }, 'the slide of order is empty'],
 ])('the meta %j is rejected', (slide, message) => {
   expect(() => listArrows(slide)).toThrow(message)

@@ -1,11 +1,12 @@
 import type { Cluster } from '#cluster/cluster'
 import { recordTrace } from '#inspection/recorder'
+import { checkMainFlows } from './main-flows.ts'
 import { checkPodStates } from './pod-states.ts'
 import { checkPodVersions } from './pod-versions.ts'
 import type { PictureRule, Story } from './types.ts'
 import { checkWrites } from './writes.ts'
 
-const RULES: readonly PictureRule[] = [checkPodStates, checkPodVersions, checkWrites]
+const RULES: readonly PictureRule[] = [checkPodStates, checkPodVersions, checkWrites, checkMainFlows]
 
 /** Runs a story, and returns where its pictures disagree with the run. */
 export async function findWrongPictures(cluster: Cluster, story: Story, rules = RULES): Promise<string[]> {

@@ -1,28 +1,91 @@
 import { expect, test } from 'vitest'
+import { createMachine } from 'xstate'
 import { markLatestPass } from '#runtime/diagrams/statechart/latest-pass'
-import type { StatechartLayout } from '#runtime/diagrams/statechart/layout'
+import {
+  areInParallelRegions,
+  describeStatechart,
+  listInitialStatePaths,
+  type SlideMeta,
+} from '#runtime/diagrams/statechart/model'
+import { createSelectedStepsView } from '#runtime/diagrams/statechart/slide'
+import { isTransientNode } from '#runtime/diagrams/statechart/view'
 
-const ARROWS = ['idle>check', 'check>create', 'check>delete', 'create>check', 'create>idle', 'delete>idle']
-const flow = {
-  nodes: [...['idle', 'check', 'create', 'delete'].map((id) => ({ id, state: { path: id } })), { id: 'initial:flow' }],
-  edges: [...ARROWS, 'initial:flow>idle'].map((arrow) => ({
-    source: arrow.split('>')[0],
-    target: arrow.split('>')[1],
-  })),
-} as unknown as StatechartLayout
+const slide: SlideMeta = {
+  states: { boot: 'Boot', idle: 'Idle', check: 'Check', create: 'Create', delete: 'Delete', log: 'Log', tell: 'Tell' },
+  owns: { idle: ['waiting'], check: ['fetch'], log: ['format'] },
+  optional: ['log', 'tell'],
+  arrows: { 'boot > idle > check > create > idle': '', 'create > check > delete > log > tell > idle': '' },
+  sidePaths: ['backoff'],
+}
+const states = {
+  boot: { on: { go: 'idle' } },
+  idle: { on: { go: 'hidden' } },
+  hidden: { always: 'check' },
+  check: { always: 'fetch' },
+  fetch: { on: { few: 'create', many: 'delete' } },
+  create: { initial: 'send', states: { send: { on: { sent: 'waiting' } }, waiting: {} }, on: { again: 'check' } },
+  delete: { on: { go: 'log' } },
+  log: { always: 'format' },
+  format: { always: 'tell' },
+  tell: { on: { go: 'idle' } },
+  backoff: {},
+}
+const statechart = describeStatechart(
+  createMachine({ meta: { slide }, type: 'parallel', states: { work: { initial: 'boot', states }, clock: {} } }),
+)
+const flow = createSelectedStepsView(statechart) ?? expect.unreachable()
+
+function mark(names: string) {
+  const visited = names
+    .split(' ')
+    .flatMap((name) => [statechart.states.find((state) => state.name === name)?.path ?? '', 'clock'])
+  return markLatestPass(flow, statechart, visited, visited.slice(-2))
+}
 
 test.each([
-  ['idle check create idle check delete', 'idle>check check>delete'],
-  ['idle check create idle check delete idle', 'idle>check check>delete delete>idle'],
-  ['idle check create check delete', 'idle>check check>delete'],
-  ['idle check create check', 'check>create create>check'],
-  ['idle check create idle check', 'idle>check'],
-  ['idle check create hidden delete', ''],
-  ['idle check create hidden delete idle', 'delete>idle'],
-  ['idle check delete hidden check hidden', ''],
-  ['idle hidden check check.inner', 'idle>check'],
-])('the latest pass of "%s" has the arrows %s', (states, arrows) => {
-  const { layout, takenTransitions } = markLatestPass(flow, states.split(' ').reverse())
-  expect(takenTransitions.map((id) => ARROWS[id]).join(' ')).toBe(arrows)
-  expect(layout.edges[2]?.transitions).toEqual([2])
+  ['boot', '', ''],
+  ['boot idle', 'boot>idle', ''],
+  ['boot idle hidden check fetch', 'idle>check', ''],
+  ['idle check send waiting', 'idle>check check>create create>idle', ''],
+  ['check send idle check', 'idle>check', ''],
+  ['idle check send idle check delete', 'idle>check check>delete', ''],
+  ['idle check send check', 'idle>check check>create create>check', ''],
+  ['idle check send check delete', 'idle>check check>delete', ''],
+  ['delete idle', 'delete>log log>tell tell>idle', 'Skipped: Log, Tell.'],
+  ['delete log idle', 'delete>log log>tell tell>idle', 'Skipped: Tell.'],
+  ['delete tell log', 'delete>log', 'Went back from "Tell".'],
+  ['idle check idle', 'idle>check', 'Left the arrows at "Check".'],
+  ['idle check send delete log', 'delete>log', ''],
+  ['check delete backoff', 'check>delete', 'Outside the main flow, in work.backoff.'],
+  ['check delete backoff idle', 'check>delete', 'Left the arrows at "Delete".'],
+  ['check delete backoff idle check', 'idle>check', ''],
+  ['check delete backoff delete log', 'check>delete delete>log', ''],
+])('the latest pass of "%s" has the arrows "%s" and the remark "%s"', (names, arrows, remark) => {
+  const pass = mark(names)
+  const lit = pass.layout.edges.filter(({ transitions }) =>
+    transitions.some((id) => pass.overlay.takenTransitions.includes(id)),
+  )
+  const text = lit.map(({ source, target }) => `${source}>${target}`).join(' ')
+  expect([text.replaceAll('state:work.', ''), pass.remark]).toEqual([arrows, remark])
+})
+
+test('only a skipped step is marked as such', () => {
+  expect(mark('delete log idle').layout.nodes.filter(({ isSkipped }) => isSkipped)).toMatchObject([{ title: 'Tell' }])
+})
+
+test('a step is transient only if all its states are', () => {
+  expect(flow.nodes.filter(isTransientNode)).toMatchObject([{ title: 'Log' }])
+})
+
+test('a parallel state starts in each of its regions', () => {
+  expect(listInitialStatePaths(statechart, '')).toEqual(['work.boot', 'clock'])
+})
+
+test.each([
+  ['work.idle', 'clock', true],
+  ['work.idle', 'work.boot', false],
+  ['', 'clock', false],
+  ['clock', '', false],
+])('"%s" and "%s" are in parallel regions: %s', (first, second, expected) => {
+  expect(areInParallelRegions(statechart, first, second)).toBe(expected)
 })

@@ -61,11 +61,12 @@ export const cloudNodeAddressControllerMachine = setup({
       arrows: {
         'choosingNode > fetchingMetadata': '',
         'fetchingMetadata > patching': 'changed',
-        'fetchingMetadata > choosingNode': 'the same',
+        'fetchingMetadata > choosingNode': 'the same, or error',
         'patching > choosingNode': '',
         'choosingNode > idle': 'none is left',
         'idle > choosingNode': 'every 5 min',
       },
+      sidePaths: ['waitingForCache'],
     },
   },
   context: initialContext((input: ControllerInput) => ({ ...input, nodes: SortedMap.of<Node>(), pending: [] })),

@@ -96,6 +96,7 @@ export const nodeRouteControllerMachine = setup({
         'listingRoutes > changingRoutes > updatingConditions > idle': '',
         'idle > listingRoutes': 'every 10 s',
       },
+      sidePaths: ['waitingForCache'],
     },
   },
   context: initialContext((input: ControllerInput) => ({

@@ -102,15 +102,17 @@ function toSlideMeta(flow: ReconcilerFlow | ReportingFlow) {
       title,
       states: { idle: 'Idle', deciding: flow.report, gone: 'Done' },
       arrows: { 'idle > deciding': trigger, 'deciding > gone': '' },
+      sidePaths: ['writing'],
     }
   return {
     title,
     states: { idle: 'Idle', deciding: flow.compare, writing: flow.act },
+    owns: { idle: ['gone'] },
     arrows: {
       'idle > deciding': trigger,
       'deciding > writing': flow.difference,
       'writing > deciding': 'done',
-      'deciding > idle': 'nothing left to do',
+      'deciding > idle': 'nothing left to write',
     },
   }
 }

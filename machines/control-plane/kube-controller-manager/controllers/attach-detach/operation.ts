@@ -196,6 +196,7 @@ export const attachDetachOperationMachine = setup({
         finished:
           "Report the result: the controller lists attached volumes in the Node's status, and retries a failure",
       },
+      optional: ['requesting'],
       arrows: {
         'starting > requesting > waitingForAttacher': '',
         'waitingForAttacher > finished': 'it answers, or time runs out',

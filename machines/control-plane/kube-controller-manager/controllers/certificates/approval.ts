@@ -152,7 +152,7 @@ export const csrApprovalMachine = setup({
         'recognizing > authorizing': 'yes',
         'recognizing > done': 'no: leave it alone',
         'authorizing > approving': 'yes',
-        'authorizing > idle': 'no: try again later',
+        'authorizing > idle': 'no, or error: try again later',
         'approving > done': '',
       },
     },

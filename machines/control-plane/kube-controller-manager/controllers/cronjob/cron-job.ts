@@ -215,15 +215,17 @@ export const cronJobMachine = setup({
         creatingJob: 'Create: a Job',
         syncingStatus: 'Write: the status',
       },
+      owns: { creatingJob: ['gettingExistingJob'] },
       arrows: {
         'idle > cleaningUpJobs': 'timer or event',
         'cleaningUpJobs > checkingConcurrency': 'run is due',
         'cleaningUpJobs > syncingStatus': 'not due, or suspended',
         'checkingConcurrency > deletingActiveJob': 'yes: Replace',
         'checkingConcurrency > creatingJob': 'no, or Allow',
-        'checkingConcurrency > syncingStatus': 'yes: Forbid',
+        'checkingConcurrency > syncingStatus': 'yes: Forbid; or already started',
         'deletingActiveJob > creatingJob > syncingStatus > idle': '',
       },
+      sidePaths: ['backingOff'],
     },
   },
 })

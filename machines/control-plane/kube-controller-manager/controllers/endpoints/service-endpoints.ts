@@ -124,7 +124,7 @@ export const serviceEndpointsMachine = setup({
         'deciding > creating': 'missing',
         'deciding > updating': 'outdated',
         'deciding > deleting': 'the Service is gone',
-        'deciding > idle': 'up to date',
+        'deciding > idle': 'nothing to write',
         'creating > idle': '',
         'updating > idle': '',
       },

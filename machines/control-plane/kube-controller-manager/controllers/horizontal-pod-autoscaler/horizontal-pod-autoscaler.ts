@@ -188,7 +188,7 @@ export const createHpaMachine = (customKinds: readonly DiscoveredResource[]) =>
           'gettingScale > collectingMetrics > computingReplicas': '',
           'gettingScale > scalingTarget': 'below min or above max',
           'computingReplicas > scalingTarget': 'differs',
-          'computingReplicas > syncingStatus': 'same',
+          'computingReplicas > syncingStatus': 'same, or unknown',
           'scalingTarget > syncingStatus > idle': '',
         },
       },

@@ -198,14 +198,16 @@ export const jobMachine = setup({
         trackingFinishedPods: 'Track pods: record finished ones, remove their finalizers',
         syncingStatus: 'Write status: counts, then Complete or Failed',
       },
+      owns: { deletingPods: ['untrackingExcessPods'] },
       arrows: {
         'idle > claimingPods': 'watch event',
         'claimingPods > creatingPods': 'too few pods',
         'claimingPods > deletingPods': 'too many, or outcome decided',
-        'claimingPods > trackingFinishedPods': 'nothing to change',
+        'claimingPods > trackingFinishedPods': 'enough, or waiting',
         'creatingPods > trackingFinishedPods > syncingStatus > idle': '',
         'deletingPods > trackingFinishedPods': '',
       },
+      sidePaths: ['backingOff'],
     },
   },
 })

@@ -13,16 +13,20 @@ const MAIN_FLOW = {
   title: 'One sync of the namespace controller',
   states: {
     idle: 'Idle',
-    discovering: 'Find all kinds: including custom resources',
+    discovering: 'Prepare: read the namespace, and find all kinds, including custom resources',
     deletingContent: 'Delete the contents: one kind at a time',
     computingConditions: 'Report: what remains',
     finalizing: 'Remove the finalizer: the namespace disappears',
+  },
+  owns: {
+    computingConditions: ['updatingConditions'],
+    discovering: ['reading', 'checkingNamespace', 'markingTerminating'],
   },
   arrows: {
     'idle > discovering': 'a namespace is deleted',
     'discovering > deletingContent > computingConditions': '',
     'computingConditions > finalizing': 'empty',
-    'computingConditions > idle': 'objects remain, so try again later',
+    'computingConditions > idle': 'objects may remain, so try again later',
   },
 }
 

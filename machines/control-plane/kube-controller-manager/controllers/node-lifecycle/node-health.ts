@@ -48,6 +48,7 @@ export const nodeHealthMachine = nodeHealthSetup.createMachine({
         unreachable: 'Unreachable: a NoExecute taint starts the eviction timers',
         notReady: 'Not ready: it is tainted, and its pods become unready',
       },
+      optional: ['marking'],
       arrows: {
         'healthy > markingUnknown': 'heartbeats stop',
         'markingUnknown > marking > unreachable': '',
@@ -55,6 +56,7 @@ export const nodeHealthMachine = nodeHealthSetup.createMachine({
         'healthy > notReady': 'the kubelet reports a problem',
         'notReady > healthy': 'it recovers',
       },
+      sidePaths: ['unregistered', 'neverPosted'],
     },
   },
 })

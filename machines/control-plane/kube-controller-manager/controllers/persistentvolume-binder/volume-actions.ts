@@ -64,7 +64,10 @@ export const persistentVolumeGuards = {
   'volume is Released or Failed': when((context) => isVolumeReleasedOrFailed(requireVolume(context))),
   'phase is up to date': when((context) => requireVolume(context).status?.phase === context.phase),
   'volume is Released': when(({ phase }) => phase === 'Released'),
-  'volume retained or deleted externally': when(needsNoReclaim),
+  'provisioner deletes the volume': when(
+    (context) => needsNoReclaim(context) && requireVolume(context).spec.persistentVolumeReclaimPolicy === 'Delete',
+  ),
+  'volume is retained': when(needsNoReclaim),
   'volume can be deleted': when((context) => getVolumeReclaimAction(requireVolume(context)).is === 'deleted'),
   'volume can be recycled': when((context) => getVolumeReclaimAction(requireVolume(context)).is === 'recycled'),
   'request succeeded': when('api.response', (_, reply) => isSuccessResponse(reply)),

@@ -104,8 +104,9 @@ export const persistentVolumeMachine = setup({
     reclaiming: {
       description: 'Applies the reclaim policy: Retain, Recycle or Delete.',
       always: [
+        { guard: 'provisioner deletes the volume', target: 'leavingToProvisioner' },
         {
-          guard: 'volume retained or deleted externally',
+          guard: 'volume is retained',
           target: 'idle',
           actions: 'finish sync and requeue if volume needs more work',
         },
@@ -113,6 +114,10 @@ export const persistentVolumeMachine = setup({
         { guard: 'volume can be recycled', target: 'unbinding', actions: 'record VolumeRecycled event' },
         { target: 'checkingPhase', actions: 'set desired phase Failed' },
       ],
+    },
+    leavingToProvisioner: {
+      description: 'An external provisioner watches for its Released volumes, and deletes them.',
+      always: { target: 'idle', actions: 'finish sync and requeue if volume needs more work' },
     },
     deleting: {
       entry: 'delete volume',
@@ -140,16 +145,18 @@ export const persistentVolumeMachine = setup({
       states: {
         idle: 'Idle',
         evaluating: 'Check its claim: none, bound or deleted',
-        updatingStatus: 'Write phase: Available, Bound, Released or Failed',
+        updatingStatus: 'Update phase: Available, Bound, Released or Failed',
         reclaiming: 'Reclaim: by its policy',
-        deleting: 'Delete the volume: and its data',
+        deleting: 'Delete the volume: or leave that to its provisioner',
         unbinding: 'Unbind the volume: so that it is Available again',
       },
+      owns: { updatingStatus: ['checkingPhase'], evaluating: ['fetchingClaim'], deleting: ['leavingToProvisioner'] },
+      optional: ['updatingStatus'],
       arrows: {
         'idle > evaluating': 'watch event',
-        'evaluating > updatingStatus': 'phase differs',
+        'evaluating > updatingStatus': '',
         'updatingStatus > reclaiming': 'claim deleted',
-        'updatingStatus > idle': 'Available or Bound',
+        'updatingStatus > idle': 'otherwise',
         'reclaiming > deleting': 'Delete',
         'reclaiming > unbinding': 'Recycle',
         'reclaiming > idle': 'Retain',

@@ -153,10 +153,11 @@ export function createReplicaSetMachine(kind: ReplicaControllerKind) {
           'claimingPods > countingPods': '',
           'countingPods > creatingPods': 'too few',
           'countingPods > deletingPods': 'too many',
-          'countingPods > syncingStatus': 'equal',
+          'countingPods > syncingStatus': 'equal, or waiting',
           'creatingPods > syncingStatus > idle': '',
           'deletingPods > syncingStatus': '',
         },
+        sidePaths: ['backingOff'],
       },
     },
   })

@@ -112,12 +112,14 @@ export const tokenSecretMachine = setup({
       states: {
         idle: 'Idle',
         deciding: 'Check the Secret: and the ServiceAccount that it names',
-        populating: 'Fill the Secret: with a token, the CA certificate and the namespace',
+        populating: 'Fill the Secret: if it lacks the token, the CA certificate or the namespace',
         deleting: 'Delete the Secret',
       },
+      owns: { deciding: ['fetchingAccount'], populating: ['reading'] },
+      optional: ['populating'],
       arrows: {
         'idle > deciding': 'a token Secret or its account changes',
-        'deciding > populating': 'data is missing',
+        'deciding > populating': 'otherwise',
         'deciding > deleting': 'the account is gone',
         'populating > idle': '',
         'deleting > idle': '',

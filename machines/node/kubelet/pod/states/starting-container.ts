@@ -8,11 +8,13 @@ export const startingContainerState = podWorkerSetup.createStateConfig({
     selectingNextStep: {
       always: [
         { guard: 'no containers left to start', target: '#pod-worker.syncing.finishingSync' },
-        { guard: 'container is in restart backoff', target: 'selectingNextStep', actions: 'record BackOff' },
-        { guard: 'image name is invalid', target: 'selectingNextStep', actions: 'record InspectFailed' },
+        { guard: 'container is in restart backoff', target: 'deferringRestart' },
+        { guard: 'image name is invalid', target: 'rejectingImageName' },
         { target: 'inspectingImage', actions: 'increase restart backoff' },
       ],
     },
+    deferringRestart: { entry: 'record BackOff', always: 'selectingNextStep' },
+    rejectingImageName: { entry: 'record InspectFailed', always: 'selectingNextStep' },
     inspectingImage: {
       entry: 'request image status',
       on: {
@@ -61,10 +63,7 @@ export const startingContainerState = podWorkerSetup.createStateConfig({
       ],
     },
     selectingNextImage: {
-      always: [
-        { guard: 'image name is invalid', target: 'selectingNextStep', actions: 'record InspectFailed' },
-        { target: 'inspectingImage' },
-      ],
+      always: [{ guard: 'image name is invalid', target: 'rejectingImageName' }, { target: 'inspectingImage' }],
     },
     configuring: {
       initial: 'listingSources',

@@ -98,6 +98,7 @@ export function runPodsScenario(cluster: Cluster): void {
     ),
     buildPod('missing-secret', { envFrom: [{ secretRef: { name: 'missing' } }] }),
     buildPod('missing-image', { image: 'registry.invalid/app' }),
+    buildPod('invalid-image', { image: 'App:1' }),
     buildPod('too-large', { resources: { requests: { cpu: '99' } } }, { nodeName: 'node-1' }),
     buildPod('scratch', mount, {
       volumes: [{ name: 'data', ephemeral: { volumeClaimTemplate: { spec: buildClaimSpec() } } }],

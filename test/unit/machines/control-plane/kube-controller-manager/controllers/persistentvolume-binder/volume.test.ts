@@ -51,6 +51,12 @@ describe('a volume', () => {
     expect(eventsAndOutcome(syncWith(makeVolume('v', claimRefTo(a), 'Released')))).toEqual(['done'])
   })
 
+  test('is left to its provisioner for deletion', () => {
+    const csi = { driver: 'ebs.csi.aws.com', volumeHandle: 'vol-1' }
+    const actor = syncWith(makeVolume('v', { ...claimRefTo(a), ...DELETE, csi }, 'Released'))
+    expect([firstRequest(actor), eventsAndOutcome(actor)]).toEqual([undefined, ['done']])
+  })
+
   test('is deleted or recycled, or becomes Failed with a message', () => {
     const deleting = syncWith(makeVolume('v', { ...claimRefTo(a), ...DELETE }, 'Released'))
     expect(firstRequest(deleting)).toMatchObject({ verb: 'delete', options: { preconditions: { uid: 'uid-v' } } })
