@@ -92,6 +92,8 @@ export interface ObjectRevision {
   readonly json?: string
   /** The paths of the changed fields whose old and new values are both redacted, such as `data.password`. */
   readonly redactedFields?: readonly string[]
+  /** Whether the write returns a workload to an earlier pod template. */
+  readonly restoresTemplate?: true
 }
 
 /** What is known of a failure besides its trace. Objects are given as `Kind/namespace/name` or `Kind/name`. */

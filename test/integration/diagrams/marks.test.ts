@@ -121,3 +121,35 @@ test.each([
   const chunk = traceCluster(booted, { name: 'drain', messages: ['slow'], kind: 'invariant', severity })
   expect(selectTimeline(new ClusterTrace().append(chunk)).marks.at(-1)).toMatchObject({ kind, label })
 })
+
+test('redaction neither hides an edit nor makes a rollback of one', () => {
+  const cluster = booted.fork()
+  const trace = recordTrace(cluster, () => {
+    cluster.kubectl('scale deployment/web --replicas=0')
+    for (const variable of ['URL=db://a:hunter1@db', 'URL-', 'URL=db://a:hunter2@db A=1', 'URL=db://a:hunter3@db A-'])
+      cluster.kubectl(`set env deployment/web ${variable}`)
+    for (const a of ['hunter4', 'hunter5'])
+      cluster.apply(`{ apiVersion: v1, kind: ConfigMap, metadata: { name: c }, data: { a: ${a} } }`)
+    cluster.kubectl('create secret generic late --from-literal=a=hunter4 --from-literal=b=hunter5')
+  })
+  const labels = listLabels(trace)
+  expect(labels.filter((label) => label.includes('rollback'))).toEqual([
+    'rollback: kubectl set env deployment/web URL-',
+  ])
+  expect(labels).toContain('kubectl apply ConfigMap/c: update data.a')
+  expect(drawSequence(trace) + drawTimeline(trace)).not.toContain('hunter')
+})
+
+test('the removal of a failed atomic installation has a mark, and is no rollback', (context) => {
+  skipUnlessInstalled(context, 'helm', isHelmInstalled())
+  const cluster = booted.fork()
+  const trace = recordTrace(cluster, () => {
+    cluster.helm.attempt(
+      'install shop docs/examples/chart --no-hooks --set image=registry.invalid/a --atomic --timeout 5s',
+    )
+  })
+  expect(listLabels(trace)).toEqual([
+    expect.stringMatching(/^helm install /),
+    'helm uninstall shop (automatic, as the installation failed)',
+  ])
+})

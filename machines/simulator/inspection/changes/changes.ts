@@ -7,7 +7,6 @@ import { formatOutage } from '../outages.ts'
 import type { ClusterTrace, ObjectRevision, TimelineMarker, TracedAction, TracedInterception } from '../trace.ts'
 import { describeWrite, ROUTINE_WRITE } from './describe-write.ts'
 import { OBJECT } from './edits.ts'
-import { restoresEarlierTemplate } from './rollbacks.ts'
 import type { Change } from './types.ts'
 
 type UnlinkedChange = Omit<Change, 'id' | 'cause'>
@@ -140,11 +139,9 @@ class ChangeListBuilder {
     if (uid) this.lastChanges.set(`delete ${uid}`, id)
   }
 
-  private isRollback({ isUserEdit, isNewTemplate, decisionStep, key, revision }: UnlinkedChange): boolean {
+  private isRollback({ isUserEdit, decisionStep, revision }: UnlinkedChange): boolean {
     if (isUserEdit && this.changes[this.origins[decisionStep] ?? -1]?.purpose === 'rollback') return true
-    if (!isNewTemplate || revision === undefined) return false
-    const revisions = this.trace.objects.get(key) ?? []
-    return restoresEarlierTemplate(revisions.slice(0, revisions.lastIndexOf(revision) + 1).map(parseRevision))
+    return revision?.restoresTemplate === true
   }
 
   /** Finds the interception that delayed a write on its way to the API server. */

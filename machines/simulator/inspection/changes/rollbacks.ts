@@ -2,16 +2,21 @@
 import { deepEqual } from '#base/collections/equality'
 import type { ApiObject, Deployment } from '#protocol/objects'
 
-const getTemplate = (object: ApiObject | undefined): unknown => (object as Partial<Deployment>)?.spec?.template
+/** The pod templates of each workload. They must be unredacted, as two templates may differ only in a credential. */
+export class TemplateHistory {
+  private readonly templatesByUid = new Map<string | undefined, unknown[]>()
 
-/**
- * Whether the last version of a workload has a pod template that first appeared before the one that it replaces.
- * Repeating a release after its rollback is therefore no rollback.
- *
- * @param versions The stored versions under one name, oldest first. A deletion is undefined.
- */
-export function restoresEarlierTemplate(versions: readonly (ApiObject | undefined)[]): boolean {
-  const templates = versions.slice(versions.lastIndexOf(undefined) + 1).map(getTemplate)
-  const findFirst = (template: unknown): number => templates.findIndex((each) => deepEqual(each, template))
-  return findFirst(templates.at(-1)) < findFirst(templates.at(-2))
+  /**
+   * Returns whether an update returns to a template that first appeared before the one that it replaces.
+   * Repeating a release after its rollback is therefore no rollback.
+   */
+  addUpdate(before: ApiObject, after: ApiObject): boolean {
+    const [previous, current] = [before, after].map((object) => (object as Partial<Deployment>).spec?.template)
+    if (previous === undefined || deepEqual(previous, current)) return false
+    const templates = this.templatesByUid.get(after.metadata.uid) ?? []
+    this.templatesByUid.set(after.metadata.uid, templates)
+    const findIndex = (template: unknown): number => templates.findIndex((each) => deepEqual(each, template))
+    for (const template of [previous, current]) if (findIndex(template) < 0) templates.push(template)
+    return findIndex(current) < findIndex(previous)
+  }
 }

@@ -3,7 +3,7 @@ import { formatCounts } from '#inspection/change-rows'
 import { describeWrite } from '#inspection/changes/describe-write'
 import { joinLabels } from '#inspection/changes/edits'
 import { listRedactedFields } from '#inspection/changes/redacted-fields'
-import { restoresEarlierTemplate } from '#inspection/changes/rollbacks'
+import { TemplateHistory } from '#inspection/changes/rollbacks'
 import { SecretRedactor } from '#inspection/redact'
 import type { ApiObject } from '#protocol/objects'
 
@@ -143,11 +143,19 @@ test('a change between two redacted values is known by its path', () => {
   expect(list('ConfigMap')).toEqual(['data.url'])
 })
 
-test.each(Object.entries({ ab: false, aba: true, abaa: false, abab: false, abcb: true, 'a-ba': false }))(
+test.each(Object.entries({ ab: false, aba: true, abaa: false, abab: false, abcb: true, 'ab-ba': false }))(
   'the templates %s end in a rollback: %s',
   (images, isRollback) => {
-    const versions = [...images].map((image) => (image === '-' ? undefined : deployment({ image })))
-    expect(restoresEarlierTemplate(versions)).toBe(isRollback)
+    const history = new TemplateHistory()
+    // A hyphen stands for a new workload with the same name.
+    const results = images.split('-').flatMap((lifetime, uid) => {
+      const getVersion = (i: number) => ({
+        ...deployment({ image: lifetime[i] }),
+        metadata: { name: 'web', uid: `${uid}` },
+      })
+      return [...lifetime].slice(1).map((_, i) => history.addUpdate(getVersion(i), getVersion(i + 1)))
+    })
+    expect(results.at(-1)).toBe(isRollback)
   },
 )
 
