@@ -1,4 +1,6 @@
 /** Compares two JSON values field by field. */
+
+import { isCredentialName } from '../credentials.ts'
 import { deepEqual } from './equality.ts'
 import { isRecord } from './records.ts'
 
@@ -21,8 +23,12 @@ export function listFieldChanges(before: unknown, after: unknown, path = ''): Fi
   const changes = [...new Set([...oldFields.keys(), ...newFields.keys()])].flatMap((field) =>
     listFieldChanges(oldFields.get(field), newFields.get(field), field),
   )
-  const isReordered = changes.length === 0 && Array.isArray(after)
-  return isReordered ? [{ path, before, after }] : changes
+  if (!Array.isArray(after)) return changes
+  // Controllers move a condition whenever they change it, and its position means nothing.
+  if (changes.length > 0 && path.endsWith('conditions')) return changes
+  const oldOrder = [...oldFields.keys()].filter((field) => newFields.has(field))
+  const newOrder = [...newFields.keys()].filter((field) => oldFields.has(field))
+  return deepEqual(oldOrder, newOrder) ? changes : [...changes, { path, before, after }]
 }
 
 /** Returns the fields of both values by path, or undefined if the values are compared as a whole. */
@@ -35,7 +41,10 @@ function pairFields(before: unknown, after: unknown, path: string) {
   if (!Array.isArray(before) || !Array.isArray(after) || ![...before, ...after].every(isRecord)) return undefined
   const identifies = (key: string, items: Record<string, unknown>[]): boolean =>
     new Set(items.map((item) => item[key]).filter((id) => typeof id === 'string')).size === items.length
-  const mergeKey = MERGE_KEYS.find((key) => identifies(key, before) && identifies(key, after))
+  // In a list such as `apiKeys`, the `key` is the credential itself, which must stay out of the path.
+  const holdsCredentials = isCredentialName(path.slice(path.lastIndexOf('.') + 1))
+  const candidates = MERGE_KEYS.filter((key) => key !== 'key' || !holdsCredentials)
+  const mergeKey = candidates.find((key) => identifies(key, before) && identifies(key, after))
   return pair<Record<string, unknown>[]>(before, after, (items) =>
     items.map((item, i) => [`${path}[${mergeKey === undefined ? i : String(item[mergeKey])}]`, item]),
   )

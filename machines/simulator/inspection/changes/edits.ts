@@ -25,6 +25,8 @@ const AUTOMATIC_METADATA = { resourceVersion: undefined, generation: undefined, 
 const HEARTBEAT_FIELD = /^spec\.renewTime$|^status\b.*\.(lastHeartbeatTime|lastUpdateTime|lastProbeTime)$/
 const IMAGE_FIELD = /^spec\.(?:.*\.)?(?:containers|initContainers)\[([^\]]+)\]\.image$/
 const ANNOTATION_PREFIX = /^metadata\.annotations\./
+/** Custom resources also keep variables and headers in maps, such as `spec.extraEnv`. */
+const FREE_FORM_VALUE = /\.value$|(annotations|(?<!meta)data|env|environment|headers|variables|vars)\./i
 const LABEL_PREFIX = 'metadata.labels.'
 
 /** Lists the fields that a write has changed, without those that change with every write or heartbeat. */
@@ -152,7 +154,7 @@ function isValueShown({ path, after }: FieldChange): boolean {
   if (typeof after === 'object' || !/^(spec|status)\./.test(path)) return false
   if (typeof after === 'boolean') return true
   const text = String(after)
-  const mayBeCredential = /\.value$|\.annotations\./.test(path) || path.split('.').some(isCredentialName)
+  const mayBeCredential = FREE_FORM_VALUE.test(path) || path.split('.').some(isCredentialName)
   return text.length <= MAX_VALUE_LENGTH && /^\S+$/.test(text) && !mayBeCredential && !hasCredentials(text)
 }
 

@@ -30,3 +30,19 @@ test('names at most three paths', () => {
   expect(formatFieldPaths(['a', 'b', 'c'])).toBe('a, b, c')
   expect(formatFieldPaths(['a', 'b', 'c', 'd'])).toBe('a, b, c and other fields')
 })
+
+test.each([
+  ['ab', 'bac', ['env[c]', 'env']],
+  ['abc', 'dac', ['env[b]', 'env[d]']],
+])('reports the order of the items that %s and %s share', (before, after, paths) => {
+  const toList = (names: string) => [...names].map((name) => ({ name }))
+  expect(listFieldChanges(toList(before), toList(after), 'env').map(({ path }) => path)).toEqual(paths)
+})
+
+test.each([
+  ['spec.apiKeys', { key: 'a' }, '0'],
+  ['spec.apiKeys', { name: 'a' }, 'a'],
+  ['secret.items', { key: 'a' }, 'a'],
+])('in %s, the item %j is called %s', (path, item, name) => {
+  expect(listFieldChanges([], [item], path)[0]?.path).toBe(`${path}[${name}]`)
+})

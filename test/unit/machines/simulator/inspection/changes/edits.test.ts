@@ -115,6 +115,12 @@ test.each([
   [{ a: 'token=x' }, false],
   [{ password: 1234 }, false],
   [{ apiKey: { current: 'x' } }, false],
+  [{ extraEnv: { LICENSE: 'x' } }, false],
+  [{ headers: { 'X-Api': 'x' } }, false],
+  [{ stringData: { a: 'x' } }, false],
+  [{ template: { metadata: { annotations: { a: 'x' } } } }, false],
+  [{ template: { metadata: { labels: { a: 'x' } } } }, true],
+  [{ environment: 'staging' }, true],
   [{ useToken: true }, true],
 ])('the value in %j is shown: %s', (spec, isShown) => {
   expect(describeWrite(custom({}), custom(spec)).predicate.includes('=')).toBe(isShown)
