@@ -3,6 +3,9 @@ import { expect, test } from 'vitest'
 import { enableHelm } from '#cli/helm/program'
 import { traceCluster } from '#cli/inspector/report'
 import { createCluster } from '#cluster/create'
+import { listChanges } from '#inspection/changes/changes'
+import { render } from '#inspection/explanations/explain'
+import { TraceSnapshot } from '#inspection/explanations/trace-snapshot'
 import { selectTimeline } from '#inspection/timeline-diagram'
 import { ClusterTrace } from '#inspection/trace'
 import { drawSequence, drawTimeline, recordTrace } from '#machines/diagrams'
@@ -152,4 +155,16 @@ test('the removal of a failed atomic installation has a mark, and is no rollback
     expect.stringMatching(/^helm install /),
     'helm uninstall shop (automatic, as the installation failed)',
   ])
+})
+
+test('an explanation with more edits than lines names them all', () => {
+  const cluster = booted.fork()
+  const labels = Array.from({ length: 20 }, (_, i) => `key${i}=a`)
+  const trace = recordTrace(cluster, () => {
+    for (const label of labels) cluster.kubectl(`label deployment/web ${label}`)
+  })
+  const changes = listChanges(trace).filter(({ isUserEdit }) => isUserEdit)
+  const explanation = render(new TraceSnapshot(trace, Infinity), '', { question: 'Why?', changes, notes: [] })
+  expect(explanation.lines).toHaveLength(12)
+  for (const label of labels) expect(formatExplanation(explanation)).toContain(`added the label ${label}`)
 })

@@ -259,11 +259,23 @@ function listLinks(snapshot: TraceSnapshot, results: readonly Change[], isAboutP
 /** How many links at the start of a chain are kept in preference to those in the middle. */
 const OPENING_LINKS = 3
 
-function shorten(links: readonly Link[], limit: number): ExplanationLine[] {
-  const toLine = ({ change: { id, atMs, step, sentence }, reason, count }: Link): ExplanationLine => ({
+interface DraftLine extends ExplanationLine {
+  /** The length of the start that names the fields of writes, and so may not be cut. */
+  readonly keptLength?: number
+}
+
+/** Counts the omitted links, but still names the user's edits among them. */
+function formatGap(omitted: readonly Link[]): string {
+  const edits = omitted.filter(({ change }) => change.isUserEdit).map(({ change }) => change.sentence)
+  return `… ${omitted.length} more changes${edits.length > 0 ? `, in which ${edits.join('; ')}` : ''}`
+}
+
+function shorten(links: readonly Link[], limit: number): DraftLine[] {
+  const toLine = ({ change: { id, atMs, step, kind, sentence }, reason, count }: Link): DraftLine => ({
     atMs,
     step,
     change: id,
+    keptLength: kind === 'write' ? sentence.length : 0,
     text: `${sentence}${count > 1 ? ` (${count} times)` : ''}${reason === undefined ? '' : `: ${reason}`}`,
   })
   const minor = links.filter(({ rank }) => rank === 1).slice(0, Math.max(0, links.length - limit))
@@ -272,9 +284,9 @@ function shorten(links: readonly Link[], limit: number): ExplanationLine[] {
   const omitted = [...major.slice(OPENING_LINKS), ...major.slice(0, OPENING_LINKS).reverse()]
     .sort((a, b) => Math.max(a.rank, 3) - Math.max(b.rank, 3))
     .slice(0, major.length - limit + 1)
-  const gap = major.find((link) => omitted.includes(link))
+  const gap = major.filter((link) => omitted.includes(link))
   return major.flatMap((link) => {
-    if (link === gap) return { ...toLine(link), text: `… ${omitted.length} more changes` }
+    if (link === gap[0]) return { ...toLine(link), text: formatGap(gap), keptLength: Infinity }
     return omitted.includes(link) ? [] : toLine(link)
   })
 }
@@ -298,12 +310,10 @@ export function render(snapshot: TraceSnapshot, key: string, diagnosis: Diagnosi
     limit = Math.max(limit, Math.min(needed, MAX_LINES))
   }
   const lines = [...shorten(links, limit), ...present]
-  const fit = (line: ExplanationLine): ExplanationLine => {
-    const change = snapshot.changes[line.change ?? -1]
-    // The sentence of a write names its fields, so only the reason after it may be cut.
-    const keptLength = change?.kind === 'write' ? change.sentence.length + 1 : 0
-    return { ...line, text: abbreviate(trace, key, line.text, Math.max(MAX_LINE_LENGTH, keptLength)) }
-  }
+  const fit = ({ keptLength = 0, ...line }: DraftLine): ExplanationLine => ({
+    ...line,
+    text: abbreviate(trace, key, line.text, Math.max(MAX_LINE_LENGTH, keptLength + 1)),
+  })
   return { question, lines: lines.map(fit) }
 }
 

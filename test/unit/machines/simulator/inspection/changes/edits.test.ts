@@ -175,3 +175,17 @@ test.each([
     .map((after, i) => ({ label: `${after}`, readyCount: { before: counts[i] ?? 0, after } }))
   expect(formatCounts(group)).toBe(expected)
 })
+
+test.each([
+  ['example.com/v1', { phase: 'Up', message: 'a', leader: 'b' }, 'reported X as Up, and set status.leader=b'],
+  ['example.com/v1', { readyReplicas: 1, phase: 'Up' }, 'reported X as 1 ready, and set status.phase=Up'],
+  [
+    'example.com/v1',
+    { observedGeneration: 1, conditions: ['Ready', 'Synced'].map((type) => ({ type, status: 'True' })) },
+    'set X to Ready=True, and added status.conditions[Synced]',
+  ],
+  ['apps/v1', { readyReplicas: 1, replicas: 1 }, 'reported X as 1 ready'],
+])('a controller of %s that writes the status %j has "%s"', (apiVersion, status, expected) => {
+  const { predicate } = describeWrite(create('Cache', { apiVersion }), create('Cache', { apiVersion, status }))
+  expect(predicate).toBe(expected.replace('X', '{object}'))
+})
