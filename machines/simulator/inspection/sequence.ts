@@ -73,8 +73,11 @@ export function selectSequence(
   const filter = trace.isCluster ? { ...given, actors: expandActors(trace, given.actors) } : given
   const showsMessages = filter.messages || filter.background || !trace.isCluster
   const key = filter.object === undefined ? undefined : resolveObjectKey(trace, filter.object)
-  const selected = showsMessages ? selectMessages(trace, key, filter) : selectChangeRows(trace, key, filter)
-  const rows = [...listModelRows(trace, filter), ...selected].sort((a, b) => a.step - b.step)
+  const firstStep = isOverview ? (findOpeningNote(trace, filter)?.step ?? 0) : 0
+  const selected = showsMessages ? selectMessages(trace, key, filter) : selectChangeRows(trace, key, filter, firstStep)
+  const rows = [...listModelRows(trace, filter), ...selected]
+    .filter(({ step }) => step >= firstStep)
+    .sort((a, b) => a.step - b.step)
   const matching = insertSkipRows(
     trace,
     isOverview ? selectOverview(trace, rows, filter) : selectActors(trace, rows, filter),
@@ -124,10 +127,9 @@ function selectOverview(
   all: readonly SequenceMessage[],
   filter: SequenceDiagramFilter,
 ): SequenceMessage[] {
-  const firstStep = findOpeningNote(trace, filter)?.step ?? 0
   // A diagram of changes has left out the start of the nodes already.
   const boot = filter.messages ? collectBootSteps(trace) : undefined
-  const rows = all.filter(({ step }) => step >= firstStep && !boot?.has(step))
+  const rows = all.filter(({ step }) => !boot?.has(step))
   const senders = new Set(rows.map(({ from }) => from))
   return rows.filter((row) => row.from !== API_SERVER || senders.has(row.to) || !filter.messages)
 }
@@ -187,6 +189,7 @@ function selectChangeRows(
   trace: ClusterTrace,
   key: string | undefined,
   filter: SequenceDiagramFilter,
+  firstStep: number,
 ): SequenceMessage[] {
   const { actors = [] } = filter
   const isShown = ({ atMs }: SequenceMessage) => isInRange(atMs, filter)
@@ -194,7 +197,9 @@ function selectChangeRows(
   const getLane = createLaneResolver(listReplicated([...actors, ...elections.map(({ from }) => from)]))
   const events = selectChanges(trace, key, filter)
   const detailed = filter.actors === undefined ? selectSinglePodCreation(events) : []
-  const changes = listChangeRows(trace, events, getLane, new Set(detailed))
+  // An earlier change must neither get a watch arrow nor take later ones into its row.
+  const drawn = events.filter(({ step }) => step >= firstStep)
+  const changes = listChangeRows(trace, drawn, getLane, new Set(detailed))
   const packets = key === undefined ? selectNetworkRows(trace, filter) : []
   const notes = listNotes(trace)
     .map((note): SequenceMessage => ({ ...note, from: API_SERVER, to: API_SERVER }))

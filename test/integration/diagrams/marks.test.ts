@@ -6,6 +6,7 @@ import { createCluster } from '#cluster/create'
 import { listChanges } from '#inspection/changes/changes'
 import { render } from '#inspection/explanations/explain'
 import { TraceSnapshot } from '#inspection/explanations/trace-snapshot'
+import { selectSequence } from '#inspection/sequence'
 import { selectTimeline } from '#inspection/timeline-diagram'
 import { ClusterTrace } from '#inspection/trace'
 import { drawSequence, drawTimeline, recordTrace } from '#machines/diagrams'
@@ -167,4 +168,18 @@ test('an explanation with more edits than lines names them all', () => {
   const explanation = render(new TraceSnapshot(trace, Infinity), '', { question: 'Why?', changes, notes: [] })
   expect(explanation.lines).toHaveLength(12)
   for (const label of labels) expect(formatExplanation(explanation)).toContain(`added the label ${label}`)
+})
+
+test('a write before the opening note gets no watch arrow', () => {
+  const cluster = booted.fork()
+  const trace = recordTrace(cluster, () => {
+    cluster.kubectl('scale deployment/web --replicas=3')
+    cluster.note('The controllers react.')
+    cluster.run('1s')
+  })
+  const getKindAfterNote = (isOverview: boolean) => {
+    const kinds = selectSequence(trace, {}, isOverview).messages.map(({ kind = 'write' }) => kind)
+    return kinds[kinds.indexOf('note') + 1]
+  }
+  expect([false, true].map(getKindAfterNote)).toEqual(['watch', 'write'])
 })
