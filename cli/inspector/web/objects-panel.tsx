@@ -90,7 +90,8 @@ function ObjectTree({ trace, step, selection, select }: PanelProps) {
                   onClick={() => select({ object: key })}
                 >
                   <span class="clip">
-                    <span class="muted">{kind}</span> {status.version && <VersionBadge version={status.version} />}{' '}
+                    <span class="muted">{kind}</span> {status.version && <VersionBadge version={status.version} />}
+                    {status.version && ' '}
                     {name}
                   </span>{' '}
                   <span class={getSummaryClass(status)}>{status.text}</span>
