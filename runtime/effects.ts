@@ -123,7 +123,7 @@ export interface ProcessingDelayEffect {
 }
 /**
  * Records a fact for the user of the simulation, in `ActorSystem.notes`. It outlives the actor and no machine can read
- * it. The first value of each key is kept, up to `MAX_NOTES_PER_TOPIC` keys per topic.
+ * it. The first value of each key is kept, up to `MAX_DIAGNOSTIC_NOTES_PER_TOPIC` keys per topic.
  */
 export interface RecordDiagnosticNoteEffect {
   readonly do: 'note'

@@ -164,6 +164,5 @@ function normalizeStreams({ streams }: ActorSystemState): readonly unknown[] {
   return open.sort((a, b) => (`${a.client} ${a.channel}` < `${b.client} ${b.channel}` ? -1 : 1))
 }
 
-/** Lists the monitoring actors whose incarnation is still running. */
 const sortEntries = <V>(table: ReadonlyMap<string, V>): (readonly [string, V])[] =>
   [...table].sort(([a], [b]) => (a < b ? -1 : 1))
