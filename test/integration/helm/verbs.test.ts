@@ -119,6 +119,19 @@ describe.for(sampleRows([4, 3] as const, 1))('Helm %i', (major) => {
     expect(cluster.release('web').ready).toBe(true)
   })
 
+  test('the last revision that a cluster can track notices a missing workload, and the next is refused', () => {
+    const cluster = booted.fork()
+    for (let i = 1; i < 1_000; i++) {
+      const note = { do: 'note', topic: 'release-workloads', key: String(i), value: {} } as const
+      cluster.system.operate({ op: 'diagnose', note })
+    }
+    cluster.helm(`install web ${CHART} --no-hooks --wait`)
+    cluster.kubectl('delete deployment/web')
+    cluster.run('1m')
+    expect(cluster.release('web').ready).toBe(false)
+    expect(() => cluster.helm('rollback web 1')).toThrow('at most 1000 revisions')
+  })
+
   test('a claim that no pod uses blocks --wait, but makes the release unready only once it is deleted', () => {
     const chart = writeChart({
       'templates/a.yaml': `# YAML\n{ apiVersion: v1, kind: PersistentVolumeClaim, metadata: { name: data },
