@@ -23,7 +23,7 @@ export interface Plan {
 type PlanKey = Pick<Plan, 'command' | 'use'>
 
 const PLAN_TOPIC = 'helm-plan'
-const MAX_CACHED_CHARACTERS = 32 * 2 ** 20
+const MAX_CACHED_CHARACTERS = 16 * 2 ** 20
 
 /** A recording is untrusted, and the key becomes the name of a file. */
 const planSchema = v.object({
