@@ -22,6 +22,8 @@ test.each([
   ['a write in the group events.example.com', at(write(base, 'events.example.com')), false],
   ['a step back', at(base, first.revision), false],
   ['another history of the same length', at(write(first, 'leases')), false],
+  ['a restore of an earlier snapshot', at(first), false],
+  ['a write to a custom resource named like a heartbeat', at(write(base, 'example.com/registry/events')), false],
   ['a compaction', at(compactMvccStore(base, first.revision)), false],
 ])('compares the content after %s', (_, next, isSame) => {
   expect(hasSameContent(at(base), next)).toBe(isSame)
