@@ -34,7 +34,7 @@ test('a typed wait that reaches "within" explains its object', () => {
 
 test('a wait with a selector explains a pod, whose name does not identify the failure', () => {
   const failures = runWait((kubectl) => kubectl('wait pods -A -l app=web --for=condition=Ready'))
-  expect(failures[0]?.explanation?.question).toMatch(/^Why is Pod shop\/web-\S+ RunContainerError/)
+  expect(failures[0]?.explanation?.question).toMatch(/^Why does Pod shop\/web-\S+ have the status RunContainerError/)
   expect(failures.map(getDiagnosticKey).join()).not.toContain('shop/web')
 })
 

@@ -131,7 +131,7 @@ describe('with Helm 4', () => {
   test('a failed hook is explained as it was before its deletion', () => {
     const hook = createHook('pre-install', 'busybox', ['false'], { 'helm.sh/hook-delete-policy': 'hook-failed' })
     const { failures } = run(({ helm }) => helm(`install app ${writeChart(hook)} --atomic`))
-    expect(failures[0]?.explanation?.question).toMatch(/Pod default\/hook.*fail/i)
+    expect(failures[0]?.explanation?.question).toBe('Why does Pod default/hook have the status Error?')
   })
 
   test('a rejected object is not explained by the Secret of the release', () => {

@@ -81,7 +81,9 @@ function* checkExplanations(trace: ClusterTrace, getStatus: StatusReader): Gener
     const { question, lines } = explainObject(trace, revision.key, revision.step)
     const notes = lines.filter(({ change }) => change === undefined).map(({ text }) => text)
     for (const text of [question, ...notes]) {
-      const name = /^(?:Why is Pod \S+|the pod is(?: still)?) ([A-Z][\w:/]*\w)/.exec(text)?.[1] ?? status
+      const name =
+        /^(?:Why is Pod \S+|Why does Pod \S+ have the status|the pod is(?: still)?) ([A-Z][\w:/]*\w)/.exec(text)?.[1] ??
+        status
       if (name !== status) yield `${formatPlace(trace, revision)} is ${status}, but its explanation says "${text}"`
     }
   }

@@ -77,3 +77,13 @@ function hasLostReadiness(pod: Pod): boolean {
   const starts = (pod.status?.containerStatuses ?? []).flatMap(({ state }) => state?.running?.startedAt ?? [])
   return starts.some((startedAt) => parseTime(startedAt) < parseTime(unreadySince))
 }
+
+/** The statuses that are ordinary adjectives. Most are not, such as `Error` and `Init:0/1`, and a runtime may add more. */
+const ADJECTIVE_STATUSES = ['Pending', 'Terminating']
+
+/** Asks why a pod has its status, in the word that kubectl prints. */
+export function askAboutPodStatus(name: string, status: string): string {
+  if (status === 'Running') return `Why is ${name} not ready?`
+  if (ADJECTIVE_STATUSES.includes(status)) return `Why is ${name} ${status}?`
+  return `Why does ${name} have the status ${status}?`
+}

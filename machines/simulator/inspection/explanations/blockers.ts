@@ -1,7 +1,7 @@
 /** Diagnoses a blocked object: phrases the question, and adds the changes in the trace that led to the blockers. */
 import type { Blocker, BlockerReason } from '#cluster-core/diagnosis/blocker'
 import { diagnose, diagnoseEviction } from '#cluster-core/diagnosis/diagnose'
-import { describePodState } from '#cluster-core/queries/pod-state'
+import { askAboutPodStatus, describePodState } from '#cluster-core/queries/pod-state'
 import { isReady } from '#cluster-core/queries/views'
 import { WORKLOAD_RESOURCES } from '#cluster-core/queries/workloads'
 import { type ApiObject, isTerminating, type Node, type Pod } from '#protocol/objects'
@@ -60,10 +60,8 @@ function askAbout(snapshot: TraceSnapshot, { object, reason, message }: Blocker)
   if (reason === 'NoMatchingNode') return `Why does ${name} have no pods?`
   const goal = object.kind === 'Job' ? 'complete' : 'ready'
   switch (object.kind) {
-    case 'Pod': {
-      const { status } = describePodState(object as Pod)
-      return `Why is ${name} ${status === 'Running' ? 'not ready' : status}?`
-    }
+    case 'Pod':
+      return askAboutPodStatus(name, describePodState(object as Pod).status)
     case 'Service':
       if (reason === 'WrongTargetPort') return `Why does ${name} not reach its pods?`
       return `Why does ${name} have no ${reason === 'NoLoadBalancer' ? 'external address' : 'ready endpoints'}?`

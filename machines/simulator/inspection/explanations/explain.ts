@@ -1,7 +1,7 @@
 /** Answers why something happened to an object, or why it is not happening. */
 
 import { describeUndeclaredPorts } from '#cluster-core/diagnosis/workloads'
-import { describePodState } from '#cluster-core/queries/pod-state'
+import { askAboutPodStatus, describePodState } from '#cluster-core/queries/pod-state'
 import type { ApiObject, Pod, Service } from '#protocol/objects'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { findOrigin, formatObjectKey, listChanges } from '../changes/changes.ts'
@@ -91,7 +91,9 @@ function askAbout({ key, revision, topic, objectName, label, phase, condition, i
   if (topic === 'delete' || topic === 'removal') return `Why was ${objectName} deleted?`
   if (isFinalPhase(phase)) {
     const pod = key.startsWith('pods/') && revision && (parseRevision(revision) as Pod | undefined)
-    return `Why is ${objectName} ${pod ? describePodState(pod).status : phase}?`
+    return pod
+      ? askAboutPodStatus(objectName, describePodState(pod).status)
+      : `Why is ${objectName} in the phase ${phase}?`
   }
   if (topic !== 'readiness') return `Why did ${objectName} change (${label})?`
   if (condition?.type === 'Ready')

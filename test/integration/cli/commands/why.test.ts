@@ -28,7 +28,7 @@ const runWhy = (...args: string[]) => runCliCommand(whyCommand(), ...args, manif
 
 test('prints the explanation, as text or as JSON', async () => {
   expect((await runWhy('pod/gated')).out).toMatch(
-    /^Why is Pod default\/gated SchedulingGated\?\n +[\d.]+s  kubectl apply/,
+    /^Why does Pod default\/gated have the status SchedulingGated\?\n +[\d.]+s  kubectl apply/,
   )
   expect(JSON.parse((await runWhy('pod/gated', '--json')).out).lines.at(-1).text).toContain('scheduling gate g')
 })

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { describePodState } from '#cluster-core/queries/pod-state'
+import { askAboutPodStatus, describePodState } from '#cluster-core/queries/pod-state'
 import type { Pod } from '#protocol/objects'
 
 const at = (second: number) => `2025-01-01T00:00:0${second}Z`
@@ -55,4 +55,14 @@ test.each<[string, string, object[], Record<string, unknown>]>([
     status: { phase: 'Running', containerStatuses, ...status },
   }
   expect(describePodState(pod as Pod)).toMatchObject({ status: label.split(' ')[0], label, severity })
+})
+
+test.each([
+  ['Running', 'Why is Pod a not ready?'],
+  ['Pending', 'Why is Pod a Pending?'],
+  ['Terminating', 'Why is Pod a Terminating?'],
+  ['Error', 'Why does Pod a have the status Error?'],
+  ['Init:0/1', 'Why does Pod a have the status Init:0/1?'],
+])('the question about the status %s is "%s"', (status, question) => {
+  expect(askAboutPodStatus('Pod a', status)).toBe(question)
 })
