@@ -42,6 +42,19 @@ test.each([
   expect(formatDiagnostics(result)).toMatch(/it is restarted[^]*free ports/)
 })
 
+test('a Deployment that is installed paused fails, since it never gets its pods', async () => {
+  const result = await runFirstTest(createWorkload('web', {}, { replicas: 2, paused: true }))
+  expect(result.status).toBe('failed')
+  expect(formatDiagnostics(result)).toContain('paused')
+})
+
+test('under Helm 3, a LoadBalancer Service that init has not recognized names the cloud option', async (context) => {
+  useHelm(context, 3)
+  const spec = { type: '{{ print `Load` `Balancer` }}', selector: { app: 'web' }, ports: [{ port: 80 }] }
+  const service = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec }
+  expect(formatDiagnostics(await runFirstTest(service, createWorkload('web')))).toContain('`cloud` option')
+})
+
 const SLOW_STOP = {
   terminationGracePeriodSeconds: 300,
   containers: [{ name: 'db', image: 'acme/db:1', lifecycle: { preStop: { sleep: { seconds: 240 } } } }],
