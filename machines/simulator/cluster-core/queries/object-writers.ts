@@ -87,6 +87,14 @@ export function allowsCreation(rules: readonly rbac.PolicyRule[], { resource, ob
 
 export const containsName = (text: string, name: string): boolean => text.split(/[^\w.-]+/).includes(name)
 
+/** Matches an absolute path, an HTTP URL, and a host with a port. */
+const LOCATION = /(?<![^\s"'=,])\/[\w./-]+|https?:\/\/[\w.:/-]+|(?<![\w.-])[\w.-]+:\d+\b/g
+const API_PATH = '/api/v1/'
+
+/** A folder or a Service often has the name of a Secret, which says nothing about who writes that Secret. */
+const omitLocations = (text: string): string =>
+  text.replace(LOCATION, (location) => (location.includes(API_PATH) ? location : ''))
+
 /** Whether a container's command line, variables or files have the object's name, or one of its RBAC rules does. */
 export function isGivenName(
   settings: readonly Pick<Setting, 'kind' | 'value'>[],
@@ -96,7 +104,8 @@ export function isGivenName(
   const { name } = object.metadata
   const namesObject = (rule: rbac.PolicyRule) =>
     rule.resourceNames?.includes(name) && rule.verbs.some((verb) => ruleAllows(rule, { verb, resource, name }))
-  return rules.some(namesObject) || settings.some(({ kind, value }) => kind !== 'image' && containsName(value, name))
+  if (rules.some(namesObject)) return true
+  return settings.some(({ kind, value }) => kind !== 'image' && containsName(omitLocations(value), name))
 }
 
 /** The assumptions under which a script succeeds without having done all its work. */
@@ -113,6 +122,7 @@ function mayHideWrite({ feature, detail = '' }: SimulationGapOccurrence): boolea
 }
 
 export interface StartedContainer {
+  readonly id: string
   readonly name: string
   readonly origin: ContainerManifestSource
   readonly program: ContainerProgram
@@ -139,6 +149,7 @@ export function listStartedContainers(
     const input = buildContainerInput(runtime, record, sandbox, address)
     const processes = readContext(system, getContainerAddress(runtime, record.id))?.shell.processes ?? []
     return {
+      id: record.id,
       name: metadata.name,
       origin,
       program: resolveContainerProgram(input, createContainerFileSystem(input)),

@@ -6,7 +6,7 @@ import type { Monitor, RunContext } from '../run-context.ts'
 
 /** The test around a matcher has this monitor. */
 export function monitorWrittenObjects({ cluster, options, diagnostics }: RunContext): Monitor | undefined {
-  if (options.isBuiltIn || options.scope === 'matcher') return undefined
+  if (options.scope === 'matcher') return undefined
   return {
     finish() {
       for (const { placeholder, writer, isHook } of cluster.assumedWrites.list()) {
@@ -14,7 +14,7 @@ export function monitorWrittenObjects({ cluster, options, diagnostics }: RunCont
         const object = getManifestId(placeholder)
         const message =
           `${object} was missing, and got a placeholder because ${writer} is given its name and may create it. ` +
-          `If that program does so, ${suggestProfile(placeholder.object, writer)}. If it only reads the object, add the object to the test.`
+          `If that program does so, ${suggestProfile(placeholder.object, writer)}. If it only reads the object, supply the object.`
         diagnostics.warn({ id: `written-object:${object}`, property: `${object} is written`, object, message })
       }
     },

@@ -1,8 +1,13 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { beforeEach, describe, expect, test } from 'vitest'
+import { runCommand } from '#cli/commands/run'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
+import { checkManifests } from '#machines/testing'
 import type { ApiObject } from '#protocol/objects'
-import { createTempDirectory } from '#test/support/cli'
+import { replayRecording } from '#runtime/record'
+import { createTempDirectory, runCliCommand } from '#test/support/cli'
 import { useHelm, writeChartOf } from '#test/support/helm'
 import {
   CREATE_RULE,
@@ -19,6 +24,13 @@ import { runTest } from '#testing/engine/run'
 
 const booted = createCluster({ nodes: 1, images: [{ image: 'acme/reader', creates: [] }] })
 const directory = createTempDirectory()
+
+const SECRET: ApiObject & { stringData: object } = {
+  apiVersion: 'v1',
+  kind: 'Secret',
+  metadata: { name: 'tls' },
+  stringData: { crt: 'real' },
+}
 
 const listAssumed = ({ assumptions }: Cluster) =>
   assumptions.filter(({ feature }) => feature === 'written-object').map(({ object, detail }) => `${object} ${detail}`)
@@ -51,6 +63,7 @@ test.each([
   ],
   ['an operator', true, createOperator(WRITER)],
   ['an operator that a script starts late', true, createOperator(createScript('sleep 10; exec operator tls'))],
+  ['an operator that has the name only in a path', false, createOperator({ ...WRITER, args: ['--dir=/etc/tls'] })],
   ['a Job that fails', false, createWriterJob(WRITER, {}, 'exitAfter: 5s, exitCode: 1')],
   ['a Job that is never scheduled', false, createWriterJob(WRITER, { nodeSelector: { disk: 'none' } })],
   ['a Job without a token', false, createWriterJob(WRITER, { automountServiceAccountToken: false })],
@@ -98,7 +111,7 @@ test('the right to create counts only in the namespace of the Secret', () => {
     withMetadata(createGate(), { namespace: 'other' }),
   )
   cluster.run('20s')
-  expect(listAssumed(cluster)).toEqual(['Job/default/certs Secret/default/tls'])
+  expect(listAssumed(cluster)).toEqual(['Job/default/certs Secret/default/tls with the key crt'])
 })
 
 test.each([
@@ -135,8 +148,37 @@ describe('under Helm', () => {
       helm('rollback app --wait')
     })
     expect(warnings).toEqual([])
-    expect(listAssumed(cluster)).toEqual(['Job/default/certs Secret/default/tls'])
+    expect(listAssumed(cluster)).toEqual(
+      ['ca', 'crt'].map((key) => `Job/default/certs Secret/default/tls with the key ${key}`),
+    )
     expect(cluster.get('events').filter(({ reason }) => reason === 'FailedMount')).toEqual([])
+  })
+
+  test.each([
+    ['needs another key', [createGate('tls', 'ca')]],
+    ['has the Secret itself', [createGate(), SECRET]],
+  ])('after a failed hook, a corrected chart that %s is installed', (_, objects) => {
+    const cluster = booted.fork()
+    const failing = [...createRights(), createWriterJob(WRITER, {}, 'exitAfter: 1s, exitCode: 1')]
+    expect(() => cluster.helm(release(...toHooks(failing), createGate()))).toThrow(/pre-install/)
+    cluster.helm('uninstall app')
+    cluster.kubectl('delete job certs')
+    expect(cluster.exists('secrets', 'tls')).toBe(false)
+    cluster.helm(release(...toHooks(writer), ...objects))
+    expect(cluster.release('app').ready).toBe(true)
+    expect(listAssumed(cluster).length > 0).toBe(!objects.includes(SECRET))
+  })
+
+  test('a deleted Secret returns only when its hook runs again', () => {
+    const cluster = booted.fork()
+    const command = release(...toHooks(writer, 'pre-install'), createGate())
+    cluster.helm(command)
+    cluster.kubectl('delete secret tls')
+    cluster.helm(command)
+    cluster.helm('uninstall app --wait')
+    expect(cluster.exists('secrets', 'tls')).toBe(false)
+    cluster.helm(command)
+    expect(cluster.exists('secrets', 'tls')).toBe(true)
   })
 
   test.each([
@@ -161,10 +203,64 @@ describe('under Helm', () => {
   })
 })
 
-test('a replay repeats the write', () => {
+test('a replay of the serialized recording gives the same objects and assumptions', () => {
   const cluster = start(createWriterJob())
   cluster.run('30s')
-  const replayed = cluster.rewind('-1s')
+  const replayed = cluster.history.rewindToStart()
+  replayRecording(replayed.system, JSON.parse(JSON.stringify(cluster.recording)))
   expect(replayed.exists('secrets', 'tls')).toBe(true)
-  expect(listAssumed(replayed)).toEqual(listAssumed(cluster))
+  for (const resource of ['secrets', 'pods', 'events'] as const)
+    expect(replayed.get(resource)).toEqual(cluster.get(resource))
+  expect(replayed.assumptions).toEqual(cluster.assumptions)
+})
+
+test.each([
+  ['placeholder', []],
+  ['Secret', [SECRET]],
+])('a Job that has ended does not restore a deleted %s until it runs again', (_, objects) => {
+  const cluster = start(...objects, createWriterJob())
+  cluster.run('20s')
+  for (const [deleted, isRestored] of [
+    ['secret tls', false],
+    ['job certs', true],
+  ] as const) {
+    cluster.kubectl(`delete ${deleted}`)
+    cluster.apply([createWriterJob(), createGate()])
+    cluster.run('20s')
+    expect(cluster.exists('secrets', 'tls')).toBe(isRestored)
+  }
+})
+
+test('a new key leaves the values that the test has set', () => {
+  const cluster = start(createWriterJob())
+  cluster.run('20s')
+  cluster.kubectl.apply([SECRET])
+  cluster.apply([createWriterJob(), createGate(), withMetadata(createGate('tls', 'ca'), { name: 'second' })])
+  cluster.run('5s')
+  expect(cluster.object('secrets', 'tls')?.data).toEqual({ crt: btoa('real'), ca: btoa('placeholder') })
+})
+
+test('orrery run warns of a writer that is no hook', async () => {
+  const file = join(directory, 'app.json')
+  const items = [...createRights(), createOperator(WRITER), createGate()]
+  writeFileSync(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }))
+  const { out, err } = await runCliCommand(runCommand(), file, '--nodes', '1')
+  expect(out + err).toContain('Secret/default/tls was missing, and got a placeholder')
+})
+
+test.each([
+  ['a hook', 'deploy', toHooks([...createRights(), createWriterJob()]), false],
+  ['a hook', 'upgrade', toHooks([...createRights(), createWriterJob()]), false],
+  ['an operator', 'deploy', [...createRights(), createOperator(WRITER)], true],
+] as const)('the manifest check trusts only hooks: %s in the experiment %s', (_, experiment, writer, isReported) => {
+  const web = createWorkload('web')
+  const { findings } = checkManifests([web, ...writer, createGate()], {
+    verify: false,
+    timeout: '30s',
+    lookAhead: 0,
+    cluster: { nodes: 1, zones: 1 },
+    experiments: [experiment],
+    ...(experiment === 'upgrade' && { base: [web] }),
+  })
+  expect(findings.map(({ cause }) => cause)).toEqual(isReported ? ['missing-configuration'] : [])
 })

@@ -41,6 +41,8 @@ test('a write is expected of the workloads that can start without a missing Secr
   const job = createWriterJob()
   expect(listWriters(job, createGate())).toEqual([[JOB]])
   expect(listWriters(job, createGate(), SECRET.object)).toEqual([])
+  const optional = { ...READER, envFrom: [{ secretRef: { name: 'tls', optional: true } }] }
+  expect(listWriters(job, createWorkload('web', { containers: [optional] }))).toEqual([])
   expect(listWriters(createWriterJob(READER), createGate())).toEqual([])
   expect(listWriters(createWriterJob(READER, { initContainers: [WRITER] }))).toEqual([[JOB]])
   expect(listWriters(createGate(), createGate('other'))).toHaveLength(2)
@@ -89,6 +91,18 @@ test.each([
   ['file', 'secret:\n  name: "tls"\n', true],
   ['argument', 'tls-2', false],
   ['argument', 'tls.crt', false],
+  ['argument', '<metadata.namespace>/tls', true],
+  ['command', '/bin/certs tls', true],
+  ['command', 'curl https://kubernetes/api/v1/namespaces/default/secrets/tls', true],
+  ['argument', '/etc/certs,tls', true],
+  ['argument', 'tls:crt', true],
+  ['argument', 'k8s://default/tls', true],
+  ['argument', '/etc/tls/crt', false],
+  ['command', 'certs dir=/tls', false],
+  ['argument', '/run/secrets/tls', false],
+  ['variable', 'https://tls/ready', false],
+  ['variable', 'http://web/tls', false],
+  ['variable', 'tls:5432', false],
   ['image', 'acme/tls:1', false],
 ] as const)('the %s %j gives the name: %s', (kind, value, expected) => {
   expect(isGivenName([{ kind, value }], [CREATE_RULE], SECRET)).toBe(expected)
