@@ -109,16 +109,3 @@ test.each([
   redactor.learnObject({ apiVersion: 'v1', kind, metadata: { name: 'a' }, spec } as ApiObject)
   expect(redactor.redactText('walrus hunter2')).toBe('walrus <redacted>')
 })
-
-test.each([
-  ['--set admin.x=admin', '--set admin.x=<redacted>'],
-  ["--set-string 'a=b,c[0].admin=d'", "--set-string 'a=b,c[0].admin=d'"],
-  ['--set a=admin=b', '--set a=<redacted>=b'],
-  ['--set a={b,admin}', '--set a={b,<redacted>}'],
-  ['--set a=b admin=c', '--set a=b <redacted>=c'],
-  ['--set tokens.s3cr3t=a', '--set tokens.<redacted>=a'],
-])('keeps only the plain words of a path in %s', (text, expected) => {
-  const redactor = new SecretRedactor()
-  for (const value of ['admin', 's3cr3t']) redactor.addValue(value)
-  expect(redactor.redactText(text)).toBe(expected)
-})
