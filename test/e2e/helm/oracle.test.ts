@@ -16,7 +16,7 @@ import type { ApiObject, Secret } from '#protocol/objects'
 import { useHelm } from '#test/support/helm'
 import { KubectlSession } from '#test/support/kubectl/session'
 import { sampleRows } from '#test/support/soak'
-import { FIXED_SEQUENCES, generateSequence } from './sequences.ts'
+import { FIXED_SEQUENCES, generateSequence, PIPELINE_SEQUENCE } from './sequences.ts'
 
 const ALL_SEEDS = Array.from({ length: 100 }, (_, i) => i + 1)
 const SEEDS = process.env['ORRERY_HELM_SEEDS']?.split(',').map(Number) ?? sampleRows(ALL_SEEDS, 1)
@@ -152,6 +152,11 @@ describe.for([3, 4] as const)('Helm %i', (major) => {
   test.for(SEEDS)('agrees with the real one on sequence %i', { timeout: 600_000 }, async (seed, context) => {
     useHelm(context, major)
     await expectAgreement(generateSequence(seed, major))
+  })
+
+  test('agrees with the real one on the flags of a pipeline', { timeout: 600_000 }, async (context) => {
+    useHelm(context, major)
+    await expectAgreement(PIPELINE_SEQUENCE)
   })
 
   const fixed = sampleRows(Object.entries(FIXED_SEQUENCES), 1)

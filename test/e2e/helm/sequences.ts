@@ -24,6 +24,16 @@ const deployAndWait = (values: string): string => deploy(values, '--wait --no-ho
 const breakImage = (values: string): string[] =>
   [values, `${values},workloadImage=registry.invalid/worker`].map(deployAndWait)
 
+/** Each flag of a pipeline has an effect here. The fixed and generated sequences vary them. */
+export const PIPELINE_SEQUENCE = [
+  deploy(`testPods=${SUCCEEDS},policy=hook-succeeded`, '--no-hooks --description first --debug'),
+  'helm test app --logs',
+  deploy('name=second,selector=b', '--no-hooks --cleanup-on-fail'),
+  'helm rollback app 2 --no-hooks --cleanup-on-fail --history-max 2',
+  deploy('mark=b', '--no-hooks --description second --history-max 2'),
+  'helm uninstall app --no-hooks --keep-history --description last',
+]
+
 /** Sequences for the parts of the chart that the generated ones leave out. */
 export const FIXED_SEQUENCES: Readonly<Record<string, readonly string[]>> = {
   'quirks of public charts': [deploy('quirks=true,mark=a'), deploy('quirks=true,mark=b'), 'helm uninstall app'],
