@@ -127,3 +127,17 @@ test('resizes', () => {
   expect(outcome).toBe('ok')
   expect(cluster.pod('sized').object?.spec.containers).toMatchObject(requesting('200m'))
 })
+
+test('the Status of a rejected update has only the fields that a real API server sends', () => {
+  let status: ApiError['status']
+  run((client) => {
+    try {
+      client.update({ ...replicaSet, spec: { ...replicaSet.spec, selector: { matchLabels: { app: 'other' } } } })
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error
+      status = error.status
+    }
+  })
+  expect(status?.message).toContain('field is immutable')
+  expect(JSON.stringify(status)).not.toContain('changedFields')
+})

@@ -48,7 +48,9 @@ export function createControllerClient({
     const { code, status } = response
     const mayBeMissing = message.subresource === undefined && ['get', 'delete'].includes(message.verb)
     if ((code >= 200 && code < 300) || (code === 404 && mayBeMissing)) return response
-    throw new ApiError(status ?? newFailureStatus(code, '', `status code ${code}`))
+    // A real API server does not tell a controller which fields have changed.
+    const { changedFields: _, ...received } = status ?? newFailureStatus(code, '', `status code ${code}`)
+    throw new ApiError(received)
   }
   const write = <T extends ApiObject>(object: T, fields: Omit<ClientRequest, 'resource'>): T => {
     const resource = resolveObjectResource(profile, Object.keys(caches), object)
