@@ -87,29 +87,29 @@ export class ManifestRejectedError extends KubectlError {
   }
 }
 
+export interface HookFailure extends KubectlFailure {
+  /** A line for each object that the hook needs, and that its own chart creates only later. */
+  readonly lateObjects?: readonly string[]
+}
+
 /** Thrown when a Helm hook fails or takes too long. The hook is kept, and nothing after it is applied. */
 export class HookFailedError extends KubectlError {
   override name = 'HookFailedError'
   /** The hook, as `Kind/namespace/name`. */
   readonly object: string
-  /** The event for which the hook ran, such as `pre-install`. */
-  readonly event: HookEvent
   /** The message without the hook's name and position. */
   readonly summary: string
+  readonly lateObjects: readonly string[]
 
   /** @param failure Its reason is `HookFailed`, `HookTimeout`, or that of the failure to delete the hook. */
-  constructor(
-    cluster: InstallTarget,
-    hook: LocatedManifest,
-    event: HookEvent,
-    failure: KubectlFailure,
-    causes: readonly string[] = [],
-  ) {
+  constructor(cluster: InstallTarget, hook: LocatedManifest, { lateObjects = [], ...failure }: HookFailure) {
     super('kubectl apply', toFailedResult(failure))
     this.object = getManifestId(hook)
-    this.event = event
+    this.lateObjects = lateObjects
     this.summary = failure.message
-    this.message = getRedactor(cluster).redactText([formatObjectProblem(hook, failure.message), ...causes].join('\n  '))
+    this.message = getRedactor(cluster).redactText(
+      [formatObjectProblem(hook, failure.message), ...lateObjects].join('\n  '),
+    )
   }
 }
 
@@ -423,8 +423,9 @@ export interface HookRunner {
   create(hook: LocatedManifest): Iterable<InstallStep>
   /** Does nothing if the hook does not exist. */
   delete(hook: LocatedManifest): Iterable<InstallStep>
+  describeLateObjects(hook: LocatedManifest): string[]
   /** Is called when a hook has ended, before it is deleted. Returns whether to run it again. */
-  onEnd?(hook: LocatedManifest, failure: KubectlFailure | undefined): boolean
+  onEnd?(hook: LocatedManifest, failure: HookFailure | undefined): boolean
   /** Is called after the last hook that runs, before the policies for success and failure delete any. */
   readonly beforeCleanup?: (() => void) | undefined
 }
@@ -442,14 +443,13 @@ const createKubectlHookRunner = (
     } catch (error) {
       // Admission rejects a Pod whose ServiceAccount is missing.
       if (error instanceof ManifestRejectedError && error.reason === 'Forbidden')
-        error.message = [error.message, ...describeLateObjects(createLiveReader(cluster), hook, event, manifests)].join(
-          '\n  ',
-        )
+        error.message = [error.message, ...this.describeLateObjects(hook)].join('\n  ')
       throw error
     }
     yield* awaitUsable(cluster, [hook])
   },
-  delete: (hook) => deleteHook(cluster, hook, event, within),
+  delete: (hook) => deleteHook(cluster, hook, within),
+  describeLateObjects: (hook) => describeLateObjects(createLiveReader(cluster), hook, event, manifests),
 })
 
 /**
@@ -480,13 +480,7 @@ export function* planHooks(
       if (hasDeletePolicy(hook, 'hook-failed')) yield* runner.delete(hook)
       yield* deleteSucceeded(hooks.slice(0, index))
     }
-    throw new HookFailedError(
-      cluster,
-      hook,
-      event,
-      failure,
-      describeLateObjects(createLiveReader(cluster), hook, event, manifests),
-    )
+    throw new HookFailedError(cluster, hook, failure)
   }
   runner.beforeCleanup?.()
   yield* deleteSucceeded([...hooks].reverse())
@@ -498,10 +492,10 @@ function* runHook(
   event: HookEvent,
   within: Duration,
   runner: HookRunner,
-): InstallSteps<KubectlFailure | undefined> {
+): InstallSteps<HookFailure | undefined> {
   for (;;) {
     yield* runner.create(hook)
-    const failure = runsToCompletion(hook) ? yield* awaitHook(cluster, hook, event, within) : undefined
+    const failure = runsToCompletion(hook) ? yield* awaitHook(cluster, hook, event, within, runner) : undefined
     if (!runner.onEnd?.(hook, failure)) return failure
   }
 }
@@ -511,7 +505,8 @@ function* awaitHook(
   hook: LocatedManifest,
   event: HookEvent,
   within: Duration,
-): InstallSteps<KubectlFailure | undefined> {
+  runner: HookRunner,
+): InstallSteps<HookFailure | undefined> {
   const hasEnded = (condition: string, phase: string): boolean => {
     const live = findLive(cluster, hook)
     return hasTrueCondition(live, condition) || (live as Pod | undefined)?.status?.phase === phase
@@ -525,20 +520,28 @@ function* awaitHook(
   }
   const hasFailed = () => hasEnded('Failed', 'Failed') || wasDeleted()
   const hasSucceeded = () => hasEnded('Complete', 'Succeeded')
-  yield { until: () => hasSucceeded() || hasFailed(), withinMs: toMilliseconds(within) }
+  let lateObjects: readonly string[] | undefined
+  const until = (): boolean => {
+    // A Job that gives up deletes its active pods, and has failed only when those are gone.
+    if (hasTrueCondition(findLive(cluster, hook), 'FailureTarget')) lateObjects ??= runner.describeLateObjects(hook)
+    return hasSucceeded() || hasFailed()
+  }
+  yield { until, withinMs: toMilliseconds(within) }
   if (hasSucceeded()) return undefined
-  if (!hasFailed()) return { reason: 'HookTimeout', message: `the ${event} hook did not finish within ${within}` }
+  lateObjects ??= runner.describeLateObjects(hook)
+  if (!hasFailed())
+    return { reason: 'HookTimeout', message: `the ${event} hook did not finish within ${within}`, lateObjects }
   if (wasDeleted()) return { reason: 'HookFailed', message: `the ${event} hook was deleted before it finished` }
   const explanation = getObjectCondition(findLive(cluster, hook), 'Failed')?.reason ?? 'a container failed'
-  return { reason: 'HookFailed', message: `the ${event} hook failed: ${explanation}` }
+  return { reason: 'HookFailed', message: `the ${event} hook failed: ${explanation}`, lateObjects }
 }
 
-function* deleteHook(cluster: InstallTarget, hook: LocatedManifest, event: HookEvent, within: Duration): InstallSteps {
+function* deleteHook(cluster: InstallTarget, hook: LocatedManifest, within: Duration): InstallSteps {
   if (findLive(cluster, hook) === undefined) return
   const { failures } = yield* runCommand(cluster, toDeleteCommand(hook.resource, hook.object), within)
   if (findLive(cluster, hook) === undefined) return
   // A hook that is still terminating is held by a finalizer or its node, which a retry does not change.
   const isTerminating = findLive(cluster, hook)?.metadata.deletionTimestamp !== undefined
   const failure = (isTerminating ? undefined : failures?.[0]) ?? { reason: 'HookTimeout' }
-  throw new HookFailedError(cluster, hook, event, { ...failure, message: 'the hook could not be deleted' })
+  throw new HookFailedError(cluster, hook, { ...failure, message: 'the hook could not be deleted' })
 }

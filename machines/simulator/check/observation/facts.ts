@@ -87,8 +87,9 @@ export interface BadReference {
 interface FactFields {
   'failed-hook': {
     readonly object: string
-    readonly event: string
     readonly message: string
+    /** A line for each object that the hook needs, and that is created only later. */
+    readonly lateObjects: readonly string[]
     /** The state of the hook's pods. Undefined if the hook is not a workload. */
     readonly symptoms: Symptoms | undefined
     readonly isRollback: boolean

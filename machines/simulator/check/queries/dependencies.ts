@@ -1,29 +1,24 @@
 /** Finds the missing configuration and the peers that a workload's pod spec refers to. */
 import { findNearestName } from '#base/collections/nearest'
-import { getId, selectsPod } from '#cluster-core/queries/pod-templates'
+import { selectsPod } from '#cluster-core/queries/pod-templates'
 import { ROOT_CA_CONFIG_MAP } from '#cluster-core/queries/settings'
 import { getKeys, listPodReferences } from '#manifests/placeholders'
-import type { ManifestObject } from '#protocol/kubectl'
 import type { Pod, Service } from '#protocol/objects'
 import type { ClusterView } from './objects.ts'
 
 /**
  * Lists the ConfigMaps and Secrets that the pod requires and that do not exist, such as `Secret db`, and the missing
  * keys of those that do, such as `key password of Secret db`.
- *
- * @param pending Objects that count as if they had been applied.
  */
 export function listMissingConfiguration(
   pod: Pod,
   { reader }: ClusterView,
-  pending: readonly ManifestObject[] = [],
 ): { readonly detail: string; readonly nearest: string | undefined }[] {
   const { namespace } = pod.metadata
   return listPodReferences(pod).flatMap(({ kind, name, keys, areSubPaths }) => {
     if (kind !== 'ConfigMap' && kind !== 'Secret') return []
     const resource = `${kind.toLowerCase()}s`
-    const declared = pending.find(({ object }) => getId(object) === `${kind}/${namespace}/${name}`)
-    const source = declared?.object ?? reader.find(resource, name, namespace)
+    const source = reader.find(resource, name, namespace)
     const names = reader.list(resource, namespace).map(({ metadata }) => metadata.name)
     const candidates = names.filter((each) => each !== ROOT_CA_CONFIG_MAP)
     if (source === undefined) return { detail: `${kind} ${name}`, nearest: findNearestName(name, candidates) }

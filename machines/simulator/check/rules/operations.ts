@@ -5,28 +5,18 @@ import { getId } from '#cluster-core/queries/pod-templates'
 import { getObjectCondition } from '#cluster-core/queries/views'
 import { findPodProblem } from '#cluster-core/queries/workloads'
 import { type FactOf, listFacts } from '../observation/facts.ts'
-import { getInput } from '../observation/observation.ts'
 import { listMissingConfiguration } from '../queries/dependencies.ts'
 import { countRestarts, findExpiringJob, getDesiredReplicas, isServing, listAutoscalers } from '../queries/objects.ts'
 import { patchPodSpec } from './patches.ts'
-import { type Detection, defineRule, listHarmOf, type ObservationWithHarms } from './rule.ts'
+import { type Detection, defineRule, listHarmOf } from './rule.ts'
 import { STARTUP_RULE_IDS } from './startup-rules.ts'
 import { findNodeAssumption, hasCrashed, listCrashEvidence, listStuckInStage } from './stuck.ts'
 
-function adviseOnHook(
-  observation: ObservationWithHarms,
-  { event, symptoms }: FactOf<'failed-hook'>,
-): string | undefined {
-  const { manifests } = getInput(observation)
-  const lacks = (pending: typeof manifests) =>
-    symptoms?.workload.pods.some((pod) => listMissingConfiguration(pod, symptoms.cluster, pending).length > 0)
-  if (lacks(manifests))
+function adviseOnHook({ lateObjects, symptoms }: FactOf<'failed-hook'>): string | undefined {
+  if (lateObjects.length > 0) return `${lateObjects.join('. ')}.`
+  if (symptoms?.workload.pods.some((pod) => listMissingConfiguration(pod, symptoms.cluster).length > 0))
     return 'Add the ConfigMap or Secret to the input, or pass --assume-missing if it is created elsewhere.'
-  if (lacks([]))
-    return `The hook runs before the ConfigMap or Secret that it needs is applied. Make that a ${event} hook with a lower weight.`
-  return event === 'pre-install'
-    ? 'A pre-install hook runs before the other objects exist. Turn its dependencies into hooks with a lower weight, or run it post-install.'
-    : undefined
+  return undefined
 }
 
 export const hookFailed = defineRule({
@@ -37,7 +27,7 @@ export const hookFailed = defineRule({
     listHarmOf(observation, 'failed-hook').map((harm) => ({
       harm,
       assumption: harm.hook.symptoms && findNodeAssumption(harm.hook.symptoms),
-      fix: adviseOnHook(observation, harm.hook),
+      fix: adviseOnHook(harm.hook),
     })),
   fix: 'Correct what keeps the pod of the hook from starting or exiting with code 0, such as its image, command or resource requests.',
 })

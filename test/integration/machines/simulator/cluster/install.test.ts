@@ -120,7 +120,7 @@ describe('hooks', () => {
     expect(() => cluster.apply(APP + hook('a', 'pre-install', '', script))).toThrow(
       expect.objectContaining({
         name: HookFailedError.name,
-        event: 'pre-install',
+        summary: expect.stringMatching(/^the pre-install hook /),
         reason: expect.stringMatching(/^Hook(Failed|Timeout)$/),
       }),
     )
