@@ -94,13 +94,14 @@ export function mayBeDestination({ name, scheme, prefix }: HostMention): boolean
 
 /**
  * Whether a `--host` has the names for a certificate: it lists one host under several names, as in `web,web.shop.svc`,
- * or stands beside kube-webhook-certgen's `--secret-name`.
+ * or stands beside kube-webhook-certgen's `create` and `--secret-name`.
  */
 function listsCertificateNames({ text }: ConfigurationText, all: readonly ConfigurationText[]): boolean {
   const hosts = /^--hosts?=(\S+)$/.exec(text)?.[1]?.split(',')
   if (hosts === undefined) return false
   const hasAlias = hosts.some((host) => hosts.some((other) => other.startsWith(`${host}.`)))
-  return hasAlias || all.some(({ name }) => name === '--secret-name')
+  const createsSecret = all.some((each) => each.text === 'create') && all.some(({ name }) => name === '--secret-name')
+  return hasAlias || createsSecret
 }
 
 /** Whether the form of the word, or the name of its setting, shows that it is an address in the cluster. */
