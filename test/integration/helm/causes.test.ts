@@ -36,8 +36,13 @@ const createPodSpec = (container = {}, spec = {}) => ({
   containers: [{ name: 'c', image: 'busybox', command: ['true'], ...container }],
   ...spec,
 })
-const createJob = (spec: object, annotations = {}) =>
-  createObject('Job', 'task', { apiVersion: 'batch/v1', spec: { backoffLimit: 0, template: { spec } } }, annotations)
+const createJob = (spec: object, annotations = {}, limits = {}) =>
+  createObject(
+    'Job',
+    'task',
+    { apiVersion: 'batch/v1', spec: { backoffLimit: 0, ...limits, template: { spec } } },
+    annotations,
+  )
 const createClaimSpec = (mode = 'ReadWriteOnce') => ({
   accessModes: [mode],
   resources: { requests: { storage: '1Gi' } },
@@ -135,12 +140,33 @@ describe('a hook that runs before an object of its chart', () => {
       SERVICE,
       createHook({ command: ['sh', '-c', 'until nc -z web 80; do sleep 2; done'] }),
     ],
+    [
+      'a Service, after the Job has deleted its restarting pod',
+      SERVICE,
+      createJob(createPodSpec({ command: ['wget', 'http://web'] }, { restartPolicy: 'OnFailure' }), PRE_INSTALL, {
+        backoffLimit: 1,
+      }),
+    ],
+    [
+      "a Service, after the Job's deadline",
+      SERVICE,
+      createJob(
+        createPodSpec(
+          { command: ['sh', '-c', 'until nc -z web 80; do sleep 2; done'] },
+          { terminationGracePeriodSeconds: 1 },
+        ),
+        PRE_INSTALL,
+        { activeDeadlineSeconds: 10 },
+      ),
+    ],
   ] as const)('names %s', ([, object, hook], context) => {
     const cause = `The hook needs ${object.kind}/default/${object.metadata.name}, which its own chart creates only`
     expect(() => booted.fork().apply(toYaml(object, hook), { within: '20s' })).toThrow(cause)
     useHelm(context, 4)
-    const { details = [] } = booted.fork().helm.attempt(`install app ${writeChart(object, hook)} --timeout 20s`)
-    expect(details[0]).toContain(cause)
+    const { details = [] } = booted
+      .fork()
+      .helm.attempt(`install app ${writeChart(object, hook)} --timeout 20s -n shop --create-namespace`)
+    expect(details[0]).toContain(cause.replace('default', 'shop'))
     expect(details.join()).not.toContain('`creates`')
   })
 })
@@ -164,6 +190,18 @@ describe("the hint about kube-proxy's next sync", () => {
       request(cluster)
     })
     expect(report).toMatch(HINT)
+  })
+
+  test('is in the reason of a failure, unless the Service or kube-proxy is down', () => {
+    const cluster = booted.fork()
+    deploy(cluster)
+    const stopped = cluster.fork()
+    expect(cluster.request('http://web').failure?.reason).toMatch(HINT)
+    stopped.faults.stop('kube-proxy/node-1')
+    cluster.kubectl('scale deployment/web --replicas=0')
+    cluster.run('5s')
+    for (const each of [stopped, cluster])
+      expect(each.request('http://web').failure?.reason).toBe('Service default/web has no ready endpoints')
   })
 
   test.for<[string, boolean, (cluster: Cluster) => void]>([
@@ -224,6 +262,8 @@ test.for([
   [['--host=web,web.default.svc'], false],
   [['create', '--host', 'web.default.svc', '--secret-name=tls'], false],
   [['--host=web.default.svc'], true],
+  [['migrate', '--host=web.default.svc', '--secret-name=login'], true],
+  [['create', '--host=web.default.svc'], true],
   [['--host=web,web2.default.svc'], true],
   [['--url=http://web', '--secret-name=tls'], true],
 ] as const)('a hook with %j has an undeclared dependency: %s', ([args, isWarned]) => {

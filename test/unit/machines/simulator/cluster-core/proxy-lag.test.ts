@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { lacksProxyRule } from '#inspection/explanations/proxy-lag'
+import { lacksProxyRule } from '#cluster-core/diagnosis/proxy-lag'
 import type { RequestFailure } from '#node/workload/network/types'
 import { describeMissingEndpoints } from '#protocol/network'
 import type { Service } from '#protocol/objects'

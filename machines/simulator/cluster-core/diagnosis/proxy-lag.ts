@@ -1,0 +1,23 @@
+/** Recognizes a request that has failed because the rules of a node were behind the API. */
+import { formatObjectId } from '#api/assumptions/assumption'
+import type { RequestFailure } from '#node/workload/network/types'
+import type { Service } from '#protocol/objects'
+import type { DiagnosisReader } from './blocker.ts'
+import { diagnoseService } from './workloads.ts'
+
+export const PROXY_LAG_HINT = "the request preceded kube-proxy's next sync, as it can after any wait"
+
+/** Whether the request has found no endpoint of the Service, or not even its address, in the rules of a node. */
+export function lacksProxyRule(failure: RequestFailure, { metadata, spec }: Service): boolean {
+  const { hop, reason } = failure.dependency ?? failure
+  if (hop !== 'service' || failure.faultId !== undefined) return false
+  if (reason.endsWith(`has no rule for the Service IP ${spec.clusterIP}`)) return true
+  return failure.object === formatObjectId('Service', metadata) && reason.endsWith('has no ready endpoints')
+}
+
+/** Finds the Service for which the request has found no rule, if nothing is wrong with that Service in the API. */
+export function findUnsyncedService(reader: DiagnosisReader, failure: RequestFailure): Service | undefined {
+  const service = reader.list('services').find((each) => lacksProxyRule(failure, each))
+  if (service === undefined) return undefined
+  return diagnoseService(reader, service).every(({ reason }) => reason === 'EndpointsPending') ? service : undefined
+}
