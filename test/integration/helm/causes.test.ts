@@ -159,6 +159,14 @@ describe('a hook that runs before an object of its chart', () => {
         { activeDeadlineSeconds: 10 },
       ),
     ],
+    [
+      'a Service that it looks up',
+      SERVICE,
+      createHook({
+        env: [{ name: 'NS', valueFrom: { fieldRef: { fieldPath: 'metadata.namespace' } } }],
+        command: ['sh', '-c', 'until nslookup web.$NS.svc.cluster.local; do sleep 2; done'],
+      }),
+    ],
   ] as const)('names %s', ([, object, hook], context) => {
     const cause = `The hook needs ${object.kind}/default/${object.metadata.name}, which its own chart creates only`
     expect(() => booted.fork().apply(toYaml(object, hook), { within: '20s' })).toThrow(cause)
