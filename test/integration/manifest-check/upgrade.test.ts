@@ -84,7 +84,7 @@ test.each([
   expect(listNew(checkUpgrade(createInput('true'), createInput('echo')))).toEqual(findings)
 })
 
-test.runIf(IS_SOAK)('the advice for a hook that lacks a ConfigMap depends on whether the input has it', () => {
+test('the advice for a hook that lacks a ConfigMap depends on whether the input has it', () => {
   const containers = [{ name: 'c', image: 'busybox', envFrom: [{ configMapRef: { name: 'web' } }] }]
   const createHook = (event: string) => ({
     ...hook(event, ''),

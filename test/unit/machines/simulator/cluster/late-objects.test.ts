@@ -49,5 +49,21 @@ test.each([
   [create('Service', { name: 'db' }), create('Service'), undefined],
   [create('Service'), undefined, undefined],
 ])('finds the unmet need %#', (object, live, expected) => {
-  expect(describeUnmetNeed(HOOK, ['db'], object, () => live)).toBe(expected)
+  expect(describeUnmetNeed(HOOK, ['cache', 'db'], object, () => live)).toBe(expected)
+})
+
+test('a key that is only a subPath is not needed, because the kubelet mounts a directory in its place', () => {
+  const volumes = [{ name: 'v', secret: { secretName: 'a' } }]
+  const containers = [{ volumeMounts: [{ name: 'v', mountPath: '/url', subPath: 'url' }] }]
+  const hook = create('Pod', {}, { spec: { volumes, containers } })
+  expect(describeUnmetNeed(hook, [], WITH_KEY, () => undefined)).toBe('Secret/shop/a')
+  expect(describeUnmetNeed(hook, [], WITH_KEY, () => create('Secret'))).toBeUndefined()
+})
+
+test.each([
+  ['Secret', 'secrets', 'Make that a pre-install hook with a lower weight, or run this hook post-install'],
+  ['Service', 'services', 'Run this hook post-install'],
+])('advises on a late %s', (kind, resource, advice) => {
+  const hook = { resource: 'pods', object: create('Pod', annotate('pre-install', 0)) }
+  expect(describeLaterOrder(hook, 'pre-install', { resource, object: create(kind) })?.split('. ')[1]).toBe(advice)
 })
