@@ -13,7 +13,7 @@ export function listGuides(root: string): string[] {
   const pages = ['docs/guides', 'docs/reference']
     .flatMap((folder) => readdirSync(join(root, folder)).map((name) => `${folder}/${name}`))
     .filter((path) => path.endsWith('.md') && !GENERATED_PAGES.includes(path))
-  return ['README.md', 'docs/cheat-sheet.md', 'docs/internals/one-decision.md', ...pages]
+  return ['README.md', 'docs/cheat-sheet.md', ...pages]
 }
 
 const listCodeBlocks = (page: string): { language: string; code: string }[] =>

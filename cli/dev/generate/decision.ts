@@ -1,5 +1,5 @@
 /**
- * Generates the figures and tables of docs/internals/one-decision.md by running the scheduler on docs/examples/decision. Run `npx
+ * Generates the figures and tables of docs/reference/scheduling.md by running the scheduler on docs/examples/decision. Run `npx
  * tsx cli/dev/generate/decision.ts`; a test checks that the output is up to date.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -10,7 +10,7 @@ import type { NodeFitExplanation, SchedulingExplanation } from '#control-plane/k
 import { explainSchedulingFromFiles } from '../../commands/schedule.ts'
 
 const EXAMPLE_FOLDER = 'docs/examples/decision'
-const PAGE_PATH = 'docs/internals/one-decision.md'
+const PAGE_PATH = 'docs/reference/scheduling.md'
 
 /** Returns the path and content of each figure and of the updated page. */
 export function renderSchedulingGuideFiles(): [name: string, text: string][] {
