@@ -1,8 +1,7 @@
 /**
  * Answers DNS queries from cached Services and EndpointSlices.
  *
- * Models CoreDNS with kubeadm's Corefile: it is not ready until its caches have synced, and keeps answering for the 5 s
- * `lameduck` period after SIGTERM.
+ * Models CoreDNS with kubeadm's Corefile: it is not ready until its caches have synced.
  */
 
 import { setup } from 'xstate'
@@ -67,7 +66,6 @@ function spawnReflectors({ host, apiserver }: CorednsContext, _: unknown, { self
 
 export const corednsMachine = setup({
   types: { context: {} as CorednsContext, events: {} as Events, input: {} as CorednsInput },
-  delays: { lameduck: 5_000 },
   guards: { 'all caches synced': when(({ filled }) => filled.length === RESOURCES.length) },
   actions: {
     'start the reflectors': effect(spawnReflectors),
@@ -93,16 +91,10 @@ export const corednsMachine = setup({
     loading: {
       description: 'Responds with SERVFAIL until the caches have synced, to avoid NXDOMAIN for names that exist.',
       always: { guard: 'all caches synced', target: 'serving' },
-      on: { packet: { actions: 'respond with SERVFAIL' }, 'coredns.stop': 'stopped' },
+      on: { packet: { actions: 'respond with SERVFAIL' } },
     },
     serving: {
-      on: { packet: { actions: 'answer the query' }, 'coredns.stop': 'lameDuck' },
-    },
-    lameDuck: {
-      description: 'Shutting down. Keeps answering queries while clients move to another replica.',
       on: { packet: { actions: 'answer the query' } },
-      after: { lameduck: 'stopped' },
     },
-    stopped: { type: 'final' },
   },
 })

@@ -16,15 +16,10 @@ export interface CorednsInput {
   readonly domain: string
 }
 
-/** Requests a graceful shutdown, like SIGTERM. */
-export interface CorednsStopEvent {
-  readonly type: 'coredns.stop'
-}
-
 export interface CorednsProtocol {
   readonly machine: 'coredns'
   readonly input: CorednsInput
-  readonly events: InformerCacheChanged | Packet | CorednsStopEvent
+  readonly events: InformerCacheChanged | Packet
 }
 export const corednsActor = defineActor<CorednsProtocol>('coredns')
 

@@ -121,5 +121,5 @@ export const BUILT_IN_SAMPLE_RUNS: readonly BuiltInSampleRun[] = [
   { machines: /disruption|drain/, options: { nodes: 1 }, run: runDisruptionScenario },
   { machines: /^host|node-(health|range)/, options: { nodes: 1, bootMs: 0 }, run: runSilentNodeScenario },
   { machines: /^cloud/, options: { nodes: 2, cloud: 'aws' }, run: runCloudRepairsScenario },
-  { machines: /felix|bird|coredns/, options: { nodes: 2, cni: 'calico' }, run: runNetworkRestartScenario },
+  { machines: /felix|bird/, options: { nodes: 2, cni: 'calico' }, run: runNetworkRestartScenario },
 ]

@@ -3,7 +3,7 @@ import type { Cluster } from '#cluster/cluster'
 import type { ClusterOptions } from '#cluster-core/options/options'
 import { createCsrCleanerRegistration } from '#control-plane/kube-controller-manager/controllers/certificates/index'
 import { buildClaimSpec, buildObject, buildPod, buildService } from '../manifests.ts'
-import { callActor, editStoredObject } from './requests.ts'
+import { editStoredObject } from './requests.ts'
 
 const buildPodWithVolume = (name: string, source: object) =>
   buildPod(name, { volumeMounts: [{ name: 'data', mountPath: '/data' }] }, { volumes: [{ name: 'data', ...source }] })
@@ -122,10 +122,9 @@ export function runSystemPodsScenario(cluster: Cluster): void {
   cluster.run('20s')
 }
 
-/** Restarts Calico while the node's packet filter is gone, and shuts CoreDNS down. */
+/** Restarts Calico while the node's packet filter is gone. */
 export function runNetworkRestartScenario(cluster: Cluster): void {
   cluster.faults.crash('netfilter/node-1')
   cluster.faults.inject({ kind: 'restart', process: 'calico-node/node-1' })
   cluster.run('5s')
-  callActor(cluster, 'coredns/network', { type: 'coredns.stop' })
 }

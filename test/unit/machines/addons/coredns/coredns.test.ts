@@ -112,14 +112,6 @@ test('responds with SERVFAIL until the caches have synced', () => {
       .map(({ machine }) => machine),
   ).toEqual(['reflector', 'reflector'])
   expect(query(start().on(services).on(services), 'web.a.svc.cluster.local').code).toBe('SERVFAIL')
-  expect(start().on({ type: 'coredns.stop' }).done).toBe(true)
-})
-
-test('keeps answering during the lameduck period', () => {
-  const lameDuck = serving().on({ type: 'coredns.stop' })
-  expect(lameDuck.state).toBe('lameDuck')
-  expect(values(lameDuck, 'web.a.svc.cluster.local')).toEqual(['10.96.0.9'])
-  expect(lameDuck.after('lameduck').done).toBe(true)
 })
 
 expectFullCoverage(corednsMachine)
