@@ -1,11 +1,20 @@
 import { createTestModel, getPathsFromEvents, getShortestPaths, getSimplePaths } from '@xstate/graph'
 import { describe, expect, it } from 'vitest'
 import { type AnyStateMachine, setup } from 'xstate'
+import { pathsCommand } from '#cli/commands/paths'
 import { createCluster } from '#cluster/create'
 import { builtInMachines } from '#machines/catalogue'
-import { leaderElectorMachine } from '#machines/machines'
-import { createMachineModel, type MachineModel, type ModelPath, type SampleRun } from '#machines/testing'
+import { leaderElectorMachine, podLifecycleMachine } from '#machines/machines'
+import {
+  createCoverageRecorder,
+  createMachineModel,
+  type MachineModel,
+  type ModelPath,
+  runModel,
+  type SampleRun,
+} from '#machines/testing'
 import { assertBuiltInModel } from '#test/support/built-in-model'
+import { runCliCommand } from '#test/support/cli'
 import { sampleRows } from '#test/support/soak'
 
 const models = new Map<string, MachineModel<AnyStateMachine>>()
@@ -76,6 +85,51 @@ describe('models of built-in machines', { timeout: 120_000 }, () => {
       getPathsFromEvents(extended.logic, [respond(404), respond(code)], extended.options)[0]?.state.matches('leading')
     expect([leads(418), leads(201)]).toEqual([false, true])
     expect(() => createMachineModel(getMachine('leader-elector'), { paths: [[{ type: 'x' }]] })).toThrow('ignores it')
+  })
+
+  it.each(['leader-elector', 'kubelet'])('%s asks for the options if a traversal lacks them', (id) => {
+    const { logic, options } = getModel(id)
+    JSON.stringify(getShortestPaths(logic, options)[0]?.state)
+    for (const traverse of [getShortestPaths, getSimplePaths, () => createTestModel(logic).getShortestPaths()])
+      expect(() => traverse(logic)).toThrow('as in getShortestPaths(model.logic, model.options)')
+  })
+
+  it('refuses a path that was read from JSON, but takes one whose events were edited', () => {
+    const { getPathTo, replay, getCoverage } = getModel('leader-elector')
+    const path = getPathTo('leading') as ModelPath
+    const parsed = JSON.parse(JSON.stringify(path))
+    expect(() => replay(parsed)).toThrow('do not survive JSON')
+    expect(() => getCoverage([parsed])).toThrow('do not survive JSON')
+    const steps = path.steps.map(({ event }) => ({ event: { ...event, code: 500 } }))
+    expect(replay({ steps }).matches('leading')).toBe(false)
+  })
+
+  it('a model-based test refuses a list of recorded paths', async () => {
+    const machine = getMachine('leader-elector')
+    const test = {
+      machine,
+      setup: () => ({}),
+      events: { 'api.response': () => undefined },
+      states: { '*': () => true },
+    }
+    const paths = [getModel('leader-elector').getPathTo('leading') as ModelPath]
+    await expect(async () => runModel({ ...test, paths })).rejects.toThrow('cannot have recorded events')
+  })
+
+  it('prints the status codes of recorded responses', async () => {
+    const { out } = await runCliCommand(pathsCommand(), 'leader-elector')
+    expect(out).toContain('api.response (code 404)')
+  })
+
+  it('has a coverage for each built-in machine, even an unused one, but none for a lifecycle', () => {
+    const cluster = createCluster({ nodes: 0 })
+    const measure = (machine: AnyStateMachine) => {
+      const recorder = createCoverageRecorder(machine)
+      recorder.observe(cluster)
+      return recorder.coverage
+    }
+    for (const machine of builtInMachines) expect(measure(machine).transitions.reached).toBe(0)
+    expect(() => measure(podLifecycleMachine)).toThrow('use observeLifecycle')
   })
 
   it('takes hand-written events without a cast', () => {

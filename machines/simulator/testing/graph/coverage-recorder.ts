@@ -19,7 +19,7 @@ export interface CoverageRecorder {
   /**
    * What has been reached so far. `overlay` is the option of `drawStatechart` that highlights it.
    *
-   * @throws {UsageError} When nothing has been observed.
+   * @throws {UsageError} When nothing has been observed that can run the machine.
    */
   readonly coverage: ModelCoverage & { readonly overlay: StatechartOverlay }
 }
@@ -43,6 +43,7 @@ export function createCoverageRecorder(machine: AnyStateMachine): CoverageRecord
   const reached = new Set<object>()
   const variants = new Set<AnyStateMachine>()
   let hasObserved = false
+  let isRegistered = false
 
   function add(variant: AnyStateMachine, definitions: Iterable<object>): void {
     variants.add(variant)
@@ -51,9 +52,11 @@ export function createCoverageRecorder(machine: AnyStateMachine): CoverageRecord
 
   return {
     observe(source) {
-      if (source?.system === undefined) throw new UsageError('observe takes a cluster or a simulation')
+      if (source?.system === undefined)
+        throw new UsageError('observe takes a cluster or a simulation; a scenario gets one as ({ cluster })')
       const { internals, observers } = source.system
       hasObserved = true
+      isRegistered ||= internals.logics.has(machine.id)
       for (const { incarnation, snapshot } of internals.actors.values()) {
         const variant = incarnation.logic.machine
         if (variant.id === machine.id) add(variant, getActiveStates(snapshot).nodes)
@@ -70,6 +73,10 @@ export function createCoverageRecorder(machine: AnyStateMachine): CoverageRecord
       if (!hasObserved)
         throw new UsageError(
           `the coverage of ${machine.id} is unknown, because no cluster was observed. Call observe(cluster) in each test, and read the coverage after the tests have run, for example in afterAll.`,
+        )
+      if (!isRegistered && variants.size === 0)
+        throw new UsageError(
+          `the coverage of ${machine.id} is unknown, because nothing that was observed runs that machine. For the lifecycle of an object, use observeLifecycle; a model's coverage is in its verdict; a real cluster runs no machines.`,
         )
       const coverage = measureVariants(machine, [...variants], reached)
       return { ...coverage, overlay: toCoverageOverlay(machine, coverage) }

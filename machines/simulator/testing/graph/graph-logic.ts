@@ -29,7 +29,10 @@ interface Vertex {
 export function createGraphLogic(machine: AnyStateMachine, graph: ModelGraph) {
   const [root] = [...graph.keys()] as [ModelNode]
   const isRecorded = root.stimulus.delivery !== undefined
-  const { snapshots, vertices, eventKeys, getEventKey } = indexGraph(graph, isRecorded)
+  let lastStringified: ModelNode | undefined
+  const { snapshots, vertices, eventKeys, getEventKey } = indexGraph(graph, isRecorded, (node) => {
+    lastStringified = node
+  })
   const allEdges = [...vertices.values()].flatMap(({ edges }) => [...edges.values()])
   const knownEvents = new Set(allEdges.map(({ key }) => key))
   const isHandWritten = (event: EventObject): boolean => isRecorded && !eventKeys.has(event)
@@ -48,16 +51,20 @@ export function createGraphLogic(machine: AnyStateMachine, graph: ModelGraph) {
     root: hideTimersAndActors(machine.root),
     getInitialSnapshot() {
       current = undefined
+      lastStringified = undefined
       return snapshots.get(root)
     },
     transition(snapshot: AnyMachineSnapshot | undefined, event: EventObject) {
       if (snapshot === undefined) return undefined
       const vertex = getVertex(snapshot)
+      const lacksOptions = isHandWritten(event) && current !== vertex
+      // Only `getPathsFromEvents` can do without the options. It is the one function that stringifies whole snapshots.
+      if (lacksOptions && lastStringified !== vertex.node) rejectMissingOptions(machine)
       lastTried = event
       const edge = isHandWritten(event) ? findHandWrittenEdge(vertex, event) : vertex.edges.get(getEventKey(event))
       if (edge !== undefined) return snapshots.get(edge.target)
       // `TestModel.getPathsFromEvents` ignores the traversal options. Returning undefined makes it reject the step.
-      if (isHandWritten(event) && current !== vertex) return undefined
+      if (lacksOptions) return undefined
       if (Object.keys(event).length === 1 || knownEvents.has(getEventKey(event))) return snapshot
       if (isRecorded && allEdges.some((other) => hasFields(other.event, event))) return snapshot
       throw new UsageError(
@@ -89,7 +96,13 @@ export function createGraphLogic(machine: AnyStateMachine, graph: ModelGraph) {
   return { logic: isRecorded ? hideKey(logic, '__xstatenode') : logic, options, root, findNode }
 }
 
-function indexGraph(graph: ModelGraph, isRecorded: boolean) {
+function rejectMissingOptions({ id }: AnyStateMachine): never {
+  throw new UsageError(
+    `${id}: the recorded events are in model.options. Pass them too, as in getShortestPaths(model.logic, model.options).`,
+  )
+}
+
+function indexGraph(graph: ModelGraph, isRecorded: boolean, onStringify: (node: ModelNode) => void) {
   const snapshots = new Map<ModelNode, AnyMachineSnapshot>()
   const vertices = new Map<AnyMachineSnapshot, Vertex>()
   // Recorded payloads can contain whole caches, so they are numbered instead of serialized.
@@ -105,9 +118,14 @@ function indexGraph(graph: ModelGraph, isRecorded: boolean) {
     // Nodes that differ only in pending timers can share a snapshot, so each gets a copy.
     const copy = { ...node.snapshot }
     if (outgoing.some(({ step }) => step.parent === undefined)) copy._nodes = [...copy._nodes, createStartState()]
-    const snapshot = isRecorded ? withTestName(copy, formatTestName(node, vertices.size)) : copy
+    const number = vertices.size
+    const getName = (): string => {
+      onStringify(node)
+      return formatTestName(node, number)
+    }
+    const snapshot = isRecorded ? withTestName(copy, getName) : copy
     snapshots.set(node, snapshot)
-    const key = `${formatStateValue(snapshot.value)} #${vertices.size}`
+    const key = `${formatStateValue(snapshot.value)} #${number}`
     vertices.set(snapshot, { key, node, edges: new Map(edges.map((edge) => [edge.key, edge])) })
   }
   return { snapshots, vertices, eventKeys, getEventKey }
@@ -147,11 +165,11 @@ function formatTestName(node: ModelNode, number: number): string {
 }
 
 /**
- * Makes `createTestModel`, which has no option for names, use `name` for a path. If the last snapshot has no `machine`
+ * Makes `createTestModel`, which has no option for names, use `getName` for a path. If the last snapshot has no `machine`
  * property, `createTestModel` uses the snapshot's JSON as the name, so this hides that property and overrides `toJSON`.
  */
-const withTestName = (snapshot: AnyMachineSnapshot, name: string): AnyMachineSnapshot =>
-  hideKey({ ...snapshot, toJSON: () => name }, 'machine')
+const withTestName = (snapshot: AnyMachineSnapshot, getName: () => string): AnyMachineSnapshot =>
+  hideKey({ ...snapshot, toJSON: getName }, 'machine')
 
 /** Hides a property from the `in` operator. It can still be read. */
 const hideKey = <T extends object>(object: T, hidden: string): T =>

@@ -11,10 +11,12 @@ import {
 } from 'xstate'
 import { assertKnownImplementations } from '#cluster/machine-variant'
 import { machineCatalog } from '#machines/catalogue'
+import type { EventDeliveryMetadata } from '#runtime/contract'
 import { formatStatePath, listStateNodes } from '#runtime/coverage'
 import { getErrorMessage } from '#runtime/error-message'
 import { explainMachineCaption } from '#runtime/inspect/captions'
 import { UsageError } from '#runtime/options/usage-error'
+import { SortedMap } from '#runtime/sorted-map'
 import { ACTOR_START_EVENT } from '#runtime/trace'
 import { isMachine } from '#runtime/xstate/actor-kind'
 import { type ModelCoverage, measureCoverage } from './coverage.ts'
@@ -89,7 +91,8 @@ export interface MachineModel<M extends AnyStateMachine> {
   /**
    * Runs a path on the unmodified machine, or on a variant of it, and returns the last snapshot.
    *
-   * @throws {UsageError} When the variant replaces a guard, action or delay that the built-in machine does not have.
+   * @throws {UsageError} When the variant replaces a guard, action or delay that the built-in machine does not have,
+   * or a path of recorded events was read from JSON.
    */
   replay(path: ModelPath, machine?: M): SnapshotFrom<M>
   /** Returns the states and transitions that the paths cover. */
@@ -282,6 +285,15 @@ function toPath(end: ModelNode): ModelPath {
   return { steps: [{ type: INIT_EVENT }, ...events].map((event) => ({ event })) }
 }
 
+/** JSON loses the caches and disks in recorded events. Every delivery shows that, because its `disk` is lost too. */
+function assertNotSerialized({ id }: AnyStateMachine, delivery: EventDeliveryMetadata): void {
+  const isIntact = delivery.disk === undefined ? 'disk' in delivery : delivery.disk instanceof SortedMap
+  if (!isIntact)
+    throw new UsageError(
+      `${id}: the events of this path are incomplete, because recorded events do not survive JSON. Generate the path again, for example with model.getPathTo(state).`,
+    )
+}
+
 function replayPath(
   machine: AnyStateMachine,
   root: ModelNode,
@@ -300,6 +312,7 @@ function replayPath(
       // A hand-written event may be partial. Its node has the complete recorded event.
       const isPartial = node?.stimulus.delivery !== undefined && !('$delivery' in step.event)
       const { $delivery: delivery, ...event } = isPartial ? toModelEvent(node.stimulus) : (step.event as ModelEvent)
+      if (delivery !== undefined) assertNotSerialized(machine, delivery)
       const isStart = delivery !== undefined && event.type === ACTOR_START_EVENT
       nodes.push(stepMachine(machine, isStart ? undefined : nodes.at(-1), { event, delivery }))
     } else if (node !== undefined) {

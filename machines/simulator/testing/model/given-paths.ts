@@ -30,6 +30,9 @@ export function followGivenPaths(
   allowsUnhandled = false,
 ): PathSource {
   const stepLists = given.map(listSteps)
+  // Such events would be sent without the input, the time and the sender that their guards read.
+  if (stepLists.flat().some(({ event }) => '$delivery' in event))
+    reject('paths: a list cannot have recorded events. Run such a path with model.replay(path).')
   const firstState = stepLists.find(([first]) => first?.state !== undefined)?.[0]?.state
   const model = new LazyModel(settings, findStartNode(settings, input, firstState))
   const getKey = createEventKeys()

@@ -79,3 +79,18 @@ test.each([
   const strict = await paths(machine, ...flags, '--strict', '--json')
   expect([strict.code, JSON.parse(strict.out).complete]).toEqual([code, flags.length === 0])
 })
+
+test.each([
+  ['--max-states=1', 'cannot rule out unreachable states and dead ends,'],
+  ['--max-states=2', 'cannot rule out dead ends,'],
+])('--strict with %s %s', async (limit, message) => {
+  const machine = join(directory, 'toggle.cjs')
+  writeFileSync(
+    machine,
+    `const { assign, createMachine } = require(${XSTATE})
+    exports.machine = createMachine({
+      initial: 'off', context: { n: 0 }, states: { off: { on: { go: 'on' } }, on: { on: { go: ${COUNT} } } },
+    })`,
+  )
+  expect((await paths(machine, limit, '--strict')).err).toContain(message)
+})

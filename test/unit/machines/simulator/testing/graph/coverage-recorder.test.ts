@@ -59,7 +59,7 @@ test('the states of another machine do not count, even if they have the same nam
   })
   const recorder = createCoverageRecorder(door)
   recorder.observe(unlock(gate, recorder))
-  expect(recorder.coverage.states.reached).toBe(0)
+  expect(() => recorder.coverage).toThrow('nothing that was observed runs that machine')
 })
 
 test('mistakes are usage errors', () => {

@@ -73,3 +73,10 @@ test.each([
 ])('names the limit %o', (options, reason) => {
   expect(explain({ on: { go: 'next' } }, { others: { next: { on: { go: 'goal' } } }, options })['goal']).toBe(reason)
 })
+
+test('names several limits in alphabetical order', () => {
+  const options = { maxStates: 1, filterEvents: (_: unknown, { type }: { type: string }) => type === 'go' }
+  expect(explain({ on: { go: 'goal', other: 'goal' } }, { options })['goal']).toContain(
+    'by filterEvents and maxStates.',
+  )
+})
