@@ -114,6 +114,7 @@ describe('models of built-in machines', { timeout: 120_000 }, () => {
     }
     const paths = [getModel('leader-elector').getPathTo('leading') as ModelPath]
     await expect(async () => runModel({ ...test, paths })).rejects.toThrow('cannot have recorded events')
+    await expect(async () => runModel(test)).rejects.toThrow('use createMachineModel')
   })
 
   it('prints the status codes of recorded responses', async () => {

@@ -1,6 +1,7 @@
 /** Validates a model test and generates its paths. */
 import type { AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate'
 import { isWarningOn, parseWarningId, type WarningId } from '#cluster/options/warnings'
+import { builtInMachines } from '#machines/catalogue'
 import { formatStatePath, listStateNodes, listTransitions } from '#runtime/coverage'
 import { explainMachineCaption } from '#runtime/inspect/captions'
 import { UsageError } from '#runtime/options/usage-error'
@@ -153,10 +154,15 @@ function createFiniteModel(
   options: MachineModelOptions<AnyStateMachine>,
   reject: ThrowIfProblem,
 ) {
+  const isBounded = maxDepth !== undefined || maxStates !== undefined
+  if (!isBounded && builtInMachines.some(({ config }) => config === machine.config))
+    reject(
+      'this machine is a part of Kubernetes, whose events come from the other components. To generate and replay its paths, use createMachineModel. To test it in a cluster, write a model of what a user does; see docs/guides/built-in-machines.md',
+    )
   const model = createMachineModel(machine, limit === undefined ? options : { maxStates: limit, ...options })
   for (const { event, message } of model.errors)
     reject(describeException(event, message, 'a list of samples for it to the "payloads" option'))
-  if (!model.complete && maxDepth === undefined && maxStates === undefined)
+  if (!model.complete && !isBounded)
     reject(
       "the model has too many snapshots; leave the context that does not matter out of traversal.serializeState, limit the context with guards, set traversal.maxDepth, or use paths: 'random'",
     )
