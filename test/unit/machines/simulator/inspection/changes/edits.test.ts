@@ -189,3 +189,25 @@ test.each([
   const { predicate } = describeWrite(create('Cache', { apiVersion }), create('Cache', { apiVersion, status }))
   expect(predicate).toBe(expected.replace('X', '{object}'))
 })
+
+test('neither a list nor a value outside spec and status is shown', () => {
+  const after = create('Cache', { spec: { args: ['x'] }, backup: { spec: { a: 'x' } } })
+  expect(describeWrite(custom({}), after).label).toBe('add spec.args, add backup.spec.a')
+})
+
+test('a label shows as many parts as fit', () => {
+  expect(joinLabels(['a', 'b', 'x'.repeat(64)])).toBe('a, b and 1 more')
+})
+
+test("a Secret's annotations are redacted, but not its labels or the removal of a key", () => {
+  const secret = (a: string, data: object) =>
+    create('Secret', { metadata: { labels: { a }, annotations: { a } }, data })
+  const paths = listRedactedFields(secret('1', { a: '1' }), secret('2', {}), new SecretRedactor())
+  expect(paths).toEqual(['metadata.annotations.a'])
+})
+
+test('the removal of a template is no rollback', () => {
+  const history = new TemplateHistory()
+  history.addUpdate(create('Cache', {}), custom({ template: {} }))
+  expect(history.addUpdate(custom({ template: {} }), create('Cache', {}))).toBe(false)
+})
