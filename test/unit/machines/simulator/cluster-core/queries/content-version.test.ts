@@ -15,6 +15,7 @@ const base = write(first, 'pods')
 
 test.each([
   ['nothing', at(base), true],
+  ['a new store without a write', at({ ...base }), true],
   ['heartbeats', at(write(write(base, 'leases'), 'events', 'masterleases')), true],
   ['a write before a heartbeat', at(write(write(base, 'pods'), 'leases')), false],
   ['a write after a heartbeat', at(write(write(base, 'leases'), 'pods')), false],
