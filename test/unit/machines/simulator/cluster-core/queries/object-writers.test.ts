@@ -53,6 +53,15 @@ test('a write is expected of the workloads that can start without a missing Secr
   expect(listWriters(generated, createGate())).toEqual([[{ ...JOB, hasGeneratedName: true }]])
 })
 
+test('objects of other kinds and a workload without a spec change nothing', () => {
+  const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'certs' } }
+  const configMap = { ...SECRET.object, kind: 'ConfigMap' }
+  const job = createWriterJob({ ...WRITER, envFrom: [{ configMapRef: { name: 'tls' } }] })
+  const empty = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'empty' } }
+  expect(listWriters(account, configMap, job, empty, createGate())).toEqual([[JOB]])
+  expect(listWriters(account, job, createWorkload('web'))).toMatchObject([[{ id: 'Deployment/default/web' }]])
+})
+
 test('a pod acts as a writer if it has its name and a token of its ServiceAccount', () => {
   const writer = { ...JOB, id: 'Pod/default/certs' }
   const volumes = [
@@ -103,7 +112,7 @@ test.each([
   ['variable', 'https://tls/ready', false],
   ['variable', 'http://web/tls', false],
   ['variable', 'tls:5432', false],
-  ['image', 'acme/tls:1', false],
+  ['image', 'acme/tls:v1', false],
 ] as const)('the %s %j gives the name: %s', (kind, value, expected) => {
   expect(isGivenName([{ kind, value }], [CREATE_RULE], SECRET)).toBe(expected)
 })
@@ -145,6 +154,8 @@ test.each([
 test.each([
   [{}, true],
   [{ feature: 'shell-syntax' }, true],
+  [{ feature: 'shell-limit' }, true],
+  [{ feature: 'network-client' }, true],
   [{ feature: 'image-file' }, true],
   [{ feature: 'image-user' }, false],
   [{ detail: 'chown' }, false],
