@@ -16,7 +16,7 @@ const STATUS_COLUMN = 2
 const FAILURE = /Err|BackOff|OOMKilled|Evicted|Invalid/
 const STATUS_NAME = /^[A-Z][\w:/]*$/
 
-const omitRemark = (label = ''): string => label.replace(/ \([a-z ]+\)$/, '')
+const omitRemark = (label = ''): string => label.replace(/ \([\w: ]+\)$/, '')
 
 export const checkPodStates: PictureRule = (cluster) => {
   const statuses = new Map<number, string>()

@@ -6,6 +6,7 @@ import { countReplicas, getContainerStatuses } from '#cluster-core/queries/workl
 import type {
   ApiObject,
   CronJob,
+  core,
   DaemonSet,
   Deployment,
   Job,
@@ -92,35 +93,70 @@ function formatCondition({ type, status }: Condition): string {
   return status === 'False' ? `Not${type}` : `${type}Unknown`
 }
 
+/** The kubelet's reasons for not creating a container, other than a failed pull. */
+const CREATION_ERRORS = ['InvalidImageName', 'ErrImageNeverPull', 'CreateContainerConfigError', 'CreateContainerError']
+
+/** The groups and phases whose names kubectl can also print for a pod outside them. */
+const AMBIGUOUS_STATUSES = new Set([
+  ...CREATION_ERRORS,
+  'ContainerCreating',
+  'CrashLoopBackOff',
+  'ErrImagePull',
+  'ImagePullBackOff',
+  'Init:CrashLoopBackOff',
+  'Init:Error',
+  'NotReady',
+  'SchedulingGated',
+  'Unknown',
+])
+
 function getPodState(pod: Pod): StateNames {
-  const { status, label } = describePodState(pod)
-  const phase = pod.status?.phase ?? 'Pending'
-  // In a machine, the plain name of a phase stands for all of its states, so no single state may have that name.
-  let name = label
-  if (label === 'Running') name = 'Running (ready)'
-  if (label === 'Pending') name = pod.spec.nodeName ? 'Pending (scheduled)' : 'Pending (unscheduled)'
-  const groups = new Set([...listPodGroups(pod, status, phase), phase])
-  groups.delete(name)
-  return [name, ...groups]
+  const { label } = describePodState(pod)
+  const groups = listPodGroups(pod)
+  if (label === groups[0]) return groups
+  // In a machine, the plain name of a phase or a group stands for all of its states, and for no other.
+  if (label === 'Running') return ['Running (ready)', ...groups]
+  if (label === 'Pending') return [pod.spec.nodeName ? 'Pending (scheduled)' : 'Pending (unscheduled)', ...groups]
+  if (!AMBIGUOUS_STATUSES.has(label)) return [label, ...groups]
+  const phase = groups.at(-1)
+  const remark = phase === 'Pending' ? groups[0] : `phase ${phase}`
+  return [`${label} (${remark})`, ...groups]
 }
 
-/** Lists the names between a pod's status and its phase that a machine may use, most specific first. */
-function listPodGroups(pod: Pod, status: string, phase: string): string[] {
-  if (phase !== 'Pending' && phase !== 'Running') return []
-  if (pod.metadata.deletionTimestamp) return ['Terminating']
+/** Lists the names besides its STATUS that a machine may use for a pod, from the most specific to the phase. */
+function listPodGroups(pod: Pod): StateNames {
+  const phase = pod.status?.phase ?? 'Pending'
+  if (phase !== 'Pending' && phase !== 'Running') return [phase]
+  if (pod.metadata.deletionTimestamp) return ['Terminating', phase]
+  const containers = getContainerStatuses(pod)
   if (phase === 'Running') {
-    if (hasTrueCondition(pod, 'Ready')) return ['Ready']
-    return [status.endsWith('CrashLoopBackOff') ? 'CrashLoopBackOff' : 'NotReady']
+    if (hasTrueCondition(pod, 'Ready')) return ['Ready', phase]
+    return [isWaitingFor(containers, 'CrashLoopBackOff') ? 'CrashLoopBackOff' : 'NotReady', phase]
   }
   if (!pod.spec.nodeName) {
     const { reason } = getObjectCondition(pod, 'PodScheduled') ?? {}
-    return [reason === 'Unschedulable' || reason === 'SchedulingGated' ? reason : 'Created', 'Unscheduled']
+    return [reason === 'Unschedulable' || reason === 'SchedulingGated' ? reason : 'Created', 'Unscheduled', phase]
   }
-  if (getContainerStatuses(pod).length === 0) return ['Scheduled', 'Starting']
+  if (containers.length === 0) return ['Scheduled', 'Starting', phase]
+  return [...listStartingGroups(pod), 'Starting', phase]
+}
+
+const isWaitingFor = (containers: readonly core.ContainerStatus[], reason: string): boolean =>
+  containers.some(({ state }) => state?.waiting?.reason === reason)
+
+function listStartingGroups(pod: Pod): StateNames {
+  const containers = getContainerStatuses(pod)
   // These two alternate, so a machine may have one state for both.
-  if (/(ErrImagePull|ImagePullBackOff)$/.test(status)) return ['ImagePullBackOff', 'Starting']
+  if (isWaitingFor(containers, 'ErrImagePull')) return ['ErrImagePull', 'ImagePullBackOff']
+  if (isWaitingFor(containers, 'ImagePullBackOff')) return ['ImagePullBackOff']
   const isInitializing = getObjectCondition(pod, 'Initialized')?.status === 'False'
-  return [isInitializing ? 'Initializing' : 'ContainerCreating', 'Starting']
+  const stage = isInitializing ? 'Initializing' : 'ContainerCreating'
+  const error = CREATION_ERRORS.find((reason) => isWaitingFor(containers, reason))
+  if (error !== undefined) return [error, stage]
+  const initContainers = pod.status?.initContainerStatuses ?? []
+  if (isWaitingFor(initContainers, 'CrashLoopBackOff')) return ['Init:CrashLoopBackOff', stage]
+  if (initContainers.some(({ state }) => state?.terminated?.exitCode)) return ['Init:Error', stage]
+  return [stage]
 }
 
 function getNodeState(node: Node): StateNames {

@@ -83,10 +83,14 @@ test.each([
   [undefined, 'InvalidImageName', 'InvalidImageName ContainerCreating'],
   [undefined, 'ErrImageNeverPull', 'ErrImageNeverPull ContainerCreating'],
   [undefined, 'CreateContainerError', 'CreateContainerError ContainerCreating'],
-  [undefined, 'CrashLoopBackOff', 'CrashLoopBackOff ContainerCreating'],
+  [undefined, 'CrashLoopBackOff', 'CrashLoopBackOff (ContainerCreating) ContainerCreating'],
   ['PodInitializing', 'PodInitializing', 'Init:0/2 Initializing'],
-  ['ErrImagePull', 'PodInitializing', 'Init:ErrImagePull ImagePullBackOff'],
-  ['CreateContainerConfigError', 'PodInitializing', 'Init:CreateContainerConfigError Initializing'],
+  ['ErrImagePull', 'PodInitializing', 'Init:ErrImagePull ErrImagePull ImagePullBackOff'],
+  [
+    'CreateContainerConfigError',
+    'PodInitializing',
+    'Init:CreateContainerConfigError CreateContainerConfigError Initializing',
+  ],
   ['CrashLoopBackOff', 'PodInitializing', 'Init:CrashLoopBackOff Initializing'],
 ])('a pending pod whose init container waits with %s and whose container with %s is %s', (init, main, names) => {
   const status = {
@@ -101,7 +105,7 @@ test.each([
 
 test.each([
   [0, 'Init:1/2 Initializing'],
-  [1, 'Init:ExitCode:1 Initializing'],
+  [1, 'Init:ExitCode:1 Init:Error Initializing'],
 ])('a pending pod whose first init container has exited with %i is %s', (exitCode, names) => {
   const status = {
     conditions: [{ type: 'Initialized', status: 'False' }],
@@ -125,3 +129,31 @@ test.each([
 ])('a pod with %j and %j is %s', (spec, status, names) => {
   expect(nameState('v1', 'Pod', spec, status)).toBe(names)
 })
+
+const waiting = (reason: string) => ({ state: { waiting: { reason } } })
+const exited = (reason: string, exitCode = 1) => ({ state: { terminated: { reason, exitCode } } })
+const crashLooping = waiting('CrashLoopBackOff')
+const ready = { ready: true, state: { running: {} } }
+
+test.each([
+  ['Unknown (phase Running) NotReady', 'Running', [], [exited('Unknown')]],
+  ['ErrImagePull (phase Running) NotReady', 'Running', [], [waiting('ErrImagePull')]],
+  ['ImagePullBackOff (phase Running) NotReady', 'Running', [], [waiting('ImagePullBackOff')]],
+  ['InvalidImageName (phase Running) NotReady', 'Running', [], [waiting('InvalidImageName')]],
+  ['Error CrashLoopBackOff', 'Running', [], [exited('Error'), crashLooping]],
+  ['NotReady (phase Running) CrashLoopBackOff', 'Running', [], [exited('Completed', 0), crashLooping, ready]],
+  ['Init:CrashLoopBackOff (phase Running) CrashLoopBackOff', 'Running', [crashLooping], []],
+  ['Init:Error (phase Failed)', 'Failed', [exited('Error')], []],
+  [
+    'ContainerCreating (ImagePullBackOff) ImagePullBackOff Starting',
+    'Pending',
+    [],
+    [waiting('ContainerCreating'), waiting('ImagePullBackOff')],
+  ],
+])(
+  'the STATUS does not move a pod to another group or phase: %s %s',
+  (names, phase, initContainerStatuses, containerStatuses) => {
+    const status = { phase, initContainerStatuses, containerStatuses }
+    expect(nameState('v1', 'Pod', { nodeName: 'a' }, status)).toBe(`${names} ${phase}`)
+  },
+)
