@@ -5,6 +5,7 @@ import { isContainerRuntimeName } from '#protocol/container-runtimes'
 import { EXTERNAL_SYSTEMS_HOST } from '#protocol/external-system'
 import { type StatechartView, type StatechartViewNode, shorten } from '#runtime/diagrams/statechart/view'
 import { listPodLanes } from './object-lanes.ts'
+import { formatVersionSuffix } from './pod-versions.ts'
 import { applyRunFilter, type RunFilter } from './run-filter.ts'
 import type { ClusterTrace, TracedActor, TraceStep } from './trace.ts'
 
@@ -141,8 +142,9 @@ function listPods(trace: ClusterTrace, filter: RunFilter) {
   const { hasObject } = applyRunFilter(trace, { object: filter.object })
   const { toMs = Infinity } = filter
   return listPodLanes(trace).flatMap(({ label, detail: host, object, isAddon, segments }) => {
-    const exists = segments.some(({ startMs, endMs }) => startMs <= toMs && toMs <= endMs)
-    return exists && host !== undefined && !isAddon && hasObject(object) ? { program: CONTAINER, host, label } : []
+    const state = segments.find(({ startMs, endMs }) => startMs <= toMs && toMs <= endMs)
+    if (state === undefined || host === undefined || isAddon || !hasObject(object)) return []
+    return { program: CONTAINER, host, label: label + formatVersionSuffix(state.version) }
   })
 }
 

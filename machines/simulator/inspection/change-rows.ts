@@ -7,7 +7,7 @@ import type { Change } from './changes/types.ts'
 import { listExternalCallRows } from './external-call-rows.ts'
 import { parseRevision } from './objects.ts'
 import { formatOutage, getPartitionKey, isRecovery } from './outages.ts'
-import { findPodVersion } from './pod-versions.ts'
+import { findPodVersion, formatVersionSuffix } from './pod-versions.ts'
 import type { ClusterTrace, TracedActivity } from './trace.ts'
 
 /** A change, an activity, or a request whose outcome is drawn separately. */
@@ -150,8 +150,7 @@ function findCommonPrefix([first = '', ...others]: readonly string[], separator:
 
 /** For example `Pod web-5d4f-x2v4q` or `Pod web-5d4f-* ×3 (template B)`. The pods of a row have one template. */
 function formatObjectNames(trace: ClusterTrace, changes: readonly SequenceEvent[]): string {
-  const version = changes[0] && findVersion(trace, changes[0])
-  const suffix = version === undefined ? '' : ` (template ${version})`
+  const suffix = formatVersionSuffix(changes[0] && findVersion(trace, changes[0]))
   const names = [...new Set(changes.map(({ objectName }) => objectName.replace(' default/', ' ')))]
   if (names.length === 1) return names.join() + suffix
   return `${findCommonPrefix(names, '-') || findCommonPrefix(names, ' ')}* ×${names.length}${suffix}`

@@ -13,6 +13,7 @@ import { type ClusterTrace, findAtStep, type ObjectRevision } from './trace.ts'
 interface TracedPod {
   readonly key: string
   readonly uid: string | undefined
+  readonly first: ObjectRevision
   readonly step: number
   readonly workloadKey: string
   /** Equal for the pods of one template, and undefined for a pod without a workload. */
@@ -36,7 +37,7 @@ const cache = new WeakMap<ClusterTrace, { readonly stepCount: number; readonly p
 export function findPodVersion(trace: ClusterTrace, key: string, step: number, uid?: string): string | undefined {
   let cached = cache.get(trace)
   if (cached?.stepCount !== trace.steps.length) {
-    cached = { stepCount: trace.steps.length, podsByKey: assignVersions(trace) }
+    cached = { stepCount: trace.steps.length, podsByKey: assignVersions(trace, cached?.podsByKey) }
     cache.set(trace, cached)
   }
   const pods = cached.podsByKey.get(key) ?? []
@@ -44,11 +45,19 @@ export function findPodVersion(trace: ClusterTrace, key: string, step: number, u
   return pod?.version
 }
 
-function assignVersions(trace: ClusterTrace): Map<string, TracedPod[]> {
+/** Returns the text that follows the name of a pod in a picture without badges. */
+export const formatVersionSuffix = (version: string | undefined): string =>
+  version === undefined ? '' : ` (template ${version})`
+
+/** @param known The result for the trace before it grew, which saves looking up the owners of its pods again. */
+function assignVersions(trace: ClusterTrace, known?: Map<string, TracedPod[]>): Map<string, TracedPod[]> {
+  // A pod without a template may have been adopted since.
+  const findKnown = (first: ObjectRevision) =>
+    known?.get(first.key)?.find((pod) => pod.first === first && pod.template !== undefined)
   const pods = [...trace.objects]
     .filter(([key]) => key.startsWith('pods/'))
     .flatMap(([, revisions]) => revisions.filter((revision, i) => beginsPod(revision, revisions[i - 1])))
-    .map((revision) => toTracedPod(trace, revision))
+    .map((revision) => findKnown(revision) ?? toTracedPod(trace, revision))
     .sort((a, b) => a.step - b.step || compareStrings(a.createdAt, b.createdAt))
   const owned = pods.filter(({ template }) => template !== undefined)
   for (const siblings of groupBy(owned, ({ workloadKey }) => workloadKey)) {
@@ -83,6 +92,7 @@ function toTracedPod(trace: ClusterTrace, first: ObjectRevision): TracedPod {
   return {
     key,
     uid,
+    first,
     step: first.step,
     workloadKey,
     template: hasWorkload ? identifyTemplate(pod, controller) : undefined,

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
+import { createArchitectureView } from '#inspection/architecture'
 import { drawTimeline } from '#inspection/draw'
 import { summarizeHosts } from '#inspection/hosts'
 import { recordTrace, TraceRecorder } from '#inspection/recorder'
@@ -60,6 +61,8 @@ test.for([
   const trace = record(manifest, setImage('nginx:1.28', kind), `rollout undo ${kind}/web`)
   expect(listVersions(trace)).toBe('A A B B A A')
   expect(listRowVersions(trace, /^create/)).toBe('B B A A')
+  const architecture = JSON.stringify(createArchitectureView(trace, { toMs: trace.getTimeMs(0) + 29_000 }))
+  expect(architecture.match(/template \w+/g)).toEqual(['template B', 'template B'])
 })
 
 test('a drain after a rollout changes no letter', () => {

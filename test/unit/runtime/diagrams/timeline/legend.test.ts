@@ -43,3 +43,17 @@ test('a deleted pod does not look as if it had completed by itself', () => {
   ])
   expect(renderTimelineSvg(diagram)).toContain('← Terminating › Completed')
 })
+
+test.each([
+  [3, 20, 'A|B|4'],
+  [4, 20, 'A|5'],
+  [3, 44.9, 'A|4'],
+])('a plot of %i pods of A, and one of B from %d ms, has the letters that fit', (count, fromMs, text) => {
+  const samples = [
+    [0, [count, 0]],
+    [fromMs, [count, 1]],
+  ] as const
+  const plot = { label: 'Ready pods', tones: ['healthy', 'healthy'], versions: ['A', 'B'], samples } as const
+  const diagram = { ...createDiagram([]), sections: [{ title: 'Pods', plots: [plot], lanes: [] }] }
+  expect(readText(renderTimelineSvg(diagram))).toContain(`Ready pods|${text}|0`)
+})
