@@ -81,7 +81,7 @@ function runNodeLossLesson(cluster: Cluster): void {
   cluster.run('65s')
   cluster.runUntil(() => cluster.deployment('web').object?.status?.availableReplicas === 3, { within: '10m' })
   cluster.note(
-    'node-2 returns, and its kubelet removes the old pod. Kubernetes does not move pods back, so the node stays empty.',
+    'node-2 returns, and its kubelet removes the evicted pod. Kubernetes does not move pods back, so the node stays empty.',
     { change: 'completed the deletion' },
   )
   cluster.faults.powerOn('node-2')

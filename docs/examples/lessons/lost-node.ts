@@ -19,7 +19,7 @@ export default scenario('a lost node', { nodes: 3 }, ({ cluster, faults, apply, 
   cluster.note('Five minutes later the pod is evicted, and replaced on another node.', { change: 'DisruptionTarget' })
   runUntil(() => cluster.deployment('web').availableReplicas === 3, { within: '6m' })
   run('1s')
-  cluster.note('The old pod stays Terminating, because the kubelet of node-2 cannot confirm that it has ended.')
+  cluster.note('The evicted pod stays Terminating, because the kubelet of node-2 cannot confirm that it has ended.')
   assert.ok(cluster.get('pods').some(({ metadata }) => metadata.deletionTimestamp !== undefined))
   assert.ok(failed > 0)
 })
