@@ -38,6 +38,8 @@ function findRemark(pod: Pod, status: string, severity: PodSeverity): string | u
   if (status === 'Running' && !isReady(pod)) return 'not ready'
   if (status === 'Pending' && isUnschedulable(pod)) return 'unschedulable'
   if (status === 'NotReady' && severity === 'completed') return 'partly completed'
+  // The first container may exit with 0 although the pod was evicted, or another container has failed.
+  if (status === 'Completed' && pod.status?.phase === 'Failed') return 'phase Failed'
   return undefined
 }
 

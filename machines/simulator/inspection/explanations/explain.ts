@@ -92,7 +92,7 @@ function askAbout({ key, revision, topic, objectName, label, phase, condition, i
   if (isFinalPhase(phase)) {
     const pod = key.startsWith('pods/') && revision && (parseRevision(revision) as Pod | undefined)
     return pod
-      ? askAboutPodStatus(objectName, describePodState(pod).status)
+      ? askAboutPodStatus(objectName, describePodState(pod).label)
       : `Why is ${objectName} in the phase ${phase}?`
   }
   if (topic !== 'readiness') return `Why did ${objectName} change (${label})?`

@@ -43,6 +43,7 @@ test.each<[string, string, object[], Record<string, unknown>]>([
   ['Completed', 'failed', [done, failed], never],
   ['Init:Error', 'failed', [done, ready], { ...never, initContainerStatuses: [failed] }],
   ['Init:Error', 'completed', [done], { ...never, initContainerStatuses: [failed] }],
+  ['Completed (phase Failed)', 'failed', [done], { phase: 'Failed', reason: 'Evicted' }],
   ['Evicted', 'failed', [], { phase: 'Failed', reason: 'Evicted' }],
   ['Terminating', 'ending', [ready], { ...readiness('True'), ...deleted }],
   ['Completed', 'completed', [done], { phase: 'Succeeded', ...deleted }],
