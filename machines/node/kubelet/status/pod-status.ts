@@ -109,10 +109,11 @@ function applyKillRequest(
 
 /** A pod never leaves a terminal phase. */
 function preserveTerminalPhase({ pod, old, failure }: PodStatusInputs, phase: ReturnType<typeof computePodPhase>) {
+  // A restarted kubelet has forgotten why it failed a pod, whose containers may all have exited with 0.
+  if (isPodPhaseTerminal(pod.status?.phase)) return pod.status?.phase as 'Failed'
   if (failure !== undefined) return 'Failed'
   if (isPodPhaseTerminal(phase)) return phase
-  if (isPodPhaseTerminal(old.phase)) return old.phase as 'Failed'
-  return isPodPhaseTerminal(pod.status?.phase) ? (pod.status?.phase as 'Failed') : phase
+  return isPodPhaseTerminal(old.phase) ? (old.phase as 'Failed') : phase
 }
 
 function getReasonAndMessage(

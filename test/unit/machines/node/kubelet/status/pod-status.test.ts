@@ -138,3 +138,15 @@ test('a rejected pod has only phase, reason, message and startTime', () => {
     startTime: '1970-01-02T00:00:00Z',
   })
 })
+test.each([
+  ['Failed', 0, 'Failed'],
+  ['Succeeded', 1, 'Succeeded'],
+  ['Running', 0, 'Succeeded'],
+] as const)(
+  'a pod that is %s in the API, and whose container has exited with %i, is %s',
+  (phase, exitCode, expected) => {
+    const pod = { ...createPod(), status: { phase } }
+    const running = createPodRuntimeState(createExitedContainer(exitCode))
+    expect(generateApiPodStatus(createInputs({ pod, running, terminal: true }), START_TIME_MS).phase).toBe(expected)
+  },
+)
