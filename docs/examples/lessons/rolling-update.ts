@@ -8,7 +8,7 @@ export default scenario('a rolling update', { nodes: 3 }, ({ cluster, kubectl, a
   const traffic = cluster.traffic('http://web')
   run('5s')
   cluster.note(
-    'A rolling update with maxSurge=1 and maxUnavailable=0: a pod of template A is deleted only when one of B is Ready.',
+    'A rolling update with maxSurge=1 and maxUnavailable=0: a pod of A is deleted only when one of B is Ready.',
   )
   cluster.note(
     'No request fails, because a preStop delay of 3s also keeps each deleted pod serving until it has left the Service.',
