@@ -34,6 +34,8 @@ test.each<[string, string, object[], Record<string, unknown>]>([
   ['Running (not ready)', 'starting', [running], readiness('False', 5)],
   ['Running (not ready)', 'failed', [running], readiness('False', 6)],
   ['Running (not ready)', 'failed', [{ ...running, restartCount: 1 }], {}],
+  ['Running (not ready)', 'starting', [{ restartCount: 0 }], readiness('False', 6)],
+  ['ContainerCreating', 'starting', [running, waiting('ContainerCreating')], readiness('False', 5)],
   ['OOMKilled', 'failed', [ready, exited('OOMKilled', 137)], {}],
   ['Completed', 'failed', [done], {}],
   ['NotReady', 'failed', [done, ready], {}],
