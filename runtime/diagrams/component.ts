@@ -19,6 +19,8 @@ export interface ComponentBox {
   readonly group?: string | undefined
   /** A further line about its actors, such as `3 running, 1 mounting`. */
   readonly status?: string | undefined
+  /** Whether the status is highlighted, because no step of the flow is. */
+  readonly isStatusLit?: boolean
   readonly isTroubled?: boolean | undefined
   readonly href?: string | undefined
 }
@@ -163,7 +165,7 @@ function renderBox(box: ComponentBox, width: number, spacingPx: number, flow?: B
   const lines = [
     renderNameAndCount(box, textWidthPx),
     renderLines(wrapText(box.purpose, textWidthPx)),
-    renderLines(wrapText(box.status ?? '', textWidthPx), 'muted'),
+    renderLines(wrapText(box.status ?? '', textWidthPx), box.isStatusLit ? 'accent' : 'muted'),
   ]
   const content = stack(flow === undefined ? lines : [...lines, flow], 0, PADDING_PX, spacingPx)
   const height = content.height + 2 * spacingPx

@@ -61,6 +61,7 @@ function createMainBox(props: PictureProps, part: ComponentPart, flow: Statechar
   return {
     ...box,
     status: [box.status, part.count !== 'one' && `Shown: ${shown}`, pass.remark].filter(Boolean).join(' · '),
+    isStatusLit: pass.isOutside,
     flow: pass.layout,
     overlay: pass.overlay,
   }

@@ -69,13 +69,24 @@ function useChart(
   return { chart, isPending: chart?.key !== key }
 }
 
-/** Only the main flow of an actor has a `remark`. */
-function renderChart({ form, layout }: Chart, props: StatechartViewProps): { svg: string; remark?: string } {
+interface RenderedChart {
+  readonly svg: string
+  /** Only the main flow of an actor has a remark. */
+  readonly remark?: string
+  /** Whether the remark is lit, because no step is. */
+  readonly isOutside?: boolean
+}
+
+function renderChart({ form, layout }: Chart, props: StatechartViewProps): RenderedChart {
   const { statechart, overlay, visitedStates = [] } = props
   if (form !== 'flow') return { svg: renderStatechartSvg(layout, { overlay, linkTo: () => '#' }) }
   if (overlay === undefined) return { svg: renderStatechartSvg(layout) }
   const pass = markLatestPass(layout, statechart, visitedStates, listActivePaths(overlay))
-  return { svg: renderStatechartSvg(pass.layout, { overlay: pass.overlay }), remark: pass.remark }
+  return {
+    svg: renderStatechartSvg(pass.layout, { overlay: pass.overlay }),
+    remark: pass.remark,
+    isOutside: pass.isOutside,
+  }
 }
 
 const readTransitions = (arrow: Element): number[] =>
@@ -140,7 +151,7 @@ export function StatechartView(props: StatechartViewProps) {
       </div>
       {showTable && <TransitionTable statechart={statechart} focus={focus} />}
       {/* The line is there before the layout measures the canvas, and while there is nothing to remark. */}
-      {showsFlow && overlay && <p class="flow-remark">{drawn?.remark}</p>}
+      {showsFlow && overlay && <p class={drawn?.isOutside ? 'flow-remark lit' : 'flow-remark'}>{drawn?.remark}</p>}
       <ChartCanvas
         label="Statechart"
         svg={drawn?.svg ?? ''}

@@ -6,6 +6,7 @@ import {
   isWithinState,
   listChildStates,
   listSideStates,
+  type SlideMeta,
   type Statechart,
   type StatechartState,
   type StatechartTransition,
@@ -43,8 +44,8 @@ const getNodeId = ({ path }: StatechartState): string => `state:${path}`
  * Returns the steps and arrows that the `meta.slide` of the focus selects. Returns undefined if it selects none, or
  * if `statechart`, `depth` or `detail` asks for the real states.
  *
- * @throws {DiagramOptionsError} When the meta names a state or an arrow that the machine lacks, has a text that is
- * not a string, leaves no step, gives a state to two steps, or uses as a step a state that is none.
+ * @throws {DiagramOptionsError} When the meta names a state or an arrow that the machine lacks, has a value of the
+ * wrong type, leaves no step, gives a state to two steps, or uses as a step a state that is none.
  */
 export function createSelectedStepsView(
   statechart: Statechart,
@@ -54,7 +55,7 @@ export function createSelectedStepsView(
   const name = [statechart.id, focus.path].filter(Boolean).join(': ')
   const meta = focus.slide ?? {}
   const wantsRealStates = options.statechart || options.depth !== undefined || options.detail
-  if ((meta.states ?? meta.arrows) === undefined || wantsRealStates) return undefined
+  if ((meta.states ?? meta.arrows ?? meta.owns ?? meta.optional) === undefined || wantsRealStates) return undefined
   const inner = statechart.states.filter((state) => state !== focus && isWithinState(state.path, focus.path))
   const resolve = (state: string) => resolveState(inner, state.trim(), `meta.slide of ${name} has no state`)
   for (const [key, text] of [...Object.entries(meta.states ?? {}), ...Object.entries(meta.arrows ?? {})])
@@ -70,10 +71,11 @@ export function createSelectedStepsView(
     if (steps.includes(state)) return state
     throw new DiagramOptionsError(`meta.slide of ${name} uses "${text}" as a step; add it to meta.slide.states`)
   }
-  const optional = [meta.optional ?? []].flat().map(resolveStep)
-  const claims = Object.entries(meta.owns ?? {}).flatMap(([step, owned]) =>
-    [owned].flat().map((state) => ({ state: resolve(state), step: resolveStep(step) })),
-  )
+  const optional = readStateNames(meta.optional ?? [], 'optional', name).map(resolveStep)
+  const claims = listOwnedNames(meta, name).flatMap(([key, owned]) => {
+    const step = resolveStep(key)
+    return owned.map((state) => ({ state: resolve(state), step }))
+  })
   const owners = findOwners(inner, [...steps.map((step) => ({ state: step, step })), ...claims], name)
   const allArrows = findArrows(statechart, steps, owners)
   const selected = Object.entries(meta.arrows ?? {}).flatMap(([chain, label]) => {
@@ -82,9 +84,8 @@ export function createSelectedStepsView(
     if (keys.length > 0 && keys.every((key) => allArrows.has(key))) return keys.map((key) => [key, [label]] as const)
     throw new DiagramOptionsError(`meta.slide of ${name} has the arrow "${chain}", but no transitions join these steps`)
   })
-  const arrows = meta.arrows
-    ? selected
-    : listLabels(findArrows(omitSidePaths(statechart, focus.path, steps).main, steps, owners))
+  const { main } = omitSidePaths(statechart, focus.path, steps)
+  const arrows = meta.arrows ? selected : listLabels(findArrows(main, steps, owners))
   const listTriggers = (key: string) => listMainTriggers(allArrows.get(key) ?? [])
   const starts = findNextSteps(statechart, owners, [focus.path]).slice(0, 1)
   const edges = [
@@ -135,6 +136,23 @@ export function createSelectedStepsView(
       ...listLegendNotes(nodes).map((note) => ({ ...note, text: TRANSIENT_STEPS_NOTE })),
     ],
   }
+}
+
+/** XState does not check the type of `meta`, so a user's list can be anything. */
+function readStateNames(value: unknown, field: string, name: string): string[] {
+  const names = [value].flat()
+  if (names.every((each) => typeof each === 'string')) return names
+  throw new DiagramOptionsError(
+    `meta.slide of ${name} needs a list of states as ${field}, not ${JSON.stringify(value)}`,
+  )
+}
+
+function listOwnedNames({ owns = {} }: SlideMeta, name: string): [step: string, states: string[]][] {
+  if (typeof owns !== 'object' || owns === null || Array.isArray(owns))
+    throw new DiagramOptionsError(
+      `meta.slide of ${name} needs { step: ['state'] } as owns, not ${JSON.stringify(owns)}`,
+    )
+  return Object.entries(owns).map(([step, states]) => [step, readStateNames(states, `owns.${step}`, name)])
 }
 
 /** Gives each state to the step that claims it or its nearest ancestor. Parents come first in `states`. */

@@ -45,7 +45,8 @@ function mark(names: string) {
 test.each([
   ['boot', '', ''],
   ['boot idle', 'boot>idle', ''],
-  ['boot idle hidden check fetch', 'idle>check', ''],
+  ['boot idle hidden check fetch', 'boot>idle idle>check', ''],
+  ['boot idle check send idle check', 'idle>check', ''],
   ['idle check send waiting', 'idle>check check>create create>idle', ''],
   ['check send idle check', 'idle>check', ''],
   ['idle check send idle check delete', 'idle>check check>delete', ''],
@@ -67,6 +68,40 @@ test.each([
   )
   const text = lit.map(({ source, target }) => `${source}>${target}`).join(' ')
   expect([text.replaceAll('state:work.', ''), pass.remark]).toEqual([arrows, remark])
+})
+
+const createFlow = (change: object) =>
+  createSelectedStepsView(
+    describeStatechart(createMachine({ meta: { slide: { ...slide, ...change } }, initial: 'boot', states })),
+  )
+
+test('a skipped step that the pass has already been in does not fork the path', () => {
+  const skipping = createFlow({ optional: ['check'] }) ?? expect.unreachable()
+  const { overlay } = markLatestPass(
+    skipping,
+    { ...statechart, states: [] },
+    ['idle', 'check', 'create.send', 'delete'],
+    [],
+  )
+  expect(overlay.takenTransitions.map((id) => skipping.edges[id]?.target)).toEqual(['state:check', 'state:delete'])
+})
+
+test.each([
+  [{ optional: true }, 'needs a list of states as optional, not true'],
+  [{ optional: { log: true } }, 'needs a list of states as optional'],
+  [{ owns: { idle: ['waiting', undefined] } }, 'needs a list of states as owns.idle'],
+  [{ owns: ['waiting'] }, "needs { step: ['state'] } as owns"],
+  [{ owns: 'waiting' }, "needs { step: ['state'] } as owns"],
+  [{ owns: null }, "needs { step: ['state'] } as owns"],
+  [{ owns: { idel: [] } }, 'has no state "idel"'],
+  [{ states: undefined, arrows: undefined, optional: ['lgo'] }, 'has no state "lgo"'],
+  [{ sidePaths: ['backof'] }, 'has the side path "backof"'],
+])('the mistake %j is refused', (change, message) => {
+  expect(() => createFlow(change)).toThrow(message)
+})
+
+test('an actor is outside the flow only while no step owns its state', () => {
+  expect([mark('check backoff').isOutside, mark('backoff check').isOutside]).toEqual([true, false])
 })
 
 test('only a skipped step is marked as such', () => {
