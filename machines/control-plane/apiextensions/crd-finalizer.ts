@@ -230,6 +230,7 @@ export const definitionDeletionMachine = setup({
         removingFinalizer: 'Remove the finalizer: so that the CRD disappears',
       },
       owns: { deletingResources: ['listingResources', 'selectingNamespace'] },
+      optional: ['deletingResources', 'checkingRemaining'],
       arrows: {
         'idle > markingTerminating': 'a CRD is being deleted',
         'markingTerminating > deletingResources > checkingRemaining': '',

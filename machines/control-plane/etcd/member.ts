@@ -64,9 +64,10 @@ export const etcdMachine = etcdSetup.createMachine({
         candidate: 'Candidate: starts a new term and asks for votes',
         leader: 'Leader: sends heartbeats, commits what a majority stored',
       },
+      optional: ['preCandidate'],
       arrows: {
-        'follower > preCandidate': 'no heartbeat in time',
-        'preCandidate > candidate': 'a majority agrees',
+        'follower > preCandidate': 'no heartbeat in time, or a handover',
+        'preCandidate > candidate': 'a majority agrees, or a handover',
         'candidate > leader': 'a majority votes for it',
         'preCandidate > follower': 'refused, or hears a leader',
         'candidate > follower': 'loses, or hears a leader',

@@ -411,7 +411,11 @@ export const apiRequestMachine = setup({
         buildingObject: ['loading', 'convertingCurrent'],
         validating: ['checkingQuota', 'checkingDisruptionBudget'],
       },
-      arrows: { 'authenticating > authorizing > buildingObject > admitting > validating > committing > done': '' },
+      optional: ['authorizing', 'buildingObject', 'admitting', 'validating', 'committing'],
+      arrows: {
+        'authenticating > authorizing > buildingObject > admitting > validating > committing > done': '',
+        'committing > buildingObject': 'again, with fresh data',
+      },
     },
   },
 })

@@ -242,6 +242,7 @@ export const schedulerMachine = schedulerSetup.createMachine({
           'loop.scheduling.checkingExtenderResult',
         ],
       },
+      optional: ['startingBindingCycle'],
       arrows: {
         'idle > filtering': 'next pod',
         'filtering > scoring': 'several',

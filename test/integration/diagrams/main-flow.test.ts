@@ -93,5 +93,7 @@ test.each([
 })
 
 test('a caption is refused as the focus', async () => {
-  await expect(drawStatechart(deployment, { focus: 'Recreate' })).rejects.toThrow('its state is "recreating"')
+  await expect(drawStatechart(deployment, { focus: 'Recreate' })).rejects.toThrow(
+    'its state is "recreating.scalingDownOld"',
+  )
 })

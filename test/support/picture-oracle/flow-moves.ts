@@ -10,84 +10,22 @@ import { isReachable, type StatechartView, type StatechartViewNode } from '#runt
 
 /** The moves that have no arrow although no request has failed, each with its occasion. The inspector remarks on them. */
 export const UNDRAWN_MOVES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  etcd: { 'follower > candidate': 'Leadership is transferred.' },
-  'api-request': {
-    'authenticating > done': 'The request is rejected.',
-    'authorizing > done': 'The request is rejected.',
-    'buildingObject > done': 'The request is rejected.',
-    'admitting > done': 'The request is rejected.',
-    'validating > done': 'The request is rejected, or changes nothing.',
-    'admitting > buildingObject': 'The object was stale, so the request is built again.',
-    'validating > buildingObject': 'The object was stale, so the request is built again.',
-    'committing > buildingObject': 'The object was stale, so the request is built again.',
-  },
-  'definition-deletion': { 'markingTerminating > removingFinalizer': 'The CRD was never established.' },
-  'attach-detach-operation': { 'requesting > finished': 'The volume is already detached.' },
-  deployment: {
-    'finishing > recreating': 'A rollback scales up an existing ReplicaSet.',
-    'preparing > idle': 'The selector is empty.',
-  },
-  'garbage-attempt': { 'starting > done': 'The object has no owners.' },
-  'horizontal-pod-autoscaler': {
-    'gettingScale > syncingStatus': 'The target has no replicas or no selector.',
-    'idle > syncingStatus': 'The kind of the target is unknown.',
-  },
-  'namespace-deletion': {
-    'discovering > idle': 'There is nothing to do.',
-    'finalizing > idle': 'The last box has no arrow back.',
-  },
+  deployment: { 'creatingReplicaSet > scalingDownOld': 'None: Recreate creates its ReplicaSet at full size.' },
   'node-health': {
     'healthy > unreachable': 'Someone else has changed the Ready condition.',
-    'notReady > unreachable': 'Someone else has changed the Ready condition.',
-    'marking > healthy': 'Someone else has changed the Ready condition.',
-    'markingUnknown > healthy': 'Someone else has changed the Ready condition.',
-    'markingUnknown > notReady': 'Someone else has changed the Ready condition.',
-    'notReady > marking': 'A pod is still ready.',
+    'marking > healthy': 'The node recovers during the writes.',
+    'markingUnknown > healthy': 'The node recovers during the write.',
     'unreachable > marking': 'A pod is still ready.',
-    'marking > notReady': 'The pods are marked.',
-    'notReady > markingUnknown': 'A node with a problem falls silent.',
-    'unreachable > notReady': 'The kubelet returns with a problem.',
   },
-  'persistent-volume-claim': { 'requestingProvisioning > idle': 'The last box has no arrow back.' },
   'persistent-volume': {
-    'deleting > idle': 'The last box has no arrow back.',
-    'unbinding > updatingStatus': 'The last box has no arrow back.',
     'evaluating > unbinding': 'The claim is bound to another volume.',
     'reclaiming > updatingStatus': 'No plugin can reclaim the volume.',
   },
-  'expanding-claim': { 'deciding > idle': 'Only the shared statechart has this move.' },
   'pod-eviction': { 'ended > marking': 'The eviction is requested again.' },
-  'csi-claim': { 'writing > callingDriver': 'Only the shared statechart has this move.' },
-  'csi-volume': { 'writing > callingDriver': 'Only the shared statechart has this move.' },
-  'csi-attachment': {
-    'callingDriver > done': 'Only the shared statechart has this move.',
-    'idle > done': 'There is nothing to do.',
-  },
-  'csi-expansion': {
-    'callingDriver > done': 'Only the shared statechart has this move.',
-    'idle > callingDriver': 'The claim is already marked.',
-    'idle > done': 'There is nothing to do.',
-  },
-  scheduler: {
-    'filtering > idle': 'There are no nodes, or the pod no longer needs one.',
-    'permitting > idle': 'A plugin rejects the pod.',
-  },
-  'pod-worker': {
-    'mounting > idle': 'The pod is deleted while it waits for a volume.',
-    'starting > pulling': 'The pod has another container.',
-  },
-  container: {
-    'created > deleted': 'The container never started.',
-    'starting > deleted': 'The container is removed by force.',
-    'running > deleted': 'The container is removed by force.',
-    'stopping > deleted': 'The container is removed by force.',
-    'starting > exited': 'The executable is missing.',
-  },
-  'cloud-node': { 'idle > synced': 'There is nothing to do.' },
-  'cloud-node-lifecycle-controller': {
-    'checkingExistence > choosingNode': 'There is nothing to do.',
-    'deletingNode > choosingNode': 'The last box has no arrow back.',
-  },
+  'csi-claim': { 'writing > callingDriver': 'None: only other sidecars write before the call.' },
+  'csi-volume': { 'writing > callingDriver': 'None: only other sidecars write before the call.' },
+  scheduler: { 'filtering > idle': 'There are no nodes, or the pod no longer needs one.' },
+  container: { 'created > deleted': 'The container never started.' },
 }
 
 export const findBox = ({ nodes }: StatechartView, path: string) =>

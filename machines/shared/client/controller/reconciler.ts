@@ -100,8 +100,9 @@ function toSlideMeta(flow: ReconcilerFlow | ReportingFlow) {
   if ('report' in flow)
     return {
       title,
-      states: { idle: 'Idle', deciding: flow.report, gone: 'Done' },
-      arrows: { 'idle > deciding': trigger, 'deciding > gone': '' },
+      states: { idle: 'Idle', deciding: flow.report },
+      owns: { idle: ['gone'] },
+      arrows: { 'idle > deciding': trigger, 'deciding > idle': '' },
       sidePaths: ['writing'],
     }
   return {

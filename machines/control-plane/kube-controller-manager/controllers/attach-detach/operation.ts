@@ -192,14 +192,14 @@ export const attachDetachOperationMachine = setup({
       states: {
         starting: 'Attach or detach: a pod on a node needs a volume, or no pod there needs it any more',
         requesting: 'Ask the CSI attacher: create a VolumeAttachment to attach, or delete it to detach',
-        waitingForAttacher: 'Wait for the attacher: for up to 2 minutes',
+        waitingForAttacher: 'Wait for the attacher: until it answers, for up to 2 minutes',
         finished:
           "Report the result: the controller lists attached volumes in the Node's status, and retries a failure",
       },
-      optional: ['requesting'],
+      optional: ['requesting', 'waitingForAttacher'],
       arrows: {
         'starting > requesting > waitingForAttacher': '',
-        'waitingForAttacher > finished': 'it answers, or time runs out',
+        'waitingForAttacher > finished': '',
       },
     },
   },

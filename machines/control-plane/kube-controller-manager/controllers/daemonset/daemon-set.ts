@@ -259,7 +259,7 @@ export const daemonSetMachine = setup({
       owns: { syncingStatus: ['truncatingHistory'] },
       optional: ['deletingPods'],
       arrows: {
-        'idle > claimingPodsAndRevisions': 'watch event',
+        'idle > claimingPodsAndRevisions': 'watch event or requeue',
         'claimingPodsAndRevisions > syncingRevision': '',
         'syncingRevision > creatingPods': 'a node has no pod',
         'syncingRevision > deletingPods': 'a pod must go',

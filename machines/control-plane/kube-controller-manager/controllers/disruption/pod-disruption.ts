@@ -15,7 +15,7 @@ export const podDisruptionMachine = createReconcilerMachine({
   id: 'pod-disruption',
   flow: {
     title: 'One sync of the controller for stale disruptions',
-    trigger: 'a pod is marked for eviction',
+    trigger: 'a pod is marked for eviction, or its timer ends',
     compare: 'Check the pod: has the mark been there for 2 minutes?',
     difference: 'yes, and the pod was never deleted',
     act: 'Reset the mark: DisruptionTarget becomes False',

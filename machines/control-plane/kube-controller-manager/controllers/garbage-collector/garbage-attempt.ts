@@ -28,9 +28,9 @@ export const garbageAttemptMachine = garbageCollectionAttemptSetup.createMachine
         deleting: ['unblocking', 'checkingConflict'],
         removingFinalizer: ['readingOwner'],
       },
-      optional: ['droppingReferences'],
+      optional: ['checkingOwners', 'droppingReferences'],
       arrows: {
-        'starting > checkingOwners': 'it has owners',
+        'starting > checkingOwners': 'otherwise',
         'starting > orphaning': 'deleted with cascade=orphan',
         'starting > removingFinalizer': 'deleted with cascade=foreground, and no blocking dependent is left',
         'checkingOwners > deleting': 'all are gone, or wait for it',

@@ -183,6 +183,7 @@ export const createHpaMachine = (customKinds: readonly DiscoveredResource[]) =>
           scalingTarget: 'Scale target',
           syncingStatus: 'Write status',
         },
+        optional: ['gettingScale', 'collectingMetrics', 'computingReplicas'],
         arrows: {
           'idle > gettingScale': 'every 15 s',
           'gettingScale > collectingMetrics > computingReplicas': '',

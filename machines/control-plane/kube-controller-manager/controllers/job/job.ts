@@ -200,7 +200,7 @@ export const jobMachine = setup({
       },
       owns: { deletingPods: ['untrackingExcessPods'] },
       arrows: {
-        'idle > claimingPods': 'watch event',
+        'idle > claimingPods': 'watch event or requeue',
         'claimingPods > creatingPods': 'too few pods',
         'claimingPods > deletingPods': 'too many, or outcome decided',
         'claimingPods > trackingFinishedPods': 'enough, or waiting',

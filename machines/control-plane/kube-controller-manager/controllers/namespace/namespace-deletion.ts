@@ -16,17 +16,16 @@ const MAIN_FLOW = {
     discovering: 'Prepare: read the namespace, and find all kinds, including custom resources',
     deletingContent: 'Delete the contents: one kind at a time',
     computingConditions: 'Report: what remains',
-    finalizing: 'Remove the finalizer: the namespace disappears',
+    finalizing: 'Remove the finalizer: if nothing remains, so that the namespace disappears',
   },
   owns: {
     computingConditions: ['updatingConditions'],
     discovering: ['reading', 'checkingNamespace', 'markingTerminating'],
   },
+  optional: ['deletingContent', 'computingConditions', 'finalizing'],
   arrows: {
-    'idle > discovering': 'a namespace is deleted',
-    'discovering > deletingContent > computingConditions': '',
-    'computingConditions > finalizing': 'empty',
-    'computingConditions > idle': 'objects may remain, so try again later',
+    'idle > discovering': 'a namespace is deleted, or a retry',
+    'discovering > deletingContent > computingConditions > finalizing > idle': '',
   },
 }
 

@@ -46,7 +46,7 @@ export const nodeHealthMachine = nodeHealthSetup.createMachine({
         markingUnknown: 'Mark node: Ready becomes Unknown',
         marking: 'Mark its pods: as not ready',
         unreachable: 'Unreachable: a NoExecute taint starts the eviction timers',
-        notReady: 'Not ready: it is tainted, and its pods become unready',
+        notReady: 'Not ready: it is tainted',
       },
       optional: ['marking'],
       arrows: {
@@ -55,6 +55,9 @@ export const nodeHealthMachine = nodeHealthSetup.createMachine({
         'unreachable > healthy': 'the kubelet reports again',
         'healthy > notReady': 'the kubelet reports a problem',
         'notReady > healthy': 'it recovers',
+        'notReady > marking > notReady': '',
+        'notReady > markingUnknown': 'heartbeats stop',
+        'unreachable > notReady': 'it reports a problem',
       },
       sidePaths: ['unregistered', 'neverPosted'],
     },

@@ -42,11 +42,12 @@ export const persistentVolumeClaimMachine = setup({
       owns: { reserving: ['binding', 'markingVolume', 'settingVolumeName'] },
       optional: ['updatingStatus'],
       arrows: {
-        'idle > deciding': 'a claim or a volume changes',
+        'idle > deciding': 'watch event or requeue',
         'deciding > reserving': 'one fits, or is bound',
         'deciding > requestingProvisioning': 'none fits',
         'deciding > updatingStatus': 'otherwise',
         'reserving > updatingStatus > idle': '',
+        'requestingProvisioning > idle': 'the claim stays Pending',
       },
       sidePaths: ['assigningDefaultClass', 'call.lost', 'request timeout'],
     },

@@ -149,7 +149,7 @@ export function createReplicaSetMachine(kind: ReplicaControllerKind) {
           syncingStatus: 'Write status',
         },
         arrows: {
-          'idle > claimingPods': 'watch event',
+          'idle > claimingPods': 'watch event or requeue',
           'claimingPods > countingPods': '',
           'countingPods > creatingPods': 'too few',
           'countingPods > deletingPods': 'too many',

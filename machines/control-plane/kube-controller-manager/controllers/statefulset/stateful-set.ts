@@ -220,7 +220,7 @@ export const statefulSetMachine = setup({
       },
       owns: { syncingStatus: ['truncatingHistory'] },
       arrows: {
-        'idle > claimingPodsAndRevisions': 'watch event',
+        'idle > claimingPodsAndRevisions': 'watch event or requeue',
         'claimingPodsAndRevisions > syncingRevision': '',
         'syncingRevision > runningOperations': 'a pod is missing, extra or outdated',
         'syncingRevision > syncingStatus': 'done, or waiting for a pod',
