@@ -15,7 +15,7 @@ const slide: SlideMeta = {
   owns: { idle: ['waiting'], check: ['fetch'], log: ['format'] },
   optional: ['log', 'tell'],
   arrows: { 'boot > idle > check > create > idle': '', 'create > check > delete > log > tell > idle': '' },
-  sidePaths: ['backoff'],
+  sidePaths: ['backoff', 'paused'],
 }
 const states = {
   boot: { on: { go: 'idle' } },
@@ -29,6 +29,7 @@ const states = {
   format: { always: 'tell' },
   tell: { on: { go: 'idle' } },
   backoff: {},
+  paused: {},
 }
 const statechart = describeStatechart(
   createMachine({ meta: { slide }, type: 'parallel', states: { work: { initial: 'boot', states }, clock: {} } }),
@@ -44,6 +45,9 @@ function mark(names: string) {
 
 test.each([
   ['boot', '', ''],
+  ['paused', '', 'Outside the main flow, in work.paused.'],
+  ['tell idle check', 'idle>check', ''],
+  ['idle check send delete', 'idle>check check>create', 'Left the arrows at "Create".'],
   ['boot idle', 'boot>idle', ''],
   ['boot idle hidden check fetch', 'boot>idle idle>check', ''],
   ['boot idle check send idle check', 'idle>check', ''],
