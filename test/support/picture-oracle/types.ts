@@ -6,7 +6,7 @@ import type { RecordedTrace } from '#inspection/trace'
 export type Story = (cluster: Cluster) => void
 
 /** Returns one sentence for each disagreement between the run and a picture of its trace. */
-export type PictureCheck = (trace: RecordedTrace) => readonly string[] | Promise<readonly string[]>
+type PictureCheck = (trace: RecordedTrace) => readonly string[] | Promise<readonly string[]>
 
 /** A rule is called before the story, so that it can observe the cluster without relying on the trace. */
 export type PictureRule = (cluster: Cluster) => PictureCheck
