@@ -5,6 +5,7 @@ import type {
   AnyEventObject,
   AnyMachineSnapshot,
   AnyStateMachine,
+  AnyStateNode,
   EmittedFrom,
   EventFromLogic,
   InteropSubscribable,
@@ -25,6 +26,7 @@ import {
   findSnapshotMachine,
   followActor,
   getFinalSnapshot,
+  locateInLeader,
   readActor,
   readEndedActor,
 } from './actor-watch.ts'
@@ -32,7 +34,7 @@ import { type Address, getAddressHost } from './contract.ts'
 import { EntryCounter } from './entry-counter.ts'
 import { freezePayload } from './explore/freeze.ts'
 import { resolveStateNodes, withCheckedMatches } from './inspect/checked-matches.ts'
-import { adviseOnTransientState, refuseNewCounter } from './inspect/current-check.ts'
+import { adviseOnTransientState, refuseNewCounter, withCheck } from './inspect/current-check.ts'
 import { formatStateValue } from './inspect/state.ts'
 import { UsageError } from './options/usage-error.ts'
 import { getEvaluation, reportActorRead, reportOtherRead, toSnapshotResult } from './reads.ts'
@@ -51,8 +53,8 @@ type HandleEmitted<M extends AnyActorLogic> = string extends EmittedFrom<M>['typ
 
 /**
  * A handle to the actor at an address. It is an XState `ActorRef`, so `waitFor`, `toPromise`, `useSelector` and `from`
- * of RxJS accept it. It stays valid when the actor restarts, although a subscription does not. It belongs to the cluster
- * that returned it, but follows a later fork while that is under test.
+ * of RxJS accept it. It stays valid when the actor restarts, and follows the scheduler or a controller to a new leader.
+ * It belongs to the cluster that returned it, but follows a later fork while that is under test.
  */
 export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
   /** The XState machine that the actor runs. For other logic, a chart of its status. */
@@ -114,6 +116,7 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
     const label = `actor ${address}`
     reportOtherRead(system, label, () => `${label}: ${describeReading(reading)}`)
     reportActorRead(system.internals, () => system.snapshot(address))
+    if (reading.status === 'stopped') getBlindSpots()?.stoppedActors.add(address)
     return toSnapshotResult(this.#show(system, reading), label)
   }
 
@@ -129,16 +132,19 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
    */
   countEntries(state: StateValue): EntryCounter {
     refuseNewCounter()
-    const [node, ...others] = resolveStateNodes(this.machine, state, 'countEntries')
+    const [node, ...others] = this.resolveStates(state, 'countEntries')
     if (node?.parent === undefined || others.length > 0)
       throw new UsageError(`countEntries takes one state, such as 'parent.child', but got ${JSON.stringify(state)}`)
     return new EntryCounter(this.#system, this.#locate, node)
   }
 
   /**
-   * Calls `next` after each event that the actor handles, until the actor ends. If its machine throws, `error` is called.
+   * Calls `next` after each event that the actor handles. If its machine throws, `error` is called.
    * After any other end, such as a final state, a crash or a power loss, `next` gets the last snapshot and `complete` is
-   * called. If the actor has already ended, `error` or `complete` is called at once. After a restart, subscribe again.
+   * called. If the actor has already ended, `error` or `complete` is called at once. Either call ends the subscription.
+   * A subscriber without that callback goes on with the next actor, after a restart or a change of leader.
+   *
+   * In `next`, `matches` throws a `UsageError` for a state that is always transient.
    */
   subscribe(observer: Observer<HandleSnapshot<M>>): Subscription
   subscribe(
@@ -150,8 +156,12 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
     const { next, error, complete } = toObserver(...callbacks)
     const system = this.#system
     return this.#follow(system, {
-      onStep: (reading) => reading.status !== 'error' && next?.(this.#show(system, reading)),
-      onEnd: (reading) => (reading.status === 'error' ? error?.(reading.error) : complete?.()),
+      onStep: (reading) =>
+        reading.status !== 'error' && withCheck(() => next?.(this.#show(system, reading)), 'subscriber'),
+      findEndCallback: (reading) => {
+        if (reading.status !== 'error') return complete
+        return error && (() => error(reading.error))
+      },
     })
   }
 
@@ -185,7 +195,7 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
     })
   }
 
-  /** Listens until the actor ends for events from `emit`, or for all with `'*'`. The `log` action emits `xstate.log`. */
+  /** Listens, across restarts, for events from `emit`, or for all with `'*'`. The `log` action emits `xstate.log`. */
   on(type: 'xstate.log', listener: (event: { type: 'xstate.log'; values: unknown[] }) => void): Subscription
   on<Type extends HandleEmitted<M>['type'] | '*'>(
     type: Type,
@@ -287,6 +297,16 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
     this.#system.send(address, freezePayload(toActorReferences(event)))
   }
 
+  /** Whether the handle has not followed a leader away from the address. @internal */
+  isAt(system: ActorSystem, address: Address): boolean {
+    return this.#locate(system) === address
+  }
+
+  /** Calls `resolveStateNodes` with the other machines of the system. @internal */
+  resolveStates(state: StateValue, call: string): AnyStateNode[] {
+    return resolveStateNodes(this.machine, state, call, () => listMachines(this.#system))
+  }
+
   toJSON(): { readonly id: string; readonly machine: string } {
     return { id: this.id, machine: this.machine.id }
   }
@@ -306,14 +326,16 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
     return final && readEndedActor(final)
   }
 
-  #follow(system: ActorSystem, { onStep, onEnd }: Pick<ActorFollower, 'onStep' | 'onEnd'>): Subscription {
+  #follow(system: ActorSystem, { onStep, findEndCallback }: Omit<ActorFollower, 'onSeen'>): Subscription {
     const reading = this.#read(system)
-    if (reading !== undefined && reading.status !== 'active') {
-      onEnd?.(reading)
+    const hasEnded = reading !== undefined && reading.status !== 'active'
+    const onEnd = hasEnded ? findEndCallback?.(reading) : undefined
+    if (onEnd !== undefined) {
+      onEnd()
       return { unsubscribe: () => undefined }
     }
     const onSeen = (actor: ActorSighting) => this.#lastSeen.set(system, actor)
-    return followActor(system, () => this.#locate(system), { onSeen, onStep, onEnd })
+    return followActor(system, () => this.#locate(system), { onSeen, onStep, findEndCallback })
   }
 
   /** Returns the previous XState snapshot if nothing has changed, because React compares snapshots by identity. */
@@ -325,7 +347,20 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
     const last = this.#lastShown.get(system)
     if (last?.key.every((part, i) => part === key[i])) return last.snapshot
     let shown = this.#toMachineSnapshot(system, reading, spawned) as HandleSnapshot<M>
-    if (isMachineSnapshot(shown)) shown = withCheckedMatches(shown, adviseOnTransientState)
+    if (isMachineSnapshot(shown))
+      shown = withCheckedMatches(shown, {
+        advise: adviseOnTransientState,
+        onMismatch: (nodes) => getBlindSpots()?.watchStates(system.internals, this.#locate(system), nodes),
+        listMachines: () => listMachines(system),
+      })
+    if (status === 'stopped') {
+      // A condition that reads the status knows that the actor may be down.
+      const get = (): string => {
+        getBlindSpots()?.stoppedActors.delete(this.#locate(system))
+        return status
+      }
+      Object.defineProperty(shown, 'status', { get })
+    }
     this.#lastShown.set(system, { key, snapshot: shown })
     return shown
   }
@@ -358,6 +393,11 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
   }
 }
 
+const getBlindSpots = () => getEvaluation()?.listener.blindSpots
+
+const listMachines = ({ internals }: ActorSystem): AnyStateMachine[] =>
+  [...internals.logics.values()].map(({ machine }) => machine)
+
 /** Lists the running children that an actor has started with the `spawn` effect, of which XState knows nothing. */
 function listSpawnedChildren(system: ActorSystem, parent: Address): Address[] {
   return [...(system.internals.actors.get(parent)?.children ?? [])].filter((address) => {
@@ -387,8 +427,13 @@ export function findActorHandle(system: ActorSystem, address: Address): ActorHan
   if (incarnation === undefined) return undefined
   const { machine, supportsChildren } = incarnation.logic
   const known = builtInHandlesBySystem.get(system)?.get(incarnation) ?? handlesBySystem.get(system)?.get(address)
-  if (known?.machine === machine) return known
-  const handle = new ActorHandle(system, machine, () => address)
+  if (known?.machine === machine && known.isAt(system, address)) return known
+  // A former leader runs until it notices its loss. Whoever asks for one of its actors then means that very actor.
+  const followsLeader =
+    system.internals.options.movesBetweenHosts?.(address, machine.id) && locateInLeader(system, address) === address
+  const handle = new ActorHandle(system, machine, (followed) =>
+    followsLeader ? locateInLeader(followed, address) : address,
+  )
   if (supportsChildren) handlesBySystem.set(system, (handlesBySystem.get(system) ?? new Map()).set(address, handle))
   else
     builtInHandlesBySystem.set(system, (builtInHandlesBySystem.get(system) ?? new WeakMap()).set(incarnation, handle))

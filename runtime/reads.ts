@@ -1,6 +1,7 @@
 /** Reports what a test's conditions and its script read. Nothing in the simulation depends on it. */
 import type { ActorReads } from './actor-reads.ts'
 import type { ActorSystemState } from './actor-system/state.ts'
+import type { BlindSpots } from './inspect/blind-spots.ts'
 import { UsageError } from './options/usage-error.ts'
 
 /** Higher layers extend this with the kinds of reads that they report. */
@@ -9,6 +10,8 @@ export interface ReadListener {
   onSystemRead?(system: object): void
   /** Collects what a condition reads from actors. */
   readonly actorReads?: ActorReads
+  /** Collects what an invariant cannot see of those actors. */
+  readonly blindSpots?: BlindSpots | undefined
   /**
    * Returns what a condition receives in place of an API object or of an actor's context.
    *

@@ -11,12 +11,13 @@ import { isXStateSnapshot } from '../xstate/step.ts'
 import type { ActorSystemState, EntryCount } from './state.ts'
 import type { StepInput } from './step-cache.ts'
 
-const NEVER_ENTERED: EntryCount = { count: 0, lastAtMs: -Infinity }
+const NEVER_ENTERED: EntryCount = { count: 0, unseenCount: 0, lastAtMs: -Infinity }
 
 /** The counts of one machine, by actor and state. */
 export type EntryCounts = SortedMap<EntryCount>
 
-function toKey({ options }: ActorSystemState, address: Address, node: AnyStateNode): string {
+/** Returns a key for a state of an actor, which stays the same when the actor moves to another host. */
+export function toEntryKey({ options }: ActorSystemState, address: Address, node: AnyStateNode): string {
   const [role, _host, ...path] = address.split('/')
   const actor = options.movesBetweenHosts?.(address, node.machine.id) ? [role, '*', ...path].join('/') : address
   return `${actor} ${formatStatePath(node)}`
@@ -37,7 +38,7 @@ export function readEntryCount(
   node: AnyStateNode,
   counts = state.entryCounts?.get(node.machine.id),
 ): EntryCount {
-  return counts?.get(toKey(state, address, node)) ?? NEVER_ENTERED
+  return counts?.get(toEntryKey(state, address, node)) ?? NEVER_ENTERED
 }
 
 /** Adds the entries of one step, if its machine is being counted. */
@@ -50,12 +51,20 @@ export function countEntries(
   let counts = state.entryCounts?.get(machine.id)
   if (counts === undefined) return
   for (const node of listEnteredStates(machine, before, after, microsteps)) {
-    const key = toKey(state, delivery.self, node)
-    const { count }: EntryCount = counts.get(key) ?? NEVER_ENTERED
-    counts = counts.set(key, { count: count + 1, lastAtMs: state.now })
+    const key = toEntryKey(state, delivery.self, node)
+    const { count, unseenCount }: EntryCount = counts.get(key) ?? NEVER_ENTERED
+    const isShown = hasStatusChart(after) || [...getActiveStates(after).nodes].includes(node)
+    counts = counts.set(key, {
+      count: count + 1,
+      unseenCount: isShown ? unseenCount : unseenCount + 1,
+      lastAtMs: state.now,
+    })
   }
   state.entryCounts = state.entryCounts?.set(machine.id, counts)
 }
+
+const hasStatusChart = (snapshot: ActorSnapshot): boolean =>
+  isXStateSnapshot(snapshot) && snapshot.identity.logic !== undefined
 
 /** Follows the transitions, because a state that is left and entered again looks the same in the snapshots. */
 export function listEnteredStates(
@@ -64,8 +73,7 @@ export function listEnteredStates(
   after: ActorSnapshot,
   microsteps: readonly TakenMicrostep[],
 ): AnyStateNode[] {
-  const hasStatusChart = isXStateSnapshot(after) && after.identity.logic !== undefined
-  if (hasStatusChart)
+  if (hasStatusChart(after))
     return Object.values(machine.states).filter(({ key }) => key === after.value && key !== before?.value)
 
   const entered: AnyStateNode[] = []

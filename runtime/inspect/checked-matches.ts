@@ -10,16 +10,25 @@ import { formatStateValue } from './state.ts'
 const adviseOnSuccessor = (): string =>
   'Check the state that follows it, or the context. Only an actor with a handle has handle.countEntries(state).'
 
+interface MatchOptions {
+  /** Says how to check the transient state at a dotted path instead. If it returns undefined, the state is not refused. */
+  readonly advise?: (path: string) => string | undefined
+  /** Receives the states that `matches` or `hasTag` has asked for, if its result is false. */
+  readonly onMismatch?: (nodes: readonly AnyStateNode[]) => void
+  /** Lists the machines in which an error looks for a state that this machine lacks. */
+  readonly listMachines?: () => readonly AnyStateMachine[]
+}
+
+/** A state that more machines have, such as `idle`, says nothing about the one that was meant. */
+const MAX_SUGGESTED_MACHINES = 3
+
 /**
  * Returns a copy of the snapshot whose `matches` throws a `UsageError` for a state that the machine lacks or that is
  * always transient. Its `hasTag` throws for a tag that no state has, or only such transient states.
- *
- * @param advise Says how to check the transient state at a dotted path instead. If it returns undefined, the state
- *   is not refused.
  */
 export function withCheckedMatches<S extends Pick<AnyMachineSnapshot, 'machine' | 'matches' | 'hasTag'>>(
   snapshot: S,
-  advise: (path: string) => string | undefined = adviseOnSuccessor,
+  { advise = adviseOnSuccessor, onMismatch, listMachines }: MatchOptions = {},
 ): S {
   const { machine } = snapshot
   const refuseTransient = (call: string, node: AnyStateNode): void => {
@@ -31,8 +40,10 @@ export function withCheckedMatches<S extends Pick<AnyMachineSnapshot, 'machine' 
   }
   const matches = (value: StateValue): boolean => {
     if (snapshot.matches(value)) return true
-    const transient = resolveStateNodes(machine, value, 'matches').find(isAlwaysTransient)
+    const nodes = resolveStateNodes(machine, value, 'matches', listMachines)
+    const transient = nodes.find(isAlwaysTransient)
     if (transient !== undefined) refuseTransient('matches', transient)
+    onMismatch?.(nodes)
     return false
   }
   const hasTag = (tag: string): boolean => {
@@ -41,6 +52,7 @@ export function withCheckedMatches<S extends Pick<AnyMachineSnapshot, 'machine' 
     const [first] = tagged
     if (first === undefined) throw createUnknownTagError(machine, tag)
     if (tagged.every(isAlwaysTransient)) refuseTransient(`hasTag("${tag}")`, first)
+    onMismatch?.(tagged)
     return false
   }
   return { ...snapshot, matches, hasTag }
@@ -56,9 +68,15 @@ function createUnknownTagError(machine: AnyStateMachine, tag: string): UsageErro
 /**
  * Returns the innermost states that a dotted path or a state value names.
  *
- * @throws {UsageError} When the machine lacks one of them. The message begins with `call`, and names the nearest state.
+ * @throws {UsageError} When the machine lacks one of them. The message begins with `call`, and names the nearest state,
+ *   and those of `listMachines` that have the state.
  */
-export function resolveStateNodes(machine: AnyStateMachine, value: StateValue, call: string): AnyStateNode[] {
+export function resolveStateNodes(
+  machine: AnyStateMachine,
+  value: StateValue,
+  call: string,
+  listMachines?: MatchOptions['listMachines'],
+): AnyStateNode[] {
   const nodes = findStateNodes(machine.root, value)
   if (nodes.every((node) => node !== undefined)) return nodes
   const name = formatStateValue(value)
@@ -68,7 +86,14 @@ export function resolveStateNodes(machine: AnyStateMachine, value: StateValue, c
   const names = listStateNodes(machine).slice(1).map(formatStatePath)
   const nearest = names.find((each) => each.endsWith(`.${name}`)) ?? findNearestName(name, names)
   const advice = nearest === undefined ? 'It has no states at all.' : `Did you mean "${nearest}"?`
-  throw new UsageError(`${problem}. ${advice}`)
+  throw new UsageError(`${problem}. ${advice}${suggestMachines(listMachines?.() ?? [], value)}`)
+}
+
+function suggestMachines(machines: readonly AnyStateMachine[], value: StateValue): string {
+  const owners = machines.filter(({ root }) => !findStateNodes(root, value).includes(undefined))
+  const ids = new Set(owners.map(({ id }) => `"${id}"`))
+  if (ids.size === 0 || ids.size > MAX_SUGGESTED_MACHINES) return ''
+  return ` For the state that you named, use an actor of the machine ${[...ids].join(' or ')}.`
 }
 
 function findStateNodes(parent: AnyStateNode | undefined, value: StateValue = {}): (AnyStateNode | undefined)[] {

@@ -1,8 +1,8 @@
-/** Tells the handles of actors whether a condition or a property is running, because some reads prove nothing there. */
+/** Tells the handles of actors whether a condition, a subscriber or a property is running, because some reads prove nothing there. */
 import { UsageError } from '../options/usage-error.ts'
 
-/** A condition of a test follows one run. A property of `exploreStateSpace` sees states that many runs share. */
-type CheckKind = 'condition' | 'property'
+/** A condition or a subscriber follows one run. A property of `exploreStateSpace` sees states that many runs share. */
+type CheckKind = 'condition' | 'subscriber' | 'property'
 
 let currentCheck: CheckKind | undefined
 
@@ -32,10 +32,10 @@ export function refuseCountInSearch(): void {
   if (currentCheck === 'property') throw new UsageError(SEARCH_ADVICE)
 }
 
-/** @throws {UsageError} In any check, where each evaluation would start a new counter. */
+/** @throws {UsageError} In a condition or a property, where each evaluation would start a new counter. */
 export function refuseNewCounter(): void {
   refuseCountInSearch()
-  if (currentCheck === undefined) return
+  if (currentCheck !== 'condition') return
   throw new UsageError(
     'countEntries starts a new counter, so inside a condition its count would always be 0. Call it before the condition, and read its count inside.',
   )

@@ -51,9 +51,15 @@ export const getKeyNamespace = (key: string): string | undefined => keyToObjectR
 
 export const buildGetRequest = (user: UserInfo, target: ObjectRequestTarget): ApiRequest =>
   buildObjectRequest(user, 'get', target)
-/** If the body uses `generateName`, the server assigns the name and `target.name` is `''`. */
-export const buildCreateRequest = (user: UserInfo, target: ObjectRequestTarget, body: unknown): ApiRequest =>
-  buildObjectRequest(user, 'create', target, { body })
+/** `target.name` defaults to the name in the body. If the body uses `generateName`, the server assigns the name. */
+export function buildCreateRequest(
+  user: UserInfo,
+  target: Omit<ObjectRequestTarget, 'name'> & { readonly name?: string },
+  body: unknown,
+): ApiRequest {
+  const name = target.name ?? (body as Partial<ApiObject> | undefined)?.metadata?.name ?? ''
+  return buildObjectRequest(user, 'create', { ...target, name }, { body })
+}
 /** Builds a request that replaces the object. It fails with 409 if the body has a stale `resourceVersion`. */
 export const buildUpdateRequest = (user: UserInfo, target: ObjectRequestTarget, body: unknown): ApiRequest =>
   buildObjectRequest(user, 'update', target, { body })

@@ -204,3 +204,19 @@ test("the scheduler's count goes on under a new leader, but each etcd member has
   expect(failures.count).toBe(1)
   expect(starts.map(({ count }) => count)).toEqual([1, 0])
 })
+
+test.each(['stop', 'pause'] as const)('handles and subscribers follow the leader after a %s', (verb) => {
+  const cluster = createCluster({ nodes: 1, controlPlanes: 3 })
+  cluster.run('20s')
+  const health = cluster.actors({ machine: 'node-health' })[0] as ActorHandle
+  const { host, id } = health
+  const states: boolean[] = []
+  health.subscribe((snapshot) => states.push(snapshot.matches('known.health.unreachable')))
+  cluster.faults[verb](`kube-controller-manager/${host}`)
+  cluster.faults.powerOff('node-1')
+  cluster.runUntil(() => health.getSnapshot().matches('known.health.unreachable'))
+  expect(health.host).not.toBe(host)
+  expect(states.at(-1)).toBe(true)
+  const listed = cluster.actors({ machine: 'node-health' }).map((each) => each.id)
+  expect(listed).toEqual(verb === 'pause' ? [id, health.id] : [health.id])
+})

@@ -185,3 +185,13 @@ describe('models of built-in machines', { timeout: 120_000 }, () => {
     expect(() => createMachineModel(lock, { runs: [] })).toThrow('no run started this machine')
   })
 })
+
+it('adds runs to the default runs of a built-in machine', { timeout: 120_000 }, () => {
+  const run: SampleRun['run'] = (cluster) => {
+    cluster.kubectl('create deployment web --image=nginx')
+    cluster.run('5s')
+  }
+  const { coverage } = createMachineModel(getMachine('deployment'), { runs: [{ options: { nodes: 1 }, run }] })
+  expect(coverage.states.unreached).toEqual([])
+  expect(coverage.transitions.reached).toBeGreaterThanOrEqual(getModel('deployment').coverage.transitions.reached)
+})

@@ -179,7 +179,7 @@ test('a child that finished without subscribers keeps its output', async () => {
   expect(await toPromise(child)).toBe(1)
 })
 
-test('after a restart, the handle shows the new actor, which needs a new subscription', () => {
+test('after a restart, the handle shows the new actor, but a completed subscription has ended', () => {
   const cluster = base.fork()
   const kubelet = cluster.actor(KUBELET)
   const before = recordNotifications(kubelet)

@@ -24,6 +24,18 @@ export const WARNINGS = {
     cure: 'Fetch objects, lists and snapshots inside the condition, because they do not update.',
     subject: CONDITION,
   },
+  'stopped-actor': {
+    group: 'Conditions',
+    meaning: 'An `always` ended while an actor that it read was not running. Such an actor matches no state.',
+    cure: "Look the actor up inside the condition, or read the snapshot's `status` if it may be stopped.",
+    subject: CONDITION,
+  },
+  'unseen-state': {
+    group: 'Conditions',
+    meaning: 'An `always` asked for a state that the actor entered and left within one step, which no snapshot shows.',
+    cure: 'Count its entries with `handle.countEntries(state)`.',
+    subject: CONDITION,
+  },
   'wrong-namespace': {
     group: 'Conditions',
     meaning: 'The lists of a condition were always empty, and objects of their kind exist only in other namespaces.',

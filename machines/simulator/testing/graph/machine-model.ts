@@ -43,7 +43,7 @@ export interface MachineModelOptions<M extends AnyStateMachine>
   readonly input?: InputFrom<M>
   /** Sample events. In your own machine, an event type without a sample is sent without a payload. */
   readonly events?: readonly SampleEvent<M>[] | ((snapshot: SnapshotFrom<M>) => readonly SampleEvent<M>[])
-  /** Cluster runs to record input and events from. Default: the built-in runs for a built-in machine, otherwise none. */
+  /** Cluster runs to record input and events from. For a built-in machine, they add to its default runs. */
   readonly runs?: readonly SampleRun[]
   /**
    * Hand-written event sequences for `getPathsFromEvents` to follow. Only for a built-in machine, or with `runs`.
@@ -243,13 +243,13 @@ function buildModelGraph<M extends AnyStateMachine>(
       `${machine.id}: its input is recorded from cluster runs; remove "input", and start the machine in one of "runs"`,
     )
   const guided = new GuidedSearch(settings, builtIn === undefined)
-  if (runs !== undefined) for (const run of runs) guided.add(recordSamples(run))
-  else {
+  if (builtIn !== undefined) {
     for (const run of BUILT_IN_SAMPLE_RUNS)
-      if (run.machines.test(`${builtIn?.component}/${machine.id}`) && !guided.hasReachedAllStates)
+      if (run.machines.test(`${builtIn.component}/${machine.id}`) && !guided.hasReachedAllStates)
         guided.add(recordSamples(run))
     for (const run of BUILT_IN_SAMPLE_RUNS) if (!guided.hasStarted) guided.add(recordSamples(run))
   }
+  for (const run of runs ?? []) guided.add(recordSamples(run))
   if (!guided.hasStarted)
     throw new UsageError(`${machine.id}: no run started this machine; pass a run that does in "runs"`)
   return { graph: guided.toGraph(paths), complete: false }

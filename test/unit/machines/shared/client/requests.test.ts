@@ -53,3 +53,8 @@ test('reads success and the error reason from a response', () => {
     '',
   ])
 })
+test('a create request takes its name from the target, or else from the body', () => {
+  expect(requests.buildCreateRequest(user, { resource: 'pods', name: 'other' }, web).name).toBe('other')
+  expect(requests.buildCreateRequest(user, { resource: 'pods' }, web).name).toBe('web')
+  expect(requests.buildCreateRequest(user, { resource: 'pods' }, { metadata: { generateName: 'web-' } }).name).toBe('')
+})

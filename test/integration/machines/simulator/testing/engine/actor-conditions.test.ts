@@ -147,3 +147,68 @@ describe('countEntries', () => {
     expect(entries.count).toBeGreaterThan(0)
   })
 })
+
+test("the error for another machine's state names that machine, unless many have it", () => {
+  const { actor } = deployed.node('node-1')
+  const state = 'known.health.unreachable'
+  expect(() => actor.getSnapshot().matches(state as never)).toThrow('an actor of the machine "node-health"')
+  expect(() => actor.countEntries(state)).toThrow('an actor of the machine "node-health"')
+  for (const other of ['idle', 'typo']) expect(() => actor.countEntries(other)).toThrow(/Did you mean "[\w.]+"\?$/)
+})
+
+describe('a subscriber', () => {
+  test('sees one stop, and then the rollout after a crash', () => {
+    const cluster = deployed.fork()
+    const seen: AnyMachineSnapshot[] = []
+    cluster.deployment('web').actor.subscribe((snapshot) => seen.push(snapshot))
+    cluster.faults.crash('kube-controller-manager/cp-1')
+    cluster.kubectl('rollout restart deployment/web')
+    cluster.run('1m')
+    expect(seen.filter(({ status }) => status === 'stopped')).toHaveLength(1)
+    expect(seen.some((snapshot) => snapshot.matches('creatingReplicaSet'))).toBe(true)
+  })
+
+  test('cannot match a state that is always transient', () => {
+    const cluster = deployed.fork()
+    getScheduler(cluster).subscribe((snapshot) => snapshot.matches('loop.scheduling.filtering'))
+    expect(() => [cluster.kubectl(CREATE_API), cluster.run('2s')]).toThrow('is transient')
+  })
+})
+
+describe('what an always cannot see', () => {
+  const listWarnings = (body: ScenarioBody) => runBody(body, SHORT).warnings.map(({ id }) => id)
+
+  test.each([
+    ['claimingPods', ['unseen-state:x']],
+    ['managingPods.creatingPods', []],
+    ['deleted', []],
+  ])('asking a Job for %s gives the warnings %j', (state, expected) => {
+    const warnings = listWarnings((s) => {
+      s.always(
+        'x',
+        (c) =>
+          c
+            .job('j')
+            .actor.getSnapshot()
+            .matches(state as never) || true,
+      )
+      s.kubectl('create job j --image=busybox -- true')
+      s.run('10s')
+    })
+    expect(warnings).toEqual(expected)
+  })
+
+  test.each<['stop' | 'crash', 'value' | 'status', string[]]>([
+    ['stop', 'value', ['stopped-actor:x']],
+    ['stop', 'status', []],
+    ['crash', 'value', []],
+  ])('after a %s, reading the %s gives the warnings %j', (verb, field, expected) => {
+    const warnings = listWarnings((s) => {
+      const actor = s.cluster.actor('kubelet/node-1')
+      s.always('x', () => actor.getSnapshot()[field] !== 'error')
+      s.faults[verb](actor.id)
+      s.run('20s')
+    })
+    expect(warnings).toEqual(expected)
+  })
+})
