@@ -3,6 +3,7 @@
 import { useMemo, useState } from 'preact/hooks'
 import { summarizeApplication } from '#inspection/application/application'
 import { listVisitedStates } from '#inspection/component-state'
+import { findReportedSyncFailure } from '#inspection/failed-sync'
 import { getChangeFlow, getMessageFlow } from '#inspection/flows'
 import { shortenAddress } from '#inspection/labels'
 import { findMainFlow } from '#runtime/diagrams/statechart/fit'
@@ -75,11 +76,17 @@ export function SystemMap({ change, flow, isCompact, ...props }: SystemMapProps)
 export function MapPanel(props: PanelProps) {
   const { trace, select } = props
   const { change, flow } = useFlow(props)
+  const failedStep = change && findReportedSyncFailure(trace, change)
   return (
     <>
       <SystemMap {...props} change={change} flow={flow} />
       <section class="column active-chart" aria-label="Active statechart">
-        <ActiveStatechart trace={trace} step={flow?.step ?? -1} select={select} />
+        <ActiveStatechart
+          trace={trace}
+          step={failedStep ?? flow?.step ?? -1}
+          isFailedSync={failedStep !== undefined}
+          select={select}
+        />
       </section>
     </>
   )
@@ -103,7 +110,12 @@ function findDecisiveTransition({ states }: Statechart, transitions: readonly St
   return transitions.findLast(({ source }) => isWithinState(source, region?.path ?? ''))
 }
 
-function ActiveStatechart({ trace, step, select }: Pick<PanelProps, 'trace' | 'step' | 'select'>) {
+function ActiveStatechart({
+  trace,
+  step,
+  select,
+  isFailedSync,
+}: Pick<PanelProps, 'trace' | 'step' | 'select'> & { readonly isFailedSync: boolean }) {
   const [opened, setOpened] = useState<{ step: number; focus: string | undefined }>()
   const { actor: id = -1, transitions: ids = [], states = [], label } = trace.steps[step] ?? {}
   const actor = trace.actors[id]
@@ -125,6 +137,7 @@ function ActiveStatechart({ trace, step, select }: Pick<PanelProps, 'trace' | 's
           <b>{actor.component}</b>{' '}
           <span class="muted">
             {trace.isCluster && <Words text={shortenAddress(actor.address).replace(`${actor.component}/`, '')} />}
+            {isFailedSync && `, when its sync failed at ${formatVirtualTime(trace.getTimeMs(step))}`}
           </span>
         </span>
         <button class="link" onClick={() => select({ ...showActor(actor.address), focus, step: String(step) })}>

@@ -11,7 +11,7 @@ import {
   toComponentFigure,
 } from '#runtime/diagrams/component'
 import { DiagramOptionsError } from '#runtime/diagrams/errors'
-import { type DrawStatechartOptions, drawStatechart as drawMachine } from '#runtime/diagrams/statechart/draw'
+import { type DrawStatechartOptions, drawStatechart as drawAnyMachine } from '#runtime/diagrams/statechart/draw'
 import { frameFlow } from '#runtime/diagrams/statechart/flow'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
 import { TEXT_RENDERERS } from '#runtime/diagrams/statechart/render-text'
@@ -63,9 +63,9 @@ export async function drawComponent<Slide extends boolean | undefined = undefine
 }
 
 /**
- * Draws any XState 5 machine: its main flow, if its `meta.slide` selects one. Otherwise, or with `statechart`, a small
- * machine is drawn whole and a large one as an overview; use `focus` or `depth` to see more. A slide without a main
- * flow has all states or, if they do not fit, all but `meta.slide.sidePaths`.
+ * Draws any XState 5 machine: its main flow, if its `meta.slide` selects one. Otherwise, or with `statechart`, your
+ * machine is drawn whole if it has up to 30 states. Any other is an overview; use `focus` or `depth` to see more.
+ * A slide without a main flow has all states or, if they do not fit, all but `meta.slide.sidePaths`.
  *
  * The picture of a built-in controller shows the machine that does its work, so `jobControllerMachine` draws
  * `jobMachine`. An overlay and the format `'json'` always describe the given machine.
@@ -80,11 +80,22 @@ export function drawStatechart<Slide extends boolean | undefined = undefined>(
   options: DrawStatechartOptions<Slide> = {},
 ): Promise<Drawing<Slide>> {
   if (options.overlay !== undefined || options.format === 'json') return drawMachine(machine, options)
-  // The result of `provide` shares its configuration, whereas a user's own machine may only share the id.
-  const builtIn = builtInMachines.find(({ config }) => config === machine?.config)
+  const builtIn = findOriginalMachine(machine)
   const worker = builtIn && findControllerWorker(builtIn.id)
   if (worker === undefined || worker === machine.id) return drawMachine(machine, options)
   return drawMachine(getComponentMachine(worker), options)
+}
+
+/** The result of `provide` shares the configuration of a built-in machine, whereas a user's own may only share the id. */
+const findOriginalMachine = (machine: AnyStateMachine) =>
+  builtInMachines.find(({ config }) => config === machine?.config)
+
+/** Draws exactly the given machine. A built-in one is drawn as it is in the statechart reference. */
+export function drawMachine<Slide extends boolean | undefined = undefined>(
+  machine: AnyStateMachine,
+  options: DrawStatechartOptions<Slide>,
+): Promise<Drawing<Slide>> {
+  return drawAnyMachine(machine, options, findOriginalMachine(machine) !== undefined)
 }
 
 /** Returns a machine that the table of components names. */

@@ -32,6 +32,7 @@ import type {
 import type { ApiObject, Pod } from '#protocol/objects'
 import type { ContainerExited, ContainerInput } from '#protocol/workload'
 import { ACTOR_START_EVENT, type ActorStepSnapshots, type TraceRecord } from '#runtime/trace'
+import { KUBECTL_FAILURE_PREFIX } from './command-failures.ts'
 import { findHelmStart, formatKubectlCommand, isKubectlCommand } from './labels.ts'
 import type { TimelineMarker, TracedAction, TraceStepDetails } from './trace.ts'
 
@@ -49,20 +50,30 @@ export function findSentEvent<T extends EventObject>({ effects }: TraceRecord, t
 }
 
 /**
+ * Lists the actions of a step in order. A container can start and exit in one step.
+ *
  * @param context The actor's context after the step.
  * @param findPodKey Returns the object key of the pod with a UID.
  */
-export function findAction(
+export function listActions(
   record: TraceRecord,
   context: unknown,
   findPodKey: (uid: string) => string | undefined,
-): Action | undefined {
-  if (context === undefined) return undefined
+): Action[] {
+  if (context === undefined) return []
+  if (record.machine !== 'container') {
+    const action = findAction(record, context)
+    return action === undefined ? [] : [action]
+  }
+  const container = context as ContainerContext
+  const key = findPodKey(container.podUid)
+  if (key === undefined) return []
+  const actions = [findContainerStart(record, container, key), findOverloadOrExit(record, container, key)]
+  return actions.filter((action) => action !== undefined)
+}
+
+function findAction(record: TraceRecord, context: unknown): Action | undefined {
   switch (record.machine) {
-    case 'container': {
-      const key = findPodKey((context as ContainerInput).podUid)
-      return key === undefined ? undefined : findContainerAction(record, context as ContainerContext, key)
-    }
     case 'container-killer': {
       const { pod, name: container, graceSeconds } = context as ContainerKillerInput
       if (record.event.type !== ACTOR_START_EVENT) return undefined
@@ -107,7 +118,7 @@ export function listCommandMarkers(record: TraceRecord): Omit<TimelineMarker, 's
   if (helm !== undefined) return [{ kind: 'command', ...helm }]
   if (!isKubectlCommand(machine, to) || !kubectlActor.matches(to)) return []
   const { exitCode, stderr = '' } = findSentEvent<KubectlFinished>(record, 'kubectl.finished') ?? {}
-  const failures = exitCode ? [{ kind: 'warning', text: `kubectl failed: ${stderr.trimEnd()}` } as const] : []
+  const failures = exitCode ? [{ kind: 'warning', text: KUBECTL_FAILURE_PREFIX + stderr.trimEnd() } as const] : []
   if (event.type !== ACTOR_START_EVENT) return failures
   const { command } = Reflect.get(event, 'input') as KubectlInput
   return [{ kind: 'command', text: formatKubectlCommand(command), purpose: findCommandPurpose(command) }, ...failures]
@@ -167,7 +178,7 @@ function findThrottledCall(record: TraceRecord, { throttle, throttlingError }: C
   return { type: 'call', key: '', label, isFailure: true, isThrottled: true }
 }
 
-function findContainerAction(
+function findOverloadOrExit(
   record: TraceRecord,
   { config, failedConnection, shell, crash, overload, killReason, faults, faultOrigins }: ContainerContext,
   key: string,
@@ -180,22 +191,25 @@ function findContainerAction(
     return { type: 'overload', key, container, label, detail: overload, isFailure, ...(faultId && { faultId }) }
   }
   const exit = findSentEvent<ContainerExited>(record, 'container.exited')
-  if (exit !== undefined) {
-    const label = exit.reason === 'OOMKilled' ? 'OOMKilled' : `exit ${exit.exitCode}`
-    const faultId = failedConnection?.exitCode === exit.exitCode ? failedConnection.failure.faultId : undefined
-    const message = shell.exitCode === undefined ? exit.message : (shell.stoppedBy ?? exit.message)
-    const limits = exit.reason === 'OOMKilled' ? describeMemoryLimits(config) : undefined
-    return {
-      type: 'exit',
-      key,
-      container,
-      label,
-      detail: killReason ?? limits ?? (crash === undefined ? message : formatCrashCause(crash)),
-      ...(faultId && { faultId }),
-      isFailure: exit.exitCode !== 0,
-    }
+  if (exit === undefined) return undefined
+  const label = exit.reason === 'OOMKilled' ? 'OOMKilled' : `exit ${exit.exitCode}`
+  const faultId = failedConnection?.exitCode === exit.exitCode ? failedConnection.failure.faultId : undefined
+  const message = shell.exitCode === undefined ? exit.message : (shell.stoppedBy ?? exit.message)
+  const limits = exit.reason === 'OOMKilled' ? describeMemoryLimits(config) : undefined
+  return {
+    type: 'exit',
+    key,
+    container,
+    label,
+    detail: killReason ?? limits ?? (crash === undefined ? message : formatCrashCause(crash)),
+    ...(faultId && { faultId }),
+    isFailure: exit.exitCode !== 0,
   }
+}
+
+function findContainerStart(record: TraceRecord, { config }: ContainerContext, key: string): Action | undefined {
   if (findSentEvent(record, 'container.started') === undefined) return undefined
+  const container = config.metadata.name
   return { type: 'start', key, container, label: `start container ${container}` }
 }
 

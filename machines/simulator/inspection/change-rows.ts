@@ -2,8 +2,10 @@
 import { isContainerRuntimeName } from '#protocol/container-runtimes'
 import type { SequenceMessage } from '#runtime/diagrams/sequence'
 import { truncateText } from '#runtime/diagrams/text'
+import { formatVirtualTime } from '#runtime/options/duration'
 import { findOrigin, formatObjectKey, listChanges } from './changes/changes.ts'
 import type { Change } from './changes/types.ts'
+import { collectCommandFailures, formatFailedCommand } from './command-failures.ts'
 import { listExternalCallRows } from './external-call-rows.ts'
 import { parseRevision } from './objects.ts'
 import { formatOutage, getPartitionKey, isRecovery } from './outages.ts'
@@ -26,6 +28,8 @@ const CONTAINER_TOPICS = new Set<SequenceEvent['topic']>(['start', 'hook', 'sign
 export const API_SERVER = 'kube-apiserver'
 /** Changes that are further apart than this are not drawn as one event, or as an event and the reaction to it. */
 const MAX_GAP_MS = 1_000
+/** The requests of one batch take a few milliseconds each, which is not worth a time range. */
+const MIN_TIME_RANGE_MS = 100
 const MAX_LISTED_LABELS = 3
 const MAX_TEXT_WIDTH_PX = 560
 
@@ -179,6 +183,19 @@ function formatLabels(group: Group): string {
   return prefix + endings.slice(0, MAX_LISTED_LABELS).join(', ') + more
 }
 
+/** Says when the last change of a row happened, if that is noticeably later than the time of the row. */
+export function formatRowEnd(group: readonly Pick<Change, 'atMs'>[]): string | undefined {
+  const startMs = group[0]?.atMs ?? 0
+  const endMs = group.at(-1)?.atMs ?? 0
+  return endMs - startMs < MIN_TIME_RANGE_MS ? undefined : `until ${formatVirtualTime(endMs)}`
+}
+
+function markFailedCommand(row: SequenceMessage, error: string | undefined): SequenceMessage {
+  if (row.kind !== 'command' || error === undefined) return row
+  const details = error && { sublabel: truncateText(error, MAX_TEXT_WIDTH_PX) }
+  return { ...row, ...details, label: formatFailedCommand(row.label), isFailure: true }
+}
+
 /** @param runtime The lane of the container runtime, if the row shows it. */
 function getEnds(event: SequenceEvent, lane: string, runtime?: string): Pick<SequenceMessage, 'from' | 'to'> {
   if (runtime !== undefined) {
@@ -205,7 +222,9 @@ function toRow(trace: ClusterTrace, group: Group, lane: string, runtime?: string
   // A write has succeeded, even if it reports a problem. A back-off is a failure even after an exit code of 0.
   const isFailure = kind !== 'write' && (first.isFailure || first.topic === 'back-off')
   const sharesReason = group.every((change) => change.reason === reason)
-  const details = [sharesReason && reason, ...new Set(group.map(({ detail }) => detail))].filter(Boolean).join('; ')
+  const details = [formatRowEnd(group), sharesReason && reason, ...new Set(group.map(({ detail }) => detail))]
+    .filter(Boolean)
+    .join('; ')
   const ends = getEnds(first, lane, runtime)
   // The runtime is drawn for only one pod, whose name would just widen the picture.
   const names = ends.from === runtime || ends.to === runtime ? '' : formatObjectNames(trace, group)
@@ -265,6 +284,8 @@ export function listChangeRows(
   })
   const calls = changes.filter((change): change is Change => change.callee !== undefined)
   const { requests, responses } = listExternalCallRows(trace, calls)
+  const failures = collectCommandFailures(trace)
+  const marked = rows.map((row) => markFailedCommand(row, failures.get(row.step)))
   // Within a step, a controller receives a response or a watch event before it makes the next call.
-  return [...responses, ...rows, ...requests].sort((a, b) => a.step - b.step)
+  return [...responses, ...marked, ...requests].sort((a, b) => a.step - b.step)
 }

@@ -9,11 +9,19 @@ import {
   toStatechartFigure,
 } from '#runtime/diagrams/statechart/render-svg'
 import { layoutViewSlides } from '#runtime/diagrams/statechart/slide-layout'
-import { checkDiagramOptions, type Drawing, type PageOptions, renderSlides } from '#runtime/diagrams/steps'
+import {
+  checkDiagramOptions,
+  checkKnownOptions,
+  type Drawing,
+  type PageOptions,
+  RUN_FILTER_OPTIONS,
+  renderSlides,
+} from '#runtime/diagrams/steps'
 import { layoutTimelineSlides, renderTimelineSvg, type TimelineSvgOptions } from '#runtime/diagrams/timeline/render-svg'
 import { formatVirtualTime } from '#runtime/options/duration'
 import { createArchitectureView } from './architecture.ts'
 import { toProgramMachineId } from './labels.ts'
+import { suggestLifecycleResource } from './lifecycle/machines.ts'
 import { listPodLanes } from './object-lanes.ts'
 import { applyRunFilter, isInRange, type RunFilter } from './run-filter.ts'
 import { isOverviewFilter, type SequenceDiagramFilter, selectSequence } from './sequence.ts'
@@ -135,21 +143,28 @@ export async function drawArchitecture<Slide extends boolean | undefined = undef
   return renderSlides(figures, options)
 }
 
+function explainMissingActor(machineId: string): string {
+  const resource = suggestLifecycleResource(machineId)
+  if (resource === undefined) return `the run has no actor of machine ${machineId}`
+  return `no actor runs ${machineId}, so it has no overlay; for the states in a run, use "orrery draw RUN --lifecycle ${resource}" or drawLifecycle`
+}
+
 /**
  * Returns the `overlay` option of `drawStatechart`: the transitions taken in a run, and the states active at the end
  * of the range.
  *
  * @param filter.actor The address of one actor of the machine. Default: all of them.
- * @throws {DiagramOptionsError} When no such actor ran.
+ * @throws {DiagramOptionsError} When an option is unknown, or no such actor ran.
  */
 export function createStatechartRunOverlay(
   trace: ClusterTrace,
   machineId: string,
   { actor: address, ...filter }: RunFilter & { readonly actor?: string | undefined } = {},
 ): StatechartOverlay & { readonly activeStates: readonly string[] } {
+  checkKnownOptions(filter, [...RUN_FILTER_OPTIONS, 'actor'])
   const tracedId = trace.statecharts.has(toProgramMachineId(machineId)) ? toProgramMachineId(machineId) : machineId
   const candidates = trace.actors.filter(({ machine }) => machine === tracedId)
-  if (candidates[0] === undefined) throw new DiagramOptionsError(`the run has no actor of machine ${machineId}`)
+  if (candidates[0] === undefined) throw new DiagramOptionsError(explainMissingActor(machineId))
   const actors = candidates.filter((actor) => address === undefined || actor.address === address)
   if (actors.length === 0)
     throw new DiagramOptionsError(`the run has no actor "${address}"; it has for example ${candidates[0].address}`)

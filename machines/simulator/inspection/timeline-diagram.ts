@@ -14,6 +14,7 @@ import { sortVersions } from '#runtime/diagrams/versions'
 import { findOrigin, listChanges } from './changes/changes.ts'
 import { joinLabels } from './changes/edits.ts'
 import type { Change } from './changes/types.ts'
+import { collectCommandFailures, formatFailedCommand } from './command-failures.ts'
 import { plotConflict } from './conflict-diagram.ts'
 import { listNotes } from './notes.ts'
 import { listNodeLanes, listPodLanes, type PodLane } from './object-lanes.ts'
@@ -164,7 +165,13 @@ export function listSummaryMarkers(trace: ClusterTrace): TimelineMarker[] {
     .filter(({ kind, component, host }) => kind === 'write' && component === 'kubectl' && host === '')
     .filter(({ isBackground }) => !isBackground)
     .map(({ step, sentence }): TimelineMarker => ({ kind: 'command', step, text: sentence }))
-  return [...foldPartitionMarkers(trace), ...writes].sort((a, b) => a.step - b.step)
+  const failures = collectCommandFailures(trace)
+  const markers = foldPartitionMarkers(trace).map((marker) => {
+    // The exit code of a read, such as `diff` or `auth can-i`, may be its answer.
+    const isWrite = marker.kind === 'command' && marker.purpose !== 'read'
+    return isWrite && failures.has(marker.step) ? { ...marker, text: formatFailedCommand(marker.text) } : marker
+  })
+  return [...markers, ...writes].sort((a, b) => a.step - b.step)
 }
 
 function listMarks(trace: ClusterTrace): TimelineMark[] {

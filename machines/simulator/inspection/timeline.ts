@@ -6,11 +6,13 @@ import { ObjectReader } from '#cluster-core/queries/object-reader'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
 import { findCommandPurpose } from '#machines/kubectl/command-purpose'
 import type { ApiRequest } from '#protocol/api'
-import type { KubectlInput } from '#protocol/kubectl'
+import type { KubectlFinished, KubectlInput } from '#protocol/kubectl'
 import type { ApiObject, Event } from '#protocol/objects'
 import type { ExternalOperation } from '#runtime/actor-system'
 import { isLongDuration } from '#runtime/options/duration'
 import { ACTOR_START_EVENT, type TraceRecord } from '#runtime/trace'
+import { findSentEvent } from './actions.ts'
+import { formatFailedCommand } from './command-failures.ts'
 import { findHelmStart, formatFaultOperation, formatKubectlCommand, formatSkip, isKubectlCommand } from './labels.ts'
 
 export interface TimelineEntry {
@@ -26,6 +28,8 @@ export class ClusterTimeline {
   readonly stop: () => void
   private readonly reader: ObjectReader
   private readonly onEntry: (entry: TimelineEntry) => void
+  /** The entry of each listed kubectl command that is still running, by the address of its actor. */
+  private readonly commands = new Map<string, Omit<TimelineEntry, 'at'>>()
   /** The idle time that was skipped since the last entry, and the start of the first such skip. */
   private skipped: { readonly atMs: number; durationMs: number } | undefined
 
@@ -45,13 +49,25 @@ export class ClusterTimeline {
   private handleRecord(record: TraceRecord): void {
     const helm = findHelmStart(record)
     if (helm !== undefined) this.addEntry(record.at, { source: 'user', text: helm.text, kind: 'command' })
-    if (record.event.type !== ACTOR_START_EVENT) return
+    if (record.event.type === ACTOR_START_EVENT) this.handleActorStart(record)
+    const command = this.commands.get(record.to)
+    if (command === undefined) return
+    const finished = findSentEvent<KubectlFinished>(record, 'kubectl.finished')
+    if (finished === undefined) return
+    this.commands.delete(record.to)
+    if (finished.exitCode !== 0)
+      this.addEntry(record.at, { ...command, text: formatFailedCommand(command.text), kind: 'warning' })
+  }
+
+  private handleActorStart(record: TraceRecord): void {
     const { machine, input } = record.event as EventObject & { machine: string; input: unknown }
     if (isKubectlCommand(machine, record.to)) {
       const { command, container } = input as KubectlInput
       if (findCommandPurpose(command) === 'read') return
       const source = container === undefined ? 'user' : `Pod ${container.pod}`
-      this.addEntry(record.at, { source, text: formatKubectlCommand(command), kind: 'command' })
+      const entry = { source, text: formatKubectlCommand(command), kind: 'command' } as const
+      this.commands.set(record.to, entry)
+      this.addEntry(record.at, entry)
     }
     if (machine === 'api-request') this.handleApiRequest((input as { request: ApiRequest }).request, record.at)
   }

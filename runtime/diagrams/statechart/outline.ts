@@ -36,7 +36,7 @@ export function createOutlineView(
     ...view,
     // The titles lose the numbers of their footnotes.
     nodes: nodes.map((node) => ({ ...node, title: node.title.replace(/( \(\d+\))+$/, ''), body: [] })),
-    edges: edges.map((edge) => ({ ...edge, labels: listLabels(edge) })),
+    edges: edges.map((edge) => ({ ...edge, labels: listLabels(edge), transitionsByLabel: undefined })),
     notes: [],
   }
 }

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
+import { listChanges } from '#inspection/changes/changes'
+import { findReportedSyncFailure } from '#inspection/failed-sync'
 import { recordTrace } from '#inspection/recorder'
 import { builtInMachines } from '#machines/catalogue'
 import { FLOW_STORIES } from '#test/support/picture-oracle/flow-stories'
@@ -42,12 +44,21 @@ test.each([
   ['ErrImageNeverPull', 'Pull image', { imagePullPolicy: 'Never' }],
   ['CreateContainerConfigError', 'Start container', { envFrom: [{ secretRef: { name: 'missing' } }] }],
   ['CrashLoopBackOff', 'Start container', { image: 'busybox', command: ['false'] }],
-])('the lit path of a pod with %s ends at "%s"', async (_reason, title, container) => {
-  const { pictures } = await runPod(container, {
+])('the lit path of a pod with %s ends at "%s"', async (reason, title, container) => {
+  const { trace, pictures } = await runPod(container, {
     initContainers: [{ name: 'init', image: 'busybox', command: ['true'] }],
   })
   const failed = pictures.filter(({ path }) => path === 'backingOff')
   expect([...new Set(failed.map(findEndOfLitPath))]).toEqual([title])
+
+  const reports = listChanges(trace).filter((change) => findReportedSyncFailure(trace, change) !== undefined)
+  const labels = reports.map(({ label }) => label)
+  expect(labels).toContain(reason)
+  expect(labels).not.toContain('Error')
+  for (const report of reports) {
+    const onMap = pictures.find(({ step }) => step === findReportedSyncFailure(trace, report))
+    expect(onMap && findEndOfLitPath(onMap)).toBe(title)
+  }
 })
 
 test('the oracle notices a wrong picture', async () => {

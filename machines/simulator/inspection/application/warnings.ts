@@ -22,8 +22,6 @@ export function listWorkloadWarnings(workload: ApiObject, pods: readonly Pod[]):
 }
 
 function findPodWarning(pod: Pod): WorkloadWarning | undefined {
-  // A pod that has failed for good stays in the API long after its workload has replaced it.
-  if (pod.status?.phase === 'Failed') return undefined
   const { status, label, severity } = describePodState(pod)
   // The ready count already shows a pod that only lacks readiness.
   return severity === 'failed' && status !== 'Running' ? { text: label, health: 'failed' } : undefined

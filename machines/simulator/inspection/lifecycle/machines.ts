@@ -215,6 +215,16 @@ export const lifecycleMachines: readonly AnyStateMachine[] = [...kinds.keys()]
 export const findLifecycleMachine = (kind: string): AnyStateMachine | undefined =>
   lifecycleMachines.find((machine) => kinds.get(machine) === kind)
 
+/** For the id of a built-in lifecycle, returns the resource whose observed lifecycle shows its states. */
+export function suggestLifecycleResource(machineId: string): string | undefined {
+  // A container is no API object, but its pod's state names its reason.
+  if (machineId === containerLifecycleMachine.id) return 'pods'
+  // The state of a release's Secret says nothing about the release.
+  if (machineId === helmReleaseLifecycleMachine.id) return undefined
+  const machine = lifecycleMachines.find(({ id }) => id === machineId)
+  return machine && `${kinds.get(machine)?.toLowerCase()}s`
+}
+
 /** Describes the mistake if the machine is the built-in lifecycle of another kind. */
 export function findKindMismatch(machine: AnyStateMachine, kind: string): string | undefined {
   const expected = kinds.get(machine) ?? kind

@@ -113,7 +113,8 @@ const waitingFor = (reason: string) => ({ phase: 'Pending', containerStatuses: [
 
 test.for([
   [{}, waitingFor('ContainerCreating'), []],
-  [{}, { phase: 'Failed', reason: 'Evicted' }, []],
+  [{}, { phase: 'Failed', reason: 'Evicted' }, ['1 pod Evicted: failed']],
+  [{}, { phase: 'Succeeded' }, []],
   [{}, withReason('PodScheduled', 'Unschedulable'), ['1 pod Pending (unschedulable): failed']],
   [{}, waitingFor('InvalidImageName'), ['1 pod InvalidImageName: failed']],
   [{}, { phase: 'Running', containerStatuses: [{ restartCount: 1 }] }, []],

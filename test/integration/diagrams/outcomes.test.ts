@@ -1,0 +1,51 @@
+import { expect, test } from 'vitest'
+import { createCluster } from '#cluster/create'
+import { createStatechartRunOverlay, drawSequence, drawTimeline } from '#inspection/draw'
+import { recordTrace } from '#inspection/recorder'
+import { selectSequence } from '#inspection/sequence'
+import { ClusterTimeline } from '#inspection/timeline'
+import { selectTimeline } from '#inspection/timeline-diagram'
+
+const UNDO = 'rollout undo deploy/web'
+const FORBIDDEN = 'scale deploy/web --replicas=5 --as=bob'
+const ALLOWED = 'scale deploy/web --replicas=1'
+const cluster = createCluster({ nodes: 1 })
+cluster.kubectl('create deployment web --image=busybox --replicas=0 -- false')
+cluster.run('1s')
+const timeline = new ClusterTimeline(cluster)
+const trace = recordTrace(cluster, () => {
+  for (const line of [UNDO, FORBIDDEN, 'get pod missing', ALLOWED]) cluster.kubectl.attempt(line)
+  cluster.run('8s')
+})
+const rows = selectSequence(trace).messages
+
+test('every view tells a refused command from a successful one', () => {
+  const failed = [`failed: kubectl ${UNDO}`, `failed: kubectl ${FORBIDDEN}`]
+  expect(selectTimeline(trace).marks.map(({ label }) => label)).toEqual([...failed, `kubectl ${ALLOWED}`])
+  expect(timeline.entries.map(({ text }) => text).filter((text) => text.startsWith('failed'))).toEqual(failed)
+  expect(rows.filter(({ kind }) => kind === 'command')).toMatchObject([
+    { label: failed[0], isFailure: true, sublabel: expect.stringContaining('no rollout history') },
+    { label: failed[1], isFailure: true, sublabel: expect.stringContaining('Forbidden') },
+    { label: `kubectl ${ALLOWED}` },
+  ])
+})
+
+test('a container that exits at once starts before each exit', () => {
+  expect(rows.flatMap(({ label }) => label.match(/^(?:start|exit)/) ?? [])).toEqual(['start', 'exit', 'start', 'exit'])
+})
+
+test('the views of a run refuse an unknown option', () => {
+  const options: object = { since: 0 }
+  expect(() => drawSequence(trace, options)).toThrow('did you mean fromMs?')
+  expect(() => drawTimeline(trace, options)).toThrow('did you mean fromMs?')
+  expect(() => createStatechartRunOverlay(trace, 'container', options)).toThrow('did you mean fromMs?')
+})
+
+test.each([
+  ['container-lifecycle', '--lifecycle pods'],
+  ['claim-lifecycle', '--lifecycle persistentvolumeclaims'],
+  ['helm-release-lifecycle', /no actor of machine/],
+  ['door', /no actor of machine door$/],
+])('an overlay on %s is refused with %s', (id, message) => {
+  expect(() => createStatechartRunOverlay(trace, id)).toThrow(message)
+})

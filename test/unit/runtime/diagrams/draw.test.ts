@@ -1,0 +1,77 @@
+import { expect, test } from 'vitest'
+import { createMachine, not } from 'xstate'
+import { drawStatechart } from '#runtime/diagrams/statechart/draw'
+import { formatActions, formatGuard } from '#runtime/diagrams/statechart/model'
+import { checkDiagramOptions } from '#runtime/diagrams/steps'
+
+test.each([
+  ['sequence', { until: 1 }, 'unknown option "until"; did you mean toMs?'],
+  ['timeline', { podsIn: 'shop' }, 'did you mean namespace?'],
+  ['architecture', { slides: false }, 'did you mean slide?'],
+  ['lifecycle', { cluster: {} }, 'choose from object, actors, fromMs, toMs, state,'],
+  ['statechart', { fromMs: 1 }, 'unknown option "fromMs"'],
+  ['sequence', { fromMs: '20s' }, 'must be a number of milliseconds'],
+  ['sequence', { toMs: NaN }, 'must be a number of milliseconds'],
+] as const)('the view %s refuses %j', (view, options: object, message) => {
+  expect(() => checkDiagramOptions('run', view, options)).toThrow(message)
+})
+
+test.each([
+  [undefined, 'below'],
+  [0, 'below 0'],
+  [{ max: 3n, of: ['a', null, /b/] }, 'below {max: 3, of: ["a", null, /b/]}'],
+  [[[[[1]]]], 'below [[[…]]]'],
+  [({ context }: { context: { max: number } }) => context.max, 'below max'],
+  [Math.max, 'below …'],
+])('guards and actions show their parameters (%#)', (params, label) => {
+  expect(formatGuard({ type: 'below', params })).toBe(label)
+  expect(formatActions({ type: 'below', params })).toEqual([label])
+})
+
+test('an operand shows its parameters', () => {
+  expect(formatGuard(not({ type: 'below', params: { max: 1 } }))).toBe('not below {max: 1}')
+})
+
+test.each([
+  [30, false],
+  [31, true],
+])('a machine with %i states is collapsed: %s', async (count, isCollapsed) => {
+  const states = Object.fromEntries(Array.from({ length: count - 1 }, (_, i) => [`s${i}`, {}]))
+  const machine = createMachine({ initial: 'group', states: { group: { initial: 's0', states } } })
+  for (const format of ['svg', 'dot'] as const)
+    expect((await drawStatechart(machine, { format })).includes('»')).toBe(isCollapsed)
+})
+
+const LONG = 'an event whose name is long enough to be wrapped'
+const door = createMachine({
+  initial: 'shut',
+  states: {
+    shut: {
+      initial: 'locked',
+      states: { locked: {} },
+      on: { [LONG]: 'open', push: 'open', kick: 'open', ram: 'open' },
+    },
+    open: {},
+  },
+})
+
+test.each([
+  [{ overlay: { takenTransitions: [] } }, ''],
+  [{ overlay: { takenTransitions: [0] } }, 'push; +2 more'],
+  [{ overlay: { takenTransitions: [1, 3] } }, `${LONG};`],
+  [{ overlay: { failedTransitions: [0, 2] } }, 'push;'],
+  [{ overlay: { takenTransitions: [0, 2] }, slide: true }, 'push; ram'],
+])('a merged arrow with %j fades %j', async (options, text) => {
+  const faded = String(await drawStatechart(door, options)).match(/<g class="untaken".*?<\/g>/g) ?? []
+  expect(faded.join(' ').replaceAll(/<.*?>/g, '')).toBe(text)
+})
+
+test.each([
+  [[1], /class="accent"[^>]*>Taken: push → open</, /class="accent"[^>]*>Inherited/],
+  [[0, 1], /class="accent"[^>]*>Inherited/, /Taken/],
+])('a footnote highlights only the transitions %j', async (takenTransitions, shown, absent) => {
+  const machine = createMachine({ ...door.config, on: { pull: '.open', push: '.open' } })
+  const svg = await drawStatechart(machine, { focus: 'shut', overlay: { takenTransitions } })
+  expect(svg).toMatch(shown)
+  expect(svg).not.toMatch(absent)
+})
