@@ -187,7 +187,7 @@ function formatLabels(group: Group): string {
 export function formatRowEnd(group: readonly Pick<Change, 'atMs'>[]): string | undefined {
   const startMs = group[0]?.atMs ?? 0
   const endMs = group.at(-1)?.atMs ?? 0
-  return endMs - startMs < MIN_TIME_RANGE_MS ? undefined : `until ${formatVirtualTime(endMs)}`
+  return endMs - startMs < MIN_TIME_RANGE_MS ? undefined : `last at ${formatVirtualTime(endMs)}`
 }
 
 function markFailedCommand(row: SequenceMessage, error: string | undefined): SequenceMessage {

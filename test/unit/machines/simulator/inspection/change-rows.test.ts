@@ -4,7 +4,7 @@ import { formatRowEnd } from '#inspection/change-rows'
 test.each([
   [[1_001], undefined],
   [[1_001, 1_100], undefined],
-  [[1_001, 1_050, 1_101], 'until 1.101s'],
+  [[1_001, 1_050, 1_101], 'last at 1.101s'],
 ])('a row with changes at %j ms adds %j', (timesMs, text) => {
   expect(formatRowEnd(timesMs.map((atMs) => ({ atMs })))).toBe(text)
 })
