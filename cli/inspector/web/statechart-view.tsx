@@ -75,6 +75,7 @@ interface RenderedChart {
   readonly remark?: string
   /** Whether the remark is lit, because no step is. */
   readonly isOutside?: boolean
+  readonly lastStep?: string | undefined
 }
 
 function renderChart({ form, layout }: Chart, props: StatechartViewProps): RenderedChart {
@@ -84,6 +85,7 @@ function renderChart({ form, layout }: Chart, props: StatechartViewProps): Rende
   const pass = markLatestPass(layout, statechart, visitedStates, listActivePaths(overlay))
   return {
     svg: renderStatechartSvg(pass.layout, { overlay: pass.overlay }),
+    lastStep: pass.lastStep,
     remark: pass.remark,
     isOutside: pass.isOutside,
   }
@@ -124,11 +126,13 @@ export function StatechartView(props: StatechartViewProps) {
   const { canvas } = zoom
   const { chart, isPending } = useChart(statechart, focus, wanted, overlay?.takenTransitions ?? [], canvas)
   const [showTable, setShowTable] = useState(false)
-  useLayoutEffect(() => {
-    const start = canvas.current?.querySelector('.active > .box') ?? canvas.current?.querySelector('.dot')
-    start?.scrollIntoView({ block: 'center', inline: 'center' })
-  }, [chart?.layout, String(overlay?.activeStates)])
   const drawn = chart && renderChart(chart, props)
+  useLayoutEffect(() => {
+    const find = (selector: string) => canvas.current?.querySelector(selector)
+    const lastStep = drawn?.lastStep === undefined ? undefined : find(`[data-state="${CSS.escape(drawn.lastStep)}"]`)
+    const start = find('.active > .box') ?? lastStep ?? find('.dot')
+    start?.scrollIntoView({ block: 'center', inline: 'center' })
+  }, [chart?.layout, String(overlay?.activeStates), drawn?.lastStep])
   const handleClick = (event: MouseEvent) => {
     const state = (event.target as Element).closest('a')?.querySelector('[data-state]')
     if (state) select({ focus: state.getAttribute('data-state') ?? '' })

@@ -74,6 +74,10 @@ test.each([
   expect([text.replaceAll('state:work.', ''), pass.remark]).toEqual([arrows, remark])
 })
 
+test('a pass that has left the flow names the step at which its arrows end', () => {
+  expect(mark('check delete backoff').lastStep).toBe('work.delete')
+})
+
 const createFlow = (change: object) =>
   createSelectedStepsView(
     describeStatechart(createMachine({ meta: { slide: { ...slide, ...change } }, initial: 'boot', states })),
