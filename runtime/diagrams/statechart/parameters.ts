@@ -11,8 +11,9 @@ export function formatWithParameters(name: string, params: unknown): string {
 
 function formatValue(value: unknown, depth: number): string {
   if (typeof value === 'function') return readGuardCondition(String(value)) ?? '…'
-  if (typeof value === 'string' || value instanceof Date) return JSON.stringify(value)
+  if (typeof value === 'string') return JSON.stringify(value)
   if (typeof value !== 'object' || value === null || value instanceof RegExp) return String(value)
+  if ('toJSON' in value) return JSON.stringify(value)
   if (depth === MAX_DEPTH) return '…'
   if (Symbol.iterator in value) {
     const items = Array.from(value as Iterable<unknown>, (item) => formatValue(item, depth + 1))

@@ -19,6 +19,7 @@ test.each([
 test.each([
   [undefined, 'below'],
   [0, 'below 0'],
+  [new URL('http://web'), 'below "http://web/"'],
   [{ max: 3n, of: ['a', null, /b/] }, 'below {max: 3, of: ["a", null, /b/]}'],
   [[[[[1]]]], 'below [[[…]]]'],
   [({ context }: { context: { max: number } }) => context.max, 'below max'],
