@@ -3,6 +3,7 @@ import { setup } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { createCommandLine } from '#cluster/kubectl-line'
 import { etcdMemberActor } from '#control-plane/etcd/context'
+import { kubeApiserverActor } from '#control-plane/kube-apiserver/setup'
 import type { EtcdMembersReply } from '#protocol/etcd-admin'
 import { type ExtenderRequest, type PermitRequest, toExtenderAddress } from '#protocol/extender'
 import { createActionHelpers, respond } from '#runtime/contract'
@@ -162,7 +163,7 @@ export function runControlPlaneOutageScenario(cluster: Cluster): void {
   cluster.etcd.restore(cluster.etcd.snapshot(), { bumpRevision: 1_000 })
   cluster.run('5s')
   faults.inject({ kind: 'break-watch', resource: 'pods', code: 429 })
-  for (const host of ['cp-1', 'cp-2']) faults.stop(`kube-apiserver/${host}`)
+  for (const host of ['cp-1', 'cp-2']) faults.stop(kubeApiserverActor.at(host))
   cluster.run('20s')
 }
 
