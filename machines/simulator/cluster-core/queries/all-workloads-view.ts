@@ -7,6 +7,7 @@ import { getId } from './pod-templates.ts'
 import { reportFieldRead, WORKLOADS_RESOURCE } from './reads.ts'
 import { listUnrunWorkloads } from './unrun-workloads.ts'
 import { assessClusterWorkloads, listRemovals } from './workload-coverage.ts'
+import type { Workload } from './workloads.ts'
 
 /**
  * A summary of all workloads, apart from the cluster's own components. Like the other views, it does not update: reading
@@ -15,7 +16,8 @@ import { assessClusterWorkloads, listRemovals } from './workload-coverage.ts'
 export interface WorkloadsView {
   /**
    * Whether there is a workload or a CronJob, and every workload is ready, as for `Cluster.waitForReady`. A workload that
-   * is scaled to 0 is ready, and one that has been deleted does not count.
+   * is scaled to 0 is ready, and one that has been deleted does not count. In a wait, a container's restart restarts
+   * the stability window.
    */
   readonly ready: boolean
 }
@@ -23,6 +25,7 @@ export interface WorkloadsView {
 interface Assessment {
   /** The stored workloads and CronJobs, with the unready ones last. */
   readonly workloads: readonly ApiObject[]
+  readonly assessed: readonly Workload[]
   readonly unready: readonly ApiObject[]
   readonly isEmpty: boolean
 }
@@ -43,6 +46,7 @@ const assess = memoizeReadiness((source, namespace: string | undefined): Assessm
   const workloads = [...get('cronjobs.batch'), ...ready, ...unready.toReversed()]
   return {
     workloads: workloads.filter((object) => !removed.has(object)),
+    assessed: all,
     unready: [...unready, ...unrun],
     isEmpty: workloads.length === 0 && unrun.length === 0,
   }
@@ -68,11 +72,11 @@ export function createWorkloadsView(source: ViewSource, namespace: string | unde
     formatQuery: () => (namespace === undefined ? 'cluster.workloads()' : `cluster.workloads('${namespace}')`),
     read: (tested) => readWorkloads(tested, namespace),
     report(system, view, field, value) {
-      const { unready, isEmpty } = assessmentsByView.get(view) as Assessment
+      const { assessed, unready, isEmpty } = assessmentsByView.get(view) as Assessment
       const target = { resource: WORKLOADS_RESOURCE, namespace, name: '', isKnown: true, sources: unready }
       if (isEmpty) reportFieldRead(system, { target, field: 'found', value: 'none' })
       if (unready.length > 0) reportFieldRead(system, { target, field: 'unready', value: formatIds(unready) })
-      return reportFieldRead(system, { target, field, value })
+      return reportFieldRead(system, { target, field, value, readyWorkloads: view.ready ? assessed : undefined })
     },
   })
 }

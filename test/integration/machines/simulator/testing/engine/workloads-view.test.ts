@@ -67,3 +67,23 @@ test('a failed Job counts in its namespace after it has expired', () => {
   expect(() => view.ready).toThrow(/from true to false.*cluster.workloads\(\).ready/)
   expect(() => cluster.runUntil((c) => c.workloads().ready, { within: '1s' })).toThrow('Job/kube-public/task')
 })
+
+test.each([
+  ['shop', '1m', 'passed'],
+  ['shop', '10s', 'failed'],
+  ['default', '10s', 'passed'],
+] as const)('after one restart in shop, a wait for %s within %s has %s', (namespace, within, status) => {
+  const livenessProbe = {
+    exec: { command: ['sh', '-c', '[ -f /v/ok ] || ! touch /v/ok'] },
+    initialDelaySeconds: 15,
+    failureThreshold: 1,
+  }
+  const container = { name: 'c', image: 'nginx', livenessProbe, volumeMounts: [{ name: 'v', mountPath: '/v' }] }
+  const spec = { containers: [container], volumes: [{ name: 'v', emptyDir: {} }] }
+  const verdict = play((s) => {
+    s.apply(JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'once' }, spec }), { namespace: 'shop' })
+    s.eventually('ready', (c) => c.workloads(namespace).ready, { within, stableFor: '40s' })
+  })
+  expect(verdict.status).toBe(status)
+  expect(formatDiagnostics(verdict).includes('did not stay ready (1 container restarts)')).toBe(status === 'failed')
+})
