@@ -8,7 +8,6 @@ import { CRD_RESOURCE, type CustomResourceDefinition } from '#api/crd/crd'
 import { type ApiProfile, findResourceByKind, findResourceByName } from '#api/schema/schema'
 import { groupBy } from '#base/collections/group-by'
 import type { JsonObject } from '#base/collections/records'
-import { createLiveReader } from '#cluster-core/diagnosis/live-reader'
 import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { hasControllerForCrd } from '#cluster-core/queries/assumptions'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
@@ -127,6 +126,7 @@ export interface InstallTarget {
   readonly reader: ObjectReader
   readonly options: ResolvedClusterOptions
   readonly system: ActorSystem
+  readonly assumedWrites: { noteHookSuccess(hook: ManifestObject): void }
 }
 /** Asks for virtual time to advance until a condition holds or a limit has passed. */
 export interface InstallStep {
@@ -449,7 +449,7 @@ const createKubectlHookRunner = (
     yield* awaitUsable(cluster, [hook])
   },
   delete: (hook) => deleteHook(cluster, hook, within),
-  describeLateObjects: (hook) => describeLateObjects(createLiveReader(cluster), hook, event, manifests),
+  describeLateObjects: (hook) => describeLateObjects(cluster, hook, event, manifests),
 })
 
 /**
@@ -527,7 +527,10 @@ function* awaitHook(
     return hasSucceeded() || hasFailed()
   }
   yield { until, withinMs: toMilliseconds(within) }
-  if (hasSucceeded()) return undefined
+  if (hasSucceeded()) {
+    cluster.assumedWrites.noteHookSuccess(hook)
+    return undefined
+  }
   lateObjects ??= runner.describeLateObjects(hook)
   if (!hasFailed())
     return { reason: 'HookTimeout', message: `the ${event} hook did not finish within ${within}`, lateObjects }

@@ -1,12 +1,14 @@
 /** Explains a failed hook by the objects that it needs, and that its own chart creates only later. */
-import type { DiagnosisReader } from '#cluster-core/diagnosis/blocker'
+import { describeApiDenials } from '#cluster-core/diagnosis/api-denials'
 import { diagnose } from '#cluster-core/diagnosis/diagnose'
+import { createLiveReader, type DiagnosedCluster } from '#cluster-core/diagnosis/live-reader'
 import { findServiceByHost } from '#cluster-core/queries/dependencies'
+import { ruleAllows } from '#control-plane/kube-apiserver/rbac/rules'
 import { type HookEvent, isHook, listHookEvents, listHooks } from '#manifests/hooks'
 import { getKeys, listPodReferences } from '#manifests/placeholders'
 import { getManifestId } from '#manifests/source-position'
 import type { ManifestObject } from '#protocol/kubectl'
-import type { ApiObject } from '#protocol/objects'
+import type { ApiObject, rbac } from '#protocol/objects'
 
 /**
  * Returns a line for each such object.
@@ -14,21 +16,53 @@ import type { ApiObject } from '#protocol/objects'
  * @param manifests The objects and hooks of the chart.
  */
 export function describeLateObjects(
-  reader: DiagnosisReader,
+  cluster: DiagnosedCluster,
   hook: ManifestObject,
   event: HookEvent,
   manifests: readonly ManifestObject[],
 ): string[] {
+  const reader = createLiveReader(cluster)
   const findLive = ({ resource, object: { metadata } }: ManifestObject) =>
     reader.get(resource, metadata.name, metadata.namespace)
   const liveHook = findLive(hook)
   const blockers = liveHook === undefined ? [] : diagnose(reader, liveHook)
-  const failedHosts = blockers.flatMap(({ destination }) => destination?.replace(/:\d+$/, '') ?? [])
+  const failedHosts = blockers.flatMap(({ destination }) => (destination ? toRequestedHost(destination) : []))
+  const grants = describeApiDenials(cluster.system, blockers).flatMap((denial) => {
+    const clusterRoles = cluster.reader.mirror ? [] : reader.list('clusterroles.rbac.authorization.k8s.io')
+    return findGrant(denial, [...manifests.map(({ object }) => object), ...clusterRoles])
+  })
   return manifests.flatMap((manifest) => {
     const order = describeLaterOrder(hook, event, manifest)
-    const need = order && describeUnmetNeed(hook.object, failedHosts, manifest.object, () => findLive(manifest))
+    if (order === undefined) return []
+    const isMissingGrant = grants.includes(manifest.object) && findLive(manifest) === undefined
+    const need = isMissingGrant
+      ? getManifestId(manifest)
+      : describeUnmetNeed(hook.object, failedHosts, manifest.object, () => findLive(manifest))
     return need ? `The hook needs ${need}, which its own chart creates only ${order}` : []
   })
+}
+
+/** Drops the port, and a search domain without a namespace, which the nslookup of BusyBox appends to a short name. */
+export const toRequestedHost = (destination: string): string =>
+  destination.replace(/:\d+$/, '').replace(/^([^.]+)(?:\.svc)?\.cluster\.local\.?$/, '$1')
+
+const DENIAL =
+  /User "system:serviceaccount:(.+?)" cannot (\w+) resource "([^"/]+)\/?(.*?)" in API group "(.*?)"(?: in the namespace "(.+?)")?/
+
+/** Returns a binding and its role that would allow the request of the API server's message, or nothing. */
+export function findGrant(denial: string, objects: readonly ApiObject[]): ApiObject[] {
+  const [, account, verb = '', resource = '', subresource = '', group = '', namespace] = DENIAL.exec(denial) ?? []
+  const request = { verb, resource, group, ...(subresource && { subresource }) }
+  const inScope = objects.filter(({ kind, metadata }) => kind.startsWith('Cluster') || metadata.namespace === namespace)
+  for (const binding of inScope.filter(({ kind }) => /^(Cluster)?RoleBinding$/.test(kind))) {
+    const { subjects, roleRef } = binding as Partial<rbac.RoleBinding>
+    const isAccount = (subject: rbac.Subject): boolean =>
+      subject.kind === 'ServiceAccount' && `${subject.namespace || namespace}:${subject.name}` === account
+    const role = inScope.find(({ kind, metadata }) => kind === roleRef?.kind && metadata.name === roleRef.name)
+    if (role === undefined || !subjects?.some(isAccount)) continue
+    if ((role as rbac.Role).rules?.some((rule) => ruleAllows(rule, request))) return [binding, role]
+  }
+  return []
 }
 
 /** Says when the command would create `other`, and what to do, if that is after the hook. */

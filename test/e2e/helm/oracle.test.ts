@@ -1,6 +1,6 @@
 /**
  * The real Helm, acting on a served cluster, is the oracle of `cluster.helm`. After each command of a generated sequence,
- * both must agree on its success, the objects, the order of hooks, the history and the logs of tests.
+ * both must agree on its outcome, the objects, the order of hooks, the history and the logs of tests.
  * Repeat sequences with `ORRERY_HELM_SEEDS=3,17 npm test -- helm/oracle`.
  */
 import { execFile } from 'node:child_process'
@@ -59,7 +59,7 @@ function observe(cluster: Cluster) {
   }
   // A minute of the real Helm is half an hour here, in which etcd compacts its history. So read it at every request.
   cluster.system.observers.operations.subscribe(collectChanges)
-  return (hasSucceeded: boolean, stdout = '') => {
+  return (hasSucceeded: boolean, stdout = '', stderr = '') => {
     cluster.run(SETTLE_TIME)
     const resources = ['configmaps', 'services', 'deployments', 'statefulsets', 'daemonsets', 'jobs']
     if (cluster.exists('crd', 'widgets.example.com')) resources.push('widgets.example.com')
@@ -67,6 +67,8 @@ function observe(cluster: Cluster) {
     collectChanges()
     return {
       hasSucceeded,
+      errorPrefix: /^Error: ([A-Z]+ FAILED)/m.exec(stderr)?.[1],
+      isInstalling: stdout.includes('Installing it now'),
       logs: /\n*POD LOGS: .*/s.exec(stdout)?.[0],
       order: order.splice(0),
       history: cluster.get('secrets', 'default').map(describeRevision),
@@ -111,8 +113,8 @@ async function findDifference(lines: readonly string[], shortTimeout: string) {
         ...flags,
         `--timeout=${hasTimedOut ? shortTimeout : '90s'}`,
       ])
-      const simulated = describeSimulated(result.exitCode === 0, result.stdout)
-      const real = describeReal(realError === undefined, stdout)
+      const simulated = describeSimulated(result.exitCode === 0, result.stdout, result.stderr)
+      const real = describeReal(realError === undefined, stdout, realError)
       if (isDeepStrictEqual(simulated, real)) continue
       const message = [...lines.slice(0, index + 1), `Simulated: ${result.stderr}`, `Real: ${realError}`].join('\n')
       return { simulated, real, message, hasTimedOut }
@@ -157,6 +159,12 @@ describe.for([3, 4] as const)('Helm %i', (major) => {
   test('agrees with the real one on the flags of a pipeline', { timeout: 600_000 }, async (context) => {
     useHelm(context, major)
     await expectAgreement(PIPELINE_SEQUENCE)
+  })
+
+  test('agrees with the real one on a failed first upgrade --install', { timeout: 600_000 }, async (context) => {
+    useHelm(context, major)
+    const line = 'helm upgrade -i app test/e2e/helm/oracle-chart --no-hooks --set name=Invalid_Name'
+    await expectAgreement([line, line])
   })
 
   const fixed = sampleRows(Object.entries(FIXED_SEQUENCES), 1)

@@ -8,10 +8,11 @@ import { useHelm, writeChartOf } from '#test/support/helm'
 import { runTest } from '#testing/engine/run'
 import { runScenario } from '#testing/scenario/scenario'
 
-const booted = createCluster({
+const OPTIONS = {
   nodes: 1,
   images: [{ image: 'acme/api', dependsOn: [{ url: 'ledger:5432', paths: ['/status'] }] }],
-})
+}
+const booted = createCluster(OPTIONS)
 const directory = createTempDirectory()
 const writeChart = (...objects: object[]) => `${writeChartOf(directory, objects)} --disable-openapi-validation`
 const toYaml = (...objects: object[]) => objects.map((each) => JSON.stringify(each)).join('\n---\n')
@@ -113,6 +114,23 @@ describe('a probe that kills its container', () => {
     )
     expect(() => cluster.waitForReady({ within: '2m' })).toThrow(isNamed ? /to ledger:5432 failed/ : /^(?!.*ledger)/s)
   })
+
+  test.for([
+    ['release', '10m'],
+    ['release', '10s'],
+    ['workloads', '10s'],
+  ] as const)('fails a wait for the readiness of the %s within %s', ([query, within], context) => {
+    useHelm(context, 4)
+    const container = { image: 'acme/api:1', livenessProbe: { ...probe, periodSeconds: 10, initialDelaySeconds: 30 } }
+    const { failures } = runScenario(
+      scenario('it works', OPTIONS, ({ helm, eventually }) => {
+        helm(`install app ${writeChart(createWorkload('Deployment', container))} --wait`)
+        eventually('ready', (c) => (query === 'release' ? c.release('app') : c.workloads()).ready, { within })
+      }),
+    )
+    expect(failures[0]?.message).toContain('did not stay true')
+    expect(JSON.stringify(failures)).toContain('to ledger:5432 failed')
+  })
 })
 
 describe('a hook that runs before an object of its chart', () => {
@@ -133,6 +151,11 @@ describe('a hook that runs before an object of its chart', () => {
       'a claim',
       createObject('PersistentVolumeClaim', 'late', { spec: createClaimSpec() }),
       createHook({}, { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'late' } }] }),
+    ],
+    [
+      'a Service that it looks up by its short name',
+      SERVICE,
+      createHook({ command: ['sh', '-c', 'until nslookup web; do sleep 2; done'] }),
     ],
     ['a Service that it calls', SERVICE, createHook({ command: ['wget', 'http://web'] })],
     [

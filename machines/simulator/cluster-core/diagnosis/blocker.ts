@@ -83,6 +83,8 @@ export interface DiagnosisReader {
   findRejection(controllers: readonly ApiObject[]): { controller: ApiObject; message: string } | undefined
   /** Finds the deletion of an object, given as `resource/namespace/name`. A live cluster does not know its past. */
   findDeletion?(key: string): object | undefined
+  /** Says why no program has written a missing object, given as `Kind/namespace/name`. A trace does not know that. */
+  describeWriters?(id: string): string[]
   /** @param container The address of a container's actor. */
   findFailedConnection(container: string): FailedConnection | undefined
   /** Finds the uncaught error of a container's Node.js program. */

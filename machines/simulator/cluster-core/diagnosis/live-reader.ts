@@ -11,6 +11,7 @@ import { findProgramCrash } from '../queries/programs.ts'
 import { isReady } from '../queries/views.ts'
 import { assessWorkloadReadiness, WORKLOAD_RESOURCES } from '../queries/workloads.ts'
 import { type DiagnosisReader, findEvent, keepIfOverdue, type ObjectOf } from './blocker.ts'
+import { describeWriteObstacles, listWriteObstacles } from './write-obstacles.ts'
 
 export interface DiagnosedCluster {
   readonly system: ActorSystem
@@ -46,6 +47,7 @@ export function createLiveReader({ system, reader, options, now }: DiagnosedClus
     findFailedConnection: (container) =>
       (system.snapshot(container)?.context as ContainerContext | undefined)?.failedConnection ??
       (system.notes.get(FAILED_CONNECTION_TOPIC)?.get(container) as FailedConnection | undefined),
+    describeWriters: (id) => describeWriteObstacles(id, listWriteObstacles(system, id)),
     findCrash: (container) => findProgramCrash(system, container),
     findPendingConnection(container) {
       const client = findAwaitedClient(system.snapshot(container)?.context as ContainerContext | undefined)

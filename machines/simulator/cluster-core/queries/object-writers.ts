@@ -16,7 +16,8 @@ import type { ApiObject, Pod, rbac } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system'
 import type { ResolvedClusterOptions } from '../options/options.ts'
 import { readContext } from './actor-context.ts'
-import { hasPodTemplate, type Setting } from './settings.ts'
+import { type GivenName, listGivenNames } from './given-names.ts'
+import { hasPodTemplate } from './settings.ts'
 
 /** A workload that has a container that can start without the missing object. */
 export interface PossibleWriter {
@@ -57,7 +58,7 @@ function canStartWithout(workload: ApiObject, { kind, metadata }: ApiObject): bo
   })
 }
 
-function toWriter(manifest: ManifestObject): PossibleWriter {
+export function toWriter(manifest: ManifestObject): PossibleWriter {
   const { object } = manifest
   const { name, generateName = '', namespace = 'default' } = object.metadata
   const spec = findPodSpec(object)
@@ -70,14 +71,18 @@ function toWriter(manifest: ManifestObject): PossibleWriter {
   }
 }
 
-/** Whether the pod belongs to the writer, and has a token of its ServiceAccount. */
+export const isWriterId = (id: string, writer: PossibleWriter): boolean =>
+  writer.hasGeneratedName ? id.startsWith(writer.id) : id === writer.id
+
+/** Whether the pod belongs to the writer, and has its ServiceAccount. */
 export function actsAsWriter(pod: Pod, writer: PossibleWriter): boolean {
   const { kind, name } = inferWorkload(pod)
   const id = formatObjectId(kind, { ...pod.metadata, name })
-  const isMember = writer.hasGeneratedName ? id.startsWith(writer.id) : id === writer.id
-  if (!isMember || pod.spec.serviceAccountName !== writer.serviceAccount) return false
-  return (pod.spec.volumes ?? []).some(({ projected }) => projected?.sources?.some((each) => each.serviceAccountToken))
+  return isWriterId(id, writer) && pod.spec.serviceAccountName === writer.serviceAccount
 }
+
+export const hasToken = ({ spec: { volumes = [] } }: Pod): boolean =>
+  volumes.some(({ projected }) => projected?.sources?.some((each) => each.serviceAccountToken))
 
 /** A POST has no name for `resourceNames` to match. A server-side apply has one, but needs `patch` as well. */
 export function allowsCreation(rules: readonly rbac.PolicyRule[], { resource, object }: ManifestObject): boolean {
@@ -87,25 +92,37 @@ export function allowsCreation(rules: readonly rbac.PolicyRule[], { resource, ob
 
 export const containsName = (text: string, name: string): boolean => text.split(/[^\w.-]+/).includes(name)
 
-/** Matches an absolute path, an HTTP URL, and a host with a port. */
-const LOCATION = /(?<![^\s"'=,])\/[\w./-]+|https?:\/\/[\w.:/-]+|(?<![\w.-])[\w.-]+:\d+\b/g
-const API_PATH = '/api/v1/'
-
-/** A folder or a Service often has the name of a Secret, which says nothing about who writes that Secret. */
-const omitLocations = (text: string): string =>
-  text.replace(LOCATION, (location) => (location.includes(API_PATH) ? location : ''))
-
 /** Whether a container's command line, variables or files have the object's name, or one of its RBAC rules does. */
 export function isGivenName(
-  settings: readonly Pick<Setting, 'kind' | 'value'>[],
+  names: readonly GivenName[],
   rules: readonly rbac.PolicyRule[],
   { resource, object }: ManifestObject,
 ): boolean {
   const { name } = object.metadata
   const namesObject = (rule: rbac.PolicyRule) =>
     rule.resourceNames?.includes(name) && rule.verbs.some((verb) => ruleAllows(rule, { verb, resource, name }))
-  if (rules.some(namesObject)) return true
-  return settings.some(({ kind, value }) => kind !== 'image' && containsName(omitLocations(value), name))
+  return rules.some(namesObject) || names.some((each) => each.name === name)
+}
+
+/** Whether the name is in a command line or a literal variable of a manifest, which may not be valid. */
+export function declaresName(workload: ApiObject, name: string): boolean {
+  const spec = findPodSpec(workload)
+  return [...listEntries(spec?.initContainers), ...listEntries(spec?.containers)].some(([, { command, args, env }]) => {
+    const settings = [
+      ...listEntries(env).map(
+        ([, each]) => ({ kind: 'variable', name: `${each.name}`, value: `${each.value ?? ''}` }) as const,
+      ),
+      { kind: 'command', name: '', value: [command, args].flat().join(' ') } as const,
+    ]
+    const names = listGivenNames(settings, { namespace: '', namespaces: [], runsToCompletion: false })
+    return names.some((each) => each.name === name)
+  })
+}
+
+/** Returns the namespace with which the object's name is given, if it is never given with the object's own. */
+export function findOtherNamespace(names: readonly GivenName[], { metadata }: ApiObject): string | undefined {
+  const namespaces = names.filter(({ name }) => name === metadata.name).map(({ namespace }) => namespace)
+  return namespaces.some((each) => each === undefined || each === metadata.namespace) ? undefined : namespaces[0]
 }
 
 /** The assumptions under which a script succeeds without having done all its work. */

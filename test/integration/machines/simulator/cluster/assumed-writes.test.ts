@@ -181,25 +181,57 @@ describe('under Helm', () => {
     expect(cluster.exists('secrets', 'tls')).toBe(true)
   })
 
+  const [account, role, binding, job] = writer as [ApiObject, ApiObject, ApiObject, ApiObject]
+  const withArgs = (...args: string[]) => [...createRights(), createWriterJob({ ...WRITER, args })]
+  const misbound = { ...binding, subjects: [{ kind: 'ServiceAccount', name: 'certs', namespace: 'other' }] }
+  const keptJob = withMetadata(job, { annotations: { 'helm.sh/hook': 'pre-install' } })
+
   test.each([
-    ['a missing right', [...toHooks([...createRights([NAMING_RULE]), createWriterJob()]), createGate()]],
+    ['a missing right', toHooks([...createRights([NAMING_RULE]), job]), 'default/certs create secrets there. If'],
+    ['a missing Role', toHooks([account, binding, job]), '"certs" not found'],
+    ['a wrong binding', toHooks([account, role, misbound, job]), 'RoleBinding certs binds other/certs'],
     [
-      'a right that arrives after the hook',
-      [...toHooks([writer[0], writer[3]] as ApiObject[]), ...writer.slice(1, 3), createGate()],
+      'a missing token',
+      toHooks([...createRights(), createWriterJob(WRITER, { automountServiceAccountToken: false })]),
+      'has no token',
     ],
+    ['a right that arrives after the hook', [...toHooks([account, job]), role, binding], 'only after it had ended'],
     [
       'a right that arrives after a hook that is kept',
-      [
-        ...toHooks(writer.slice(0, 1)),
-        withMetadata(createWriterJob(), { annotations: { 'helm.sh/hook': 'pre-install' } }),
-        ...writer.slice(1, 3),
-        createGate(),
-      ],
+      [...toHooks([account]), keptJob, role, binding],
+      'only after it had ended',
     ],
-    ['a misspelled mount', [...toHooks(writer), createGate('tsl')]],
-    ['a hook that runs too late', [...toHooks(writer, 'post-install'), createGate()]],
-  ])('%s fails', (_, objects) => {
-    expect(() => booted.fork().helm(release(...objects))).toThrow(/secret "(tls|tsl)" not found/)
+    ['a hook that runs too late', toHooks(writer, 'post-install'), 'a post-install hook'],
+    ['another namespace', toHooks(withArgs('tls', '--namespace=kube-system')), 'with the namespace kube-system'],
+    ['an operator without the right', [account, createOperator(WRITER)], 'no role lets'],
+    ['a misspelled name', toHooks(withArgs('--host=tls,tls.default.svc', '--secret-name=tsl')), '`creates`'],
+    [
+      'a hook that only prints the name',
+      toHooks([...createRights(), createWriterJob(createScript('echo tls'))]),
+      '`creates`',
+    ],
+  ])('%s fails', (_, objects, hint) => {
+    const { details = [] } = booted.fork().helm.attempt(release(...objects, createGate()))
+    expect(details.at(-2)).toContain('secret "tls" not found')
+    expect(details.at(-1)).toContain(hint)
+  })
+
+  test('a denied hook is told of its late Role', () => {
+    const script = createWriterJob(createScript('kubectl create secret generic tls'))
+    const command = release(...toHooks([account, binding, script]), role)
+    expect(() => booted.fork().helm(command)).toThrow('The hook needs Role/default/certs, which')
+  })
+
+  test.each([
+    ['the name and the right', true, writer],
+    ['another name', false, withArgs('tsl')],
+    ['another namespace', false, withArgs('kube-system/tls')],
+    ['no right', false, [account, job]],
+  ])('a hook that had %s has written what an upgrade first mounts: %s', (_, isWritten, first) => {
+    const cluster = booted.fork()
+    cluster.helm(release(...toHooks(first, 'pre-install'), createWorkload('web')))
+    const { exitCode } = cluster.helm.attempt(release(...toHooks(writer, 'pre-install'), createGate()))
+    expect(exitCode === 0).toBe(isWritten)
   })
 })
 

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
-import { describeLaterOrder, describeUnmetNeed } from '#cluster/late-objects'
+import { describeLaterOrder, describeUnmetNeed, findGrant, toRequestedHost } from '#cluster/late-objects'
 import type { HookEvent } from '#manifests/hooks'
 import type { ApiObject } from '#protocol/objects'
+import { createRights, withMetadata } from '#test/support/secret-writers'
 
 const create = (kind: string, metadata = {}, fields = {}): ApiObject => ({
   apiVersion: 'v1',
@@ -66,4 +67,28 @@ test.each([
 ])('advises on a late %s', (kind, resource, advice) => {
   const hook = { resource: 'pods', object: create('Pod', annotate('pre-install', 0)) }
   expect(describeLaterOrder(hook, 'pre-install', { resource, object: create(kind) })?.split('. ')[1]).toBe(advice)
+})
+
+test.each([
+  ['web:80', 'web'],
+  ['web.cluster.local.', 'web'],
+  ['web.svc.cluster.local', 'web'],
+  ['web.shop.svc.cluster.local', 'web.shop.svc.cluster.local'],
+])('the destination %s stands for the host %s', (destination, host) => {
+  expect(toRequestedHost(destination)).toBe(host)
+})
+
+test.each([
+  ['', '', ['RoleBinding', 'Role']],
+  [':certs', ':web', []],
+  ['create', 'delete', []],
+  ['secrets', 'secrets/status', []],
+  ['""', '"apps"', []],
+  ['"default"', '"shop"', []],
+  ['in the namespace "default"', 'at the cluster scope', []],
+])('a denial with %j replaced by %j is cured by %j', (text, replacement, kinds) => {
+  const denial =
+    'User "system:serviceaccount:default:certs" cannot create resource "secrets" in API group "" in the namespace "default"'
+  const objects = createRights().map((each) => withMetadata(each, { namespace: 'default' }))
+  expect(findGrant(denial.replace(text, replacement), objects).map(({ kind }) => kind)).toEqual(kinds)
 })

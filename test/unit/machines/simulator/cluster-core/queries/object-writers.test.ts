@@ -1,8 +1,12 @@
 import { expect, test } from 'vitest'
+import { listGivenNames } from '#cluster-core/queries/given-names'
 import {
   actsAsWriter,
   allowsCreation,
+  declaresName,
+  findOtherNamespace,
   hasRunUnknownCode,
+  hasToken,
   isGivenName,
   listExpectedWrites,
   type StartedContainer,
@@ -27,6 +31,7 @@ const JOB = {
   serviceAccount: 'certs',
   isHook: false,
 }
+const SCOPE = { namespace: 'own', namespaces: ['default', 'other'], runsToCompletion: true }
 const READER = { name: 'reader', envFrom: [{ secretRef: { name: 'tls' } }] }
 
 function listWriters(...objects: ApiObject[]) {
@@ -79,7 +84,8 @@ test('a pod acts as a writer if it has its name and a token of its ServiceAccoun
   expect(actsAsWriter(createPod('certs-x'), { ...writer, hasGeneratedName: true })).toBe(true)
   expect(actsAsWriter(createPod('web'), { ...writer, hasGeneratedName: true })).toBe(false)
   expect(actsAsWriter(createPod('certs', { serviceAccountName: 'web' }), writer)).toBe(false)
-  expect(actsAsWriter(createPod('certs', { volumes: undefined }), writer)).toBe(false)
+  expect(hasToken(createPod('certs'))).toBe(true)
+  expect(hasToken(createPod('certs', { volumes: undefined }))).toBe(false)
 })
 
 test.each([
@@ -114,7 +120,68 @@ test.each([
   ['variable', 'tls:5432', false],
   ['image', 'acme/tls:v1', false],
 ] as const)('the %s %j gives the name: %s', (kind, value, expected) => {
-  expect(isGivenName([{ kind, value }], [CREATE_RULE], SECRET)).toBe(expected)
+  expect(isGivenName(listGivenNames([{ kind, name: '', value }], SCOPE), [CREATE_RULE], SECRET)).toBe(expected)
+})
+
+/** The key is a flag, a variable, or empty for the rest of the command line. */
+function listNames(values: Readonly<Record<string, string | undefined>>, scope = SCOPE) {
+  const settings = Object.entries(values).map(([name, value = '']) => {
+    if (name === '') return { kind: 'command', name, value } as const
+    return { kind: name.startsWith('-') ? 'argument' : 'variable', name, value } as const
+  })
+  return listGivenNames(settings, scope)
+}
+
+test.each([
+  [{ '--host': 'tls,tls.default.svc' }, false],
+  [{ '--webhook-name': 'tls' }, false],
+  [{ '--dns-names': 'tls' }, false],
+  [{ PGHOST: 'tls' }, false],
+  [{ '--host-cert': 'tls' }, true],
+  [{ '--secret-of-host': 'tls' }, true],
+  [{ '': 'sh -c gen --host=tls --service "a, tls"' }, false],
+  [{ '': 'sh -c gen --host tls --secret tls' }, true],
+  [{ '': 'sh -c gen --host db:80 tls' }, true],
+  [{ '': 'sh -c gen --server --out tls' }, true],
+  [{ HOST: 'tls', '': 'sh -c gen --secret $HOST' }, true],
+  [{ N: 't', '': `sh -ec gen "\${N}ls"` }, true],
+  [{ N: 't', '': 'sh -c gen "$N"ls' }, true],
+  [{ N: 't', '': `gen \${N}ls` }, false],
+  [{ N: 'x', '': `sh -c gen \${N:-t}ls` }, false],
+  [{ '': `sh -c gen \${N:-t}ls` }, true],
+  [{ '': `sh -c N="t"; gen \${N}ls` }, true],
+])('the settings %j give the name: %s', (values, expected) => {
+  expect(isGivenName(listNames(values), [], SECRET)).toBe(expected)
+})
+
+test.each([
+  [{ S: 'tls' }, undefined, undefined],
+  [{ S: 'tls', '--namespace': 'absent' }, 'absent', undefined],
+  [{ S: 'tls', '--namespace': '<metadata.namespace>' }, 'own', undefined],
+  [{ S: 'tls', NAMESPACE: 'other', '--namespace': 'default' }, undefined, undefined],
+  [{ S: 'tls', SECRET_NAMESPACE: 'other', '--namespace': 'default' }, 'other', 'other'],
+  [{ S: 'tls', WATCH_NAMESPACE: 'other' }, undefined, undefined],
+  [{ S: 'tls', '': 'gen -n other' }, 'other', undefined],
+  [{ S: 'tls', '': 'gen -n 3' }, undefined, undefined],
+  [{ S: 'other/tls' }, 'other', 'other'],
+  [{ S: 'secret/tls' }, undefined, undefined],
+  [{ FROM: 'other/tls', TO: 'default/tls' }, undefined, undefined],
+  [{ '': 'sh -c gen tls \\\n --namespace "other"' }, 'other', undefined],
+  [{ '': 'sh -c gen tls --namespace $UNKNOWN' }, undefined, undefined],
+  [{ '': 'sh -c wait --namespace other; gen tls' }, undefined, undefined],
+])('the settings %j send a task to the namespace %s, and a server to %s', (values, ofTask, ofServer) => {
+  const secret = withMetadata(SECRET.object, { namespace: 'default' })
+  expect(findOtherNamespace(listNames(values), secret)).toBe(ofTask)
+  expect(findOtherNamespace(listNames(values, { ...SCOPE, runsToCompletion: false }), secret)).toBe(ofServer)
+})
+
+test.each([
+  [WRITER, true],
+  [{ env: [null, { name: 'S', value: 'tls' }] }, true],
+  [{ name: 'tls', args: ['--host', 'tls'] }, false],
+  [{ args: 1, env: 'tls' }, false],
+])('the container %j declares the name: %s', (container, expected) => {
+  expect(declaresName(createWriterJob(container), 'tls')).toBe(expected)
 })
 
 test('a rule gives the name only for its own resource', () => {

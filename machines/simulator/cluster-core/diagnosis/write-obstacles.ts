@@ -1,0 +1,54 @@
+/** Says why the workloads that are given the name of a missing Secret or ConfigMap cannot have written it. */
+import type { rbac } from '#protocol/objects'
+import type { ActorSystem } from '#runtime/actor-system'
+
+/** The keys of the notes sort by time, and the last note about an object is in force. */
+export const OBSTACLES_TOPIC = 'write-obstacles'
+const MAX_LISTED_WRITERS = 2
+
+export interface WriteObstacle {
+  readonly reason: 'NotRun' | 'NoToken' | 'NoRight' | 'LateRight' | 'OtherNamespace'
+  /** A clause about the writer. */
+  readonly message: string
+}
+
+export interface ObstaclesNote {
+  /** `Kind/namespace/name`. */
+  readonly object: string
+  readonly obstacles: readonly (WriteObstacle & { readonly writer: string })[]
+}
+
+export function listWriteObstacles({ notes }: Pick<ActorSystem, 'notes'>, id: string): ObstaclesNote['obstacles'] {
+  const all = (notes.get(OBSTACLES_TOPIC)?.values() ?? []) as ObstaclesNote[]
+  return all.findLast(({ object }) => object === id)?.obstacles ?? []
+}
+
+/** A workload may only read the object, so the lines claim no cause. */
+export function describeWriteObstacles(id: string, obstacles: ObstaclesNote['obstacles']): string[] {
+  const ofRuns = obstacles.filter(({ reason }) => reason !== 'NotRun')
+  return (ofRuns.length > 0 ? ofRuns : obstacles)
+    .slice(0, MAX_LISTED_WRITERS)
+    .map(
+      ({ writer, message }) =>
+        `${writer} is given the name of ${id}, but ${message}. If it is meant to write the object, correct that; otherwise supply the object`,
+    )
+}
+
+/** @param missingRoles The authorizer's error about bound roles that do not exist, or an empty string. */
+export function describeMissingRight(
+  { namespace, serviceAccount }: { readonly namespace: string; readonly serviceAccount: string },
+  resource: string,
+  bindings: readonly rbac.RoleBinding[],
+  missingRoles: string,
+): string {
+  const problem = `no role lets its ServiceAccount ${namespace}/${serviceAccount} create ${resource} there`
+  if (missingRoles !== '') return `${problem} (${missingRoles})`
+  for (const { kind, metadata, subjects = [] } of bindings) {
+    const namespaces = subjects
+      .filter((subject) => subject.kind === 'ServiceAccount' && subject.name === serviceAccount)
+      .map((subject) => subject.namespace || metadata?.namespace)
+    if (namespaces.length > 0 && !namespaces.includes(namespace))
+      return `${problem} (${kind} ${metadata?.name} binds ${namespaces[0]}/${serviceAccount})`
+  }
+  return problem
+}

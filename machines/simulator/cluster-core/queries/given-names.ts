@@ -1,0 +1,95 @@
+/** Finds the words in a container's settings that may name a Secret or ConfigMap. */
+import type { Setting } from './settings.ts'
+
+type NamedText = Pick<Setting, 'kind' | 'name' | 'value'>
+
+export interface GivenName {
+  readonly name: string
+  /** Undefined if the settings leave the namespace open. */
+  readonly namespace: string | undefined
+}
+
+interface NameScope {
+  /** The namespace of the container's pod. */
+  readonly namespace: string
+  /** The namespaces of the cluster. Only these are recognized after `-n` and before a slash. */
+  readonly namespaces: readonly string[]
+  /** The `--namespace` of a program that keeps running is often the one that it watches. */
+  readonly runsToCompletion: boolean
+}
+
+/** Matches an absolute path, an HTTP URL, and a host with a port. */
+const LOCATION = /(?<![^\s"'=,])\/[\w./-]+|https?:\/\/[\w.:/-]+|(?<![\w.-])[\w.-]+:\d+\b/g
+const API_PATH = '/api/v1/'
+/** Matches `--key value`, `key=value` and `key: value` within a text. */
+const OPTION = /(?<![\w.-])(?:(-[\w.-]+)[ \t]+(?!-)|([\w.-]+)"?[=:][ \t]?)("[^"]*"|'[^']*'|[^\s"']+)/g
+const OTHER_SUBJECT =
+  /(?:host|domain|service|webhook|namespace|address|(?<![a-z])(?:svc|dns|san|cn|common|addr|server))s?[-_.]?(?:names?)?$/i
+const OBJECT_SUBJECT = /secret|config-?map/i
+const OBJECT_NAMESPACE = /^-*(?:secret|config-?map)[-_]?namespace$/i
+const TASK_NAMESPACE = /^-*namespace$/i
+const MAX_NAME_LENGTH = 253
+
+/** A folder or a Service often has the name of a Secret, which says nothing about who writes that Secret. */
+const omitLocations = (text: string): string =>
+  text.replace(LOCATION, (location) => (location.includes(API_PATH) ? location : ''))
+
+const namesOtherSubject = (key: string): boolean => OTHER_SUBJECT.test(key) && !OBJECT_SUBJECT.test(key)
+
+const omitOtherSubjects = (text: string): string =>
+  text.replace(OPTION, (option, flag, key) => (namesOtherSubject(flag ?? key) ? '' : option))
+
+const unquote = (text: string): string => text.replace(/["']/g, '')
+
+/** Splits a script into commands, and expands the variables of the container and of plain assignments. */
+function expandScript(script: string, settings: readonly NamedText[]): string[] {
+  const variables = new Map(settings.filter(({ kind }) => kind === 'variable').map(({ name, value }) => [name, value]))
+  const commands = script.replaceAll('\\\n', ' ').split(/[\n;&|]+/)
+  return commands.map((command) => {
+    const expanded = command.replace(
+      /\$(?:(\w+)|\{(\w+)(?::?[-=]([\w.-]*))?\})/g,
+      (reference, plain, braced, fallback) => variables.get(plain ?? braced) ?? fallback ?? reference,
+    )
+    // The shell joins the quoted and unquoted parts of a word.
+    const joined = expanded.replace(/(?<=[\w.-])"+(?=[\w.-])/g, '')
+    for (const [, name = '', value = ''] of joined.matchAll(/(?<!\S)(\w+)=(\S+)/g))
+      if (value.length <= MAX_NAME_LENGTH) variables.set(name, unquote(value))
+    return joined
+  })
+}
+
+function findNamespace(options: readonly Omit<NamedText, 'kind'>[], scope: NameScope): string | undefined {
+  const isOfTask = ({ name, value }: Omit<NamedText, 'kind'>): boolean =>
+    TASK_NAMESPACE.test(name) || (name === '-n' && scope.namespaces.includes(value))
+  let option = options.findLast(({ name }) => OBJECT_NAMESPACE.test(name))
+  if (scope.runsToCompletion) option ??= options.findLast(isOfTask)
+  return option && /^[a-z\d-]+$/.test(option.value) ? option.value : undefined
+}
+
+const listOptions = (text: string) =>
+  [...text.matchAll(OPTION)].map(([, flag, key = '', value = '']) => ({ name: flag ?? key, value: unquote(value) }))
+
+/** Without a shell, `$NAME` on a command line stays as it is. */
+const mayBeScript = ({ kind, value }: NamedText): boolean =>
+  kind === 'file' || (kind === 'command' && /(?<!\S)-[a-z]*c[a-z]*\s/.test(value))
+
+export function listGivenNames(allSettings: readonly NamedText[], scope: NameScope): GivenName[] {
+  const settings = allSettings
+    .filter(({ kind }) => kind !== 'image')
+    .map((each) => ({ ...each, value: each.value.replaceAll('<metadata.namespace>', scope.namespace) }))
+  const commands = settings.filter((each) => each.kind === 'command' && !mayBeScript(each))
+  const sharedOptions = [...settings, ...commands.flatMap(({ value }) => listOptions(value))]
+  return settings
+    .filter(({ kind, name }) => kind === 'file' || !namesOtherSubject(name))
+    .flatMap((setting) => (mayBeScript(setting) ? expandScript(setting.value, settings) : setting.value))
+    .flatMap((text) => {
+      const namespace = findNamespace([...sharedOptions, ...listOptions(text)], scope)
+      const paths = omitLocations(omitOtherSubjects(text)).match(/[\w./-]+/g) ?? []
+      return paths.flatMap((path) =>
+        path.split('/').map((name, i, parts) => {
+          const qualifier = scope.namespaces.find((each) => each === parts[i - 1])
+          return { name, namespace: qualifier ?? namespace }
+        }),
+      )
+    })
+}
