@@ -1,13 +1,13 @@
-/** Says why the workloads that are given the name of a missing Secret or ConfigMap cannot have written it. */
+/** Says why the possible writers of a missing Secret or ConfigMap have not written it. */
 import type { rbac } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system'
 
 /** The keys of the notes sort by time, and the last note about an object is in force. */
 export const OBSTACLES_TOPIC = 'write-obstacles'
-const MAX_LISTED_WRITERS = 2
+const MAX_LISTED_WRITERS = 3
 
 export interface WriteObstacle {
-  readonly reason: 'NotRun' | 'NoToken' | 'NoRight' | 'LateRight' | 'OtherNamespace'
+  readonly reason: 'NotRun' | 'NoName' | 'NoToken' | 'NoRight' | 'LateRight' | 'OtherNamespace'
   /** A clause about the writer. */
   readonly message: string
 }
@@ -25,13 +25,12 @@ export function listWriteObstacles({ notes }: Pick<ActorSystem, 'notes'>, id: st
 
 /** A workload may only read the object, so the lines claim no cause. */
 export function describeWriteObstacles(id: string, obstacles: ObstaclesNote['obstacles']): string[] {
-  const ofRuns = obstacles.filter(({ reason }) => reason !== 'NotRun')
-  return (ofRuns.length > 0 ? ofRuns : obstacles)
-    .slice(0, MAX_LISTED_WRITERS)
-    .map(
-      ({ writer, message }) =>
-        `${writer} is given the name of ${id}, but ${message}. If it is meant to write the object, correct that; otherwise supply the object`,
-    )
+  const telling = obstacles.filter(({ reason }) => reason !== 'NotRun' && reason !== 'NoName')
+  return (telling.length > 0 ? telling : obstacles).slice(0, MAX_LISTED_WRITERS).map(({ writer, reason, message }) => {
+    if (reason === 'NoName')
+      return `${writer} may create ${id}, but ${message}. Check the spelling, or supply the object. Only if the program derives the name itself, list the object under \`creates\` in its profile`
+    return `${writer} is given the name of ${id}, but ${message}. If it is meant to write the object, correct that; otherwise supply the object`
+  })
 }
 
 /** @param missingRoles The authorizer's error about bound roles that do not exist, or an empty string. */

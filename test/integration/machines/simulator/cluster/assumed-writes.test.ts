@@ -204,7 +204,7 @@ describe('under Helm', () => {
     ['a hook that runs too late', toHooks(writer, 'post-install'), 'a post-install hook'],
     ['another namespace', toHooks(withArgs('tls', '--namespace=kube-system')), 'with the namespace kube-system'],
     ['an operator without the right', [account, createOperator(WRITER)], 'no role lets'],
-    ['a misspelled name', toHooks(withArgs('--host=tls,tls.default.svc', '--secret-name=tsl')), '`creates`'],
+    ['a misspelled name', toHooks(withArgs('--host=tls,tls.default.svc', '--secret-name=tsl')), 'without that name'],
     [
       'a hook that only prints the name',
       toHooks([...createRights(), createWriterJob(createScript('echo tls'))]),
@@ -219,7 +219,7 @@ describe('under Helm', () => {
   test('a denied hook is told of its late Role', () => {
     const script = createWriterJob(createScript('kubectl create secret generic tls'))
     const command = release(...toHooks([account, binding, script]), role)
-    expect(() => booted.fork().helm(command)).toThrow('The hook needs Role/default/certs, which')
+    expect(() => booted.fork().helm(command)).toThrow('Exceeded\n  The hook needs Role/default/certs, which')
   })
 
   test.each([

@@ -1,0 +1,33 @@
+import { expect, test } from 'vitest'
+import { describeMissingRight, describeWriteObstacles } from '#cluster-core/diagnosis/write-obstacles'
+import type { rbac } from '#protocol/objects'
+
+test.each([
+  [
+    ['NoName', 'NotRun'],
+    ['NoName may', 'NotRun is'],
+  ],
+  [['NoName', 'NoRight', 'NotRun'], ['NoRight is']],
+] as const)('of the obstacles %j, a report has %j', (reasons, expected) => {
+  const obstacles = reasons.map((reason) => ({ reason, writer: reason, message: '' }))
+  expect(describeWriteObstacles('Secret/a/b', obstacles).map((line) => line.split(' ', 2).join(' '))).toEqual(expected)
+})
+
+test.each([
+  [[{ namespace: 'other' }], true],
+  [[{}], false],
+  [[{ namespace: 'other' }, { namespace: 'shop' }], false],
+  [[{ namespace: 'other', name: 'web' }], false],
+  [[{ namespace: 'other', kind: 'User' }], false],
+])('a binding of the subjects %j is named: %s', (changes, isNamed) => {
+  const subjects = changes.map((change) => ({ kind: 'ServiceAccount', name: 'certs', ...change }))
+  const roleRef = { apiGroup: '', kind: 'Role', name: 'r' }
+  const binding: rbac.RoleBinding = {
+    kind: 'RoleBinding',
+    metadata: { name: 'b', namespace: 'shop' },
+    roleRef,
+    subjects,
+  }
+  const message = describeMissingRight({ namespace: 'shop', serviceAccount: 'certs' }, 'secrets', [binding], '')
+  expect(message.includes('RoleBinding b binds')).toBe(isNamed)
+})
