@@ -26,7 +26,6 @@ import {
   findSnapshotMachine,
   followActor,
   getFinalSnapshot,
-  locateInLeader,
   readActor,
   readEndedActor,
 } from './actor-watch.ts'
@@ -53,7 +52,8 @@ type HandleEmitted<M extends AnyActorLogic> = string extends EmittedFrom<M>['typ
 
 /**
  * A handle to the actor at an address. It is an XState `ActorRef`, so `waitFor`, `toPromise`, `useSelector` and `from`
- * of RxJS accept it. It stays valid when the actor restarts, and follows the scheduler or a controller to a new leader.
+ * of RxJS accept it. It stays valid when the actor restarts. A handle to the scheduler or a controller follows a change of
+ * leader, unless it was requested by address or by host.
  * It belongs to the cluster that returned it, but follows a later fork while that is under test.
  */
 export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
@@ -63,20 +63,22 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
   readonly src: AnyActorLogic
   readonly #getSystem: () => ActorSystem
   readonly #locate: (system: ActorSystem) => Address
+  readonly #isFixed: boolean
   readonly #firstSeen: ActorSighting | undefined
   readonly #lastSeen = new WeakMap<ActorSystem, ActorSighting>()
   readonly #lastShown = new WeakMap<ActorSystem, { readonly key: unknown[]; readonly snapshot: HandleSnapshot<M> }>()
 
   /**
-   * @param locate Returns the current address, which changes for a handle that follows a leader.
+   * @param address A fixed address, or a function that returns the current one, as for a handle that follows a leader.
    * @internal
    */
-  constructor(system: ActorSystem, machine: M, locate: (system: ActorSystem) => Address) {
+  constructor(system: ActorSystem, machine: M, address: Address | ((system: ActorSystem) => Address)) {
     this.machine = getStatechart(machine) as this['machine']
     this.src = machine
     this.#getSystem = system.lineage.createResolver()
-    this.#locate = locate
-    this.#firstSeen = findActor(system, locate(system))
+    this.#isFixed = typeof address === 'string'
+    this.#locate = typeof address === 'string' ? () => address : address
+    this.#firstSeen = findActor(system, this.#locate(system))
   }
 
   get #system(): ActorSystem {
@@ -116,13 +118,13 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
     const label = `actor ${address}`
     reportOtherRead(system, label, () => `${label}: ${describeReading(reading)}`)
     reportActorRead(system.internals, () => system.snapshot(address))
-    if (reading.status === 'stopped') getBlindSpots()?.stoppedActors.add(address)
+    getBlindSpots()?.noteActor(address, reading === NOT_STARTED ? undefined : reading.status)
     return toSnapshotResult(this.#show(system, reading), label)
   }
 
   /**
    * Starts counting the entries of a state, even of a transient one that no snapshot shows. The count goes on across
-   * restarts and changes of leader.
+   * restarts, and across the changes of leader that the handle follows.
    *
    * @param state A dotted path or a state value, as for `matches`.
    * @throws {UsageError} Unless `state` names exactly one state of the machine, and inside a condition.
@@ -135,7 +137,7 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
     const [node, ...others] = this.resolveStates(state, 'countEntries')
     if (node?.parent === undefined || others.length > 0)
       throw new UsageError(`countEntries takes one state, such as 'parent.child', but got ${JSON.stringify(state)}`)
-    return new EntryCounter(this.#system, this.#locate, node)
+    return new EntryCounter(this.#system, this.#locate, node, this.#isFixed)
   }
 
   /**
@@ -297,11 +299,6 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
     this.#system.send(address, freezePayload(toActorReferences(event)))
   }
 
-  /** Whether the handle has not followed a leader away from the address. @internal */
-  isAt(system: ActorSystem, address: Address): boolean {
-    return this.#locate(system) === address
-  }
-
   /** Calls `resolveStateNodes` with the other machines of the system. @internal */
   resolveStates(state: StateValue, call: string): AnyStateNode[] {
     return resolveStateNodes(this.machine, state, call, () => listMachines(this.#system))
@@ -350,13 +347,14 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
     if (isMachineSnapshot(shown))
       shown = withCheckedMatches(shown, {
         advise: adviseOnTransientState,
-        onMismatch: (nodes) => getBlindSpots()?.watchStates(system.internals, this.#locate(system), nodes),
+        onMismatch: (nodes) =>
+          getBlindSpots()?.watchStates(system.internals, this.#locate(system), nodes, this.#isFixed),
         listMachines: () => listMachines(system),
       })
     if (status === 'stopped') {
       // A condition that reads the status knows that the actor may be down.
       const get = (): string => {
-        getBlindSpots()?.stoppedActors.delete(this.#locate(system))
+        getBlindSpots()?.actorsWithStatusRead.add(this.#locate(system))
         return status
       }
       Object.defineProperty(shown, 'status', { get })
@@ -427,13 +425,8 @@ export function findActorHandle(system: ActorSystem, address: Address): ActorHan
   if (incarnation === undefined) return undefined
   const { machine, supportsChildren } = incarnation.logic
   const known = builtInHandlesBySystem.get(system)?.get(incarnation) ?? handlesBySystem.get(system)?.get(address)
-  if (known?.machine === machine && known.isAt(system, address)) return known
-  // A former leader runs until it notices its loss. Whoever asks for one of its actors then means that very actor.
-  const followsLeader =
-    system.internals.options.movesBetweenHosts?.(address, machine.id) && locateInLeader(system, address) === address
-  const handle = new ActorHandle(system, machine, (followed) =>
-    followsLeader ? locateInLeader(followed, address) : address,
-  )
+  if (known?.machine === machine) return known
+  const handle = new ActorHandle(system, machine, address)
   if (supportsChildren) handlesBySystem.set(system, (handlesBySystem.get(system) ?? new Map()).set(address, handle))
   else
     builtInHandlesBySystem.set(system, (builtInHandlesBySystem.get(system) ?? new WeakMap()).set(incarnation, handle))
@@ -446,5 +439,5 @@ export function findEndedProcessHandle(system: ActorSystem, address: Address): A
   const machine = final && findSnapshotMachine(final)
   if (machine === undefined) return undefined
   const known = handlesBySystem.get(system)?.get(address)
-  return known?.machine === machine ? known : new ActorHandle(system, machine, () => address)
+  return known?.machine === machine ? known : new ActorHandle(system, machine, address)
 }

@@ -1,6 +1,6 @@
 /** The result of `ActorHandle.countEntries`. */
 import type { AnyStateNode } from 'xstate'
-import { type EntryCounts, readEntryCount, startCountingEntries } from './actor-system/entry-counts.ts'
+import { type EntryCounts, readEntryCount, startCountingEntries, toEntryKey } from './actor-system/entry-counts.ts'
 import type { ActorSystem } from './actor-system.ts'
 import type { Address } from './contract.ts'
 import { formatStatePath } from './coverage.ts'
@@ -12,14 +12,17 @@ export class EntryCounter {
   readonly #getSystem: () => ActorSystem
   readonly #locate: (system: ActorSystem) => Address
   readonly #node: AnyStateNode
+  /** Whether the entries on other hosts are left out. */
+  readonly #isFixed: boolean
   /** The counts from before this counter, which other counters have caused. */
   readonly #earlier: EntryCounts
 
   /** @internal */
-  constructor(system: ActorSystem, locate: (system: ActorSystem) => Address, node: AnyStateNode) {
+  constructor(system: ActorSystem, locate: (system: ActorSystem) => Address, node: AnyStateNode, isFixed: boolean) {
     this.#getSystem = system.lineage.createResolver()
     this.#locate = locate
     this.#node = node
+    this.#isFixed = isFixed
     this.#earlier = startCountingEntries(system.internals, node.machine)
   }
 
@@ -34,9 +37,10 @@ export class EntryCounter {
     const { internals, idle } = system
     const address = this.#locate(system)
     const node = this.#node
-    const readTotal = () => readEntryCount(internals, address, node)
+    const key = toEntryKey(internals, address, node, this.#isFixed)
+    const readTotal = () => readEntryCount(internals, key, node)
     const total = readTotal()
-    const count = total.count - readEntryCount(internals, address, node, this.#earlier).count
+    const count = total.count - readEntryCount(internals, key, node, this.#earlier).count
     // If heartbeats alone enter the state, a skip of idle time would hide entries from a condition.
     if (total.lastAtMs > idle.lastActivityMs) idle.noteTimeRead()
     const label = `actor ${address}: entries of ${formatStatePath(node)}`

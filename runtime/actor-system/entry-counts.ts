@@ -16,10 +16,21 @@ const NEVER_ENTERED: EntryCount = { count: 0, unseenCount: 0, lastAtMs: -Infinit
 /** The counts of one machine, by actor and state. */
 export type EntryCounts = SortedMap<EntryCount>
 
-/** Returns a key for a state of an actor, which stays the same when the actor moves to another host. */
-export function toEntryKey({ options }: ActorSystemState, address: Address, node: AnyStateNode): string {
+/** Replaces the host in an address with `*`. */
+export function maskHost(address: Address): string {
   const [role, _host, ...path] = address.split('/')
-  const actor = options.movesBetweenHosts?.(address, node.machine.id) ? [role, '*', ...path].join('/') : address
+  return [role, '*', ...path].join('/')
+}
+
+/** Returns a key for a state of an actor. Unless `isFixed`, the key stays the same when the actor moves to another host. */
+export function toEntryKey(
+  { options }: ActorSystemState,
+  address: Address,
+  node: AnyStateNode,
+  isFixed: boolean,
+): string {
+  const moves = !isFixed && options.movesBetweenHosts?.(address, node.machine.id)
+  const actor = moves ? maskHost(address) : address
   return `${actor} ${formatStatePath(node)}`
 }
 
@@ -34,11 +45,11 @@ export function startCountingEntries(state: ActorSystemState, { id }: AnyStateMa
 /** @param counts Default: the present ones. */
 export function readEntryCount(
   state: ActorSystemState,
-  address: Address,
+  key: string,
   node: AnyStateNode,
   counts = state.entryCounts?.get(node.machine.id),
 ): EntryCount {
-  return counts?.get(toEntryKey(state, address, node)) ?? NEVER_ENTERED
+  return counts?.get(key) ?? NEVER_ENTERED
 }
 
 /** Adds the entries of one step, if its machine is being counted. */
@@ -51,14 +62,16 @@ export function countEntries(
   let counts = state.entryCounts?.get(machine.id)
   if (counts === undefined) return
   for (const node of listEnteredStates(machine, before, after, microsteps)) {
-    const key = toEntryKey(state, delivery.self, node)
-    const { count, unseenCount }: EntryCount = counts.get(key) ?? NEVER_ENTERED
     const isShown = hasStatusChart(after) || [...getActiveStates(after).nodes].includes(node)
-    counts = counts.set(key, {
-      count: count + 1,
-      unseenCount: isShown ? unseenCount : unseenCount + 1,
-      lastAtMs: state.now,
-    })
+    const keys = new Set([true, false].map((isFixed) => toEntryKey(state, delivery.self, node, isFixed)))
+    for (const key of keys) {
+      const { count, unseenCount }: EntryCount = counts.get(key) ?? NEVER_ENTERED
+      counts = counts.set(key, {
+        count: count + 1,
+        unseenCount: isShown ? unseenCount : unseenCount + 1,
+        lastAtMs: state.now,
+      })
+    }
   }
   state.entryCounts = state.entryCounts?.set(machine.id, counts)
 }

@@ -39,9 +39,7 @@ export function spawnProcess<M extends AnyActorLogic>(
   if (id === undefined)
     for (let number = 2; system.snapshot(address) !== undefined; number++) address = `${machineId}-${number}/${host}`
   system.operate({ op: 'spawn', address, machine: key, input: freezePayload(toActorReferences(input)) })
-  return (
-    (findActorHandle(system, address) as ActorHandle<M> | undefined) ?? new ActorHandle(system, logic, () => address)
-  )
+  return (findActorHandle(system, address) as ActorHandle<M> | undefined) ?? new ActorHandle(system, logic, address)
 }
 
 function findInvalidField(stub: ParsedStub): string | undefined {

@@ -220,3 +220,24 @@ test.each(['stop', 'pause'] as const)('handles and subscribers follow the leader
   const listed = cluster.actors({ machine: 'node-health' }).map((each) => each.id)
   expect(listed).toEqual(verb === 'pause' ? [id, health.id] : [health.id])
 })
+
+test('a handle for an address or a host does not answer for the next leader', () => {
+  const cluster = createCluster({ nodes: 0, controlPlanes: 3 })
+  cluster.run('20s')
+  const following = getScheduler(cluster)
+  const { id, host } = following
+  expect(getScheduler(cluster)).toBe(following)
+  const handles = [following, cluster.actor(id), ...cluster.actors({ machine: 'scheduler', host })]
+  const failures = handles.map((handle) => handle.countEntries(FAILED))
+  const electors = cluster.actors({ machine: 'leader-elector' })
+  const electorIds = electors.map((each) => each.id)
+  cluster.kubectl('run web --image=nginx')
+  cluster.run('5s')
+  const countBefore = failures[0]?.count ?? 0
+  expect(countBefore).toBeGreaterThan(0)
+  cluster.faults.stop(`kube-${id}`)
+  cluster.run('30s')
+  expect(handles.map((handle) => handle.getSnapshot().status)).toEqual(['active', 'stopped', 'stopped'])
+  expect(failures.map(({ count }) => Math.sign(count - countBefore))).toEqual([1, 0, 0])
+  expect(electors.map((each) => each.id)).toEqual(electorIds)
+})

@@ -198,6 +198,20 @@ describe('what an always cannot see', () => {
     expect(warnings).toEqual(expected)
   })
 
+  test.each([
+    ['has run', {}, false],
+    ['was never scheduled', { nodeSelector: { disk: 'none' } }, true],
+  ])('the worker of a deleted pod that %s', (_, spec, isWarned) => {
+    const warnings = listWarnings((s) => {
+      s.always('x', (c) => c.pod('p').actor.getSnapshot().error === undefined)
+      s.kubectl(`run p --image=nginx --overrides='${JSON.stringify({ spec })}'`)
+      s.run('10s')
+      s.kubectl('delete pod p')
+      s.run('5s')
+    })
+    expect(warnings.includes('stopped-actor:x')).toBe(isWarned)
+  })
+
   test.each<['stop' | 'crash', 'value' | 'status', string[]]>([
     ['stop', 'value', ['stopped-actor:x']],
     ['stop', 'status', []],
@@ -205,7 +219,7 @@ describe('what an always cannot see', () => {
   ])('after a %s, reading the %s gives the warnings %j', (verb, field, expected) => {
     const warnings = listWarnings((s) => {
       const actor = s.cluster.actor('kubelet/node-1')
-      s.always('x', () => actor.getSnapshot()[field] !== 'error')
+      s.always('x', () => actor.getSnapshot()[field] !== 'error' && actor.getSnapshot().error === undefined)
       s.faults[verb](actor.id)
       s.run('20s')
     })
