@@ -1,6 +1,7 @@
 /** Recognizes the steps that matter to a user although they change no API object. */
 
 import type { EventObject } from 'xstate'
+import { deepEqual } from '#base/collections/equality'
 import type { CloudApiContext } from '#cloud/provider/cloud-api'
 import { formatCrashCause } from '#cluster-core/queries/programs'
 import type { HpaSyncContext } from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/sync'
@@ -30,7 +31,7 @@ import type {
   ProbeWorkerInput,
 } from '#protocol/kubelet'
 import type { ApiObject, Pod } from '#protocol/objects'
-import type { ContainerExited, ContainerInput } from '#protocol/workload'
+import type { ContainerExecRequest, ContainerExited, ContainerInput } from '#protocol/workload'
 import { ACTOR_START_EVENT, type ActorStepSnapshots, type TraceRecord } from '#runtime/trace'
 import { KUBECTL_FAILURE_PREFIX } from './command-failures.ts'
 import { findHelmStart, formatKubectlCommand, isKubectlCommand } from './labels.ts'
@@ -140,6 +141,13 @@ export function findConnectionChange({ before, after }: ActorStepSnapshots): Tra
     ...(previous?.failedConnection !== next?.failedConnection && { failedConnection: next?.failedConnection ?? null }),
     ...(findAwaitedClient(previous) !== client && { awaitedClient: client ?? null }),
   }
+}
+
+/** Marks the step of a container in which a user's command changes files. Probes and hooks have no `tty` field. */
+export function findFileEditDetails({ event }: TraceRecord, { before, after }: ActorStepSnapshots): TraceStepDetails {
+  if (event.type !== 'container.execute' || (event as ContainerExecRequest).tty === undefined) return {}
+  const [previous, next] = [before, after].map((each) => (each?.context as ContainerContext | undefined)?.shell.files)
+  return deepEqual(previous, next) ? {} : { isFileEdit: true }
 }
 
 /** Returns the crash of a program that a step of its container has noted. */

@@ -75,6 +75,8 @@ export interface TraceStepDetails {
   readonly pendingConnection?: PendingConnection | null
   /** Set when a container learns that its Node.js program has crashed. */
   readonly crash?: ProgramCrashNote
+  /** @internal Set when a command of `kubectl exec` changes the files of a container. */
+  readonly isFileEdit?: true
 }
 
 /** One stored version of an API object. */

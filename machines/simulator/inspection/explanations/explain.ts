@@ -12,6 +12,7 @@ import { diagnoseWithHistory } from './blockers.ts'
 import { describeBlockedAutoscalers, describeSlowdown } from './capacity.ts'
 import { findCauseBeforeDelay } from './delays.ts'
 import { addEtcdCauses, blameEtcdAlarm, blameStaleCaches, findRestoredVersion } from './etcd.ts'
+import { isCauseSuperseded, listInputEdits } from './inputs.ts'
 import { resolveObjectKey } from './object-reference.ts'
 import { findLastRestart, findUnnoticedPowerLoss, listOverloads } from './pods.ts'
 import { findRejectedWrite } from './rejections.ts'
@@ -211,7 +212,7 @@ interface Link {
   readonly change: Change
   readonly reason: string | undefined
   readonly rank: number
-  /** How often the same thing happened along the chain. */
+  /** How often the same thing happened to a pod, or else along the chain. */
   readonly count: number
 }
 
@@ -223,15 +224,15 @@ function listLinks(snapshot: TraceSnapshot, results: readonly Change[], isAboutP
     const original = isAboutPresent ? findCauseBeforeDelay(snapshot, change) : undefined
     const call = findFailedCall(snapshot.trace, change)
     if (call !== undefined) callReasons.set(change, call.reason)
+    const inputs = call?.causes.filter((cause) => cause !== undefined) ?? listInputEdits(snapshot, change)
     const causes = [
-      all[change.cause],
+      isCauseSuperseded(snapshot, change, inputs) ? undefined : all[change.cause],
       snapshot.findWaitingWrite(change),
       snapshot.findOutageStart(change),
       snapshot.findZoneOutage(change),
       change.isThrottled ? snapshot.findRateLimit(change.step) : undefined,
-      ...(call?.causes ?? []),
     ]
-    for (const cause of original ? [original] : causes) if (cause) chain.add(cause)
+    for (const cause of [...(original ? [original] : causes), ...inputs]) if (cause) chain.add(cause)
   }
   for (const change of chain) {
     const { kind, faultId } = change
@@ -252,10 +253,18 @@ function listLinks(snapshot: TraceSnapshot, results: readonly Change[], isAboutP
       change,
       reason: callReasons.get(change) ?? change.reason,
       rank: Math.max(rank, earlier?.rank ?? 0),
-      count: (earlier?.count ?? 0) + 1,
+      count: countPodActions(all, change) ?? (earlier?.count ?? 0) + 1,
     })
   }
   return [...links.values()].filter(({ rank }) => rank > 0)
+}
+
+/** Counts the rounds of a loop in a pod up to a change. A chain of causes may skip some of them. */
+function countPodActions(all: readonly Change[], { id, podUid, topic, sentence, reason }: Change): number | undefined {
+  if (podUid === undefined) return undefined
+  const rounds = all.slice(0, id + 1).filter((each) => each.podUid === podUid && each.sentence === sentence)
+  // Only the reason of a pull names its image.
+  return rounds.filter((each) => topic !== 'pull' || each.reason === reason).length
 }
 
 /** How many links at the start of a chain are kept in preference to those in the middle. */

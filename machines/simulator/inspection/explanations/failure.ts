@@ -2,11 +2,13 @@
 
 import type { ConditionReads } from '#cluster-core/queries/read-log'
 import { isReleaseKey, listChanges } from '../changes/changes.ts'
-import type { Explanation } from '../changes/types.ts'
+import { listWrittenFields } from '../changes/edits.ts'
+import type { Change, Explanation } from '../changes/types.ts'
 import type { ClusterTrace, FailedCheck } from '../trace.ts'
 import { explainBlockers, explainChange, explainEtcdProblem, explainObject, explainProblem } from './explain.ts'
 import { findKeyOfObjectId } from './object-reference.ts'
 import { explainRequests } from './request.ts'
+import { TraceSnapshot } from './trace-snapshot.ts'
 
 /** Returns whether a trace could explain the failure. The other kinds are about the test or about a component. */
 export function isExplainable({ kind, object, reads }: FailedCheck): boolean {
@@ -55,9 +57,26 @@ function explainWrite(
   const suffix = write.madeFalse && kind === 'eventually' ? ', which made the condition false' : ''
   const lines = explainChange(trace, change, '').lines.map((line) => {
     if (line.change !== change.id) return { ...line, label: 'Because' as const }
-    return { ...line, text: line.text + suffix, label: 'Changed by' as const }
+    return {
+      ...line,
+      text: line.text + formatCounters(trace, change, write.field) + suffix,
+      label: 'Changed by' as const,
+    }
   })
   return { question, lines }
+}
+
+/** A status is summarized by its ready pods or a condition, which may not be the counter that was read. */
+function formatCounters(trace: ClusterTrace, change: Change, field: string | undefined): string {
+  const { before, after } = new TraceSnapshot(trace, change.step).readVersions(change)
+  if (before === undefined || after === undefined) return ''
+  // The API omits a counter that is zero.
+  const counters = listWrittenFields(before, after).flatMap(({ path, before: previous = 0, after: value = 0 }) => {
+    const isRead = field === 'object' ? /^status\.(?!observedGeneration)\w+$/.test(path) : path === `status.${field}`
+    const isShown = value === change.readyCount?.after || change.sentence.includes(path)
+    return isRead && !isShown && typeof previous === 'number' && typeof value === 'number' ? `${path}=${value}` : []
+  })
+  return counters.length === 0 ? '' : `, with ${counters.join(', ')}`
 }
 
 /** Returns the key of the first object that the last command changed. */

@@ -1,0 +1,199 @@
+import { expect, test } from 'vitest'
+import { formatExplanation } from '#inspection/explanations/format'
+import type { Duration } from '#runtime/options/duration'
+import { formatDiagnostics } from '#testing/engine/verdict'
+import { runScenario, scenario } from '#testing/scenario/scenario'
+import { forkCluster } from './ask.ts'
+import { web } from './questions.ts'
+
+const CONFIG = 'create configmap cfg --from-literal=m=ok'
+const ENV = 'envFrom: [{ configMapRef: { name: cfg } }],'
+const shell = (script: string) => `command: [sh, -c, '${script}']`
+const probe = (script: string, kind = 'readiness') => `${kind}Probe: { exec: { ${shell(script)} } },`
+const patch = (target: string, body: object) => `patch ${target} -p '${JSON.stringify(body)}'`
+const setConfig = (m: string) => patch('cm cfg', { data: { m } })
+const mounting = (check: string, mount = '') =>
+  web({
+    pod: 'volumes: [{ name: c, configMap: { name: cfg } }],',
+    container: `${shell('touch /tmp/ok; sleep infinity')}, volumeMounts: [{ ${mount} name: c, mountPath: /c }], ${check}`,
+  })
+const CRASHING = web({ container: `${ENV} ${shell('[ "$m" != bad -a -z "$FAIL" ] || exit 1; sleep infinity')},` })
+const NEEDS_FILE = probe('cat /tmp/ok')
+const REMOVE = '+exec deploy/web -- rm /tmp/ok'
+const RESTART = '+rollout restart deploy/web'
+
+/** A step is a manifest, a duration or a command. Exactly the steps that begin with `+` must be named. */
+const STORIES: Record<string, string[]> = {
+  'a mounted ConfigMap': [
+    CONFIG,
+    mounting(probe('grep ok /c/m')),
+    '10s',
+    'set env deploy/web A=1',
+    '30s',
+    `+${setConfig('bad')}`,
+    'label cm cfg a=b',
+    '3m',
+  ],
+  'a mounted ConfigMap that fails a liveness probe': [
+    CONFIG,
+    mounting(probe('grep ok /c/m', 'liveness') + probe('grep ok /c/m')),
+    '50s',
+    `+${setConfig('bad')}`,
+    '4m',
+  ],
+  'an exec that writes, but none that reads': [
+    CONFIG,
+    mounting(NEEDS_FILE),
+    '20s',
+    REMOVE,
+    'exec deploy/web -- ls /tmp',
+    '40s',
+  ],
+  'no edit that the container has outlasted': [
+    CONFIG,
+    mounting(NEEDS_FILE),
+    '20s',
+    setConfig('new'),
+    '2m',
+    REMOVE,
+    '40s',
+  ],
+  'no exec that the container has outlasted': [
+    CONFIG,
+    mounting(probe('grep ok /c/m')),
+    '20s',
+    'exec deploy/web -- touch /tmp/a',
+    '20s',
+    `+${setConfig('bad')}`,
+    '3m',
+  ],
+  'no edit behind a subPath': [CONFIG, mounting(NEEDS_FILE, 'subPath: m,'), '20s', setConfig('new'), REMOVE, '40s'],
+  'variables that crash a container': [
+    CONFIG,
+    CRASHING,
+    '10s',
+    setConfig('new'),
+    `+${setConfig('bad')}`,
+    RESTART,
+    '30s',
+  ],
+  'a replaced ConfigMap': [
+    CONFIG,
+    CRASHING,
+    '10s',
+    'delete cm cfg',
+    '+create configmap cfg --from-literal=m=bad',
+    RESTART,
+    '30s',
+  ],
+  'variables with which a probe never passes': [
+    CONFIG,
+    web({ container: ENV + probe('[ "$m" = ok ]') }),
+    '20s',
+    `+${setConfig('bad')}`,
+    RESTART,
+    '40s',
+  ],
+  'no variables that have worked': [
+    CONFIG,
+    CRASHING,
+    '10s',
+    setConfig('new'),
+    'rollout restart deploy/web',
+    '40s',
+    '+set env deploy/web FAIL=1',
+    '30s',
+  ],
+  'the lasting edits of a pause': [
+    web(),
+    '10s',
+    'rollout pause deploy/web',
+    '+set image deploy/web web=missing',
+    'set resources deploy/web --requests=cpu=1',
+    'annotate deploy/web a=b',
+    '+set resources deploy/web --requests=cpu=2',
+    '+rollout resume deploy/web',
+    '20s',
+  ],
+  'the limit of a quota that was exceeded': [
+    web(),
+    'create quota q --hard=pods=5',
+    '10s',
+    `+${patch('quota q', { spec: { hard: { pods: '1' } } })}`,
+    patch('quota q', { spec: { hard: { secrets: '9' } } }),
+    '5s',
+    '+scale deploy/web --replicas=2',
+    '5s',
+  ],
+  'a level of Pod Security': [
+    web(),
+    '10s',
+    '+label ns default pod-security.kubernetes.io/enforce=restricted',
+    'label ns default a=b',
+    '+scale deploy/web --replicas=2',
+    '5s',
+  ],
+  'an autoscaler': [
+    web(),
+    'autoscale deploy/web --min=1 --max=5',
+    '20s',
+    `+${patch('hpa web', { spec: { minReplicas: 2 } })}`,
+    '30s',
+  ],
+}
+
+function play(steps: readonly string[]) {
+  const cluster = forkCluster()
+  for (const step of steps) {
+    if (step.startsWith('\n')) cluster.apply(step)
+    else if (/^\d/.test(step)) cluster.run(step as Duration)
+    else cluster.kubectl(step.replace(/^\+/, ''))
+  }
+  return cluster
+}
+
+test.each(Object.entries(STORIES))('an explanation names %s', (_, steps) => {
+  const text = formatExplanation(play(steps).why('deployment/web'))
+  const toCommand = (step: string) => (step.startsWith('\n') ? 'apply' : step.replace(/^\+/, ''))
+  const named = steps.filter((step) => text.includes(`kubectl ${toCommand(step)}`))
+  expect(named, text).toEqual(steps.filter((step) => step.startsWith('+')))
+})
+
+test('a Job is explained by the edit of its template, even after another edit', () => {
+  const cluster = play([
+    'create cronjob rep --image=busybox --schedule="* * * * *" -- true',
+    '5s',
+    'set image cronjob/rep rep=missing',
+    patch('cronjob rep', { spec: { failedJobsHistoryLimit: 2 } }),
+    '70s',
+  ])
+  const text = formatExplanation(cluster.why(`job/${cluster.get('jobs', 'default')[0]?.metadata.name}`))
+  expect(text).toContain('kubectl set image')
+  expect(text).not.toContain('kubectl create')
+})
+
+test('failed pulls are counted as kubectl counts them', () => {
+  const cluster = play(['run web --image=missing', '1m'])
+  expect(cluster.kubectl('describe pod web')).toMatch(/x3 .*Failed to pull/)
+  expect(formatExplanation(cluster.why('pod/web'))).toContain('could not pull an image for the pod (3 times)')
+})
+
+test.each(['view', 'object'])('the write shows the counter that was read from the %s', (source) => {
+  const cluster = play([
+    web({ replicas: 4 }),
+    patch('deploy web', { spec: { minReadySeconds: 10 } }),
+    '20s',
+    'set image deploy/web web=nginx:2',
+    '5s',
+  ])
+  const scaling = scenario('test', {}, ({ always, kubectl }) => {
+    always('two are available', (c) => {
+      const status = source === 'view' ? c.deployment('web') : c.object('deployments', 'web')?.status
+      return (status?.availableReplicas ?? 0) >= 2
+    })
+    kubectl.scale('deployment/web', 1)
+  })
+  expect(formatDiagnostics(runScenario(scaling, { cluster }))).toMatch(
+    /Changed by: .* ready, with .*status.availableReplicas=1/,
+  )
+})
