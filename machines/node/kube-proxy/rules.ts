@@ -68,7 +68,7 @@ export function replaceServiceRules(
 }
 
 /** Headless Services, ExternalName Services and Services assigned to another proxy have no rules. */
-function isProxied({ metadata, spec }: Service): boolean {
+export function isProxied({ metadata, spec }: Service): boolean {
   const hasIp = spec.clusterIP !== undefined && spec.clusterIP !== '' && spec.clusterIP !== 'None'
   return (
     hasIp && spec.type !== 'ExternalName' && metadata.labels?.['service.kubernetes.io/service-proxy-name'] === undefined

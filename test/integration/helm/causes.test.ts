@@ -235,6 +235,14 @@ describe("the hint about kube-proxy's next sync", () => {
       expect(each.request('http://web').failure?.reason).toBe('Service default/web has no ready endpoints')
   })
 
+  test('is not given for a Service that kube-proxy leaves to another proxy', () => {
+    const cluster = booted.fork()
+    deploy(cluster)
+    cluster.kubectl('label service/web service.kubernetes.io/service-proxy-name=other')
+    cluster.run('5s')
+    expect(cluster.request('http://web').failure?.reason).toMatch(/has no rule for the Service IP [\d.]+$/)
+  })
+
   test.for<[string, boolean, (cluster: Cluster) => void]>([
     ['a request', true, request],
     ['a request from outside', true, (cluster) => request(cluster, 'http://node-1:30080', { from: 'outside' })],

@@ -1,5 +1,6 @@
 /** Recognizes a request that has failed because the rules of a node were behind the API. */
 import { formatObjectId } from '#api/assumptions/assumption'
+import { isProxied } from '#node/kube-proxy/rules'
 import type { RequestFailure } from '#node/workload/network/types'
 import type { Service } from '#protocol/objects'
 import type { DiagnosisReader } from './blocker.ts'
@@ -18,6 +19,6 @@ export function lacksProxyRule(failure: RequestFailure, { metadata, spec }: Serv
 /** Finds the Service for which the request has found no rule, if nothing is wrong with that Service in the API. */
 export function findUnsyncedService(reader: DiagnosisReader, failure: RequestFailure): Service | undefined {
   const service = reader.list('services').find((each) => lacksProxyRule(failure, each))
-  if (service === undefined) return undefined
+  if (service === undefined || !isProxied(service)) return undefined
   return diagnoseService(reader, service).every(({ reason }) => reason === 'EndpointsPending') ? service : undefined
 }
