@@ -144,6 +144,20 @@ test('redaction neither hides an edit nor makes a rollback of one', () => {
   expect(drawSequence(trace) + drawTimeline(trace)).not.toContain('hunter')
 })
 
+test("a Secret's value that names the item of a list stays out of the field's path", () => {
+  const cluster = booted.fork()
+  const trace = recordTrace(cluster, () => {
+    cluster.kubectl('create secret generic users --from-literal=a=hunter1 --from-literal=b=hunter2')
+    for (const variables of ['hunter1=a', 'hunter1- hunter2=a']) cluster.kubectl(`set env deployment/web ${variables}`)
+  })
+  const edits = listChanges(trace).filter(({ isUserEdit, key }) => isUserEdit && key.startsWith('deployments'))
+  expect(edits.map(({ label }) => label)).toEqual([
+    expect.stringMatching(/^add .*env\[<redacted>\]$/),
+    expect.stringMatching(/^update .*env\[<redacted>\]$/),
+  ])
+  expect(drawSequence(trace) + drawTimeline(trace)).not.toContain('hunter')
+})
+
 test('the removal of a failed atomic installation has a mark, and is no rollback', (context) => {
   skipUnlessInstalled(context, 'helm', isHelmInstalled())
   const cluster = booted.fork()

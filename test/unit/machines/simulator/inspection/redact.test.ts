@@ -52,6 +52,17 @@ test('JSON keeps an identifier, but not free text in a field of the same name', 
   expect(redactor.redactData(['a"b"c'])).toEqual(['<redacted>'])
 })
 
+test.each([
+  [{}, '<redacted>'],
+  [{ kind: 'Node' }, 'walrus'],
+  [{ image: 'db' }, 'walrus'],
+])("a list's item with %j that is named after a value is called %s", (fields, name) => {
+  const redactor = new SecretRedactor()
+  redactor.addValue('walrus')
+  const create = (itemName: string) => ({ name: 'walrus', items: [{ ...fields, name: itemName }, { name: 1 }, null] })
+  expect(redactor.redactData(create('walrus'))).toEqual(create(name))
+})
+
 test('a copy knows what its parent knew, and teaches it nothing', () => {
   const parent = new SecretRedactor()
   parent.merge({ secrets: ['first'], names: ['second-db'] })
