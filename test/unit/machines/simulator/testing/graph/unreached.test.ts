@@ -1,6 +1,10 @@
 import { expect, test } from 'vitest'
 import { createMachine, raise } from 'xstate'
-import { createMachineModel } from '#testing/graph/machine-model'
+import { ACTOR_START_EVENT } from '#runtime/trace'
+import { measureCoverage } from '#testing/graph/coverage'
+import { searchExhaustively } from '#testing/graph/search'
+import { stepMachine } from '#testing/graph/step'
+import { explainUnreachedStates, SearchLog } from '#testing/graph/unreached'
 
 const blocked = { guard: 'never', target: '#goal' }
 const guards = {
@@ -13,7 +17,12 @@ const guards = {
 function explain(start: object, { others = {}, options = {}, on = {} } = {}) {
   const states = { start, goal: { id: 'goal' }, ...others }
   const machine = createMachine({ initial: 'start', on, states }, { guards })
-  return createMachineModel(machine, options).unreachedReasons
+  const log = new SearchLog()
+  const root = stepMachine(machine, undefined, { event: { type: ACTOR_START_EVENT } })
+  const settings = { machine, log, events: () => [], errors: new Map(), maxDepth: 10, maxStates: 10, ...options }
+  const edges = [...searchExhaustively(settings, root).graph.values()].flat()
+  const coverage = measureCoverage(machine, [root, ...edges.map(({ step }) => step)])
+  return explainUnreachedStates(machine, coverage.states.unreached, log)
 }
 
 const NEVER = 'In "start", on "go", the guard "never" was never true.'
@@ -25,6 +34,8 @@ test.each([
   [{ on: { go: blocked } }, NEVER],
   [{ on: { other: {}, go: [blocked, blocked, {}] } }, NEVER],
   [{ on: { go: [{}, blocked] } }, PRECEDED],
+  [{ on: { '*': blocked, go: {} } }, PRECEDED.replace('go', '*')],
+  [{ on: { '*': blocked } }, 'In "start", no "*" event arrived.'],
   [{ on: { go: blocked }, initial: 'inner', states: { inner: { on: { '*': {} } } } }, PRECEDED],
   [{ on: { go: [{}, 'goal'] } }, 'In "start", on "go", another transition always took precedence.'],
   [{ always: { guard: () => false, target: 'goal' } }, 'In "start", the guard was never true.'],
