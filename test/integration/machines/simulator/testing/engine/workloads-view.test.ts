@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import type { ClusterPredicate } from '#testing/engine/properties'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import type { ScenarioBody } from '#testing/scenario/scenario'
 import { deployed, runBody } from './fixtures.ts'
@@ -68,11 +69,25 @@ test('a failed Job counts in its namespace after it has expired', () => {
   expect(() => cluster.runUntil((c) => c.workloads().ready, { within: '1s' })).toThrow('Job/kube-public/task')
 })
 
+const CONDITIONS = {
+  shop: (c) => c.workloads('shop').ready,
+  default: (c) => c.workloads('default').ready,
+  both: (c) => c.workloads('shop').ready && c.workloads('default').ready,
+  either: (c) => c.workloads('shop').ready || c.workloads('default').ready,
+  'a negation': (c) => !(c.workloads('shop').ready && c.deployment('web').availableReplicas === 0),
+  'a command and shop': (c) => c.kubectl('get namespace shop') !== '' && c.workloads('shop').ready,
+} satisfies Record<string, ClusterPredicate>
+
 test.each([
   ['shop', '1m', 'passed'],
   ['shop', '10s', 'failed'],
   ['default', '10s', 'passed'],
-] as const)('after one restart in shop, a wait for %s within %s has %s', (namespace, within, status) => {
+  ['both', '10s', 'failed'],
+  ['either', '10s', 'passed'],
+  ['a negation', '10s', 'passed'],
+  ['a command and shop', '10s', 'failed'],
+  ['a command and shop', '1m', 'passed'],
+] as const)('after one restart in shop, a wait for %s within %s has %s', (condition, within, status) => {
   const livenessProbe = {
     exec: { command: ['sh', '-c', '[ -f /v/ok ] || ! touch /v/ok'] },
     initialDelaySeconds: 15,
@@ -82,7 +97,7 @@ test.each([
   const spec = { containers: [container], volumes: [{ name: 'v', emptyDir: {} }] }
   const verdict = play((s) => {
     s.apply(JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'once' }, spec }), { namespace: 'shop' })
-    s.eventually('ready', (c) => c.workloads(namespace).ready, { within, stableFor: '40s' })
+    s.eventually('ready', CONDITIONS[condition], { within, stableFor: '40s' })
   })
   expect(verdict.status).toBe(status)
   expect(formatDiagnostics(verdict).includes('did not stay ready (1 container restarts)')).toBe(status === 'failed')
