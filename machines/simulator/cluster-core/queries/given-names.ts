@@ -28,6 +28,8 @@ const OTHER_SUBJECT =
 const OBJECT_SUBJECT = /secret|config-?map/i
 const OBJECT_NAMESPACE = /^-*(?:secret|config-?map)[-_]?namespace$/i
 const TASK_NAMESPACE = /^-*namespace$/i
+const FURTHER_NAMESPACE = /(?:target|dest|destination|secret|config-?map)[-_]?(?:namespaces?|ns)$/i
+const NAMESPACE_FIELD = /\bnamespace\\?"?:/
 const MAX_NAME_LENGTH = 253
 
 /** A folder or a Service often has the name of a Secret, which says nothing about who writes that Secret. */
@@ -60,9 +62,10 @@ function expandScript(script: string, settings: readonly NamedText[]): string[] 
 
 function findNamespace(options: readonly Omit<NamedText, 'kind'>[], scope: NameScope): string | undefined {
   const isOfTask = ({ name, value }: Omit<NamedText, 'kind'>): boolean =>
-    TASK_NAMESPACE.test(name) || (name === '-n' && scope.namespaces.includes(value))
+    TASK_NAMESPACE.test(name) || (name === '-n' && (scope.namespaces.includes(value) || value.includes('$')))
   let option = options.findLast(({ name }) => OBJECT_NAMESPACE.test(name))
-  if (scope.runsToCompletion) option ??= options.findLast(isOfTask)
+  if (scope.runsToCompletion && !options.some(({ name }) => FURTHER_NAMESPACE.test(name)))
+    option ??= options.findLast(isOfTask)
   return option && /^[a-z\d-]+$/.test(option.value) ? option.value : undefined
 }
 
@@ -78,7 +81,9 @@ export function listGivenNames(allSettings: readonly NamedText[], scope: NameSco
     .filter(({ kind }) => kind !== 'image')
     .map((each) => ({ ...each, value: each.value.replaceAll('<metadata.namespace>', scope.namespace) }))
   const commands = settings.filter((each) => each.kind === 'command' && !mayBeScript(each))
-  const sharedOptions = [...settings, ...commands.flatMap(({ value }) => listOptions(value))]
+  // A manifest in a script or a file has its own namespace, on another line than its name.
+  const hasManifest = settings.some((each) => mayBeScript(each) && NAMESPACE_FIELD.test(each.value))
+  const sharedOptions = hasManifest ? [] : [...settings, ...commands.flatMap(({ value }) => listOptions(value))]
   return settings
     .filter(({ kind, name }) => kind === 'file' || !namesOtherSubject(name))
     .flatMap((setting) => (mayBeScript(setting) ? expandScript(setting.value, settings) : setting.value))

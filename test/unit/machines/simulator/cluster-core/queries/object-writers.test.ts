@@ -169,6 +169,12 @@ test.each([
   [{ '': 'sh -c gen tls \\\n --namespace "other"' }, 'other', undefined],
   [{ '': 'sh -c gen tls --namespace $UNKNOWN' }, undefined, undefined],
   [{ '': 'sh -c wait --namespace other; gen tls' }, undefined, undefined],
+  [{ S: 'tls', '--namespace': 'other', '--target-namespace': 'default' }, undefined, undefined],
+  [{ S: 'tls', NAMESPACE: 'other', TLS_SECRET_NAMESPACE: 'default' }, undefined, undefined],
+  [{ S: 'tls', '--namespace': 'other', POD_NAMESPACE: 'default' }, 'other', undefined],
+  [{ NAMESPACE: 'other', '': 'sh -c gen tls' }, 'other', undefined],
+  [{ NAMESPACE: 'other', '': 'sh -c for n in default; do gen tls -n "$n"; done' }, undefined, undefined],
+  [{ NAMESPACE: 'other', '': 'sh -c apply <<E\n name: tls\n namespace: default\nE' }, undefined, undefined],
 ])('the settings %j send a task to the namespace %s, and a server to %s', (values, ofTask, ofServer) => {
   const secret = withMetadata(SECRET.object, { namespace: 'default' })
   expect(findOtherNamespace(listNames(values), secret)).toBe(ofTask)
