@@ -3,9 +3,10 @@ import { describeApiDenials } from '#cluster-core/diagnosis/api-denials'
 import { diagnose } from '#cluster-core/diagnosis/diagnose'
 import { createLiveReader, type DiagnosedCluster } from '#cluster-core/diagnosis/live-reader'
 import { findServiceByHost } from '#cluster-core/queries/dependencies'
+import { dropNulls } from '#cluster-core/queries/pod-templates'
 import { ruleAllows } from '#control-plane/kube-apiserver/rbac/rules'
 import { type HookEvent, isHook, listHookEvents, listHooks } from '#manifests/hooks'
-import { getKeys, listPodReferences } from '#manifests/placeholders'
+import { getKeys, listEntries, listPodReferences } from '#manifests/placeholders'
 import { getManifestId } from '#manifests/source-position'
 import type { ManifestObject } from '#protocol/kubectl'
 import type { ApiObject, rbac } from '#protocol/objects'
@@ -59,8 +60,9 @@ export function findGrant(denial: string, objects: readonly ApiObject[]): ApiObj
     const isAccount = (subject: rbac.Subject): boolean =>
       subject.kind === 'ServiceAccount' && `${subject.namespace || namespace}:${subject.name}` === account
     const role = inScope.find(({ kind, metadata }) => kind === roleRef?.kind && metadata.name === roleRef.name)
-    if (role === undefined || !subjects?.some(isAccount)) continue
-    if ((role as rbac.Role).rules?.some((rule) => ruleAllows(rule, request))) return [binding, role]
+    if (role === undefined || !listEntries(subjects).some(([, subject]) => isAccount(subject))) continue
+    const { rules } = dropNulls(role) as rbac.Role
+    if (listEntries(rules).some(([, rule]) => ruleAllows(rule, request))) return [binding, role]
   }
   return []
 }

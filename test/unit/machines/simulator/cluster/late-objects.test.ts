@@ -78,6 +78,9 @@ test.each([
   expect(toRequestedHost(destination)).toBe(host)
 })
 
+const DENIAL =
+  'User "system:serviceaccount:default:certs" cannot create resource "secrets" in API group "" in the namespace "default"'
+
 test.each([
   ['', '', ['RoleBinding', 'Role']],
   [':certs', ':web', []],
@@ -87,8 +90,14 @@ test.each([
   ['"default"', '"shop"', []],
   ['in the namespace "default"', 'at the cluster scope', []],
 ])('a denial with %j replaced by %j is cured by %j', (text, replacement, kinds) => {
-  const denial =
-    'User "system:serviceaccount:default:certs" cannot create resource "secrets" in API group "" in the namespace "default"'
   const objects = createRights().map((each) => withMetadata(each, { namespace: 'default' }))
-  expect(findGrant(denial.replace(text, replacement), objects).map(({ kind }) => kind)).toEqual(kinds)
+  expect(findGrant(DENIAL.replace(text, replacement), objects).map(({ kind }) => kind)).toEqual(kinds)
 })
+
+test.each([{ subjects: [null] }, { subjects: {} }, { rules: {} }, { rules: [null, { verbs: null }] }])(
+  'a role and a binding with %j grant nothing',
+  (fields) => {
+    const objects = createRights().map((each) => ({ ...withMetadata(each, { namespace: 'default' }), ...fields }))
+    expect(findGrant(DENIAL, objects)).toEqual([])
+  },
+)
