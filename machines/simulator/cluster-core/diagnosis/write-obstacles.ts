@@ -1,6 +1,7 @@
 /** Says why the possible writers of a missing Secret or ConfigMap have not written it. */
 import type { rbac } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system'
+import { MAX_DIAGNOSTIC_NOTES_PER_TOPIC } from '#runtime/contract'
 
 /** The keys of the notes sort by time, and the last note about an object is in force. */
 export const OBSTACLES_TOPIC = 'write-obstacles'
@@ -20,6 +21,8 @@ export interface ObstaclesNote {
 
 export function listWriteObstacles({ notes }: Pick<ActorSystem, 'notes'>, id: string): ObstaclesNote['obstacles'] {
   const all = (notes.get(OBSTACLES_TOPIC)?.values() ?? []) as ObstaclesNote[]
+  // A full topic takes no further notes, so its last ones may be out of date.
+  if (all.length === MAX_DIAGNOSTIC_NOTES_PER_TOPIC) return []
   return all.findLast(({ object }) => object === id)?.obstacles ?? []
 }
 

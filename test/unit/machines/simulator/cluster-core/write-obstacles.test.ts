@@ -1,6 +1,12 @@
 import { expect, test } from 'vitest'
-import { describeMissingRight, describeWriteObstacles } from '#cluster-core/diagnosis/write-obstacles'
+import {
+  describeMissingRight,
+  describeWriteObstacles,
+  listWriteObstacles,
+  OBSTACLES_TOPIC,
+} from '#cluster-core/diagnosis/write-obstacles'
 import type { rbac } from '#protocol/objects'
+import { SortedMap } from '#runtime/sorted-map'
 
 test.each([
   [
@@ -30,4 +36,15 @@ test.each([
   }
   const message = describeMissingRight({ namespace: 'shop', serviceAccount: 'certs' }, 'secrets', [binding], '')
   expect(message.includes('RoleBinding b binds')).toBe(isNamed)
+})
+
+test.each([
+  [999, 1],
+  [1_000, 0],
+])('after %i notes, %i obstacles are known to be current', (count, expected) => {
+  const note = { object: 'Secret/a/b', obstacles: [{ reason: 'NoRight' }] }
+  let topic = SortedMap.of<object>()
+  for (let i = 0; i < count; i++) topic = topic.set(String(i), note)
+  const notes = SortedMap.of<typeof topic>().set(OBSTACLES_TOPIC, topic)
+  expect(listWriteObstacles({ notes }, note.object)).toHaveLength(expected)
 })
