@@ -3,7 +3,7 @@
 import { useMemo, useState } from 'preact/hooks'
 import { summarizeApplication } from '#inspection/application/application'
 import { listVisitedStates } from '#inspection/component-state'
-import { findReportedSyncFailure } from '#inspection/failed-sync'
+import { findReportedSyncFailure, type SyncFailure } from '#inspection/failed-sync'
 import { getChangeFlow, getMessageFlow } from '#inspection/flows'
 import { shortenAddress } from '#inspection/labels'
 import { findMainFlow } from '#runtime/diagrams/statechart/fit'
@@ -76,17 +76,12 @@ export function SystemMap({ change, flow, isCompact, ...props }: SystemMapProps)
 export function MapPanel(props: PanelProps) {
   const { trace, select } = props
   const { change, flow } = useFlow(props)
-  const failedStep = change && findReportedSyncFailure(trace, change)
+  const failure = change && findReportedSyncFailure(trace, change)
   return (
     <>
       <SystemMap {...props} change={change} flow={flow} />
       <section class="column active-chart" aria-label="Active statechart">
-        <ActiveStatechart
-          trace={trace}
-          step={failedStep ?? flow?.step ?? -1}
-          isFailedSync={failedStep !== undefined}
-          select={select}
-        />
+        <ActiveStatechart trace={trace} step={failure?.step ?? flow?.step ?? -1} failure={failure} select={select} />
       </section>
     </>
   )
@@ -114,10 +109,11 @@ function ActiveStatechart({
   trace,
   step,
   select,
-  isFailedSync,
-}: Pick<PanelProps, 'trace' | 'step' | 'select'> & { readonly isFailedSync: boolean }) {
+  failure,
+}: Pick<PanelProps, 'trace' | 'step' | 'select'> & { readonly failure: SyncFailure | undefined }) {
   const [opened, setOpened] = useState<{ step: number; focus: string | undefined }>()
-  const { actor: id = -1, transitions: ids = [], states = [], label } = trace.steps[step] ?? {}
+  const { actor: id = -1, transitions = [], states = [], label } = trace.steps[step] ?? {}
+  const ids = failure ? [failure.transition.id] : transitions
   const actor = trace.actors[id]
   const statechart = trace.statecharts.get(actor?.machine ?? '')
   const hasMainFlow = useMemo(() => statechart && findMainFlow(statechart, '') !== undefined, [statechart])
@@ -137,7 +133,7 @@ function ActiveStatechart({
           <b>{actor.component}</b>{' '}
           <span class="muted">
             {trace.isCluster && <Words text={shortenAddress(actor.address).replace(`${actor.component}/`, '')} />}
-            {isFailedSync && `, when its sync failed at ${formatVirtualTime(trace.getTimeMs(step))}`}
+            {failure && `, when its sync failed at ${formatVirtualTime(trace.getTimeMs(step))}`}
           </span>
         </span>
         <button class="link" onClick={() => select({ ...showActor(actor.address), focus, step: String(step) })}>
@@ -146,13 +142,13 @@ function ActiveStatechart({
       </div>
       <StatechartView
         opensAs={hasMainFlow && !focus ? 'flow' : 'outline'}
-        visitedStates={listVisitedStates(trace, id, step)}
+        visitedStates={failure?.visitedStates ?? listVisitedStates(trace, id, step)}
         statechart={statechart}
-        overlay={{ activeStates: states, takenTransitions: ids }}
+        overlay={{ activeStates: failure ? [failure.transition.source] : states, takenTransitions: ids }}
         selection={{ focus }}
         select={(changes) => setOpened({ step, focus: changes.focus })}
       />
-      <ol class="taken-transitions" aria-label="Transitions taken">
+      <ol class="taken-transitions" aria-label="Transitions taken" tabIndex={0}>
         {listed.length === 0 && <li class="muted">{label}: no transition</li>}
         {listed.map((transition) => (
           <TakenTransition statechart={statechart} transition={transition} />

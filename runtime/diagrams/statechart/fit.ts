@@ -60,15 +60,15 @@ async function layoutViewToFit(
   return best
 }
 
-/** Leaves out the details below the headings if only that lets the whole flow be seen. */
+/** Leaves out the details below the headings, and the legend, if only that lets the whole flow be seen. */
 async function layoutFlowToFit(flow: StatechartView, panel: Size): Promise<StatechartLayout> {
   const room = { width: panel.width, height: panel.height - flow.notes.length * NOTE_HEIGHT_PX }
   const detailed = await layoutViewToFit(flow, room, FLOW_STYLES)
   if (getScale(detailed, room) >= MIN_LEGIBLE_SCALE) return detailed
   // A question stays, because the arrows answer it.
   const headings = flow.nodes.map((node) => ({ ...node, body: node.body.filter((text) => text.endsWith('?')) }))
-  const brief = await layoutViewToFit({ ...flow, nodes: headings }, room, FLOW_STYLES)
-  return getScale(brief, room) >= MIN_LEGIBLE_SCALE ? brief : detailed
+  const brief = await layoutViewToFit({ ...flow, nodes: headings, notes: [] }, panel, FLOW_STYLES)
+  return getScale(brief, panel) >= MIN_LEGIBLE_SCALE ? brief : detailed
 }
 
 /** The steps that `meta.slide` selects, the names of the states, or the states with every label. */

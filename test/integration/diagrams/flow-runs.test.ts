@@ -1,9 +1,12 @@
-import { expect, test } from 'vitest'
+import { assert, expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
 import { listChanges } from '#inspection/changes/changes'
 import { findReportedSyncFailure } from '#inspection/failed-sync'
 import { recordTrace } from '#inspection/recorder'
+import type { RecordedTrace } from '#inspection/trace'
 import { builtInMachines } from '#machines/catalogue'
+import { findMainFlow } from '#runtime/diagrams/statechart/fit'
+import { markLatestPass } from '#runtime/diagrams/statechart/latest-pass'
 import { FLOW_STORIES } from '#test/support/picture-oracle/flow-stories'
 import { type FlowPicture, findWrongFlows, listFlowPictures } from '#test/support/picture-oracle/main-flows'
 import { buildPod } from '#testing/graph/manifests'
@@ -23,6 +26,22 @@ async function runPod(container: object, spec = {}) {
 function findEndOfLitPath({ flow, litArrows }: FlowPicture): string | undefined {
   const last = litArrows.find(({ target }) => !litArrows.some(({ source }) => source === target))
   return flow.nodes.find(({ id }) => id === last?.target)?.title
+}
+
+/** Returns the label of each report of a failure, and the step at which the Map ends the lit path beside it. */
+function listFailedSteps(trace: RecordedTrace) {
+  const statechart = trace.statecharts.get('pod-worker')
+  const flow = statechart && findMainFlow(statechart, '')
+  assert(flow)
+  return listChanges(trace).flatMap((change) => {
+    const failure = findReportedSyncFailure(trace, change)
+    if (failure === undefined) return []
+    const { source } = failure.transition
+    const { lastStep } = markLatestPass(flow, statechart, failure.visitedStates, [source])
+    const box = flow.nodes.find(({ state }) => state?.path === lastStep)
+    expect(box?.ownedStates).toContain(source)
+    return [[change.label, box?.title]]
+  })
 }
 
 test('every main flow is taken by a story, and agrees with it', { timeout: 240_000 }, async () => {
@@ -51,14 +70,25 @@ test.each([
   const failed = pictures.filter(({ path }) => path === 'backingOff')
   expect([...new Set(failed.map(findEndOfLitPath))]).toEqual([title])
 
-  const reports = listChanges(trace).filter((change) => findReportedSyncFailure(trace, change) !== undefined)
-  const labels = reports.map(({ label }) => label)
-  expect(labels).toContain(reason)
-  expect(labels).not.toContain('Error')
-  for (const report of reports) {
-    const onMap = pictures.find(({ step }) => step === findReportedSyncFailure(trace, report))
-    expect(onMap && findEndOfLitPath(onMap)).toBe(title)
-  }
+  const steps = listFailedSteps(trace)
+  expect(steps).toContainEqual([reason, title])
+  expect(steps.filter(([label, step]) => label === 'Error' || step !== title)).toEqual([])
+})
+
+const HEALTHY = { name: 'healthy', image: 'nginx' }
+const UNPULLABLE = { name: 'unpullable', image: 'registry.invalid/web' }
+const MISNAMED = { name: 'misnamed', image: 'Web:$TAG' }
+const HOOKED = { name: 'hooked', image: 'redis', lifecycle: { postStart: { exec: { command: ['false'] } } } }
+
+test.each([
+  ['ErrImagePull', 'Pull image', [UNPULLABLE, HEALTHY]],
+  ['ErrImagePull', 'Pull image', [HEALTHY, UNPULLABLE]],
+  ['InvalidImageName', 'Pull image', [MISNAMED, HEALTHY]],
+  ['PostStartHookError', 'Start container', [HOOKED, UNPULLABLE]],
+])('the Map shows %s at "%s", whatever the other container does (%#)', async (reason, title, containers) => {
+  const { trace } = await runPod({}, { containers })
+  const steps = listFailedSteps(trace).filter(([label]) => label?.includes(reason))
+  expect([...new Set(steps.map(([, step]) => step))]).toEqual([title])
 })
 
 test('the oracle notices a wrong picture', async () => {
