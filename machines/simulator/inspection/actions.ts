@@ -33,7 +33,7 @@ import type {
 import type { ApiObject, Pod } from '#protocol/objects'
 import type { ContainerExecRequest, ContainerExited, ContainerInput } from '#protocol/workload'
 import { ACTOR_START_EVENT, type ActorStepSnapshots, type TraceRecord } from '#runtime/trace'
-import { KUBECTL_FAILURE_PREFIX } from './command-failures.ts'
+import { formatCommandError } from './command-failures.ts'
 import { findHelmStart, formatKubectlCommand, isKubectlCommand } from './labels.ts'
 import type { TimelineMarker, TracedAction, TraceStepDetails } from './trace.ts'
 
@@ -119,7 +119,7 @@ export function listCommandMarkers(record: TraceRecord): Omit<TimelineMarker, 's
   if (helm !== undefined) return [{ kind: 'command', ...helm }]
   if (!isKubectlCommand(machine, to) || !kubectlActor.matches(to)) return []
   const { exitCode, stderr = '' } = findSentEvent<KubectlFinished>(record, 'kubectl.finished') ?? {}
-  const failures = exitCode ? [{ kind: 'warning', text: KUBECTL_FAILURE_PREFIX + stderr.trimEnd() } as const] : []
+  const failures = exitCode ? [{ kind: 'warning', text: formatCommandError('kubectl', stderr) } as const] : []
   if (event.type !== ACTOR_START_EVENT) return failures
   const { command } = Reflect.get(event, 'input') as KubectlInput
   return [{ kind: 'command', text: formatKubectlCommand(command), purpose: findCommandPurpose(command) }, ...failures]

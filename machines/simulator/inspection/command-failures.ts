@@ -1,19 +1,22 @@
-/** Links the failure of a kubectl command to its start, where the views draw the command. */
+/** Links the failure of a kubectl or Helm command to its start, where the views draw the command. */
 import type { ClusterTrace } from './trace.ts'
 
-/** Begins the text of the marker of a command whose exit code is not 0. */
-export const KUBECTL_FAILURE_PREFIX = 'kubectl failed: '
+const ERROR_PREFIX = /^(?:kubectl|helm) failed: /
+
+/** Returns the text of the marker of a command whose exit code is not 0. */
+export const formatCommandError = (program: 'kubectl' | 'helm', error: string): string =>
+  `${program} failed: ${error.trimEnd()}`
 
 export const formatFailedCommand = (line: string): string => `failed: ${line}`
 
 /** Returns the error output of each failed command as one line, by the step at which the command started. */
 export function collectCommandFailures({ markers, steps, actors }: ClusterTrace): ReadonlyMap<number, string> {
   const failures = new Map<number, string>()
-  for (const { kind, step, text } of markers) {
-    if (kind !== 'warning' || !text.startsWith(KUBECTL_FAILURE_PREFIX)) continue
-    const command = actors[steps[step]?.actor ?? -1]
-    const error = text.slice(KUBECTL_FAILURE_PREFIX.length).replaceAll('\n', ' ')
-    if (command !== undefined) failures.set(command.firstStep, error)
+  for (const { kind, step, text, cause } of markers) {
+    if (kind !== 'warning' || !ERROR_PREFIX.test(text)) continue
+    // Helm is no actor, so its marker names the start.
+    const start = cause ?? actors[steps[step]?.actor ?? -1]?.firstStep
+    if (start !== undefined) failures.set(start, text.replace(ERROR_PREFIX, '').replaceAll('\n', ' '))
   }
   return failures
 }

@@ -83,7 +83,7 @@ test("Helm's upgrades name their fields, and its rollbacks have marks of their o
   expect(listLabels(trace)).toEqual([
     expect.stringMatching(/^helm upgrade .*: scale to 1$/),
     'helm rollback shop --no-hooks --wait',
-    expect.stringMatching(/^helm upgrade .*: set image \w+=registry.invalid\/a/),
+    expect.stringMatching(/^failed: helm upgrade .*: set image \w+=registry.invalid\/a/),
     'helm rollback shop (automatic, as the upgrade failed)',
   ])
   expect(drawSequence(trace, { format: 'mermaid' })).toContain('rollback: scale to')
@@ -167,7 +167,7 @@ test('the removal of a failed atomic installation has a mark, and is no rollback
     )
   })
   expect(listLabels(trace)).toEqual([
-    expect.stringMatching(/^helm install /),
+    expect.stringMatching(/^failed: helm install /),
     'helm uninstall shop (automatic, as the installation failed)',
   ])
 })

@@ -8,6 +8,9 @@ import { exportFilterState, filterText } from '#cli/output/filter'
 import { recordScript } from '#cli/runs/script'
 import type { ScriptStep } from '#cli/runs/types'
 import { createCluster } from '#cluster/create'
+import { selectSequence } from '#inspection/sequence'
+import { ClusterTimeline } from '#inspection/timeline'
+import { selectTimeline } from '#inspection/timeline-diagram'
 import { drawSequence, drawTimeline, recordTrace } from '#machines/diagrams'
 import { formatExplanation } from '#machines/index'
 import { createTempDirectory } from '#test/support/cli'
@@ -35,6 +38,22 @@ test('explanations and diagrams name the command, and nothing shows a stored rel
   for (const secret of ['hunter22', encoded.slice(40, 80), atob(encoded).slice(40, 80)])
     expect(shown.includes(secret), secret).toBe(false)
   expect(exportFilterState().secrets).not.toContain(encoded)
+})
+
+test('every view marks the command that failed, and no earlier one', () => {
+  const install = 'helm install web docs/examples/chart --no-hooks'
+  const cluster = booted.fork()
+  const timeline = new ClusterTimeline(cluster)
+  const trace = recordTrace(cluster, () => {
+    for (const line of [install, 'uninstall INVALID', install]) cluster.helm.attempt(line)
+  })
+  const failed = [`failed: ${install}`]
+  expect(timeline.entries.map(({ text }) => text).filter((text) => text.startsWith('failed'))).toEqual(failed)
+  const labels = [install, ...failed]
+  expect(selectTimeline(trace).marks.map(({ label }) => label)).toEqual(labels)
+  const commands = selectSequence(trace).messages.filter(({ kind }) => kind === 'command')
+  expect(commands.map(({ label }) => label)).toEqual(labels)
+  expect(commands[1]).toMatchObject({ isFailure: true, sublabel: expect.stringContaining('still in use') })
 })
 
 test('the list of steps shows each command once, and hides only its credentials', () => {
