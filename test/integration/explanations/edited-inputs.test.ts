@@ -19,18 +19,57 @@ const mounting = (check: string, mount = '') =>
   })
 const CRASHING = web({ container: `${ENV} ${shell('[ "$m" != bad -a -z "$FAIL" ] || exit 1; sleep infinity')},` })
 const NEEDS_FILE = probe('cat /tmp/ok')
-const REMOVE = '+exec deploy/web -- rm /tmp/ok'
+const REMOVE = '?exec deploy/web -- rm /tmp/ok'
 const RESTART = '+rollout restart deploy/web'
+const BREAK = '+set env deploy/web FAIL=1'
+const setKey = (key: string) => `?${patch('cm cfg', { data: { [key]: '1' } })}`
+const failingLater = (failure: string) => [
+  CONFIG,
+  mounting(NEEDS_FILE).replace('sleep infinity', `sleep 120; [ -z "$FAIL" ] || ${failure}; sleep infinity`),
+  '15s',
+  BREAK,
+  '60s',
+]
 
-/** A step is a manifest, a duration or a command. Exactly the steps that begin with `+` must be named. */
+/**
+ * A step is a manifest, a duration or a command. A command that begins with `+` must be named, one that begins with `?`
+ * must be listed as a possible cause, and any other must be left out.
+ */
 const STORIES: Record<string, string[]> = {
+  'a rollout that crashes later': [...failingLater('exit 1'), '195s'],
+  'a rollout that crashes after a harmless edit': [...failingLater('exit 1'), setKey('a'), '195s'],
+  'a rollout that runs out of memory after a harmless edit': [
+    ...failingLater('tail /dev/zero').map((step) =>
+      step.replace('volumeMounts', 'resources: { limits: { memory: 64Mi } }, $&'),
+    ),
+    setKey('a'),
+    '195s',
+  ],
+  'a rollout that turns unready after a harmless edit': [...failingLater('rm /tmp/ok'), setKey('a'), '100s'],
+  'a rollout that fails in a replaced pod': [...failingLater('rm /tmp/ok'), '+delete pod -l app=web', '160s'],
+  'a rollout among more edits than there are lines': [
+    CONFIG,
+    CRASHING,
+    '10s',
+    ...[...'abcdefghijkl'].map(setKey),
+    BREAK,
+    '30s',
+  ],
+  'an edit that is read late': [
+    CONFIG,
+    mounting(NEEDS_FILE).replace('sleep infinity', 'sleep 180; grep ok /c/m || rm /tmp/ok; $&'),
+    '15s',
+    `?${setConfig('bad')}`,
+    '210s',
+  ],
+  'an edit before that of another key': [CONFIG, CRASHING, '10s', `?${setConfig('bad')}`, setKey('a'), RESTART, '30s'],
   'a mounted ConfigMap': [
     CONFIG,
     mounting(probe('grep ok /c/m')),
     '10s',
-    'set env deploy/web A=1',
+    '+set env deploy/web A=1',
     '30s',
-    `+${setConfig('bad')}`,
+    `?${setConfig('bad')}`,
     'label cm cfg a=b',
     '3m',
   ],
@@ -38,34 +77,17 @@ const STORIES: Record<string, string[]> = {
     CONFIG,
     mounting(probe('grep ok /c/m', 'liveness') + probe('grep ok /c/m')),
     '50s',
-    `+${setConfig('bad')}`,
+    `?${setConfig('bad')}`,
     '4m',
   ],
-  'an exec that writes, but none that reads': [
+  'each exec that writes, but none that reads': [
     CONFIG,
     mounting(NEEDS_FILE),
     '20s',
     REMOVE,
+    '?exec deploy/web -- touch /tmp/a',
     'exec deploy/web -- ls /tmp',
     '40s',
-  ],
-  'no edit that the container has outlasted': [
-    CONFIG,
-    mounting(NEEDS_FILE),
-    '20s',
-    setConfig('new'),
-    '2m',
-    REMOVE,
-    '40s',
-  ],
-  'no exec that the container has outlasted': [
-    CONFIG,
-    mounting(probe('grep ok /c/m')),
-    '20s',
-    'exec deploy/web -- touch /tmp/a',
-    '20s',
-    `+${setConfig('bad')}`,
-    '3m',
   ],
   'no edit behind a subPath': [CONFIG, mounting(NEEDS_FILE, 'subPath: m,'), '20s', setConfig('new'), REMOVE, '40s'],
   'variables that crash a container': [
@@ -73,7 +95,7 @@ const STORIES: Record<string, string[]> = {
     CRASHING,
     '10s',
     setConfig('new'),
-    `+${setConfig('bad')}`,
+    `?${setConfig('bad')}`,
     RESTART,
     '30s',
   ],
@@ -82,7 +104,7 @@ const STORIES: Record<string, string[]> = {
     CRASHING,
     '10s',
     'delete cm cfg',
-    '+create configmap cfg --from-literal=m=bad',
+    '?create configmap cfg --from-literal=m=bad',
     RESTART,
     '30s',
   ],
@@ -90,19 +112,9 @@ const STORIES: Record<string, string[]> = {
     CONFIG,
     web({ container: ENV + probe('[ "$m" = ok ]') }),
     '20s',
-    `+${setConfig('bad')}`,
+    `?${setConfig('bad')}`,
     RESTART,
     '40s',
-  ],
-  'no variables that have worked': [
-    CONFIG,
-    CRASHING,
-    '10s',
-    setConfig('new'),
-    'rollout restart deploy/web',
-    '40s',
-    '+set env deploy/web FAIL=1',
-    '30s',
   ],
   'the lasting edits of a pause': [
     web(),
@@ -135,9 +147,10 @@ const STORIES: Record<string, string[]> = {
   ],
   'an autoscaler': [
     web(),
-    'autoscale deploy/web --min=1 --max=5',
+    '+autoscale deploy/web --min=1 --max=5',
     '20s',
     `+${patch('hpa web', { spec: { minReplicas: 2 } })}`,
+    `+${patch('hpa web', { spec: { maxReplicas: 6 } })}`,
     '30s',
   ],
 }
@@ -147,29 +160,35 @@ function play(steps: readonly string[]) {
   for (const step of steps) {
     if (step.startsWith('\n')) cluster.apply(step)
     else if (/^\d/.test(step)) cluster.run(step as Duration)
-    else cluster.kubectl(step.replace(/^\+/, ''))
+    else cluster.kubectl(step.replace(/^[+?]/, ''))
   }
   return cluster
 }
 
 test.each(Object.entries(STORIES))('an explanation names %s', (_, steps) => {
   const text = formatExplanation(play(steps).why('deployment/web'))
-  const toCommand = (step: string) => (step.startsWith('\n') ? 'apply' : step.replace(/^\+/, ''))
-  const named = steps.filter((step) => text.includes(`kubectl ${toCommand(step)}`))
-  expect(named, text).toEqual(steps.filter((step) => step.startsWith('+')))
+  const commands = steps.filter((step) => !/^[\n\d]/.test(step))
+  const marked = commands.map((step) => {
+    const command = step.replace(/^[+?]/, '')
+    const line = text.split('\n').find((each) => each.includes(`kubectl ${command}`))
+    return line === undefined ? command : `${line.includes('may be unrelated') ? '?' : '+'}${command}`
+  })
+  expect(marked, text).toEqual(commands)
 })
 
-test('a Job is explained by the edit of its template, even after another edit', () => {
+test.each([
+  ['set image', 'busybox', ['set image cronjob/rep rep=missing']],
+  ['create', 'missing', []],
+])('a Job is explained by kubectl %s, even after another edit', (command, image, edits) => {
   const cluster = play([
-    'create cronjob rep --image=busybox --schedule="* * * * *" -- true',
+    `create cronjob rep --image=${image} --schedule="* * * * *" -- true`,
     '5s',
-    'set image cronjob/rep rep=missing',
+    ...edits,
     patch('cronjob rep', { spec: { failedJobsHistoryLimit: 2 } }),
     '70s',
   ])
   const text = formatExplanation(cluster.why(`job/${cluster.get('jobs', 'default')[0]?.metadata.name}`))
-  expect(text).toContain('kubectl set image')
-  expect(text).not.toContain('kubectl create')
+  expect(text).toContain(`kubectl ${command}`)
 })
 
 test('failed pulls are counted as kubectl counts them', () => {

@@ -12,7 +12,7 @@ import { diagnoseWithHistory } from './blockers.ts'
 import { describeBlockedAutoscalers, describeSlowdown } from './capacity.ts'
 import { findCauseBeforeDelay } from './delays.ts'
 import { addEtcdCauses, blameEtcdAlarm, blameStaleCaches, findRestoredVersion } from './etcd.ts'
-import { isCauseSuperseded, listInputEdits } from './inputs.ts'
+import { listInputEdits, listPossibleCauses } from './inputs.ts'
 import { resolveObjectKey } from './object-reference.ts'
 import { findLastRestart, findUnnoticedPowerLoss, listOverloads } from './pods.ts'
 import { findRejectedWrite } from './rejections.ts'
@@ -208,6 +208,8 @@ function rankLink(change: Change, all: readonly Change[]): number {
   return kind === 'action' || topic === 'removal' || repeatsCommand ? 1 : 2
 }
 
+const POSSIBLE_CAUSE = 'this changed what the container can read, but may be unrelated'
+
 interface Link {
   readonly change: Change
   readonly reason: string | undefined
@@ -224,13 +226,14 @@ function listLinks(snapshot: TraceSnapshot, results: readonly Change[], isAboutP
     const original = isAboutPresent ? findCauseBeforeDelay(snapshot, change) : undefined
     const call = findFailedCall(snapshot.trace, change)
     if (call !== undefined) callReasons.set(change, call.reason)
-    const inputs = call?.causes.filter((cause) => cause !== undefined) ?? listInputEdits(snapshot, change)
+    const inputs = listInputEdits(snapshot, change)
     const causes = [
-      isCauseSuperseded(snapshot, change, inputs) ? undefined : all[change.cause],
+      all[change.cause],
       snapshot.findWaitingWrite(change),
       snapshot.findOutageStart(change),
       snapshot.findZoneOutage(change),
       change.isThrottled ? snapshot.findRateLimit(change.step) : undefined,
+      ...(call?.causes ?? []),
     ]
     for (const cause of [...(original ? [original] : causes), ...inputs]) if (cause) chain.add(cause)
   }
@@ -241,8 +244,21 @@ function listLinks(snapshot: TraceSnapshot, results: readonly Change[], isAboutP
     if (fault && kind === 'fault' && fault !== change) chain.delete(change)
     if (fault) chain.add(fault)
   }
+  const edits = [...chain].flatMap((change) => listPossibleCauses(snapshot, change, results.includes(change)))
+  const possible = new Set<Change>()
+  for (const edit of edits.filter((each) => !chain.has(each))) {
+    const cause = all[edit.cause]
+    const hasOwnCommand = cause?.kind === 'command' && !chain.has(cause)
+    if (hasOwnCommand) possible.add(cause)
+    if (!hasOwnCommand || edit.isUserEdit) possible.add(edit)
+  }
   const links = new Map<string, Link>()
-  for (const change of [...chain].sort((a, b) => a.id - b.id)) {
+  for (const change of [...chain, ...possible].sort((a, b) => a.id - b.id)) {
+    if (possible.has(change)) {
+      // This rank is below that of a command, so a possible cause never takes the line of a traced one.
+      links.set(String(change.id), { change, reason: POSSIBLE_CAUSE, rank: USER_EDIT_RANK, count: 1 })
+      continue
+    }
     const isEssential = results.includes(change) || callReasons.has(change)
     const rank = isEssential ? ESSENTIAL_RANK : rankLink(change, all)
     // A loop, such as that of a crashing container, is shown by its last round.
@@ -277,7 +293,10 @@ interface DraftLine extends ExplanationLine {
 
 /** Counts the omitted links, but still names the user's edits among them. */
 function formatGap(omitted: readonly Link[]): string {
-  const edits = omitted.filter(({ change }) => change.isUserEdit).map(({ change }) => change.sentence)
+  const edits = omitted.flatMap(({ change: { sentence, isUserEdit }, reason }) => {
+    if (reason === POSSIBLE_CAUSE) return `${sentence} (may be unrelated)`
+    return isUserEdit ? sentence : []
+  })
   return `… ${omitted.length} more changes${edits.length > 0 ? `, in which ${edits.join('; ')}` : ''}`
 }
 

@@ -4,10 +4,11 @@
  */
 import type { ResourceQuota } from '#api/quota/usage'
 import { listEnvConfigMapAndSecretKeys, listProjections } from '#node/kubelet/pod/references'
-import type { ApiObject, CronJob, core, Pod } from '#protocol/objects'
+import type { ApiObject, core, Pod } from '#protocol/objects'
 import { findOrigin } from '../changes/changes.ts'
 import type { Change } from '../changes/types.ts'
-import { listPausedEdits } from './templates.ts'
+import { findUnhealthyStart } from './pods.ts'
+import { listLastingEdits, listPausedEdits } from './templates.ts'
 import { TraceSnapshot } from './trace-snapshot.ts'
 
 /** The resources of the controllers that sync on a timer. */
@@ -16,14 +17,12 @@ const POLLED_RESOURCES = new Map([
   ['cronjob-controller', 'cronjobs.batch'],
 ])
 
-/** The kubelet refreshes a volume within its sync period of a minute, plus a jitter of half that. */
-const VOLUME_REFRESH_MS = 90_000
-
+const getContent = (object: ApiObject | undefined) => ({ ...object, metadata: undefined, status: undefined })
 const isSpecEdit = ({ topic }: Change): boolean => topic === 'spec'
 const isContainerFailure = ({ topic, isFailure }: Change): boolean =>
   isFailure === true && (topic === 'probe' || topic === 'exit')
 
-/** Lists the latest edit of each object that was read for a change, unless the edit is known to have worked. */
+/** Lists the edits of the objects that a controller or an admission plugin read for a change. */
 export function listInputEdits({ trace, changes }: TraceSnapshot, change: Change): Change[] {
   const cause = changes[change.cause]
   const resource = POLLED_RESOURCES.get(change.component)
@@ -32,42 +31,37 @@ export function listInputEdits({ trace, changes }: TraceSnapshot, change: Change
   if (resource !== undefined) edits.push(...listPolledEdits(rewind(), resource))
   if (cause?.isPaused === false) edits.push(...listPausedEdits(rewind(), cause))
   if (change.topic === 'rejection') edits.push(findAdmissionEdit(rewind(), change))
-  const isImposed =
-    change.faultId !== undefined || ['kill', 'overload', 'fault', 'command'].includes(cause?.topic ?? '')
-  if (isContainerFailure(change) && !isImposed) edits.push(...listContainerEdits(rewind(), change))
   return edits.filter((edit) => edit !== undefined)
 }
 
 /**
- * Returns whether the `cause` of a change only set a timer: it wrote a spec that has been edited since, or it started a
- * container that was ready until one of the inputs changed.
+ * Lists the edits that a failing container could see. They are only possible causes: the trace does not show what a
+ * program read, and a program can fail any time after an edit or a rollout, so neither rules out the other.
  */
-export function isCauseSuperseded(snapshot: TraceSnapshot, change: Change, inputs: readonly Change[]): boolean {
-  const cause = snapshot.changes[change.cause]
-  if (cause?.kind === 'write') return inputs.some(({ id, key }) => key === cause.key && id > cause.id)
-  if (cause?.topic !== 'start' || inputs.length === 0) return false
-  const recovery = snapshot.changes.slice(cause.id).find((each) => each.key === cause.key && isRecovery(each))
-  // Readiness does not show that a container would have stayed alive.
-  const provenAtMs = cause.atMs + (change.probe === 'readiness' ? 0 : getDetectionMs(snapshot, change))
-  return recovery !== undefined && inputs.some(({ id, atMs }) => id > recovery.id && atMs >= provenAtMs)
+export function listPossibleCauses(snapshot: TraceSnapshot, change: Change, isResult: boolean): Change[] {
+  const unhealthy = isResult ? findUnhealthyStart(snapshot, change) : undefined
+  if (unhealthy !== undefined) return listContainerEdits(snapshot, unhealthy)
+  const { topic = '' } = snapshot.changes[change.cause] ?? {}
+  const isImposed = change.faultId !== undefined || ['kill', 'overload', 'fault', 'command'].includes(topic)
+  if (!isContainerFailure(change) || isImposed) return []
+  const previous = snapshot.findChange(
+    change.key,
+    (each) => each.id < change.id && each.container === change.container && ['start', 'exit'].includes(each.topic),
+  )
+  // A container that exits at once has no start of its own.
+  return listContainerEdits(
+    new TraceSnapshot(snapshot.trace, change.step),
+    previous?.topic === 'start' ? previous : change,
+  )
 }
 
-const isRecovery = ({ topic, isFailure }: Change): boolean => topic === 'readiness' && !isFailure
-
-/** Returns whether the first failure of a pod followed from an edit before which the pod was ready. */
-export function isBrokenByEdit(snapshot: TraceSnapshot, { metadata }: Pod): boolean {
-  const failure = snapshot.changes.find((each) => each.podUid === metadata.uid && isContainerFailure(each))
-  return failure !== undefined && isCauseSuperseded(snapshot, failure, listInputEdits(snapshot, failure))
-}
-
-function listPolledEdits(snapshot: TraceSnapshot, resource: string): (Change | undefined)[] {
+function listPolledEdits(snapshot: TraceSnapshot, resource: string): Change[] {
   const { trace, step } = snapshot
   // The address of a controller's worker ends with the key of its object.
   const [namespace, name] = trace.actors[trace.steps[step]?.actor ?? -1]?.address.split('/').slice(-2) ?? []
-  const object = snapshot.get(resource, name, namespace) as CronJob | undefined
+  const object = snapshot.get(resource, name, namespace)
   if (object === undefined) return []
-  const edits = [snapshot.findChange(object, isSpecEdit), snapshot.findEdit(object, ({ spec }) => spec.jobTemplate)]
-  return edits.filter((edit) => edit && isSpecEdit(edit))
+  return listLastingEdits(snapshot, listEdits(snapshot, snapshot.getKey(object)), getContent)
 }
 
 /** Finds the write of the limit or policy that the message of a rejection names. */
@@ -92,33 +86,15 @@ function findContainer({ trace }: TraceSnapshot, action: Change) {
   return pod && container && { pod, container }
 }
 
-/** Returns how long the probe takes to fail. A container that has outlasted a change for longer has worked with it. */
-function getDetectionMs(snapshot: TraceSnapshot, failure: Change): number {
-  const probe = failure.probe && findContainer(snapshot, failure)?.container[`${failure.probe}Probe`]
-  const { periodSeconds = 10, timeoutSeconds = 1, failureThreshold = 3, initialDelaySeconds = 0 } = probe ?? {}
-  return (initialDelaySeconds + (periodSeconds + timeoutSeconds) * failureThreshold) * 1_000
-}
-
-function listContainerEdits(snapshot: TraceSnapshot, failure: Change): Change[] {
-  const start = snapshot.findChange(
-    failure.key,
-    ({ id, topic, container }) =>
-      id < failure.id && container === failure.container && (topic === 'start' || topic === 'exit'),
-  )
-  // A container that exits at once has no start of its own.
-  if (start?.topic !== 'start') return listStartupEdits(snapshot, failure)
-  const sinceMs = failure.atMs - getDetectionMs(snapshot, failure)
-  const refreshed = listSources(snapshot, start)
-    .live.map((key) => findDataEdit(snapshot, key, failure))
-    .filter((edit) => edit && edit.id > start.id && edit.atMs >= sinceMs - VOLUME_REFRESH_MS)
-  const recent = [...refreshed, findFileEdit(snapshot, start, sinceMs)].filter((edit) => edit !== undefined)
-  return isCauseSuperseded(snapshot, failure, recent) ? recent : [...recent, ...listStartupEdits(snapshot, start)]
-}
-
-/** Lists the edits of the ConfigMaps and Secrets that a container started with, unless they have worked before. */
-export function listStartupEdits(snapshot: TraceSnapshot, start: Change): Change[] {
-  const edits = listSources(snapshot, start).all.flatMap((key) => findDataEdit(snapshot, key, start) ?? [])
-  return edits.filter((edit) => !hasWorkedSince(snapshot, edit, start))
+/** Lists the edits that a container started with, and those of its volumes and files since then. */
+function listContainerEdits(snapshot: TraceSnapshot, start: Change): Change[] {
+  const { all, live } = listSources(snapshot, start)
+  const listEarlier = (key: string) => listEdits(snapshot, key).filter(({ id }) => id < start.id)
+  return [
+    ...all.flatMap((key) => listLastingEdits(snapshot, listEarlier(key), getContent)),
+    ...live.flatMap((key) => listEdits(snapshot, key).filter(({ id }) => id > start.id)),
+    ...listFileEdits(snapshot, start),
+  ]
 }
 
 /** Lists the keys of a container's ConfigMaps and Secrets. Edits of the `live` ones reach a running container. */
@@ -140,33 +116,15 @@ function listSources(snapshot: TraceSnapshot, action: Change): { all: string[]; 
   }
 }
 
-/** Finds the last edit of an object before a change. To delete the object and create it again is also to edit it. */
-function findDataEdit({ changes }: TraceSnapshot, key: string, before: Change): Change | undefined {
-  const writes = changes.slice(0, before.id).filter((each) => each.key === key && each.kind === 'write')
-  return writes.findLast((each, index) => isSpecEdit(each) || (each.topic === 'create' && index > 0))
+/** Lists the edits of an object. To delete the object and create it again is also to edit it. */
+function listEdits({ changes, step }: TraceSnapshot, key: string): Change[] {
+  const writes = changes.filter((each) => each.key === key && each.kind === 'write' && each.step <= step)
+  return writes.filter((each, index) => isSpecEdit(each) || (each.topic === 'create' && index > 0))
 }
 
-/** Finds the last `kubectl exec` that changed the files of the container that began with `start`. */
-function findFileEdit({ trace, step }: TraceSnapshot, start: Change, sinceMs: number): Change | undefined {
+/** Lists each `kubectl exec` that changed the files of the container that began with `start`. */
+function listFileEdits({ trace, step }: TraceSnapshot, start: Change): Change[] {
   const { steps = [] } = trace.actors[trace.steps[start.step]?.actor ?? -1] ?? {}
-  const edit = steps.findLast((each) => each <= step && trace.getDetails(each).isFileEdit)
-  return edit !== undefined && trace.getTimeMs(edit) >= sinceMs ? findOrigin(trace, edit) : undefined
-}
-
-/** Returns whether the same container of another pod started with an edit, became ready, and has not failed by itself. */
-function hasWorkedSince(snapshot: TraceSnapshot, edit: Change, start: Change): boolean {
-  const { changes } = snapshot
-  const isPeer = (each: Change) => each.topic === 'start' && each.container === start.container
-  const getOwner = ({ key }: Change) => snapshot.findChange(key, ({ topic }) => topic === 'create')?.ownerUid
-  // A replica that has only just started may be about to fail in the same way.
-  const isEstablished = (peer: Change): boolean =>
-    getOwner(peer) !== getOwner(start) || start.atMs - peer.atMs > getDetectionMs(snapshot, peer)
-  const peers = changes.slice(edit.id, start.id).filter(isPeer).filter(isEstablished)
-  return peers.some((peer) => {
-    const later = changes.slice(peer.id).filter(({ key }) => key === peer.key)
-    const deletion = later.find(({ topic }) => topic === 'delete')?.id ?? Infinity
-    if (later.some((each) => each.id < deletion && isContainerFailure(each))) return false
-    const wasReady = later.some((each) => each.id < start.id && isRecovery(each))
-    return wasReady && listSources(snapshot, peer).all.includes(edit.key)
-  })
+  const edits = steps.filter((each) => each <= step && trace.getDetails(each).isFileEdit)
+  return edits.flatMap((edit) => findOrigin(trace, edit) ?? [])
 }

@@ -7,7 +7,6 @@ import { getObjectCondition, isReady } from '#cluster-core/queries/views'
 import { getContainerStatuses } from '#cluster-core/queries/workloads'
 import type { ApiObject, ObjectTypeByResource, Pod, Service } from '#protocol/objects'
 import type { Change } from '../changes/types.ts'
-import { isBrokenByEdit, listStartupEdits } from './inputs.ts'
 import { listNodeBlockers, listNodeExclusions } from './nodes.ts'
 import { listTemplateChanges } from './templates.ts'
 import {
@@ -26,7 +25,6 @@ export const findCreation = (snapshot: TraceSnapshot, object: ApiObject): Change
 
 /** Lists the changes to the template of a failing pod, which may be the cause however the pod was created. */
 function listFailingTemplateChanges(snapshot: TraceSnapshot, pod: Pod): (Change | undefined)[] {
-  if (isBrokenByEdit(snapshot, pod)) return []
   const failure = snapshot.findChange(pod, ({ isFailure }) => isFailure === true) ?? findEvent(snapshot, [pod])
   return listTemplateChanges(snapshot, failure && snapshot.findController(pod), findCreation(snapshot, pod))
 }
@@ -197,6 +195,14 @@ export function listOverloads(snapshot: TraceSnapshot, object: ApiObject): Chang
   return own.slice(0, MAX_OVERLOADS)
 }
 
+/** Given a start in a pod, finds that of the container whose probe has never passed, which leaves only Events. */
+export function findUnhealthyStart(snapshot: TraceSnapshot, change: Change): Change | undefined {
+  const pod = change.topic === 'start' ? (snapshot.read(change.key) as Pod | undefined) : undefined
+  if (pod === undefined || findEvent(snapshot, [pod])?.reason !== 'Unhealthy') return undefined
+  const name = findUnreadyContainer(pod)?.name
+  return snapshot.findChange(pod, ({ topic, container }) => topic === 'start' && container === name)
+}
+
 export function traceContainer(snapshot: TraceSnapshot, pod: Pod): History {
   const status = findUnreadyContainer(pod)
   const latest = snapshot.findChange(pod, (change) => {
@@ -208,11 +214,6 @@ export function traceContainer(snapshot: TraceSnapshot, pod: Pod): History {
   const start = snapshot.findChange(pod, ({ topic }) => topic === 'start' || topic === 'spec' || topic === 'create')
   const references = status?.state?.waiting === undefined ? [] : listConfigurationReferences(pod)
   const edits = references.map((reference) => findConfigurationLoss(snapshot, reference))
-  // A probe that has never passed leaves Events, but no change whose inputs could be followed.
-  if (latest === undefined && findEvent(snapshot, [pod])?.reason === 'Unhealthy') {
-    const run = snapshot.findChange(pod, ({ topic, container }) => topic === 'start' && container === status?.name)
-    if (run !== undefined) edits.push(...listStartupEdits(snapshot, run))
-  }
   const changes = [...listFailingTemplateChanges(snapshot, pod), latest ?? start, ...edits]
   return mergeHistories({ changes }, awaitKubelet(snapshot, pod))
 }

@@ -13,7 +13,6 @@ const getTemplate = (object: ApiObject | undefined): unknown => (object as Parti
 /**
  * Lists the change that gave a controller the template that it had at `attempt`, which is the request for a pod. If the
  * workload was failing even before that change, also lists the earlier ones since it last worked, unless they were undone.
- * Lists nothing if the template worked until the command or fault that led to the attempt.
  */
 export function listTemplateChanges(
   snapshot: TraceSnapshot,
@@ -30,7 +29,6 @@ export function listTemplateChanges(
   const latest = findPrevious(controller, attempt)
   const deployment = controller?.kind === 'ReplicaSet' ? snapshot.findController(controller) : undefined
   const edit = deployment === undefined ? latest : findPrevious(deployment, latest)
-  if (edit && attempt && workedUntilTrigger(snapshot, edit, attempt)) return []
   const template = edit && getTemplate(snapshot.readVersions(edit).after)
   const earlier: Change[] = []
   for (let later = edit; later !== undefined; ) {
@@ -47,24 +45,26 @@ export function listTemplateChanges(
 export function listPausedEdits(snapshot: TraceSnapshot, resumption: Change): Change[] {
   const { id, key } = resumption
   const pause = snapshot.findChange(key, (each) => each.id < id && (each.isPaused === true || each.topic === 'create'))
-  const template = getTemplate(snapshot.readVersions(resumption).after)
-  return snapshot.changes.slice(pause?.id, id).filter((change) => {
-    if (change.key !== key || !change.isNewTemplate) return false
-    const { before, after } = snapshot.readVersions(change)
-    return isStillInEffect(getTemplate(before), getTemplate(after), template)
+  const edits = snapshot.changes.slice(pause?.id, id + 1).filter((each) => each.key === key && each.isNewTemplate)
+  return listLastingEdits(snapshot, edits, getTemplate)
+}
+
+/** Of successive edits of one object, keeps the last and those that have left a value in the selected part. */
+export function listLastingEdits(
+  snapshot: TraceSnapshot,
+  edits: readonly Change[],
+  select: (object: ApiObject | undefined) => unknown,
+): Change[] {
+  const last = edits.at(-1)
+  const current = last && select(snapshot.readVersions(last).after)
+  return edits.filter((edit) => {
+    const { before, after } = snapshot.readVersions(edit)
+    return edit === last || isStillInEffect(select(before), select(after), current)
   })
 }
 
-function workedUntilTrigger(snapshot: TraceSnapshot, edit: Change, attempt: Change): boolean {
-  let trigger = attempt
-  while (trigger.cause >= 0) trigger = snapshot.changes[trigger.cause] as Change
-  // After a rollback, it is another template that has worked.
-  const replacement = snapshot.findChange(edit.key, ({ id, isNewTemplate }) => id > edit.id && isNewTemplate === true)
-  return trigger.id > edit.id && !replacement && workedBefore(snapshot, { key: edit.key, step: trigger.step })
-}
-
 /** A workload in a crash loop can be ready for a moment, so one whose containers have restarted does not count. */
-function workedBefore({ trace }: TraceSnapshot, { key, step }: Pick<Change, 'key' | 'step'>): boolean {
+function workedBefore({ trace }: TraceSnapshot, { key, step }: Change): boolean {
   const snapshot = new TraceSnapshot(trace, step - 1)
   const workloads = snapshot.listWorkloads(key.split('/')[1])
   const { problem, pods = [] } = workloads.find(({ object }) => snapshot.getKey(object) === key) ?? {}
