@@ -46,6 +46,16 @@ const STORIES: Record<string, string[]> = {
     '195s',
   ],
   'a rollout that turns unready after a harmless edit': [...failingLater('rm /tmp/ok'), setKey('a'), '100s'],
+  'a rollout that was restarted before it could fail': [...failingLater('rm /tmp/ok'), setKey('a'), RESTART, '170s'],
+  'no rollout that lasted longer than the failing pod': [
+    CONFIG,
+    CRASHING,
+    '10s',
+    'set env deploy/web A=1',
+    '30s',
+    BREAK,
+    '30s',
+  ],
   'a rollout that fails in a replaced pod': [...failingLater('rm /tmp/ok'), '+delete pod -l app=web', '160s'],
   'a rollout among more edits than there are lines': [
     CONFIG,
@@ -189,6 +199,19 @@ test.each([
   ])
   const text = formatExplanation(cluster.why(`job/${cluster.get('jobs', 'default')[0]?.metadata.name}`))
   expect(text).toContain(`kubectl ${command}`)
+})
+
+test('an edit of a Secret is listed after that of another key', () => {
+  const cluster = play([
+    'create secret generic cfg --from-literal=m=ok',
+    CRASHING.replace('configMapRef', 'secretRef'),
+    '10s',
+    patch('secret cfg', { stringData: { m: 'bad' } }),
+    patch('secret cfg', { stringData: { a: '1' } }),
+    RESTART,
+    '30s',
+  ])
+  expect(formatExplanation(cluster.why('deployment/web')).match(/kubectl patch secret/g)).toHaveLength(2)
 })
 
 test('failed pulls are counted as kubectl counts them', () => {

@@ -7,7 +7,7 @@ import { listEnvConfigMapAndSecretKeys, listProjections } from '#node/kubelet/po
 import type { ApiObject, core, Pod } from '#protocol/objects'
 import { findOrigin } from '../changes/changes.ts'
 import type { Change } from '../changes/types.ts'
-import { findUnhealthyStart } from './pods.ts'
+import { findUnhealthyStart, isContainerFailure } from './pods.ts'
 import { listLastingEdits, listPausedEdits } from './templates.ts'
 import { TraceSnapshot } from './trace-snapshot.ts'
 
@@ -19,8 +19,6 @@ const POLLED_RESOURCES = new Map([
 
 const getContent = (object: ApiObject | undefined) => ({ ...object, metadata: undefined, status: undefined })
 const isSpecEdit = ({ topic }: Change): boolean => topic === 'spec'
-const isContainerFailure = ({ topic, isFailure }: Change): boolean =>
-  isFailure === true && (topic === 'probe' || topic === 'exit')
 
 /** Lists the edits of the objects that a controller or an admission plugin read for a change. */
 export function listInputEdits({ trace, changes }: TraceSnapshot, change: Change): Change[] {

@@ -23,10 +23,16 @@ const DEFAULT_SCHEDULER = 'default-scheduler'
 export const findCreation = (snapshot: TraceSnapshot, object: ApiObject): Change | undefined =>
   snapshot.findChange(object, ({ topic }) => topic === 'create')
 
+export const isContainerFailure = ({ topic, isFailure }: Change): boolean =>
+  isFailure === true && (topic === 'probe' || topic === 'exit')
+
 /** Lists the changes to the template of a failing pod, which may be the cause however the pod was created. */
 function listFailingTemplateChanges(snapshot: TraceSnapshot, pod: Pod): (Change | undefined)[] {
   const failure = snapshot.findChange(pod, ({ isFailure }) => isFailure === true) ?? findEvent(snapshot, [pod])
-  return listTemplateChanges(snapshot, failure && snapshot.findController(pod), findCreation(snapshot, pod))
+  const creation = findCreation(snapshot, pod)
+  const first = snapshot.changes.find((each) => each.podUid === pod.metadata.uid && isContainerFailure(each))
+  const timeToFailureMs = first && creation && first.atMs - creation.atMs
+  return listTemplateChanges(snapshot, failure && snapshot.findController(pod), creation, timeToFailureMs)
 }
 
 export function traceNodeLoss(snapshot: TraceSnapshot, pod: Pod): History {

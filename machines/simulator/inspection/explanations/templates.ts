@@ -13,11 +13,13 @@ const getTemplate = (object: ApiObject | undefined): unknown => (object as Parti
 /**
  * Lists the change that gave a controller the template that it had at `attempt`, which is the request for a pod. If the
  * workload was failing even before that change, also lists the earlier ones since it last worked, unless they were undone.
+ * A rollout has not worked if it was replaced within `timeToFailureMs`, the time that the pod took to fail.
  */
 export function listTemplateChanges(
   snapshot: TraceSnapshot,
   controller: ApiObject | undefined,
   attempt: Change | undefined,
+  timeToFailureMs = 0,
 ): (Change | undefined)[] {
   const findPrevious = (object: ApiObject | undefined, change: Change | undefined): Change | undefined =>
     object &&
@@ -33,7 +35,9 @@ export function listTemplateChanges(
   const earlier: Change[] = []
   for (let later = edit; later !== undefined; ) {
     const change = findPrevious(deployment ?? controller, later)
-    if (change === undefined || workedBefore(snapshot, later)) break
+    if (change === undefined) break
+    const isUntried = change.topic !== 'create' && later.atMs - change.atMs < timeToFailureMs
+    if (!isUntried && workedBefore(snapshot, later)) break
     const { before, after } = snapshot.readVersions(change)
     if (isStillInEffect(getTemplate(before), getTemplate(after), template)) earlier.unshift(change)
     later = change
@@ -56,6 +60,8 @@ export function listLastingEdits(
   select: (object: ApiObject | undefined) => unknown,
 ): Change[] {
   const last = edits.at(-1)
+  // The trace hides the values of a Secret, so it cannot show that one was overwritten.
+  if (last?.key.startsWith('secrets/')) return [...edits]
   const current = last && select(snapshot.readVersions(last).after)
   return edits.filter((edit) => {
     const { before, after } = snapshot.readVersions(edit)
