@@ -81,7 +81,7 @@ export function describeLaterOrder(hook: ManifestObject, event: HookEvent, other
   if (isHook(other) || event === 'pre-delete') return undefined
   // A Service alone would have no pods.
   if (other.resource === 'services') return `after the ${event} hooks. Run this hook ${postEvent}`
-  return `after the ${event} hooks. ${advice}, or run this hook ${postEvent}`
+  return `after the ${event} hooks. ${advice}, or run this hook ${postEvent} if no pod needs its work`
 }
 
 /**

@@ -7,6 +7,8 @@ export interface GivenName {
   readonly name: string
   /** Undefined if the settings leave the namespace open. */
   readonly namespace: string | undefined
+  /** Undefined unless the settings speak of only one kind, as in `--secret-name=tls`. */
+  readonly resource: 'secrets' | 'configmaps' | undefined
 }
 
 interface NameScope {
@@ -24,12 +26,14 @@ const API_PATH = '/api/v1/'
 /** Matches `--key value`, `key=value` and `key: value` within a text. */
 const OPTION = /(?<![\w.-])(?:(-[\w.-]+)[ \t]+(?!-)|([\w.-]+)"?[=:][ \t]?)("[^"]*"|'[^']*'|[^\s"']+)/g
 const OTHER_SUBJECT =
-  /(?:host|domain|service|webhook|namespace|address|(?<![a-z])(?:svc|dns|san|cn|common|addr|server))s?[-_.]?(?:names?)?$/i
+  /(?:host|domain|service|webhook|namespace|address|(?<![a-z])(?:svc|dns|san|cn|common|addr|server|app|release|instance|chart))s?[-_.]?(?:names?)?$/i
 const OBJECT_SUBJECT = /secret|config-?map/i
 const OBJECT_NAMESPACE = /^-*(?:secret|config-?map)[-_]?namespace$/i
 const TASK_NAMESPACE = /^-*namespace$/i
 const FURTHER_NAMESPACE = /(?:target|dest|destination|secret|config-?map)[-_]?(?:namespaces?|ns)$/i
 const NAMESPACE_FIELD = /\bnamespace\\?"?:/
+const SECRET_TARGET = /--secret(?:-name)?[= ]|\bcreate secret /
+const CONFIG_MAP_TARGET = /--config-?map(?:-name)?[= ]|\bcreate (?:configmap|cm) /
 const MAX_NAME_LENGTH = 253
 
 /** A folder or a Service often has the name of a Secret, which says nothing about who writes that Secret. */
@@ -76,6 +80,12 @@ const listOptions = (text: string) =>
 const mayBeScript = ({ kind, value }: NamedText): boolean =>
   kind === 'file' || (kind === 'command' && /(?<!\S)-[a-z]*c[a-z]*\s/.test(value))
 
+function findResource(settings: readonly NamedText[]): GivenName['resource'] {
+  const text = settings.map(({ name, value }) => `${name} ${value}`).join('\n')
+  if (!/config[-_]?map|\bcm\b/i.test(text)) return SECRET_TARGET.test(text) ? 'secrets' : undefined
+  return !/secret/i.test(text) && CONFIG_MAP_TARGET.test(text) ? 'configmaps' : undefined
+}
+
 export function listGivenNames(allSettings: readonly NamedText[], scope: NameScope): GivenName[] {
   const settings = allSettings
     .filter(({ kind }) => kind !== 'image')
@@ -84,6 +94,7 @@ export function listGivenNames(allSettings: readonly NamedText[], scope: NameSco
   // A manifest in a script or a file has its own namespace, on another line than its name.
   const hasManifest = settings.some((each) => mayBeScript(each) && NAMESPACE_FIELD.test(each.value))
   const sharedOptions = hasManifest ? [] : [...settings, ...commands.flatMap(({ value }) => listOptions(value))]
+  const resource = findResource(settings)
   return settings
     .filter(({ kind, name }) => kind === 'file' || !namesOtherSubject(name))
     .flatMap((setting) => (mayBeScript(setting) ? expandScript(setting.value, settings) : setting.value))
@@ -93,7 +104,7 @@ export function listGivenNames(allSettings: readonly NamedText[], scope: NameSco
       return paths.flatMap((path) =>
         path.split('/').map((name, i, parts) => {
           const qualifier = scope.namespaces.find((each) => each === parts[i - 1])
-          return { name, namespace: qualifier ?? namespace }
+          return { name, namespace: qualifier ?? namespace, resource }
         }),
       )
     })

@@ -101,7 +101,7 @@ export function isGivenName(
   const { name } = object.metadata
   const namesObject = (rule: rbac.PolicyRule) =>
     rule.resourceNames?.includes(name) && rule.verbs.some((verb) => ruleAllows(rule, { verb, resource, name }))
-  return rules.some(namesObject) || names.some((each) => each.name === name)
+  return rules.some(namesObject) || names.some((each) => each.name === name && (each.resource ?? resource) === resource)
 }
 
 /** Whether the name is in a command line or a literal variable of a manifest, which may not be valid. */

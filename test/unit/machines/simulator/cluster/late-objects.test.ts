@@ -62,7 +62,11 @@ test('a key that is only a subPath is not needed, because the kubelet mounts a d
 })
 
 test.each([
-  ['Secret', 'secrets', 'Make that a pre-install hook with a lower weight, or run this hook post-install'],
+  [
+    'Secret',
+    'secrets',
+    'Make that a pre-install hook with a lower weight, or run this hook post-install if no pod needs its work',
+  ],
   ['Service', 'services', 'Run this hook post-install'],
 ])('advises on a late %s', (kind, resource, advice) => {
   const hook = { resource: 'pods', object: create('Pod', annotate('pre-install', 0)) }

@@ -123,6 +123,25 @@ test.each([
   expect(isGivenName(listGivenNames([{ kind, name: '', value }], SCOPE), [CREATE_RULE], SECRET)).toBe(expected)
 })
 
+test.each([
+  ['gen tls', ['secrets', 'configmaps']],
+  ['gen --secret-name=tls', ['secrets']],
+  ['gen --secret tls', ['secrets']],
+  ['kubectl create secret generic tls', ['secrets']],
+  ['gen --configmap-name=tls', ['configmaps']],
+  ['kubectl create cm tls', ['configmaps']],
+  ['gen --secret-name=tls --ca-configmap=tls', ['secrets', 'configmaps']],
+  ['gen --configmap=tls --key-secret=tls', ['secrets', 'configmaps']],
+  ['gen --token=/var/run/secrets/token tls', ['secrets', 'configmaps']],
+  ['kubectl label secret other app=tls', []],
+  ['RELEASE_NAME=tls gen', []],
+])('%j may name an object among %j', (value, expected) => {
+  const names = listGivenNames([{ kind: 'command', name: '', value }], SCOPE)
+  expect(['secrets', 'configmaps'].filter((resource) => isGivenName(names, [], { ...SECRET, resource }))).toEqual(
+    expected,
+  )
+})
+
 /** The key is a flag, a variable, or empty for the rest of the command line. */
 function listNames(values: Readonly<Record<string, string | undefined>>, scope = SCOPE) {
   const settings = Object.entries(values).map(([name, value = '']) => {
