@@ -62,7 +62,8 @@ export function findGrant(denial: string, objects: readonly ApiObject[]): ApiObj
     const role = inScope.find(({ kind, metadata }) => kind === roleRef?.kind && metadata.name === roleRef.name)
     if (role === undefined || !listEntries(subjects).some(([, subject]) => isAccount(subject))) continue
     const { rules } = dropNulls(role) as rbac.Role
-    if (listEntries(rules).some(([, rule]) => ruleAllows(rule, request))) return [binding, role]
+    const validRules = listEntries(rules).filter(([, rule]) => Object.values(rule).every(Array.isArray))
+    if (validRules.some(([, rule]) => ruleAllows(rule, request))) return [binding, role]
   }
   return []
 }

@@ -201,6 +201,12 @@ test.each([
   expect(text).toContain(`kubectl ${command}`)
 })
 
+test('harmless rollouts do not displace a later one that fails slowly', () => {
+  const harmless = ['A', 'B', 'C'].flatMap((name) => [`set env deploy/web ${name}=1`, '30s'])
+  const steps = failingLater('rm /tmp/ok').flatMap((step) => (step === BREAK ? [...harmless, step] : step))
+  expect(formatExplanation(play([...steps, RESTART, '170s']).why('deployment/web'))).toContain('FAIL=1')
+})
+
 test('an edit of a Secret is listed after that of another key', () => {
   const cluster = play([
     'create secret generic cfg --from-literal=m=ok',

@@ -7,7 +7,7 @@ export interface GivenName {
   readonly name: string
   /** Undefined if the settings leave the namespace open. */
   readonly namespace: string | undefined
-  /** Undefined unless the settings speak of only one kind, as in `--secret-name=tls`. */
+  /** Undefined unless the settings state the kind, as in `--secret-name=tls`. */
   readonly resource: 'secrets' | 'configmaps' | undefined
 }
 
@@ -30,10 +30,10 @@ const OTHER_SUBJECT =
 const OBJECT_SUBJECT = /secret|config-?map/i
 const OBJECT_NAMESPACE = /^-*(?:secret|config-?map)[-_]?namespace$/i
 const TASK_NAMESPACE = /^-*namespace$/i
-const FURTHER_NAMESPACE = /(?:target|dest|destination|secret|config-?map)[-_]?(?:namespaces?|ns)$/i
+const FURTHER_NAMESPACE =
+  /(?<!(?:source|src|from)[-_]?)(?:target|dest|destination|secret|config-?map)[-_]?(?:namespaces?|ns)$/i
 const NAMESPACE_FIELD = /\bnamespace\\?"?:/
-const SECRET_TARGET = /--secret(?:-name)?[= ]|\bcreate secret /
-const CONFIG_MAP_TARGET = /--config-?map(?:-name)?[= ]|\bcreate (?:configmap|cm) /
+const STATED_NAME = /(?:--(?:secret|config-?map)(?:-name)?[= ]|\bcreate (?:secret [\w-]+|configmap|cm) )([\w.-]+)/g
 const MAX_NAME_LENGTH = 253
 
 /** A folder or a Service often has the name of a Secret, which says nothing about who writes that Secret. */
@@ -74,16 +74,22 @@ function findNamespace(options: readonly Omit<NamedText, 'kind'>[], scope: NameS
 }
 
 const listOptions = (text: string) =>
-  [...text.matchAll(OPTION)].map(([, flag, key = '', value = '']) => ({ name: flag ?? key, value: unquote(value) }))
+  [...text.replaceAll('echo -n', 'echo').matchAll(OPTION)].map(([, flag, key = '', value = '']) => ({
+    name: flag ?? key,
+    value: unquote(value),
+  }))
 
 /** Without a shell, `$NAME` on a command line stays as it is. */
 const mayBeScript = ({ kind, value }: NamedText): boolean =>
   kind === 'file' || (kind === 'command' && /(?<!\S)-[a-z]*c[a-z]*\s/.test(value))
 
-function findResource(settings: readonly NamedText[]): GivenName['resource'] {
-  const text = settings.map(({ name, value }) => `${name} ${value}`).join('\n')
-  if (!/config[-_]?map|\bcm\b/i.test(text)) return SECRET_TARGET.test(text) ? 'secrets' : undefined
-  return !/secret/i.test(text) && CONFIG_MAP_TARGET.test(text) ? 'configmaps' : undefined
+/** Returns the names that are stated with their kind, unless the settings mention the other kind too. */
+function listStatedKinds(texts: readonly string[]): Map<string | undefined, GivenName['resource']> {
+  const text = unquote(texts.join('\n'))
+  const mentionsConfigMap = /config[-_]?map|(?<![a-z])cm(?![a-z])/i.test(text)
+  if (mentionsConfigMap && /secret/i.test(text)) return new Map()
+  const resource = mentionsConfigMap ? 'configmaps' : 'secrets'
+  return new Map([...text.matchAll(STATED_NAME)].map(([, name]) => [name, resource]))
 }
 
 export function listGivenNames(allSettings: readonly NamedText[], scope: NameScope): GivenName[] {
@@ -93,8 +99,9 @@ export function listGivenNames(allSettings: readonly NamedText[], scope: NameSco
   const commands = settings.filter((each) => each.kind === 'command' && !mayBeScript(each))
   // A manifest in a script or a file has its own namespace, on another line than its name.
   const hasManifest = settings.some((each) => mayBeScript(each) && NAMESPACE_FIELD.test(each.value))
-  const sharedOptions = hasManifest ? [] : [...settings, ...commands.flatMap(({ value }) => listOptions(value))]
-  const resource = findResource(settings)
+  const options = [...settings, ...commands.flatMap(({ value }) => listOptions(value))]
+  const sharedOptions = options.filter(({ name }) => !hasManifest || OBJECT_NAMESPACE.test(name))
+  const statedKinds = listStatedKinds(settings.map(({ name, value }) => `${name} ${value}`))
   return settings
     .filter(({ kind, name }) => kind === 'file' || !namesOtherSubject(name))
     .flatMap((setting) => (mayBeScript(setting) ? expandScript(setting.value, settings) : setting.value))
@@ -104,7 +111,7 @@ export function listGivenNames(allSettings: readonly NamedText[], scope: NameSco
       return paths.flatMap((path) =>
         path.split('/').map((name, i, parts) => {
           const qualifier = scope.namespaces.find((each) => each === parts[i - 1])
-          return { name, namespace: qualifier ?? namespace, resource }
+          return { name, namespace: qualifier ?? namespace, resource: statedKinds.get(name) }
         }),
       )
     })

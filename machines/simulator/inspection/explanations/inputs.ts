@@ -7,7 +7,7 @@ import { listEnvConfigMapAndSecretKeys, listProjections } from '#node/kubelet/po
 import type { ApiObject, core, Pod } from '#protocol/objects'
 import { findOrigin } from '../changes/changes.ts'
 import type { Change } from '../changes/types.ts'
-import { findUnhealthyStart, isContainerFailure } from './pods.ts'
+import { findUnhealthyStart, isOwnFailure } from './pods.ts'
 import { listLastingEdits, listPausedEdits } from './templates.ts'
 import { TraceSnapshot } from './trace-snapshot.ts'
 
@@ -39,9 +39,7 @@ export function listInputEdits({ trace, changes }: TraceSnapshot, change: Change
 export function listPossibleCauses(snapshot: TraceSnapshot, change: Change, isResult: boolean): Change[] {
   const unhealthy = isResult ? findUnhealthyStart(snapshot, change) : undefined
   if (unhealthy !== undefined) return listContainerEdits(snapshot, unhealthy)
-  const { topic = '' } = snapshot.changes[change.cause] ?? {}
-  const isImposed = change.faultId !== undefined || ['kill', 'overload', 'fault', 'command'].includes(topic)
-  if (!isContainerFailure(change) || isImposed) return []
+  if (!isOwnFailure(snapshot, change)) return []
   const previous = snapshot.findChange(
     change.key,
     (each) => each.id < change.id && each.container === change.container && ['start', 'exit'].includes(each.topic),

@@ -23,14 +23,21 @@ const DEFAULT_SCHEDULER = 'default-scheduler'
 export const findCreation = (snapshot: TraceSnapshot, object: ApiObject): Change | undefined =>
   snapshot.findChange(object, ({ topic }) => topic === 'create')
 
-export const isContainerFailure = ({ topic, isFailure }: Change): boolean =>
+const isContainerFailure = ({ topic, isFailure }: Change): boolean =>
   isFailure === true && (topic === 'probe' || topic === 'exit')
+
+/** Whether a container has failed by itself, and not through a fault, a kill or an overload. */
+export function isOwnFailure({ changes }: TraceSnapshot, change: Change): boolean {
+  const { topic = '' } = changes[change.cause] ?? {}
+  const isImposed = change.faultId !== undefined || ['kill', 'overload', 'fault', 'command'].includes(topic)
+  return isContainerFailure(change) && !isImposed
+}
 
 /** Lists the changes to the template of a failing pod, which may be the cause however the pod was created. */
 function listFailingTemplateChanges(snapshot: TraceSnapshot, pod: Pod): (Change | undefined)[] {
   const failure = snapshot.findChange(pod, ({ isFailure }) => isFailure === true) ?? findEvent(snapshot, [pod])
   const creation = findCreation(snapshot, pod)
-  const first = snapshot.changes.find((each) => each.podUid === pod.metadata.uid && isContainerFailure(each))
+  const first = snapshot.changes.find((each) => each.podUid === pod.metadata.uid && isOwnFailure(snapshot, each))
   const timeToFailureMs = first && creation && first.atMs - creation.atMs
   return listTemplateChanges(snapshot, failure && snapshot.findController(pod), creation, timeToFailureMs)
 }

@@ -37,7 +37,8 @@ export function listTemplateChanges(
     const change = findPrevious(deployment ?? controller, later)
     if (change === undefined) break
     const isUntried = change.topic !== 'create' && later.atMs - change.atMs < timeToFailureMs
-    if (!isUntried && workedBefore(snapshot, later)) break
+    const isSuspect = isUntried && earlier.length < MAX_EARLIER_CHANGES
+    if (!isSuspect && workedBefore(snapshot, later)) break
     const { before, after } = snapshot.readVersions(change)
     if (isStillInEffect(getTemplate(before), getTemplate(after), template)) earlier.unshift(change)
     later = change

@@ -134,6 +134,8 @@ test.each([
   ['gen --configmap=tls --key-secret=tls', ['secrets', 'configmaps']],
   ['gen --token=/var/run/secrets/token tls', ['secrets', 'configmaps']],
   ['kubectl label secret other app=tls', []],
+  ['gen --configmap=settings --tls-name=tls', ['secrets', 'configmaps']],
+  ['gen --secret-name=other --ca-bundle-name=tls', ['secrets', 'configmaps']],
   ['RELEASE_NAME=tls gen', []],
 ])('%j may name an object among %j', (value, expected) => {
   const names = listGivenNames([{ kind: 'command', name: '', value }], SCOPE)
@@ -256,4 +258,12 @@ test.each([
 ] as const)("a task's script with the assumption %j has run unknown code: %s", (change, expected) => {
   const gap = { ...TASK, feature: 'unknown-program', detail: 'openssl', ...change } as const
   expect(hasRunUnknownCode(createContainer({}, SCRIPT), [gap])).toBe(expected)
+})
+
+test.each([
+  { '': 'kubectl create secret generic tls -n other', SOURCE_SECRET_NAMESPACE: 'default' },
+  { '': 'sh -c kubectl create secret generic tls --namespace other --from-literal=k=$(echo -n $PW)' },
+  { '': 'sh -c echo "namespace: x"; gen tls', SECRET_NAMESPACE: 'other' },
+])('an unrelated setting does not leave the namespace open: %j', (values) => {
+  expect(listNames(values).find(({ name }) => name === 'tls')?.namespace).toBe('other')
 })
