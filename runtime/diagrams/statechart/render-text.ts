@@ -11,6 +11,16 @@ function listAncestry(view: StatechartView, id: string | undefined): StatechartV
   return node === undefined ? [] : [...listAncestry(view, node.parent), node]
 }
 
+/** Names the last node of an ancestry. If the first node contains another with that title, the name is a path. */
+function formatInnerEnd(view: StatechartView, [outer, ...inner]: readonly StatechartViewNode[]): string {
+  const end = (inner.at(-1) ?? outer) as StatechartViewNode
+  const hasNamesake = view.nodes.some(
+    (node) =>
+      node !== end && node.title === end.title && listAncestry(view, node.parent).some((each) => each === outer),
+  )
+  return hasNamesake && end.kind !== 'reference' ? inner.map(({ title }) => title).join('.') : end.title
+}
+
 /**
  * Mermaid and PlantUML cannot draw every arrow that crosses the border of a composite state. Such an arrow connects
  * the siblings that contain its ends, and its label names the real ends. Both languages allow only regions in a
@@ -22,8 +32,9 @@ function liftEdge(view: StatechartView, { source, target, labels }: StatechartVi
   while (isParallel(sources[level - 1])) level--
   const [from, to] = [sources[level], targets[level]] as [StatechartViewNode, StatechartViewNode]
   const ends = [
-    from.id !== source && `(from ${sources.at(-1)?.title})`,
-    to.id !== target && `(${targets.at(-1)?.kind === 'reference' ? '' : 'to '}${targets.at(-1)?.title})`,
+    from.id !== source && `(from ${formatInnerEnd(view, sources.slice(level))})`,
+    to.id !== target &&
+      `(${targets.at(-1)?.kind === 'reference' ? '' : 'to '}${formatInnerEnd(view, targets.slice(level))})`,
   ]
   return splitLabels(labels, from === to).map((label) => ({
     from,

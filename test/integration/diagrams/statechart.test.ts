@@ -159,6 +159,26 @@ test.each(['mermaid', 'plantuml'] as const)('%s has only regions inside a parall
   expect(diagram).toContain('s3 --> s3 : reset (from any state) (to sound)')
 })
 
+test.each(['mermaid', 'plantuml'] as const)('%s tells inner states of the same name apart', async (format) => {
+  const machine = createMachine({
+    id: 'job',
+    initial: 'idle',
+    states: {
+      idle: { on: { A: 'p.a.done', B: 'p.b.done', C: 'p.a.idle' } },
+      p: {
+        type: 'parallel',
+        states: {
+          a: { initial: 'idle', states: { idle: {}, done: { on: { D: '#job.idle' } } } },
+          b: { initial: 'busy', states: { busy: {}, done: {} } },
+        },
+      },
+    },
+  })
+  const diagram = await drawStatechart(machine, { format })
+  for (const label of ['A (to a.done)', 'B (to b.done)', 'C (to idle)', 'D (from a.done)'])
+    expect(diagram).toContain(label)
+})
+
 test.each([
   ['on', ['on']],
   ['on.sound', ['on', 'on.sound']],

@@ -71,6 +71,7 @@ export interface MachineModel<M extends AnyStateMachine> {
     readonly serializeState: (snapshot: AnyMachineSnapshot) => string
     readonly serializeEvent: (event: EventObject) => string
   }
+  /** The states and transitions in the whole graph. A set of paths may cover fewer; `getCoverage` measures those. */
   readonly coverage: ModelCoverage
   /**
    * What kept the search from each state in `coverage.states.unreached`, by the state's name: a guard that was never
@@ -95,7 +96,7 @@ export interface MachineModel<M extends AnyStateMachine> {
    * or a path of recorded events was read from JSON.
    */
   replay(path: ModelPath, machine?: M): SnapshotFrom<M>
-  /** Returns the states and transitions that the paths cover. */
+  /** Returns the states and transitions that the given paths cover, whereas `coverage` describes the whole graph. */
   getCoverage(paths: readonly ModelPath[]): ModelCoverage
 }
 

@@ -22,7 +22,8 @@ const paths = (...args: string[]) => runCliCommand(pathsCommand() as never, ...a
 test('prints a path to each state', async () => {
   const { out } = await paths(file, '--input', '{"code":7}', '--events', '[{"type":"enter","code":7}]')
   expect(out).toContain('enter {"code":7} → xstate.after.5.lock.open')
-  expect(out).toContain('lock: 3/3 states, 2/2 transitions')
+  expect(out).toContain('lock: 3/3 states, 2/2 transitions are reachable')
+  expect(out).not.toContain('Assumed')
 })
 
 test('names a dead end, but not a state at which the search was cut off', async () => {
@@ -93,4 +94,38 @@ test.each([
     })`,
   )
   expect((await paths(machine, limit, '--strict')).err).toContain(message)
+})
+
+test('counts the transitions of the printed paths apart from the reachable ones', async () => {
+  const machine = join(directory, 'switch.cjs')
+  writeFileSync(
+    machine,
+    `exports.machine = require(${XSTATE}).createMachine({
+      initial: 'off', states: { off: { on: { go: 'on' } }, on: { on: { go: 'off' } } },
+    })`,
+  )
+  expect((await paths(machine)).out).toMatch(
+    /2\/2 transitions are reachable.*\n {2}The paths above take 1\/2 transitions/,
+  )
+})
+
+test.each([
+  ['is shorter', `4999: '.end'`, ['outer.late']],
+  ['is shorter and named', `fixed: '.end'`, ['outer.late']],
+  ['is equal', `5000: '.end'`, []],
+  ['is longer', `5001: '.end'`, []],
+  ['is computed', `computed: '.end'`, []],
+  ['has a guard', `1000: { guard: () => true, target: '.end' }`, []],
+  ['stays in the state', `1000: { actions: () => {} }, 9000: '.end'`, []],
+])('a timer below one that %s', async (name, after, unreached) => {
+  const machine = join(directory, `${name}.cjs`)
+  writeFileSync(
+    machine,
+    `exports.machine = require(${XSTATE}).createMachine({
+      initial: 'outer', after: { ${after} },
+      states: { outer: { initial: 'early', states: { early: { after: { 5000: 'late' } }, late: {} } }, end: {} },
+    }, { delays: { fixed: 1000, computed: () => 1000 } })`,
+  )
+  expect(JSON.parse((await paths(machine, '--json')).out).coverage.states.unreached).toEqual(unreached)
+  expect((await paths(machine)).out).toContain('Assumed: The search does not add up elapsed time')
 })
