@@ -204,7 +204,7 @@ test.each([
 test('harmless rollouts do not displace a later one that fails slowly', () => {
   const harmless = ['A', 'B', 'C'].flatMap((name) => [`set env deploy/web ${name}=1`, '30s'])
   const steps = failingLater('rm /tmp/ok').flatMap((step) => (step === BREAK ? [...harmless, step] : step))
-  expect(formatExplanation(play([...steps, RESTART, '170s']).why('deployment/web'))).toContain('FAIL=1')
+  expect(formatExplanation(play([...steps, RESTART, '170s']).why('deployment/web'))).toContain('env[FAIL]')
 })
 
 test('an edit of a Secret is listed after that of another key', () => {
