@@ -207,6 +207,12 @@ test('harmless rollouts do not displace a later one that fails slowly', () => {
   expect(formatExplanation(play([...steps, RESTART, '170s']).why('deployment/web'))).toContain('env[FAIL]')
 })
 
+test('harmless rollouts do not displace an earlier one that fails slowly', () => {
+  const harmless = ['A', 'B', 'C', 'D'].flatMap((name) => [`set env deploy/web ${name}=1`, '30s'])
+  const cluster = play([...failingLater('rm /tmp/ok'), ...harmless, '140s'])
+  expect(formatExplanation(cluster.why('deployment/web'))).toContain('env[FAIL]')
+})
+
 test('an edit of a Secret is listed after that of another key', () => {
   const cluster = play([
     'create secret generic cfg --from-literal=m=ok',

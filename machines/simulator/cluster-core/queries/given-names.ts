@@ -33,7 +33,8 @@ const TASK_NAMESPACE = /^-*namespace$/i
 const FURTHER_NAMESPACE =
   /(?<!(?:source|src|from)[-_]?)(?:target|dest|destination|secret|config-?map)[-_]?(?:namespaces?|ns)$/i
 const NAMESPACE_FIELD = /\bnamespace\\?"?:/
-const STATED_NAME = /(?:--(?:secret|config-?map)(?:-name)?[= ]|\bcreate (?:secret [\w-]+|configmap|cm) )([\w.-]+)/g
+const STATED_NAME =
+  /(?:--(?:secret|config-?map)(?:-name)?[= ]|\bcreate (?:secret [\w-]+|configmap|cm) (?:(?:-n|--namespace)[= ]\S+ )?)([\w.-]+)/g
 const MAX_NAME_LENGTH = 253
 
 /** A folder or a Service often has the name of a Secret, which says nothing about who writes that Secret. */
@@ -101,10 +102,12 @@ export function listGivenNames(allSettings: readonly NamedText[], scope: NameSco
   const hasManifest = settings.some((each) => mayBeScript(each) && NAMESPACE_FIELD.test(each.value))
   const options = [...settings, ...commands.flatMap(({ value }) => listOptions(value))]
   const sharedOptions = options.filter(({ name }) => !hasManifest || OBJECT_NAMESPACE.test(name))
-  const statedKinds = listStatedKinds(settings.map(({ name, value }) => `${name} ${value}`))
+  const expand = (setting: NamedText) =>
+    mayBeScript(setting) ? expandScript(setting.value, settings) : [setting.value]
+  const statedKinds = listStatedKinds(settings.flatMap((each) => expand(each).map((text) => `${each.name} ${text}`)))
   return settings
     .filter(({ kind, name }) => kind === 'file' || !namesOtherSubject(name))
-    .flatMap((setting) => (mayBeScript(setting) ? expandScript(setting.value, settings) : setting.value))
+    .flatMap(expand)
     .flatMap((text) => {
       const namespace = findNamespace([...sharedOptions, ...listOptions(text)], scope)
       const paths = omitLocations(omitOtherSubjects(text)).match(/[\w./-]+/g) ?? []

@@ -33,17 +33,19 @@ export function listTemplateChanges(
   const edit = deployment === undefined ? latest : findPrevious(deployment, latest)
   const template = edit && getTemplate(snapshot.readVersions(edit).after)
   const earlier: Change[] = []
+  const untried = new Set<Change>()
   for (let later = edit; later !== undefined; ) {
     const change = findPrevious(deployment ?? controller, later)
     if (change === undefined) break
     const isUntried = change.topic !== 'create' && later.atMs - change.atMs < timeToFailureMs
-    const isSuspect = isUntried && earlier.length < MAX_EARLIER_CHANGES
-    if (!isSuspect && workedBefore(snapshot, later)) break
+    if (isUntried) untried.add(change)
+    else if (workedBefore(snapshot, later)) break
     const { before, after } = snapshot.readVersions(change)
     if (isStillInEffect(getTemplate(before), getTemplate(after), template)) earlier.unshift(change)
     later = change
   }
-  return [...earlier.slice(0, MAX_EARLIER_CHANGES), latest]
+  // Each untried rollout may be the cause, so the limit does not apply to those.
+  return [...earlier.filter((change, i) => i < MAX_EARLIER_CHANGES || untried.has(change)), latest]
 }
 
 /** Lists the edits of a template that take effect when its rollout is resumed. */

@@ -136,6 +136,8 @@ test.each([
   ['kubectl label secret other app=tls', []],
   ['gen --configmap=settings --tls-name=tls', ['secrets', 'configmaps']],
   ['gen --secret-name=other --ca-bundle-name=tls', ['secrets', 'configmaps']],
+  ['sh -c N=tls; kubectl create secret generic "$N"', ['secrets']],
+  ['kubectl create secret generic -n prod tls', ['secrets']],
   ['RELEASE_NAME=tls gen', []],
 ])('%j may name an object among %j', (value, expected) => {
   const names = listGivenNames([{ kind: 'command', name: '', value }], SCOPE)
