@@ -40,9 +40,10 @@ import { getEvaluation, reportActorRead, reportOtherRead, toSnapshotResult } fro
 import { getStatechart } from './xstate/actor-kind.ts'
 import { mapActorReferences, toActorReferences } from './xstate/actor-reference.ts'
 import { findPendingActor, listPendingActors, type PendingActor } from './xstate/pending.ts'
-import { isXStateSnapshot } from './xstate/step.ts'
+import { isXStateSnapshot, type XStateActorSnapshot } from './xstate/snapshot.ts'
 import { createRejectEvent, EMIT, isEventObject, RESOLVE } from './xstate/stub.ts'
 import type { ResolveArguments } from './xstate/stub-types.ts'
+import { withVirtualGlobals } from './xstate/virtual-globals.ts'
 
 /** The snapshot type of a machine. If the machine is unknown, any state can be matched. */
 export type HandleSnapshot<M extends AnyActorLogic> = AnyStateMachine extends M ? AnyMachineSnapshot : SnapshotFrom<M>
@@ -258,7 +259,7 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
     this.#system.send(this.id, freezePayload(toActorReferences(event)))
   }
 
-  /** The active promise, callback and observable actors of this actor and its descendants, with or without a stub. */
+  /** The active promise, callback and observable actors of this actor and its descendants, with any kind of stub. */
   get pending(): readonly PendingActor[] {
     reportActorRead(this.#system.internals)
     return listPendingActors(this.#system, this.id)
@@ -387,8 +388,35 @@ export class ActorHandle<M extends AnyActorLogic = AnyStateMachine> {
         reference,
     )
     if (spawned.length > 0) Object.assign(bound, { children: { ...bound.children, ...handles } })
-    return { ...snapshot.xstate, ...bound, status, error }
+    const shown = { ...snapshot.xstate, ...bound, status, error } as AnyMachineSnapshot
+    if (snapshot.identity.logic !== undefined) return shown
+    const can = (event: AnyEventObject): boolean =>
+      evaluateAsNextStep(system, snapshot, () => snapshot.xstate.can.call(shown, event))
+    return { ...shown, can }
   }
+}
+
+/** Evaluates guards with the time and the random numbers that the actor's next step would see. */
+function evaluateAsNextStep(
+  system: ActorSystem,
+  { identity, drawCount }: XStateActorSnapshot,
+  evaluate: () => boolean,
+): boolean {
+  const owner = identity.self.actorAddress
+  const globals = {
+    owner,
+    // These are getters because a condition that reads the time keeps idle time from being skipped.
+    get clockMs() {
+      return system.clock(getAddressHost(owner))
+    },
+    get elapsedMs() {
+      return system.now
+    },
+    seed: system.incarnation(owner)?.seed ?? 0,
+    drawCount,
+    reads: [],
+  }
+  return withVirtualGlobals(globals, evaluate)
 }
 
 const getBlindSpots = () => getEvaluation()?.listener.blindSpots

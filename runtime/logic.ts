@@ -5,6 +5,7 @@ import { type CompiledMachine, type CompiledSnapshot, compileMachine } from './c
 import type { Effect } from './contract.ts'
 import * as interpreter from './interpreter.ts'
 import type { TakenMicrostep } from './taken-microstep.ts'
+import type { CallStack } from './xstate/call-stack.ts'
 import type { ActorStubs } from './xstate/stub.ts'
 
 /** An actor's immutable state: its active states, context and XState status. */
@@ -23,8 +24,17 @@ export interface MachineStepResult {
 export interface StepEnvironment {
   readonly actors: ReadonlyMap<
     string,
-    { readonly snapshot: ActorSnapshot; readonly incarnation: { readonly logic: MachineLogic } }
+    {
+      readonly snapshot: ActorSnapshot
+      readonly incarnation: { readonly logic: MachineLogic }
+      readonly timers: readonly { readonly key: string }[]
+    }
   >
+  /** The virtual time in ms. */
+  readonly now?: number
+  /** The number of the delivery. */
+  readonly count?: number
+  readonly callStacks?: ReadonlyMap<string, CallStack>
   logics: ReadonlyMap<string, MachineLogic>
   readonly options?: { readonly systemIds?: ReadonlyMap<string, string> }
 }

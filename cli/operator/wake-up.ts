@@ -80,7 +80,7 @@ export class ForcedRestarts {
     const last = this.effects.at(-1)
     if (last?.length === 0) return false
     if (this.effects.length === MAX_RESTARTS) throw createNoFinalStateError(last ?? [])
-    this.pending = { before: this.cluster.fork(), writtenKinds: new Set() }
+    this.pending = { before: this.cluster.forkUnfrozen(), writtenKinds: new Set() }
     return true
   }
 

@@ -1,4 +1,5 @@
 /** Counts how often actors enter their states, for `ActorHandle.countEntries`. No machine can read the counts. */
+
 import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode } from 'xstate'
 import type { CompiledSnapshot } from '../compile/compile.ts'
 import { type ActiveStates, computeInitialMicrostep, computeMicrostep } from '../compile/microstep.ts'
@@ -7,7 +8,8 @@ import { formatStatePath } from '../coverage.ts'
 import type { ActorSnapshot } from '../logic.ts'
 import { SortedMap } from '../sorted-map.ts'
 import type { TakenMicrostep } from '../taken-microstep.ts'
-import { isXStateSnapshot } from '../xstate/step.ts'
+import { isXStateSnapshot } from '../xstate/snapshot.ts'
+import { getActiveStates } from '../xstate-internals.ts'
 import type { ActorSystemState, EntryCount } from './state.ts'
 import type { StepInput } from './step-cache.ts'
 
@@ -62,7 +64,7 @@ export function countEntries(
   let counts = state.entryCounts?.get(machine.id)
   if (counts === undefined) return
   for (const node of listEnteredStates(machine, before, after, microsteps)) {
-    const isShown = hasStatusChart(after) || [...getActiveStates(after).nodes].includes(node)
+    const isShown = hasStatusChart(after) || [...readConfiguration(after).nodes].includes(node)
     const keys = new Set([true, false].map((isFixed) => toEntryKey(state, delivery.self, node, isFixed)))
     for (const key of keys) {
       const { count, unseenCount }: EntryCount = counts.get(key) ?? NEVER_ENTERED
@@ -94,7 +96,7 @@ export function listEnteredStates(
   if (before === undefined) {
     active = computeInitialMicrostep(machine.root).to
     entered.push(...active.nodes)
-  } else active = getActiveStates(before)
+  } else active = readConfiguration(before)
   for (const { transitions } of microsteps) {
     const microstep = computeMicrostep(active, transitions)
     entered.push(...microstep.entered)
@@ -103,8 +105,8 @@ export function listEnteredStates(
   return entered
 }
 
-export function getActiveStates(snapshot: ActorSnapshot): ActiveStates {
+export function readConfiguration(snapshot: ActorSnapshot): ActiveStates {
   if ('configuration' in snapshot) return (snapshot as CompiledSnapshot).configuration
-  const { _nodes, historyValue } = isXStateSnapshot(snapshot) ? snapshot.xstate : (snapshot as AnyMachineSnapshot)
-  return { nodes: _nodes, history: historyValue }
+  const xstate = isXStateSnapshot(snapshot) ? snapshot.xstate : (snapshot as AnyMachineSnapshot)
+  return { nodes: getActiveStates(xstate), history: xstate.historyValue }
 }

@@ -11,16 +11,18 @@ let isReadOnly = false
  *   run after a step.
  */
 export function assertMayAct(): void {
-  if (isReadOnly) {
-    lastRefusal = new ActorUsageError('code that only observes a run gave a command, injected a fault or advanced time')
-    throw lastRefusal
-  }
+  if (isReadOnly) refuse('code that only observes a run gave a command, injected a fault or advanced time')
   if (!isInsideStep()) return
   const { self } = currentEventDeliveryMetadata
-  lastRefusal = new ActorUsageError(
+  refuse(
     `${self} gave a command, injected a fault or advanced time inside an action or guard, which a fork or replay would repeat on the wrong cluster. ` +
       "To call Kubernetes, use invoke: { src: runKubectl, input: 'get pods' }. To reach another actor, use sendTo. Inject faults from the test or from a subscriber.",
   )
+}
+
+/** Throws a usage error that the user's code cannot swallow inside `rethrowRefusal`. */
+export function refuse(message: string, options?: ErrorOptions): never {
+  lastRefusal = new ActorUsageError(message, options)
   throw lastRefusal
 }
 

@@ -2,23 +2,27 @@
  * Describes an actor system so that equal descriptions imply equal futures. Seeded randomness is excluded, so a
  * search with `ordered` timing is exact only if latencies have no jitter.
  */
+
 import type { AnyMachineSnapshot } from 'xstate'
 import { hasPartitionTimedOut } from '../actor-system/faults.ts'
 import { listLiveMonitors } from '../actor-system/lifecycle.ts'
 import type { EventQueueItem } from '../actor-system/queue-item.ts'
 import type { ActorSystemState } from '../actor-system/state.ts'
+import { startsChild } from '../actor-system/tree-effects.ts'
 import type { ActorSystem } from '../actor-system.ts'
 import type { CompiledSnapshot } from '../compile/compile.ts'
 import { MachineData } from '../fingerprint.ts'
 import type { ActorSnapshot } from '../logic.ts'
 import { isLostToConnectionReset } from '../network.ts'
-import { isXStateSnapshot, type XStateActorSnapshot } from '../xstate/step.ts'
+import type { CallFrame } from '../xstate/call-stack.ts'
+import { isXStateSnapshot, type XStateActorSnapshot } from '../xstate/snapshot.ts'
 import { type ExplorationTiming, isStaleQueueItem } from './choices.ts'
 
 /** Lists everything that determines the future of a system, in a canonical order. */
 export const normalizeSystem = (system: ActorSystem, timing: ExplorationTiming): readonly unknown[] => [
   normalizeActors(system.internals, timing),
   normalizeEventQueue(system, timing),
+  normalizeCallStacks(system.internals),
   normalizeEnvironment(system.internals, timing),
 ]
 
@@ -62,6 +66,20 @@ function normalizeFinalSnapshot(snapshot: XStateActorSnapshot): readonly unknown
   const { status, value, context, xstate } = snapshot
   const wasActive = status === 'active' && xstate.status === 'active'
   return [new MachineData(context), wasActive || [status, value, normalizeXStateSnapshot(snapshot)]]
+}
+
+const normalizeCallStacks = ({ callStacks }: ActorSystemState): readonly unknown[] =>
+  sortEntries(callStacks).map(([, { frames, unstarted }]) => [
+    frames.map(normalizeFrame),
+    [...unstarted.values()].map(normalizeFrame),
+  ])
+
+function normalizeFrame({ address, effects, position, isPublished, mailbox }: CallFrame): readonly unknown[] {
+  // A child that is about to start is described among the actors.
+  const remaining = effects
+    .slice(position)
+    .map((effect) => (startsChild(effect) ? effect.address : new MachineData(effect)))
+  return [address, remaining, isPublished, mailbox.map(({ from, event }) => [from, new MachineData(event)])]
 }
 
 /** Returns the recorded history states. */

@@ -1,11 +1,15 @@
 /** Actor references that are plain data, so that a context which holds one can be shared between forks. */
+
 import type { EventObject } from 'xstate'
+import { refuse } from '../actor-system/reentry.ts'
 import type { Address } from '../contract.ts'
+import { ChildReplacement } from '../xstate-internals.ts'
 
 /** The step in progress, on whose behalf references send events and read snapshots. */
 export interface ReferenceResolver {
   send(to: Address, event: EventObject): void
   getSnapshot(address: Address): unknown
+  startChild(address: Address): void
   /** Stands in for XState's actor system. */
   readonly system: object
 }
@@ -30,23 +34,14 @@ function requireResolver(address: Address): ReferenceResolver {
 }
 
 /** Stands in for XState's `ActorRef` inside a machine. */
-export class ActorReference {
+export class ActorReference extends ChildReplacement {
   readonly id: string
   readonly actorAddress: Address
 
   constructor(id: string, actorAddress: Address) {
+    super()
     this.id = id
     this.actorAddress = actorAddress
-  }
-
-  /**
-   * Turns an actor that XState is constructing into a reference. XState has no hook for creating children, but it
-   * announces each one before computing its initial snapshot.
-   */
-  static replace(actor: { readonly id: string }, address: Address): ActorReference {
-    const reference = new ActorReference(actor.id, address)
-    for (const key of Object.keys(actor)) Reflect.deleteProperty(actor, key)
-    return Object.assign(Object.setPrototypeOf(actor, ActorReference.prototype), reference)
   }
 
   get sessionId(): string {
@@ -58,20 +53,35 @@ export class ActorReference {
   getSnapshot(): unknown {
     return requireResolver(this.actorAddress).getSnapshot(this.actorAddress)
   }
+  start(): void {
+    currentResolver?.startChild(this.actorAddress)
+  }
+  /** @throws {Error} Always, as XState does for a child. */
+  stop(): never {
+    throw new Error(`${this.id} cannot be stopped directly. Use stopChild or a final state.`)
+  }
   subscribe(): never {
-    throw new Error(`A machine cannot subscribe to ${this.id}: a fork cannot copy the callback. Use onSnapshot.`)
+    refuse(`A machine cannot subscribe to ${this.id}: a fork cannot copy the callback. Use onSnapshot.`)
+  }
+  on(): never {
+    refuse(`A machine cannot listen to ${this.id}: a fork cannot copy the callback. Use sendTo in place of emit.`)
+  }
+  select(): never {
+    refuse(`A machine cannot select from ${this.id}: a fork cannot copy the callback. Use getSnapshot or onSnapshot.`)
+  }
+  getPersistedSnapshot(): never {
+    refuse(`A machine cannot persist ${this.id}: its children belong to the simulation. Use getSnapshot.`)
   }
 
   get system(): object | undefined {
     return currentResolver?.system
   }
+}
 
-  // XState calls these while it creates a child. The runtime starts the child instead.
-  start(): void {}
-  _initState(): void {}
-  get _snapshot() {
-    return { status: 'active' }
-  }
+/** @throws {ActorUsageError} When the actor is one of XState's own. */
+export function getAddress({ id, actorAddress }: ActorReference): Address {
+  if (actorAddress !== undefined) return actorAddress
+  refuse(`The actor "${id}" runs outside the simulation. Start it with cluster.spawn instead of createActor.`)
 }
 
 type ReferenceData = Pick<ActorReference, 'id' | 'actorAddress'>

@@ -4,7 +4,7 @@ import { ActorHandle, findActorHandle } from '../actor-handle.ts'
 import type { ActorSystem } from '../actor-system.ts'
 import { freezePayload } from '../explore/freeze.ts'
 import { findNearestName } from '../nearest.ts'
-import { getAsyncKind } from './actor-kind.ts'
+import { getAsyncKind } from '../xstate-internals.ts'
 import { toActorReferences } from './actor-reference.ts'
 import { registerRootLogic } from './logic.ts'
 import { assertStubFits, type ParsedStub } from './stub.ts'
@@ -44,6 +44,7 @@ export function spawnProcess<M extends AnyActorLogic>(
 
 function findInvalidField(stub: ParsedStub): string | undefined {
   const { after, emit = [], repeat, receive } = stub
+  if (stub.manual && after > 0) return '"after" does not apply to a manual stub, which the test answers'
   if (typeof emit !== 'function' && !Array.isArray(emit)) return '"emit" must be a list or a function'
   if (receive !== undefined && typeof receive !== 'function') return '"receive" must be a function'
   if (repeat && (stub.emit === undefined || after === 0)) return '"repeat" needs "emit" and "after"'

@@ -2,7 +2,7 @@
 import type { ActorSystem } from '../actor-system.ts'
 import { readEndedActor } from '../actor-watch.ts'
 import type { Address } from '../contract.ts'
-import { isXStateSnapshot } from './step.ts'
+import { isXStateSnapshot } from './snapshot.ts'
 
 /** Lists the spawned actors, without their children. With `status`, only those whose handles report it. */
 export function listSpawnedActors(system: ActorSystem, status?: 'active' | 'stopped'): Address[] {

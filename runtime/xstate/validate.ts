@@ -3,11 +3,11 @@ import type { AnyActorLogic, AnyStateMachine, AnyStateNode } from 'xstate'
 import { listAllStateNodes } from '../compile/nodes.ts'
 import { formatStateLocation } from '../compile/unsupported.ts'
 import { findMistakes, usesActionHelpers } from '../lint.ts'
-import { UsageError } from '../options/usage-error.ts'
+import { ActorUsageError, UsageError } from '../options/usage-error.ts'
 import { isActorLogic, isMachine } from './actor-kind.ts'
 
 /** Thrown for an actor that has no logic, and for a stub that does not fit its actor. */
-export class UnsupportedActorError extends Error {
+export class UnsupportedActorError extends ActorUsageError {
   override name = 'UnsupportedActorError'
 }
 

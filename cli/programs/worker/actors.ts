@@ -3,6 +3,7 @@
 import type { AnyActor, AnyMachineSnapshot, AnyStateMachine, AnyTransitionDefinition, InspectionEvent } from 'xstate'
 import { toMachineConfig } from '#runtime/diagrams/statechart/machine-config'
 import { listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
+import { getTakenTransitions } from '#runtime/xstate-internals'
 import { requireBuiltin, wrap } from './internals.ts'
 import { emit } from './kernel.ts'
 
@@ -61,7 +62,7 @@ function takeTransitionIds(actor: object, machine: AnyStateMachine): number[] {
 function reportStep(inspection: InspectionEvent): void {
   const { actorRef } = inspection
   if (inspection.type === '@xstate.microstep')
-    takenTransitions.set(actorRef, [...(takenTransitions.get(actorRef) ?? []), ...inspection._transitions])
+    takenTransitions.set(actorRef, [...(takenTransitions.get(actorRef) ?? []), ...getTakenTransitions(inspection)])
   if (inspection.type !== '@xstate.snapshot' || !('machine' in inspection.snapshot)) return
   const { machine, value, context, status, tags } = inspection.snapshot as AnyMachineSnapshot
   const { sessionId, id } = actorRef as AnyActor

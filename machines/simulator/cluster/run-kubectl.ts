@@ -26,10 +26,6 @@ export type RunKubectlInput =
 
 type CommandSnapshot = Snapshot<string> & { readonly command: KubectlCommandLine }
 
-const START_EVENT = { type: 'kubectl.start' }
-/** XState never starts the actor of a state that is left at once. The delay lets the parent's stop arrive first. */
-const START_DELAY_MS = 1
-
 /**
  * Runs one kubectl command for an actor from `cluster.spawn`, which invokes or spawns it. The output is stdout, and a
  * non-zero exit code reaches `onError` as a `KubectlError`. Leaving the state stops the command.
@@ -48,13 +44,12 @@ export const runKubectl: ActorLogic<Snapshot<string>, EventObject, RunKubectlInp
     getControlPlaneAddress(scope)
     // The output filter must also know the Secrets that are rejected, or sent as a dry run.
     for (const secret of listSentSecrets(command)) notifyStorageWriteListeners(secret)
-    scope.system.scheduler.schedule(scope.self, scope.self, START_EVENT, START_DELAY_MS, undefined)
     return { status: 'active', output: undefined, error: undefined, command }
   },
+  start: (snapshot, scope) => startCommand(scope, (snapshot as CommandSnapshot).command),
   transition(snapshot, event, scope) {
     const { command } = snapshot as CommandSnapshot
     if (event.type === 'kubectl.finished') return finishCommand(scope, command, event as KubectlFinished)
-    if (event.type === START_EVENT.type) startCommand(scope, command)
     return snapshot
   },
   getPersistedSnapshot: (snapshot) => snapshot,

@@ -1,17 +1,11 @@
 /** Reports an actor system's activity in XState's inspection protocol. */
 
-import type {
-  AnyActorRef,
-  AnyMachineSnapshot,
-  AnyStateMachine,
-  AnyTransitionDefinition,
-  InspectionEvent,
-  Observer,
-} from 'xstate'
+import type { AnyActorRef, AnyMachineSnapshot, AnyStateMachine, InspectionEvent, Observer } from 'xstate'
 import type { ActorSystem } from '#runtime/actor-system'
 import type { ActorSnapshot } from '#runtime/logic'
 import type { TakenMicrostep } from '#runtime/taken-microstep'
 import { ACTOR_START_EVENT } from '#runtime/trace'
+import { setParent, toMicrostepTransitions } from '#runtime/xstate-internals'
 import { abbreviateValue } from './abbreviate.ts'
 
 /** As the `inspect` option of XState's `createActor`. An actor's `id` and `sessionId` are its address. */
@@ -35,7 +29,7 @@ export function emitInspectionEvents(system: ActorSystem, observer: InspectionOb
         actorRef,
         event,
         snapshot: toMachineSnapshot(machine, snapshot),
-        _transitions: [...transitions] as AnyTransitionDefinition[],
+        ...toMicrostepTransitions(transitions),
       })
   }
   const announce = (
@@ -50,10 +44,10 @@ export function emitInspectionEvents(system: ActorSystem, observer: InspectionOb
       sessionId: address,
       logic: machine,
       src: machine,
-      _parent: actors.get(parent)?.actorRef,
       getSnapshot: () => actor.snapshot,
       send: (event: { type: string }) => system.send(address, event),
     } as unknown as AnyActorRef
+    setParent(actorRef, actors.get(parent)?.actorRef)
     const actor = { actorRef, snapshot: toMachineSnapshot(machine, initial) }
     actors.set(address, actor)
     notify({ type: '@xstate.actor', rootId: ROOT_ID, actorRef })

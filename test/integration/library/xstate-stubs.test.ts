@@ -54,6 +54,7 @@ const watch = (work: AnyActorLogic): AnyStateMachine =>
     on: { tick: log(() => 'tick') },
   } as never) as unknown as AnyStateMachine
 const tick = { type: 'tick' }
+const manual = { manual: true }
 
 test.each<[string, AnyActorLogic, ActorStub, unknown[], unknown[]]>([
   ['output', promise, { after: '2s', output: (input) => input * 3 }, [], [['done', 6]]],
@@ -100,12 +101,12 @@ test('what a test hands to an actor cannot change afterwards', () => {
   for (const payload of [input, sent, resolved, output]) expect(() => payload.n++).toThrow(TypeError)
 })
 
-test('without a stub an actor stays pending, and each fork settles it differently', () => {
+test('with a manual stub an actor stays pending, and each fork settles it differently', () => {
   const cluster = base.fork()
-  const actor = cluster.spawn(watch(promise))
+  const actor = cluster.spawn(watch(promise), { stubs: { work: manual } })
   cluster.run('10s')
   expect(actor.pending).toMatchObject([{ names: ['job', 'work'], kind: 'promise', input: 2 }])
-  expect(cluster.assumptions).toContainEqual(expect.objectContaining({ feature: 'pending-actor', field: 'work' }))
+  expect(cluster.assumptions).toEqual(base.assumptions)
   expect(() => actor.resolve('wrok')).toThrow('no pending actor "wrok". Choose from work')
   expect(() => actor.emit('work', 1)).toThrow('is a promise')
   const fork = cluster.fork()
@@ -124,7 +125,7 @@ test('without a stub an actor stays pending, and each fork settles it differentl
 
 test('the handle emits values and events, and a stopped stub emits nothing', () => {
   const cluster = base.fork()
-  const values = cluster.spawn(watch(observable))
+  const values = cluster.spawn(watch(observable), { stubs: { work: manual } })
   const events = cluster.spawn(watch(callback), { stubs: { job: { after: '1s', emit: [tick], repeat: true } } })
   values.emit('work', 7)
   events.emit('work', tick)
@@ -140,11 +141,18 @@ const spawner = createMachine({
   entry: spawnChild(promise, { id: 'spawned' }),
   invoke: [{ src: watch(promise) }, { src: promise, systemId: 'inline' }, { src: promise }],
 } as Config)
+const allManual = {
+  spawned: manual,
+  work: manual,
+  inline: manual,
+  '2.(machine)': manual,
+  inner: { ...manual, dynamic: true },
+}
 
 test('stubs reach inline, spawned and nested actors, and each spawn has its own', () => {
   const cluster = base.fork()
   const stubs = { spawned: {}, work: {}, inline: {}, '2.(machine)': {}, inner: { dynamic: true, output: 4 } }
-  const [stubbed, plain] = [cluster.spawn(spawner, { stubs }), cluster.spawn(spawner)]
+  const [stubbed, plain] = [cluster.spawn(spawner, { stubs }), cluster.spawn(spawner, { stubs: allManual })]
   cluster.run('1s')
   expect([stubbed.pending.length, plain.pending.length]).toEqual([0, 5])
   expect(stubbed.getSnapshot().context.child.getSnapshot()).toEqual({ status: 'done', output: 4 })
@@ -157,11 +165,13 @@ test.each<[Record<string, unknown>, string]>([
   [{ work: { ouput: 1 } }, 'stubs.work.ouput: does not apply to promise actors. Choose from after, output'],
   [{ work: { after: 'soon' } }, 'stubs.work.after: expected a duration'],
   [{ work: { repeat: true, emit: [] } }, '"repeat" needs "emit" and "after"'],
+  [{ work: { ...manual, output: 1 } }, '"output" does not apply to a manual stub'],
+  [{ work: { ...manual, after: 1 } }, '"after" does not apply to a manual stub'],
   [{ work: { output: async () => 1 } }, 'gave a promise'],
 ])('rejects the stubs %j', (stubs, message) => {
   const cluster = base.fork()
   expect(() => {
-    cluster.spawn(spawner, { stubs: stubs as never })
+    cluster.spawn(spawner, { stubs: { ...allManual, ...stubs } as never })
     cluster.run('1s')
   }).toThrow(message)
 })
@@ -175,7 +185,7 @@ test.each([
       name,
       options: { nodes: 1 },
       body: ({ cluster }) => {
-        const actor = cluster.spawn(spawner, { stubs: { [name]: { dynamic: true } } })
+        const actor = cluster.spawn(spawner, { stubs: { ...allManual, [name]: { dynamic: true } } })
         cluster.runUntil(() => actor.pending.length > 0)
       },
     },
@@ -186,14 +196,14 @@ test.each([
 
 test('a rejection that no machine handles crashes the actor', () => {
   const cluster = base.fork()
-  cluster.spawn(spawner, { stubs: { inline: { error: new Error('boom') } } })
+  cluster.spawn(spawner, { stubs: { ...allManual, inline: { error: new Error('boom') } } })
   expect(() => cluster.run('1s')).toThrow('boom')
 })
 
-test('fromTransition can be the root, and an async action is reported instead of called', () => {
+test('fromTransition can be the root, and the promise of an action is reported', () => {
   const cluster = base.fork()
   const counter = cluster.spawn(fromTransition((count: number) => count + 1, 0))
-  cluster.spawn(setup({ actions: { save: async () => never() } }).createMachine({ entry: 'save' }))
+  cluster.spawn(setup({ actions: { save: () => Promise.resolve() } }).createMachine({ entry: 'save' }))
   counter.send(tick)
   cluster.run('1s')
   expect(counter.getSnapshot()).toEqual({ status: 'active', context: 1 })

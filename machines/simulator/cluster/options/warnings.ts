@@ -217,6 +217,12 @@ export const WARNINGS = {
     cure: 'Find out what ended the state. If it is meant to end by itself, give it an `after` transition.',
     subject: STATE,
   },
+  'impure-guard': {
+    group: 'Models',
+    meaning:
+      'A guard of the model reads the clock, which stands still while paths are generated, or randomness, of which one value is tried.',
+    cure: 'Use `after` for a deadline, or send the time or the random value in an event.',
+  },
   'refused-events': {
     group: 'Models',
     meaning: 'No path sends an event that a guard refuses, so a system that accepts it passes.',

@@ -1,7 +1,7 @@
 /** The coverage of a machine by the clusters of a user's tests. */
 import type { AnyStateMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
-import { getActiveStates, listEnteredStates } from '#runtime/actor-system/entry-counts'
+import { listEnteredStates, readConfiguration } from '#runtime/actor-system/entry-counts'
 import { formatStatePath, listStateNodes, listTransitions } from '#runtime/coverage'
 import type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
 import { UsageError } from '#runtime/options/usage-error'
@@ -59,7 +59,7 @@ export function createCoverageRecorder(machine: AnyStateMachine): CoverageRecord
       isRegistered ||= internals.logics.has(machine.id)
       for (const { incarnation, snapshot } of internals.actors.values()) {
         const variant = incarnation.logic.machine
-        if (variant.id === machine.id) add(variant, getActiveStates(snapshot).nodes)
+        if (variant.id === machine.id) add(variant, readConfiguration(snapshot).nodes)
       }
       observers.needsMicrosteps = true
       observers.trace.subscribe((_record, { incarnation, before, after, microsteps = [], transitions = [] }) => {

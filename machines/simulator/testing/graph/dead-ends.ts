@@ -1,8 +1,10 @@
 /** Finds the states in which a machine is stuck, although it is not done. */
+
 import { getShortestPaths } from '@xstate/graph'
 import { type AnyMachineSnapshot, type AnyStateMachine, type AnyStateNode } from 'xstate'
 import { formatStateValue } from '#runtime/inspect/state'
 import { AT_REST_TAG } from '#runtime/lint'
+import { getActiveStates } from '#runtime/xstate-internals'
 import type { MachineModel, ModelPath } from './machine-model.ts'
 import { listHandledEventTypes, matchesEventType } from './step.ts'
 
@@ -27,8 +29,8 @@ export function findDeadEnds(model: Model): Map<string, ModelPath> {
   return deadEnds
 }
 
-const listAtomicStates = ({ _nodes }: AnyMachineSnapshot): AnyStateNode[] =>
-  _nodes.filter(({ type }) => type === 'atomic')
+const listAtomicStates = (snapshot: AnyMachineSnapshot): AnyStateNode[] =>
+  getActiveStates(snapshot).filter(({ type }) => type === 'atomic')
 
 function isAtRest(snapshot: AnyMachineSnapshot): boolean {
   const states = listAtomicStates(snapshot)
@@ -58,7 +60,7 @@ function findLiveSnapshots(
 /** Decides from the statechart alone, on the assumption that any guard may pass. */
 function mayBeLive(snapshot: AnyMachineSnapshot): boolean {
   if (listHandledEventTypes(snapshot).size === 0) return false
-  return snapshot._nodes
+  return getActiveStates(snapshot)
     .flatMap(({ transitions, always = [] }) => [...transitions.values(), always].flat())
     .some(({ source, target = [] }) => source.type === 'atomic' || target.length > 0)
 }

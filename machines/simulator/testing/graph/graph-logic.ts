@@ -1,4 +1,5 @@
 /** Adapts an explored state graph to the machine and traversal options that `@xstate/graph` expects. */
+
 import {
   type AnyMachineSnapshot,
   type AnyStateMachine,
@@ -10,6 +11,7 @@ import { deepEqual } from '#base/collections/equality'
 import { formatStateValue } from '#runtime/inspect/state'
 import { UsageError } from '#runtime/options/usage-error'
 import { ACTOR_START_EVENT } from '#runtime/trace'
+import { getActiveStates, withActiveStates } from '#runtime/xstate-internals'
 import { createEventKeys } from './identity.ts'
 import type { ModelGraph } from './search.ts'
 import { type ModelEvent, type ModelNode, toModelEvent } from './step.ts'
@@ -116,8 +118,8 @@ function indexGraph(graph: ModelGraph, isRecorded: boolean, onStringify: (node: 
       return { key: getEventKey(event), event, target }
     })
     // Nodes that differ only in pending timers can share a snapshot, so each gets a copy.
-    const copy = { ...node.snapshot }
-    if (outgoing.some(({ step }) => step.parent === undefined)) copy._nodes = [...copy._nodes, createStartState()]
+    const startStates = outgoing.some(({ step }) => step.parent === undefined) ? [createStartState()] : []
+    const copy = withActiveStates(node.snapshot, [...getActiveStates(node.snapshot), ...startStates])
     const number = vertices.size
     const getName = (): string => {
       onStringify(node)

@@ -1,4 +1,5 @@
 /** `createMachineModel`: makes any machine traversable by `@xstate/graph`. */
+
 import {
   type AnyMachineSnapshot,
   type AnyStateMachine,
@@ -15,10 +16,11 @@ import type { EventDeliveryMetadata } from '#runtime/contract'
 import { formatStatePath, listStateNodes } from '#runtime/coverage'
 import { getErrorMessage } from '#runtime/error-message'
 import { explainMachineCaption } from '#runtime/inspect/captions'
-import { UsageError } from '#runtime/options/usage-error'
+import { ActorUsageError, UsageError } from '#runtime/options/usage-error'
 import { SortedMap } from '#runtime/sorted-map'
 import { ACTOR_START_EVENT } from '#runtime/trace'
 import { isMachine } from '#runtime/xstate/actor-kind'
+import { getActiveStates } from '#runtime/xstate-internals'
 import { type ModelCoverage, measureCoverage } from './coverage.ts'
 import { createGraphLogic } from './graph-logic.ts'
 import { GuidedSearch } from './guided-search.ts'
@@ -80,6 +82,8 @@ export interface MachineModel<M extends AnyStateMachine> {
   readonly unreachedReasons: Readonly<Record<string, string>>
   /** Whether the graph has every reachable snapshot. Always false for a built-in machine, or with `runs`. */
   readonly complete: boolean
+  /** A sentence for each guard that reads the clock or randomness, and so may have outcomes that the graph lacks. */
+  readonly warnings: readonly string[]
   /** The first exception for each event type on which the machine threw. Those steps are not in the graph. */
   readonly errors: readonly { readonly event: string; readonly message: string }[]
   /**
@@ -174,6 +178,7 @@ export function createMachineModel<M extends AnyStateMachine>(
     coverage,
     unreachedReasons: explainUnreachedStates(machine, coverage.states.unreached, settings.log),
     complete: complete && settings.errors.size === 0,
+    warnings: [...settings.log.impureGuards],
     errors: [...settings.errors].map(([event, message]) => ({ event, message })),
     getPathTo: (state) => findPathTo(machine, steps, state),
     replay: (path, variant = machine) => replay(variant, path).at(-1)?.snapshot as SnapshotFrom<M>,
@@ -261,6 +266,7 @@ export function startMachine(machine: AnyStateMachine, input: unknown, fromState
   try {
     return stepMachine(machine, undefined, { event, fromState })
   } catch (cause) {
+    if (cause instanceof ActorUsageError) throw cause
     const advice = fromState ? 'Start from a snapshot of this machine' : 'If it needs input, set the "input" option'
     throw new UsageError(`${machine.id} failed to start: ${getErrorMessage(cause)}. ${advice}.`, { cause })
   }
@@ -319,7 +325,7 @@ function replayPath(
     } else if (node !== undefined) {
       // The path was generated with `fromState`. The way to that snapshot is replayed, but the path does not cover it.
       const start = replayPath(machine, root, toPath(node), findNode).at(-1) as ModelNode
-      nodes = [{ ...start, transitions: [], states: new Set(start.snapshot._nodes) }]
+      nodes = [{ ...start, transitions: [], states: new Set(getActiveStates(start.snapshot)) }]
     }
   }
   return nodes

@@ -1,6 +1,8 @@
 /** Explains why a model lacks a state, from what its search has observed. */
+
 import type { AnyStateMachine, AnyStateNode } from 'xstate'
 import { formatStatePath, listStateNodes, listTransitions, type TransitionInfo } from '#runtime/coverage'
+import { getActiveStates } from '#runtime/xstate-internals'
 import { type ModelNode, matchesEventType } from './step.ts'
 
 /** What a search has tried, including the steps that are not in its graph. */
@@ -12,15 +14,17 @@ export class SearchLog {
   readonly thrown = new Map<AnyStateNode, Set<string>>()
   /** The options that have excluded a step. */
   readonly limits = new Set<'maxDepth' | 'maxStates' | 'stopWhen' | 'filterEvents'>()
+  readonly impureGuards = new Set<string>()
 
-  addStep({ states, transitions, receipts }: ModelNode): void {
+  addStep({ states, transitions, receipts, impureGuards }: ModelNode): void {
+    for (const guard of impureGuards) this.impureGuards.add(guard)
     for (const state of states) this.visited.add(state)
     for (const transition of transitions) this.visited.add(transition)
     for (const { type, activeStates } of receipts) addEventType(this.received, activeStates, type)
   }
 
   addException({ snapshot }: ModelNode, type: string): void {
-    addEventType(this.thrown, snapshot._nodes, type)
+    addEventType(this.thrown, getActiveStates(snapshot), type)
   }
 }
 

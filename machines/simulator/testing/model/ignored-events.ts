@@ -1,7 +1,9 @@
 /** Finds the events that take no transition, because a guard refuses them or no active state handles them. */
+
 import type { AnyMachineSnapshot, EventObject } from 'xstate'
 import { deriveRandom } from '#runtime/contract'
 import { formatStateValue } from '#runtime/inspect/state'
+import { getActiveStates } from '#runtime/xstate-internals'
 import { createEventKeys } from '../graph/identity.ts'
 import { startMachine } from '../graph/machine-model.ts'
 import { type SearchSettings, tryStep } from '../graph/search.ts'
@@ -125,8 +127,8 @@ export const explainIgnoredEvent = ({ state, event }: PlannedStep): string =>
     ? 'a guard of the model refuses this event'
     : 'the model does not handle this event here'
 
-function hasGuardFor({ _nodes }: AnyMachineSnapshot, type: string): boolean {
-  return _nodes
+function hasGuardFor(snapshot: AnyMachineSnapshot, type: string): boolean {
+  return getActiveStates(snapshot)
     .flatMap((node) => [...node.transitions.values()].flat())
     .some(({ eventType, guard }) => guard !== undefined && matchesEventType(eventType, type))
 }

@@ -174,7 +174,7 @@ export class PathSearch {
  */
 export function* forkAfterSetup(test: ParsedModelTest, feature: string): Task<Cluster> {
   const system = yield test.setup()
-  const forkCluster = toTaskFunction(() => findCluster(system)?.fork())
+  const forkCluster = toTaskFunction(() => findCluster(system)?.forkUnfrozen())
   const fork = yield* withTeardown(test, system, forkCluster())
   if (fork !== undefined) return fork
   throw new UsageError(`${feature}: setup must return a simulated cluster, or an object with a "cluster" field`)

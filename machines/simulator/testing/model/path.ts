@@ -1,8 +1,10 @@
 /** The types and helpers that enumerated, random and user-supplied model paths share. */
+
 import type { AnyMachineSnapshot, EventObject } from 'xstate'
 import { groupBy } from '#base/collections/group-by'
 import { formatStatePath } from '#runtime/coverage'
 import { formatStateValue } from '#runtime/inspect/state'
+import { getActiveStates } from '#runtime/xstate-internals'
 import type { ModelCoverage } from '../graph/coverage.ts'
 import { formatValue } from '../graph/identity.ts'
 import type { DrawnEvent } from './payloads.ts'
@@ -97,8 +99,8 @@ export function followEvents(source: PathSource, choices: readonly EventChoice[]
 }
 
 /** Lists the keys of a test's `states` and `assertions` that apply: each active state's path, and then `*`. */
-export const listActiveKeys = ({ _nodes }: AnyMachineSnapshot): string[] => [
-  ..._nodes
+export const listActiveKeys = (snapshot: AnyMachineSnapshot): string[] => [
+  ...getActiveStates(snapshot)
     .filter(({ parent }) => parent)
     .sort((a, b) => a.order - b.order)
     .map(formatStatePath),

@@ -1,7 +1,9 @@
 /** Generates seeded random walks through a model. */
-import type { AnyMachineSnapshot } from 'xstate'
+
+import type { AnyMachineSnapshot, AnyStateNode } from 'xstate'
 import { deriveRandom } from '#runtime/contract'
 import { listTransitions } from '#runtime/coverage'
+import { getActiveStates } from '#runtime/xstate-internals'
 import { fingerprintNode, type SearchSettings } from '../graph/search.ts'
 import type { ModelNode } from '../graph/step.ts'
 import { type Arbitraries, LazyModel } from './lazy-model.ts'
@@ -118,9 +120,9 @@ class RandomWalker {
   }
 
   private drawEdge(from: PlannedStep, type: string, arbitrary: PayloadArbitrary<unknown>): PlannedStep | undefined {
-    const handlesType = ({ transitions }: AnyMachineSnapshot['_nodes'][number]): boolean =>
+    const handlesType = ({ transitions }: AnyStateNode): boolean =>
       [...transitions.keys()].some((key) => key === type || key.endsWith('*'))
-    if (!from.state._nodes.some(handlesType)) return undefined
+    if (!getActiveStates(from.state).some(handlesType)) return undefined
     const mayCoverMore = this.listUncoveredEvents(from).includes(type)
     let first: PlannedStep | undefined
     for (let i = 0; i < MAX_PAYLOAD_ATTEMPTS; i++) {
@@ -133,7 +135,7 @@ class RandomWalker {
 
   /** Lists the event type of each uncovered transition of the active states. */
   private listUncoveredEvents({ state }: PlannedStep): string[] {
-    return state._nodes
+    return getActiveStates(state)
       .flatMap(listTransitions)
       .filter(({ definition }) => !this.covered.has(definition))
       .map(({ event }) => event)

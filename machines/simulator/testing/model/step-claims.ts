@@ -1,6 +1,8 @@
 /** Derives from the statechart what a step claims besides its target state. See docs/reference/models.md#rules. */
+
 import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode, AnyTransitionDefinition } from 'xstate'
 import { formatStatePath } from '#runtime/coverage'
+import { getActiveStates } from '#runtime/xstate-internals'
 import { fingerprintValue } from '../graph/identity.ts'
 import { startMachine } from '../graph/machine-model.ts'
 import { type ModelEvent, stepMachine } from '../graph/step.ts'
@@ -35,7 +37,9 @@ export function getStepClaims(machine: AnyStateMachine, from: PlannedStep, step:
     const involvesChild = inner.some(({ source, target = [] }) => [source, ...target].some((end) => end !== state))
     return step.isIgnored || (involvesChild && inner.every((transition) => staysIn(state, transition)))
   }
-  const stillActive = step.state._nodes.filter((state) => state.parent && from.state._nodes.includes(state))
+  const stillActive = getActiveStates(step.state).filter(
+    (state) => state.parent && getActiveStates(from.state).includes(state),
+  )
   const isSameContext = fingerprintValue(from.state.context) === fingerprintValue(step.state.context)
   const isSameSnapshot = isSameContext && getStateKey(from) === getStateKey(step)
   const isReentry = isSameSnapshot && transitions.some(({ reenter }) => reenter)
@@ -74,19 +78,18 @@ const isWithin = (state: AnyStateNode | undefined, ancestor: AnyStateNode): bool
  * Lists the keys of the conditions that should last when a path ends in `snapshot`. A state with an `after` or a
  * `stableFor` may end by itself, and take its children and its parents with it.
  */
-export function listLastingStates(
-  { states }: Pick<ParsedModelTest, 'states'>,
-  { _nodes }: AnyMachineSnapshot,
-): string[] {
+export function listLastingStates({ states }: Pick<ParsedModelTest, 'states'>, snapshot: AnyMachineSnapshot): string[] {
   const getKey = (state: AnyStateNode): string => (state.parent ? formatStatePath(state) : '*')
-  const timers = _nodes.flatMap(({ after }) => after) as AnyTransitionDefinition[]
+  const timers = getActiveStates(snapshot).flatMap(({ after }) => after) as AnyTransitionDefinition[]
   const isTemporary = (state: AnyStateNode): boolean => {
     if (state.after.length > 0 || states[getKey(state)]?.stableFor !== undefined) return true
     // A timer that leaves a parallel state ends the other regions too.
     return timers.some((timer) => isWithin(timer.source, state) && !staysIn(state, timer))
   }
-  const temporary = _nodes.filter(isTemporary)
+  const temporary = getActiveStates(snapshot).filter(isTemporary)
   const mayEnd = (state: AnyStateNode): boolean =>
     temporary.some((other) => isWithin(state, other) || isWithin(other, state))
-  return _nodes.filter((state) => !mayEnd(state)).map(getKey)
+  return getActiveStates(snapshot)
+    .filter((state) => !mayEnd(state))
+    .map(getKey)
 }

@@ -45,7 +45,8 @@ export function planModelTest<M extends AnyStateMachine, S>(input: ModelTest<M, 
   const reject: ThrowIfProblem = (problem) => {
     if (problem !== undefined) throw new UsageError(`${name}: ${problem}`)
   }
-  const source = planPaths(test, reject)
+  const settings = resolveSettings(test.machine, toModelOptions(test))
+  const source = planPaths(test, settings, reject)
   const { paths, takenEvents } = source
   if (paths.length === 0) reject('no path ends in traversal.toState, so nothing would be tested')
   const steps = [...new Set(paths.flat())]
@@ -55,7 +56,11 @@ export function planModelTest<M extends AnyStateMachine, S>(input: ModelTest<M, 
     ...findUntestedStates(test, steps, coverage),
     ...findUntestedEvents(test, steps, takenEvents, coverage),
   ]
-  const plan = planIgnoredEvents({ ...source, test, coverage, ...classifyUntested(test, untested, coverage) }, reject)
+  const { gaps, warnings } = classifyUntested(test, untested, coverage)
+  const impure = warnOfItems('impure-guard', 'the paths may miss an outcome of a guard.', [
+    ...settings.log.impureGuards,
+  ])
+  const plan = planIgnoredEvents({ ...source, test, coverage, gaps, warnings: [...impure, ...warnings] }, reject)
   if (!test.overlap) return plan
   const overlaps = planOverlaps(source).filter(
     (path) => findMissingActionOrCheck(test, path, takenEvents) === undefined,
@@ -110,11 +115,9 @@ function addWildcardEvents(
 
 const OPTIONS_INVALID_FOR_RANDOM_PATHS = ['maxDepth', 'maxStates', 'limit', 'serializeState', 'runs', 'paths']
 
-function planPaths(test: ParsedModelTest, reject: ThrowIfProblem): PathSource {
-  const { machine, paths, traversal } = test
+function planPaths(test: ParsedModelTest, settings: SearchSettings, reject: ThrowIfProblem): PathSource {
+  const { paths, traversal } = test
   const { toState = () => true } = traversal
-  const options = toModelOptions(test)
-  const settings = resolveSettings(machine, options)
   for (const [option, value] of Object.entries(traversal)) {
     if (value === undefined) continue
     if (paths === 'random' && OPTIONS_INVALID_FOR_RANDOM_PATHS.includes(option))
@@ -126,7 +129,9 @@ function planPaths(test: ParsedModelTest, reject: ThrowIfProblem): PathSource {
   if (Array.isArray(paths)) return followGivenPaths(settings, traversal.input, paths, reject, test.sendIgnoredEvents)
   const canFollow = (path: PlannedPath): boolean =>
     traversal.serializeState === undefined || isPathOfMachine(test, settings, path)
-  const source = enumeratePaths(createFiniteModel(test, options, reject), paths, { toState, canFollow })
+  const model = createFiniteModel(test, toModelOptions(test), reject)
+  for (const guard of model.warnings) settings.log.impureGuards.add(guard)
+  const source = enumeratePaths(model, paths, { toState, canFollow })
   if (traversal.serializeState === undefined || source.paths.length === 0) return source
   // `serializeState` has merged different snapshots, so follow the events again to compute the exact snapshots.
   const events = source.paths.map((path) => path.slice(1).map(({ event }) => event))

@@ -240,7 +240,7 @@ describe('the messages that the test sent', () => {
 describe('a search', () => {
   test('has the fields of a verdict', () => {
     const { simulation, actor } = start(
-      createMachine({ ...once.config, invoke: { id: 'load', src: fromPromise(async () => 1) } }),
+      createMachine({ ...once.config, entry: 'load' }, { actions: { load: () => Promise.resolve() } }),
     )
     const result = exploreStateSpace(simulation, { always: { early: () => actor.getSnapshot().matches('before') } })
     expectTypeOf(result).toExtend<Omit<Verdict, 'assumptions' | 'coverage' | 'warnings'>>()
@@ -250,7 +250,7 @@ describe('a search', () => {
       failures: [{ kind: 'always', property: 'early', details: ['1. it/a: xstate.after.1.(machine).before'] }],
       inconclusive: [],
       coverage: { runs: 1, conditions: 1, faults: 0, states: 2 },
-      assumptions: [{ feature: 'pending-actor', object: 'Actor/it/a', field: 'load', category: 'assumed' }],
+      assumptions: [{ feature: 'async-action', object: 'Actor/it/a', field: 'load', category: 'unmodelled' }],
     })
   })
 
@@ -295,13 +295,12 @@ describe('a search', () => {
     ['an array', () => [], (value: number[]) => value.push(1)],
     ['a Set', () => new Set(), (value: Set<number>) => value.add(1)],
     ['a Date', () => new Date(1), (value: Date) => value.setTime(2)],
-  ])('fails when a machine mutates %s in its context', ([, create, mutate]) => {
+  ])('refuses a machine that mutates %s in its context', ([, create, mutate]) => {
     const machine = createMachine({
       context: () => ({ value: create() }),
       after: { 1: { actions: ({ context }) => mutate(context.value as never) } },
     })
-    const { counterexample } = exploreStateSpace(start(machine).simulation, ANYTHING)
-    expect(counterexample).toMatchObject({ property: 'no machine throws', steps: { length: 1 } })
+    expect(() => exploreStateSpace(start(machine).simulation, ANYTHING)).toThrow('it/a mutates the context')
   })
 
   test('injects at most maxFaults faults, and checks atEnd whether or not they were all used', () => {

@@ -100,7 +100,7 @@ test('a stub takes a duration, and has the types of its actor', () => {
   simulation.spawn(machine, { stubs: { load: { output: { name: 1 } } } })
   // @ts-expect-error Another input.
   simulation.spawn(machine, { stubs: { load: { output: (input) => ({ name: input.name }) } } })
-  const manual = simulation.spawn(machine)
+  const manual = simulation.spawn(machine, { stubs: { load: { manual: true } } })
   manual.resolve('load', { name: 'a' })
   // @ts-expect-error Another output.
   manual.resolve('load', { name: 1 })
