@@ -9,7 +9,12 @@ export type { DrawStatechartOptions } from '#runtime/diagrams/statechart/draw'
 export type { SlideMeta } from '#runtime/diagrams/statechart/model'
 export type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
 export type { Drawing, PageOptions } from '#runtime/diagrams/steps'
-export { type DrawComponentOptions, drawComponent, drawStatechart } from './simulator/cluster/draw-component.ts'
+export {
+  type DrawComponentOptions,
+  drawComponent,
+  drawStatechart,
+} from './simulator/cluster/statecharts/draw-component.ts'
+export type { RunFilter } from './simulator/inspection/changes/run-filter.ts'
 export {
   createStatechartRunOverlay,
   type DrawArchitectureOptions,
@@ -18,8 +23,7 @@ export {
   drawArchitecture,
   drawSequence,
   drawTimeline,
-} from './simulator/inspection/draw.ts'
-export { recordTrace } from './simulator/inspection/recorder.ts'
-export type { RunFilter } from './simulator/inspection/run-filter.ts'
-export type { ClusterTrace, RecordedTrace } from './simulator/inspection/trace.ts'
+} from './simulator/inspection/pictures/draw.ts'
+export { recordTrace } from './simulator/inspection/recording/recorder.ts'
+export type { ClusterTrace, RecordedTrace } from './simulator/inspection/trace/trace.ts'
 export { type DrawLifecycleOptions, drawLifecycle } from './simulator/testing/lifecycle/draw.ts'

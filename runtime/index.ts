@@ -14,9 +14,7 @@ export {
   type Exchange,
   type ProtocolEvent,
   type Recipient,
-} from './actor-definition.ts'
-export type { ActorHandle } from './actor-handle.ts'
-export { MachineCrashedError } from './actor-system.ts'
+} from './actor/actor-definition.ts'
 export {
   type Address,
   type CallLostEvent,
@@ -49,20 +47,22 @@ export {
   setTimer,
   syncDisk,
   writeDisk,
-} from './contract.ts'
-export type { EntryCounter } from './entry-counter.ts'
-export type { ExplorationTiming } from './explore/choices.ts'
-export { exploreStateSpace } from './explore/search.ts'
+} from './actor/contract.ts'
+export { MachineCrashedError } from './actor-system/actor-system.ts'
+export { ReplayDivergedError } from './actor-system/replay/record.ts'
+export type { SortedMap } from './base/sorted-map.ts'
+export type { ActorStub } from './engines/stub-types.ts'
+export type { ActorHandle } from './handles/actor-handle.ts'
+export type { EntryCounter } from './handles/entry-counter.ts'
+export type { SpawnOptions, WithHandles } from './handles/spawn-options.ts'
+export type { ExplorationTiming } from './simulation/choices.ts'
+export { exploreStateSpace } from './simulation/explore/search.ts'
 export type {
   Counterexample,
   ExplorationCoverage,
   ExplorationOptions,
   ExplorationProperties,
   ExplorationResult,
-} from './explore/types.ts'
-export { ReplayDivergedError } from './record.ts'
+} from './simulation/explore/types.ts'
 export type { SimulationFault } from './simulation/faults.ts'
 export { createSimulation, type Simulation, type SimulationStep } from './simulation/simulation.ts'
-export type { SortedMap } from './sorted-map.ts'
-export type { SpawnOptions, WithHandles } from './xstate/spawn-options.ts'
-export type { ActorStub } from './xstate/stub-types.ts'

@@ -1,6 +1,6 @@
 /** `orrery tools rules`: prints the rules that kube-proxy has written on a node. */
 import { createCluster } from '#cluster/create'
-import { awaitReadiness } from '#cluster/readiness'
+import { awaitReadiness } from '#cluster/waits/readiness'
 import { InvalidInputError } from '../common/errors.ts'
 import { applyManifestInput } from '../input/apply-manifests.ts'
 import { getConfiguredProfile } from '../input/config.ts'

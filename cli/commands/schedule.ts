@@ -18,7 +18,7 @@ import { DEFAULT_SCHEDULER_PROFILE, type SchedulerProfile } from '#control-plane
 import { toSchedulerSimulatorAnnotations } from '#control-plane/kube-scheduler/simulator-annotations'
 import type { ManifestObject } from '#protocol/kubectl'
 import type { ApiObject, Pod } from '#protocol/objects'
-import { getErrorMessage } from '#runtime/error-message'
+import { getErrorMessage } from '#runtime/base/error-message'
 import { InvalidInputError } from '../common/errors.ts'
 import { findDefaultConfigFile, loadConfig } from '../input/config.ts'
 import { loadClusterDump, loadManifestPaths, readTextFile } from '../input/manifests.ts'

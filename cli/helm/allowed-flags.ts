@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { getOwnProperty } from '#base/collections/own-property'
-import { UsageError } from '#runtime/options/usage-error'
+import { UsageError } from '#runtime/base/options/usage-error'
 import { isFile, toRelativePath } from '../common/confine.ts'
 import { isChart } from './render.ts'
 

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
 import type { HelmOutput } from '#cluster/helm/program'
-import type { ExternalOperation, RecordedExternalOperation } from '#runtime/actor-system'
+import type { ExternalOperation, RecordedExternalOperation } from '#runtime/actor-system/actor-system'
 import type { Answer } from './answers.ts'
 import { openPlanFolder } from './plan-folder.ts'
 

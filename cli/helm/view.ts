@@ -21,7 +21,7 @@ import { EMPTY_WATCH_CACHE } from '#control-plane/kube-apiserver/watch-cache/wat
 import type { ApiResponse } from '#protocol/api'
 import { ADMIN_USER } from '#protocol/kubectl'
 import { type ApiObject, toNamespacedKey } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import type { ViewRequest } from './protocol.ts'
 
 /** Helm accepts JSON too, in which a plan's key can tell the fields apart. */

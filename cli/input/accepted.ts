@@ -1,9 +1,9 @@
 /** Reads the `--accepted` file, which lists the known findings that do not fail a systematic fault search. */
 
 import { parseYamlInput } from '#base/encoding/syntax-errors'
-import { getErrorMessage } from '#runtime/error-message'
-import { InvalidOptionsError } from '#runtime/options/invalid-options-error'
-import { parseOptions } from '#runtime/options/parse'
+import { getErrorMessage } from '#runtime/base/error-message'
+import { InvalidOptionsError } from '#runtime/base/options/invalid-options-error'
+import { parseOptions } from '#runtime/base/options/parse'
 import { type AcceptedFinding, acceptedFindingsSchema } from '#testing/search/systematic/accepted'
 import { InvalidInputError } from '../common/errors.ts'
 import { registerUntrustedText } from '../output/filter.ts'

@@ -1,9 +1,9 @@
 /** Traces a model's live system. A replay would call the user's machines twice, which could change the next step. */
 import type { Cluster } from '#cluster/cluster'
+import { MAX_TRACE_STEPS } from '#cluster/control/live-session'
 import { createdClusters } from '#cluster/create'
-import { MAX_TRACE_STEPS } from '#cluster/live-session'
-import { TraceRecorder } from '#inspection/recorder'
-import { findLastAtMost, type TraceChunk, type TracedModelStep } from '#inspection/trace'
+import { TraceRecorder } from '#inspection/recording/recorder'
+import { findLastAtMost, type TraceChunk, type TracedModelStep } from '#inspection/trace/trace'
 import { createSimulation } from '#runtime/simulation/simulation'
 import type { RecordedModelStep } from '../runs/types.ts'
 import type { TestOutcome } from './report.ts'

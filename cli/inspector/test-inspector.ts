@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { stripVTControlCharacters } from 'node:util'
 import type { ResolvedClusterOptions } from '#cluster-core/options/options'
-import { getErrorMessage } from '#runtime/error-message'
+import { getErrorMessage } from '#runtime/base/error-message'
 import { InvalidInputError } from '../common/errors.ts'
 import { filterText } from '../output/filter.ts'
 import { printErrorLine } from '../output/terminal.ts'

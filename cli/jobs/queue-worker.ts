@@ -3,7 +3,7 @@
 import { hostname } from 'node:os'
 import { deserialize, serialize } from 'node:v8'
 import { LRUCache } from 'lru-cache'
-import { getErrorMessage } from '#runtime/error-message'
+import { getErrorMessage } from '#runtime/base/error-message'
 import { describeError, InvalidInputError } from '../common/errors.ts'
 import { pluralize, printErrorLine, printLine } from '../output/terminal.ts'
 import { confineToCheckout, digestCodeFiles, getBuildVersion } from './checkout.ts'

@@ -3,7 +3,7 @@
  * unless the check renews it. BullMQ jobs only point into that hash, so no manifest or Secret outlives its check.
  */
 
-import { getErrorMessage } from '#runtime/error-message'
+import { getErrorMessage } from '#runtime/base/error-message'
 import { InvalidInputError } from '../common/errors.ts'
 import { loadOptionalPeer } from '../common/optional-peers.ts'
 import type { JobContext } from './types.ts'

@@ -7,7 +7,7 @@ import { ANONYMOUS_USER, routeHttpRequest, toHttpResponse } from '#control-plane
 import type { PodExecOptions } from '#control-plane/kube-apiserver/pod-subresources/exec-location'
 import { OPERATOR_ADDRESS } from '#faults/senders'
 import type { ApiRequest, UserInfo } from '#protocol/api'
-import type { Address } from '#runtime/contract'
+import type { Address } from '#runtime/actor/contract'
 import { ApiHttpHandlers } from '../serve/api-handlers.ts'
 import { ExternalClientGateway } from '../serve/client-gateway.ts'
 import { toExecResult } from '../serve/pod-streams.ts'

@@ -1,5 +1,5 @@
 /** The output of an operator during one run, by virtual time. */
-import { formatVirtualTime } from '#runtime/options/duration'
+import { formatVirtualTime } from '#runtime/base/options/duration'
 
 const TAIL_LINES = 15
 const LINES_SHOWN_BEFORE_FAULT = 10

@@ -1,8 +1,8 @@
 /** The options for running an operator. Recordings and queues may supply the settings, but never the command. */
 import * as v from 'valibot'
 import { closedObject, wholeNumber } from '#base/schema'
-import type { Duration } from '#runtime/options/duration'
-import { parseOptions, positiveMillisecondsSchema } from '#runtime/options/parse'
+import type { Duration } from '#runtime/base/options/duration'
+import { parseOptions, positiveMillisecondsSchema } from '#runtime/base/options/parse'
 
 /** An operator to run as a process. The options correspond to the flags of `orrery test --operator`. */
 export interface OperatorOptions {

@@ -1,5 +1,5 @@
 /** A blocking client for the relay thread, which holds the operator's process and sockets. */
-import { getErrorMessage } from '#runtime/error-message'
+import { getErrorMessage } from '#runtime/base/error-message'
 import { BlockingWorker } from '../common/blocking-worker.ts'
 import { InvalidInputError } from '../common/errors.ts'
 import type { RelayAddress, RelayCommand, RelayEvent } from './protocol.ts'

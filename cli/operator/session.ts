@@ -1,8 +1,8 @@
 /** Connects an operator's process to the cluster of one run. Virtual time moves on only while the operator is idle. */
 import type { EventObject } from 'xstate'
 import { findResourceByName } from '#api/schema/schema'
-import type { RealTimePeer } from '#cluster/clock'
 import type { Cluster } from '#cluster/cluster'
+import type { RealTimePeer } from '#cluster/time/clock'
 import type { HttpRequest } from '#control-plane/kube-apiserver/http'
 import { observeClientCrashes } from '#faults/kinds/clients'
 import type { ScheduledFault } from '#faults/schedule'

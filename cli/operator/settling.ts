@@ -1,6 +1,6 @@
 /** Decides how long to wait for an operator that may still have work, and when to restart it instead. */
-import { awaitQuiet } from '#cluster/quiet'
-import { listWorkloads } from '#cluster/readiness'
+import { awaitQuiet } from '#cluster/waits/quiet'
+import { listWorkloads } from '#cluster/waits/readiness'
 import type { TestRun } from '#testing/engine/run'
 import type { IdleDetector } from './idleness.ts'
 import { type Pacing, TIMER_WAIT_FACTOR, WAIT_AFTER_RESTART_MS } from './pacing.ts'

@@ -6,7 +6,7 @@ import type { EventObject } from 'xstate'
 import { formatRfc3339 } from '#base/time/time'
 import type { ApiResponse, WatchEvents } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 /** Returns the real time, in milliseconds since the Unix epoch. It never goes back. */
 export type RealClock = () => number

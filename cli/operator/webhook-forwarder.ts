@@ -1,7 +1,7 @@
 /** Forwards the API server's webhook calls to an operator's process. */
 import type { EventObject } from 'xstate'
 import { WEBHOOK_GATEWAY_ADDRESS, type WebhookHttpRequest } from '#protocol/webhook'
-import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
+import type { ActorSystem, EventQueueItem } from '#runtime/actor-system/actor-system'
 
 export class WebhookForwarder {
   /** The calls that the process has not answered yet, by number. */

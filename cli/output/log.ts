@@ -1,8 +1,8 @@
 /** Writes a run's trace as deterministic JSON Lines: one per delivered message, started actor or jump in time. */
 import { closeSync, writeSync } from 'node:fs'
-import type { ActorSystem } from '#runtime/actor-system'
-import { formatTraceRecord } from '#runtime/inspect/log'
-import { observeTrace } from '#runtime/inspect/trace'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import { formatTraceRecord } from '#runtime/actor-system/inspect/log'
+import { observeTrace } from '#runtime/actor-system/inspect/trace'
 import { openPrivateFile } from './files.ts'
 
 /** Writes the system's trace to the file until the returned function is called, which flushes and closes it. */

@@ -1,4 +1,4 @@
-import { formatVirtualTime } from '#runtime/options/duration'
+import { formatVirtualTime } from '#runtime/base/options/duration'
 import { setLookAheadListener } from '#testing/engine/progress'
 import { printErrorLineSync } from './terminal.ts'
 

@@ -1,6 +1,6 @@
 /** Groups the built-in machines for `orrery draw --list` and the statechart reference. */
 import { groupBy } from '#base/collections/group-by'
-import { GENERIC_MACHINES, type GenericMachine, listInstances } from '#cluster/generic-machines'
+import { GENERIC_MACHINES, type GenericMachine, listInstances } from '#cluster/statecharts/generic-machines'
 import { type MachineCatalogEntry, machineCatalog } from '#machines/catalogue'
 
 export interface ComponentMachines {

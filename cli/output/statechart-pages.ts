@@ -1,7 +1,7 @@
 /** Pages that show all views of a statechart, with tables of its states and transitions. */
 import type { AnyStateMachine } from 'xstate'
-import { drawComponent, getComponentMachine } from '#cluster/draw-component'
-import { createGenericMachine, GENERIC_MACHINES, listInstances } from '#cluster/generic-machines'
+import { drawComponent, getComponentMachine } from '#cluster/statecharts/draw-component'
+import { createGenericMachine, GENERIC_MACHINES, listInstances } from '#cluster/statecharts/generic-machines'
 import type { MachineCatalogEntry } from '#machines/catalogue'
 import { findComponent } from '#machines/components'
 import { type DrawStatechartOptions, layoutAllStatechartViews } from '#runtime/diagrams/statechart/draw'

@@ -1,6 +1,6 @@
 /** Formats timeline entries for the terminal. */
-import type { TimelineEntry } from '#inspection/timeline'
-import { formatVirtualTime, isLongDuration } from '#runtime/options/duration'
+import type { TimelineEntry } from '#inspection/recording/timeline'
+import { formatVirtualTime, isLongDuration } from '#runtime/base/options/duration'
 import { toSingleLine } from './filter.ts'
 import { colorize } from './terminal.ts'
 

@@ -5,11 +5,11 @@ import type { SchedulingExplanation } from '#control-plane/kube-scheduler/explai
 import type { Explanation } from '#inspection/changes/types'
 import { explainObject } from '#inspection/explanations/explain'
 import { type CausalMessage, listCausalMessages } from '#inspection/explanations/messages'
-import { resolveObjectKey } from '#inspection/explanations/object-reference'
-import { traceRecording } from '#inspection/replay'
-import type { ClusterTrace } from '#inspection/trace'
-import { getErrorMessage } from '#runtime/error-message'
-import type { Recording } from '#runtime/record'
+import { traceRecording } from '#inspection/recording/replay'
+import { resolveObjectKey } from '#inspection/trace/object-reference'
+import type { ClusterTrace } from '#inspection/trace/trace'
+import type { Recording } from '#runtime/actor-system/replay/record'
+import { getErrorMessage } from '#runtime/base/error-message'
 import { InvalidInputError } from '../common/errors.ts'
 
 export interface RecordedRun {

@@ -5,7 +5,7 @@ import { getOwnProperty } from '#base/collections/own-property'
 import { parseSignalName } from '#node/shell/commands/system'
 import { DEFAULT_PATH } from '#node/shell/variables'
 import type { ImageConfig } from '#protocol/program-image'
-import { getErrorMessage } from '#runtime/error-message'
+import { getErrorMessage } from '#runtime/base/error-message'
 import { InvalidInputError } from '../common/errors.ts'
 
 type Variables = Record<string, string>

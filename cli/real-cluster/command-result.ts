@@ -1,5 +1,5 @@
 /** Recovers the data of kubectl's errors (`checkErr` in kubectl/pkg/cmd/util), and of Helm's, from their text. */
-import { type KubectlResult, toResult } from '#cluster/kubectl-result'
+import { type KubectlResult, toResult } from '#cluster/commands/kubectl-result'
 import type { Status, StatusDetails } from '#protocol/api'
 import type { KubectlFailure } from '#protocol/kubectl'
 import type { ProcessOutput } from './protocol.ts'

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import type { AdminRequest } from '#cluster/command-effects'
+import type { AdminRequest } from '#cluster/commands/command-effects'
 import {
   type DiscoveredResource,
   RealClusterError,
@@ -12,7 +12,7 @@ import {
   type ResourceReference,
   type StartOptions,
   type TimedRealEvent,
-} from '#cluster/real/connection'
+} from '#cluster/real-connection/connection'
 import type { KubectlCommandLine } from '#protocol/kubectl'
 import type { ApiObject, Event } from '#protocol/objects'
 import {

@@ -5,7 +5,7 @@
 import { parseAllDocuments } from 'yaml'
 import { isRecord } from '#base/collections/records'
 import type { Release } from '#cluster/helm/storage'
-import type { DiscoveredResource } from '#cluster/real/connection'
+import type { DiscoveredResource } from '#cluster/real-connection/connection'
 import type { ApiObject } from '#protocol/objects'
 import { createGuardError, requireOwnNamespace } from './refusals.ts'
 import { renameInValue } from './rename.ts'

@@ -1,5 +1,5 @@
 /** The names and labels that a run uses on a real cluster. */
-import { CLIENT_POD_LABEL } from '#cluster/real/connection'
+import { CLIENT_POD_LABEL } from '#cluster/real-connection/connection'
 
 /** `kube-system` must have this label, with the value `true`. */
 export const DISPOSABLE_LABEL = 'kube-orrery/disposable'

@@ -1,5 +1,5 @@
 /** The URL paths of the Kubernetes API. */
-import type { ResourceReference } from '#cluster/real/connection'
+import type { ResourceReference } from '#cluster/real-connection/connection'
 
 export const NAMESPACES_PATH = '/api/v1/namespaces'
 

@@ -2,7 +2,7 @@
 import { isatty } from 'node:tty'
 import type { Cluster } from '#cluster/cluster'
 import { isReady } from '#cluster-core/queries/views'
-import { formatVirtualTime } from '#runtime/options/duration'
+import { formatVirtualTime } from '#runtime/base/options/duration'
 import { printErrorLineSync } from '../output/terminal.ts'
 
 const TERMINAL_INTERVAL_MS = 10_000

@@ -1,6 +1,11 @@
 /** The messages between a test and the thread that talks to a real cluster. */
 import { performance } from 'node:perf_hooks'
-import type { DiscoveredResource, RealEvent, ResourceReference, StartOptions } from '#cluster/real/connection'
+import type {
+  DiscoveredResource,
+  RealEvent,
+  ResourceReference,
+  StartOptions,
+} from '#cluster/real-connection/connection'
 import type { KubectlFile } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
 

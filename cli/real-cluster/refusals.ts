@@ -1,5 +1,5 @@
 /** Tells the denials of our guards from those that the test has arranged, such as by a quota of its own. */
-import { RealClusterError } from '#cluster/real/connection'
+import { RealClusterError } from '#cluster/real-connection/connection'
 import { ACCOUNT_NAME, POLICY_MESSAGE_PREFIX } from './names.ts'
 
 const createRefusal = (statement: string, why: string, advice = 'Change the test'): RealClusterError =>

@@ -1,9 +1,9 @@
 /** Translates the API requests of a test to HTTP, and the responses back. */
-import type { AdminRequest } from '#cluster/command-effects'
-import type { ResourceReference } from '#cluster/real/connection'
+import type { AdminRequest } from '#cluster/commands/command-effects'
+import type { ResourceReference } from '#cluster/real-connection/connection'
 import type { ApiResponse, PatchType } from '#protocol/api'
 import { type ApiObject, objectKey } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { excludeHidden } from './names.ts'
 import { isNamespaceResource, toCollectionPath } from './paths.ts'
 import type { RestRequest, RestResponse } from './protocol.ts'

@@ -1,5 +1,5 @@
 /** Runs each path of a model once on a real cluster. */
-import { formatStateValue } from '#runtime/inspect/state'
+import { formatStateValue } from '#runtime/statechart/state-value'
 import { runTaskAsync } from '#testing/engine/task'
 import type { PlannedPath } from '#testing/model/path'
 import type { PathOutcome } from '#testing/model/path-run'

@@ -1,5 +1,5 @@
 /** Keeps a test that passes in the simulator from being taken for one that `ORRERY_CONTEXT` has confirmed. */
-import { simulationStarts } from '#cluster/real/redirect'
+import { simulationStarts } from '#cluster/real-connection/redirect'
 
 const NOTICE =
   'A test uses the simulator, because ORRERY_CONTEXT applies only inside scenarioTest and testModel. Only a result with the line "Real cluster:" is confirmed.'

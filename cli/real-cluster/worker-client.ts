@@ -1,6 +1,6 @@
 /** The blocking end of the channel to the worker: calls, and the queue of events that arrive meanwhile. */
-import { RealClusterError } from '#cluster/real/connection'
-import { getErrorMessage } from '#runtime/error-message'
+import { RealClusterError } from '#cluster/real-connection/connection'
+import { getErrorMessage } from '#runtime/base/error-message'
 import { BlockingWorker } from '../common/blocking-worker.ts'
 import {
   readClock,

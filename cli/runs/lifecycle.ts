@@ -1,8 +1,8 @@
 /** Observes the lifecycle of a kind in the inputs of `orrery draw --lifecycle`: a run, a recording or watch logs. */
 import { type ApiProfile, findResourceByAlias } from '#api/schema/schema'
+import type { RunFilter } from '#inspection/changes/run-filter'
 import type { ObjectVersion } from '#inspection/lifecycle/history'
-import type { RunFilter } from '#inspection/run-filter'
-import type { ClusterTrace } from '#inspection/trace'
+import type { ClusterTrace } from '#inspection/trace/trace'
 import type { ApiObject } from '#protocol/objects'
 import { LifecycleBuilder, loadTracedLifecycle } from '#testing/lifecycle/load'
 import type { ObservedLifecycle } from '#testing/lifecycle/observe'

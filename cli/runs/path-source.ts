@@ -1,6 +1,6 @@
 /** Writes a model's path as source code. */
 import { inspect } from 'node:util'
-import { hasPlainPrototype } from '#runtime/plain-data'
+import { hasPlainPrototype } from '#runtime/base/plain-data'
 import type { PlannedPath } from '#testing/model/path'
 import { listGeneratorOptions, type ParsedModelTest } from '#testing/model/test-options'
 

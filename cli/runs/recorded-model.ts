@@ -1,6 +1,6 @@
 /** Finds the model of a recording in a test file, and runs the recorded path again. */
 import type { Fault } from '#faults/kinds'
-import { getErrorMessage } from '#runtime/error-message'
+import { getErrorMessage } from '#runtime/base/error-message'
 import { RunEndedError } from '#testing/engine/errors'
 import { followEvents, listEventKeys } from '#testing/model/path'
 import { ModelRunner } from '#testing/model/run-model'

@@ -4,12 +4,16 @@ import { existsSync } from 'node:fs'
 import * as v from 'valibot'
 import { parseJsonInput } from '#base/encoding/syntax-errors'
 import type { ConditionReads } from '#cluster-core/queries/read-log'
-import { learnOperation } from '#inspection/cluster-redactor'
-import { type ActorSystem, MachineCrashedError } from '#runtime/actor-system'
-import { isAssertionError } from '#runtime/contract'
-import { timeOrderedDriver } from '#runtime/drivers/time-ordered'
-import { getErrorMessage } from '#runtime/error-message'
-import { RECORDING_VERSION, type ReplayBreakpoint, replayRecording as replay } from '#runtime/record'
+import { learnOperation } from '#inspection/redaction/cluster-redactor'
+import { isAssertionError } from '#runtime/actor/contract'
+import { type ActorSystem, MachineCrashedError } from '#runtime/actor-system/actor-system'
+import { timeOrderedDriver } from '#runtime/actor-system/drivers/time-ordered'
+import {
+  RECORDING_VERSION,
+  type ReplayBreakpoint,
+  replayRecording as replay,
+} from '#runtime/actor-system/replay/record'
+import { getErrorMessage } from '#runtime/base/error-message'
 import { InvalidInputError } from '../common/errors.ts'
 import { adoptRecordedPlans } from '../helm/plan-store.ts'
 import { readTextFile } from '../input/manifests.ts'

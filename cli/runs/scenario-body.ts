@@ -1,7 +1,7 @@
 /** Rejects asynchronous scenarios, whose checks could run after the result has been reported, or never. */
 import { createHook } from 'node:async_hooks'
 import { assertSynchronousResult } from '#cluster-core/condition'
-import { UsageError } from '#runtime/options/usage-error'
+import { UsageError } from '#runtime/base/options/usage-error'
 import type { ScenarioBody } from '#testing/scenario/scenario'
 
 const ASYNC_RESOURCE_TYPES: ReadonlySet<string> = new Set(['PROMISE', 'Timeout', 'Immediate', 'FSREQCALLBACK'])

@@ -1,6 +1,6 @@
 /** Replay tokens: recordings encoded as deflated JSON in base64url, so that they can be pasted into a command line. */
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
-import type { Recording } from '#runtime/record'
+import type { Recording } from '#runtime/actor-system/replay/record'
 
 const TOKEN_PREFIX = 'orrery1.'
 const MAX_RECORDING_BYTES = 2 ** 28

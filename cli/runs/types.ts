@@ -1,10 +1,10 @@
 /** The steps of scenarios and models as data. Recordings store them, and the inspector's page shows them. */
 
-import type { TracedModelStep } from '#inspection/trace'
+import type { TracedModelStep } from '#inspection/trace/trace'
+import type { RecordingPosition } from '#runtime/actor-system/replay/record'
 import type { Statechart } from '#runtime/diagrams/statechart/model'
 import type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
-import type { RecordingPosition } from '#runtime/record'
-import type { VerdictStatus } from '#runtime/verdict'
+import type { VerdictStatus } from '#runtime/simulation/verdict'
 
 /** A line of the user's test. */
 export interface TestLine {

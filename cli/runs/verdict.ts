@@ -5,7 +5,7 @@ import { groupBy } from '#base/collections/group-by'
 import { isBuiltInExperiment } from '#cluster/options/check-settings'
 import { describeFault, type Fault } from '#faults/kinds'
 import { formatExplanation } from '#inspection/explanations/format'
-import { formatRoundedDuration, formatVirtualTime } from '#runtime/options/duration'
+import { formatRoundedDuration, formatVirtualTime } from '#runtime/base/options/duration'
 import {
   type Coverage,
   type Diagnostic,

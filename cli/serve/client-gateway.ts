@@ -6,8 +6,8 @@
 import type { EventObject } from 'xstate'
 import { isRequestWithheld } from '#faults/schedule'
 import type { ApiServerAddress } from '#protocol/api'
-import type { ActorSystem } from '#runtime/actor-system'
-import type { Address } from '#runtime/contract'
+import type { Address } from '#runtime/actor/contract'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { ServiceAccountTokenSigner } from './token-signer.ts'
 
 /** The actor address shared by all external clients, on the simulated workstation host. */

@@ -1,5 +1,5 @@
 import type { ClusterOptions } from '#cluster-core/options/options'
-import type { SimulationPace } from '#runtime/drivers/pacing'
+import type { SimulationPace } from '#runtime/actor-system/drivers/pacing'
 
 /** The approximate virtual time from power-on until the cluster is ready. */
 const BOOT_DURATIONS_MS = { apiOnly: 500, default: 7_000, systemPods: 17_000 }

@@ -6,8 +6,8 @@
 import type { EventObject } from 'xstate'
 import { deepFreeze } from '#base/collections/deep-freeze'
 import type { EtcdRequest, EtcdWatchRequest, EtcdWatchResponse } from '#protocol/etcd'
-import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
-import type { Address } from '#runtime/contract'
+import type { Address } from '#runtime/actor/contract'
+import type { ActorSystem, EventQueueItem } from '#runtime/actor-system/actor-system'
 import type { EtcdHttpClient } from './etcd-http-client.ts'
 
 /** If etcd does not respond within this much real time, virtual time resumes so that the callers can time out. */

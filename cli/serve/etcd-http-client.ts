@@ -8,7 +8,7 @@ import {
 } from '#control-plane/etcd/gateway/client'
 import type { EtcdGatewayJson } from '#control-plane/etcd/gateway/wire'
 import type { EtcdErrorResponse, EtcdRequest, EtcdResponse, EtcdWatchRequest, EtcdWatchResponse } from '#protocol/etcd'
-import { getErrorMessage } from '#runtime/error-message'
+import { getErrorMessage } from '#runtime/base/error-message'
 
 /** This gRPC code means that the outcome is unknown and the request may be retried on another member. */
 const GRPC_UNAVAILABLE = 14

@@ -7,7 +7,7 @@ import type { Cluster } from '#cluster/cluster'
 import { resolveSchedulerConfiguration } from '#cluster-core/options/scheduler-options'
 import type { SchedulerExtender } from '#control-plane/kube-scheduler/extenders/extender'
 import { type ExtenderRequest, type ExtenderResponse, toExtenderAddress } from '#protocol/extender'
-import type { ActorSystem } from '#runtime/actor-system'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { findRefusalReason } from './allowed-hosts.ts'
 
 type OutboundMessage = Parameters<Parameters<ActorSystem['bindExternal']>[1]>[0]

@@ -1,7 +1,7 @@
 /** Loads a file for its machines alone. It may be part of an application that cannot run here, or that never ends. */
 import { resolve } from 'node:path'
 import * as xstate from 'xstate'
-import { getErrorMessage } from '#runtime/error-message'
+import { getErrorMessage } from '#runtime/base/error-message'
 import { InvalidInputError } from '../common/errors.ts'
 import { containBackgroundWork } from '../input/background-work.ts'
 import { describeUserError, listUserFrames } from '../input/import-module.ts'

@@ -1,10 +1,10 @@
 /** Finds the machine named on the command line. */
 import { type AnyStateMachine, createMachine } from 'xstate'
 import type { ApiProfile } from '#api/schema/schema'
-import { findBuiltInMachine } from '#cluster/machine-name'
+import { findBuiltInMachine } from '#cluster/statecharts/machine-name'
+import { getErrorMessage } from '#runtime/base/error-message'
 import { listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
-import { getErrorMessage } from '#runtime/error-message'
-import { isMachine } from '#runtime/xstate/actor-kind'
+import { isMachine } from '#runtime/engines/xstate/actor-kind'
 import { InvalidInputError } from '../common/errors.ts'
 import { getConfiguredProfile } from '../input/config.ts'
 import { describeUserError, isModulePath, listExports } from '../input/import-module.ts'

@@ -3,7 +3,7 @@
 import type { AnyStateMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { mergeWarningLevels } from '#cluster/options/warnings'
-import { UsageError } from '#runtime/options/usage-error'
+import { UsageError } from '#runtime/base/options/usage-error'
 import { inspectTask, isPromiseLike, runTaskSync, toTaskFunction } from '#testing/engine/task'
 import {
   createRequirement,

@@ -1,7 +1,7 @@
 /** The flags that `orrery test` has and `orrery check` does not. */
 import { Command, InvalidArgumentError, Option } from '@commander-js/extra-typings'
 import { FAULT_KINDS } from '#faults/kinds'
-import { isDuration } from '#runtime/options/duration'
+import { isDuration } from '#runtime/base/options/duration'
 import { addFlags, listFlagNames, parseDurationFlag, parseWholeNumberFlag } from '../input/options.ts'
 
 function parseBudgetFlag(text: string): number | string {

@@ -1,6 +1,6 @@
 /** `orrery test --operator`: a systematic search whose system under test includes the operator's process. */
 import type { ResolvedClusterOptions } from '#cluster-core/options/options'
-import { parseOptions } from '#runtime/options/parse'
+import { parseOptions } from '#runtime/base/options/parse'
 import type { ExploreFaultsOptions } from '#testing/search/systematic/explore-faults'
 import { listLifecycleScenarios } from '../operator/manifests.ts'
 import { commandSchema, type OperatorOptions, parseOperatorSettings } from '../operator/options.ts'

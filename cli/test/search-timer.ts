@@ -3,8 +3,8 @@
  * what one script of an operator has learned to the next.
  */
 
-import { formatElapsedTime } from '#runtime/options/duration'
-import { parseOptions, positiveMillisecondsSchema } from '#runtime/options/parse'
+import { formatElapsedTime } from '#runtime/base/options/duration'
+import { parseOptions, positiveMillisecondsSchema } from '#runtime/base/options/parse'
 import {
   getHarmKey,
   hasFailed,

@@ -15,7 +15,7 @@ import {
   type StreamClosedEvent,
   spawnFromSpec,
   stop,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 
 interface Context extends HostUnitInput {
   /** The streams of the attached containers. */

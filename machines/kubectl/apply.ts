@@ -14,7 +14,7 @@ import {
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { ApplyFlow, KubectlInput, ManifestObject } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
-import { type CallLostEvent, call, createActionHelpers, type Effects, initialContext } from '#runtime/contract'
+import { type CallLostEvent, call, createActionHelpers, type Effects, initialContext } from '#runtime/actor/contract'
 import {
   computeApplyPatch,
   getBuiltInResourceInfo,

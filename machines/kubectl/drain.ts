@@ -4,7 +4,7 @@ import { getErrorReason, isSuccessResponse, REQUEST_TIMEOUT_MS } from '#client/r
 import type { ApiResponse } from '#protocol/api'
 import type { DrainFlow, KubectlInput } from '#protocol/kubectl'
 import type { Pod } from '#protocol/objects'
-import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/contract'
+import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/actor/contract'
 import {
   buildEvictionRequest,
   buildPodListRequest,

@@ -2,8 +2,8 @@
  * The namespace of kubectl's context. Each change is a note of the actor system, so it outlives its command, and forks,
  * snapshots, rewinds and replays all have the value of their own moment.
  */
-import type { RecordDiagnosticNoteEffect } from '#runtime/contract'
-import type { SortedMap } from '#runtime/sorted-map'
+import type { RecordDiagnosticNoteEffect } from '#runtime/actor/contract'
+import type { SortedMap } from '#runtime/base/sorted-map'
 
 const TOPIC = 'kubeconfig'
 

@@ -25,7 +25,7 @@ import {
   openStream,
   type StreamEndedEvent,
   spawn,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import { computeProgress, type Progress } from './execution.ts'
 import { saveNamespace } from './kubeconfig.ts'
 import {

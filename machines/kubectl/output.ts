@@ -2,7 +2,7 @@
 
 import type { ApiResponse, Status } from '#protocol/api'
 import type { KubectlFailure, KubectlInput, KubectlOutput } from '#protocol/kubectl'
-import { type CallLostEvent, type SendEffect, type StreamEndedEvent, send } from '#runtime/contract'
+import { type CallLostEvent, type SendEffect, type StreamEndedEvent, send } from '#runtime/actor/contract'
 
 /** A kubectl command's input and what it has printed so far. */
 export interface KubectlContext<Command extends KubectlInput['command']> extends KubectlInput<Command> {

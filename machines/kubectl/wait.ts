@@ -13,7 +13,7 @@ import {
   initialContext,
   openStream,
   type StreamEndedEvent,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import { appendFailure, appendOutputLine, type KubectlContext, NO_OUTPUT, reportExit, toApiFailure } from './output.ts'
 import { evaluateKubectlWait, type KubectlWaitStatus } from './wait-condition.ts'
 

@@ -1,6 +1,6 @@
 /** Opens, closes and resets calls and streams, notifying each end as a real connection would. */
 import type { EventObject } from 'xstate'
-import type { Address, CallEffect, CloseChannelEffect, OpenStreamEffect } from '../contract.ts'
+import type { Address, CallEffect, CloseChannelEffect, OpenStreamEffect } from '../actor/contract.ts'
 import type { OpenChannel } from './channel-table.ts'
 import { enqueueMessage, getProcessAddress, sendRuntimeEvent } from './scheduling.ts'
 import type { ActorRecord, ActorSystemState } from './state.ts'

@@ -1,8 +1,7 @@
 /** Decides what happens to a queue item when it is due: delivery, deferral or loss. */
 import type { EventObject } from 'xstate'
-import { type Address, getAddressHost } from '../contract.ts'
-import { syncDiskUpTo } from '../disk.ts'
-import { isLostToConnectionReset, toHostPairKey } from '../network.ts'
+import { type Address, getAddressHost } from '../actor/contract.ts'
+import { syncDiskUpTo } from '../actor/disk.ts'
 import type { ChannelTable, OpenChannel } from './channel-table.ts'
 import { adjustInboundChannelCount, closeExternalChannel, failChannel, failExternalChannel } from './channels.ts'
 import {
@@ -14,6 +13,7 @@ import {
 } from './connection-timeouts.ts'
 import { handleConnectionTimeout, hasPartitionTimedOut } from './faults.ts'
 import { reportLostMessage } from './lost-messages.ts'
+import { isLostToConnectionReset, toHostPairKey } from './network.ts'
 import type { EventQueueItem } from './queue-item.ts'
 import type { DeliverableActorEvent } from './resolved-delivery.ts'
 import { holdBehindLostData, holdItem, isAwaitingAcknowledgement, stallLink } from './retransmission.ts'

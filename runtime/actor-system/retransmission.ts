@@ -2,9 +2,10 @@
  * TCP's retransmission back-off. A link that has lost data to a partition stalls, and its messages stay held beyond the
  * healing, until the sender next retransmits. See docs/decisions/0054-connections-back-off.md.
  */
-import { type NetworkState, reverseLinkKey, type StalledLink, toHostPairKey } from '../network.ts'
-import { getNextRetransmissionMs, MIN_RETRANSMISSION_TIMEOUT_MS, SYN_TIMEOUT_MS } from '../tcp.ts'
+
+import { getNextRetransmissionMs, MIN_RETRANSMISSION_TIMEOUT_MS, SYN_TIMEOUT_MS } from '../actor/tcp.ts'
 import { getProcessStartSeq, needsNewConnection, PING_TIMEOUT_MS, READ_IDLE_TIMEOUT_MS } from './connection-timeouts.ts'
+import { type NetworkState, reverseLinkKey, type StalledLink, toHostPairKey } from './network.ts'
 import type { EventQueueItem } from './queue-item.ts'
 import { createLocalQueueItem } from './scheduling.ts'
 import type { ActorSystemState } from './state.ts'

@@ -1,6 +1,6 @@
 /** Renders messages between named lanes as a sequence diagram. */
 
-import { formatVirtualTime } from '../options/duration.ts'
+import { formatVirtualTime } from '../base/options/duration.ts'
 import { type Figure, MAX_FIGURE_SIZE, splitIntoSlides } from './slides.ts'
 import { type DiagramTheme, type Point, renderArrow, renderRect, renderSvgDocument, renderText } from './svg.ts'
 import { LINE_HEIGHT_PX, measureText, truncateText, wrapText } from './text.ts'

@@ -1,8 +1,8 @@
 /** The faults of a simulation without Kubernetes, in terms of the actor system's operations. */
 import * as v from 'valibot'
-import type { ActorSystem, ExternalOperation } from '../actor-system.ts'
-import { type Address, getAddressHost } from '../address.ts'
-import { type Duration, toMilliseconds } from '../options/duration.ts'
+import { type Address, getAddressHost } from '../actor/address.ts'
+import type { ActorSystem, ExternalOperation } from '../actor-system/actor-system.ts'
+import { type Duration, toMilliseconds } from '../base/options/duration.ts'
 import {
   checkHostPair,
   DELAY_FIELDS,
@@ -12,9 +12,9 @@ import {
   PARTITION_FIELDS,
   PROCESS_FIELDS,
   parseFaultFields,
-} from '../options/faults.ts'
-import { parseOptions } from '../options/parse.ts'
-import { oneOf, wholeNumber } from '../options/schema.ts'
+} from '../base/options/faults.ts'
+import { parseOptions } from '../base/options/parse.ts'
+import { oneOf, wholeNumber } from '../base/options/schema.ts'
 
 /**
  * A fault, with the `kind` and fields that it has in a cluster, or the end of one. `process` is the `id` of a handle

@@ -1,9 +1,9 @@
 import { basename, dirname } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { machineCatalog } from '#machines/catalogue'
-import { compileMachine } from '#runtime/compile/compile'
-import { listStateNodes } from '#runtime/coverage'
-import { lintMachine } from '#runtime/lint'
+import { compileMachine } from '#runtime/engines/compile/compile'
+import { lintMachine } from '#runtime/engines/lint'
+import { listStateNodes } from '#runtime/statechart/coverage'
 import { listFiles, readText } from '#test/support/repository-files'
 
 const coverageTests = listFiles('test/unit')

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type KubeconfigCredentials, readKubeconfig } from '#cli/serve/kubeconfig'
-import { deriveRandom } from '#runtime/contract'
+import { deriveRandom } from '#runtime/actor/contract'
 import { CONFIG_MAPS, createClient } from '../e2e/serve/client.ts'
 import { type SoakTotals, ThrottledLogger } from './outcome.ts'
 

@@ -1,6 +1,6 @@
 /** Applies every rule of the picture oracle to the generated scenarios of the part `causes`, followed by random edits. */
 import type { Cluster } from '#cluster/cluster'
-import { deriveRandom } from '#runtime/contract'
+import { deriveRandom } from '#runtime/actor/contract'
 import { generateStory } from '../integration/explanations/generated-causes.ts'
 import { findWrongPictures } from '../support/picture-oracle/rules.ts'
 import type { SoakTotals } from './outcome.ts'

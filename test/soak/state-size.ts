@@ -1,6 +1,6 @@
 /** Measures the state of an actor system in parts, so that a small leak does not hide behind a large, varying part. */
 import type { ActorSystemState } from '#runtime/actor-system/state'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 type CountsByPart = ReadonlyMap<string, number>
 

@@ -1,6 +1,6 @@
 /** Causal analysis: finds the chain of deliveries that led to a given delivery. */
-import type { Address } from '#runtime/contract'
-import type { TraceRecord } from '#runtime/trace'
+import type { Address } from '#runtime/actor/contract'
+import type { TraceRecord } from '#runtime/actor-system/trace'
 
 /**
  * Retains at least the last `capacity` trace records (all by default) and follows their causes.

@@ -7,20 +7,20 @@ import { isDeepStrictEqual } from 'node:util'
 import { expect } from 'vitest'
 import { type AnyMachineSnapshot, type AnyStateMachine, createActor, type EventObject } from 'xstate'
 import {
-  type CompiledMachine,
-  type CompiledSnapshot,
-  type CompiledStepResult,
-  compileMachine,
-} from '#runtime/compile/compile'
-import {
   currentEventDeliveryMetadata,
   deriveRandom,
   type Effect,
   type EmittedEffects,
   type EventDeliveryMetadata,
-} from '#runtime/contract'
-import { listStateNodes } from '#runtime/coverage'
-import { startInterpretedMachine, stepInterpretedMachine, type TransitionListener } from '#runtime/interpreter'
+} from '#runtime/actor/contract'
+import {
+  type CompiledMachine,
+  type CompiledSnapshot,
+  type CompiledStepResult,
+  compileMachine,
+} from '#runtime/engines/compile/compile'
+import { startInterpretedMachine, stepInterpretedMachine, type TransitionListener } from '#runtime/engines/interpreter'
+import { listStateNodes } from '#runtime/statechart/coverage'
 import { type CoverageReport, MachineCoverage } from './machine-coverage.ts'
 
 export interface MachineSamples {

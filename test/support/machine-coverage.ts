@@ -1,6 +1,6 @@
 /** Measures which states and transitions of a machine a test has exercised. */
 import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode, StateValue } from 'xstate'
-import { formatStatePath, listStateNodes, listTransitions, type TransitionInfo } from '#runtime/coverage'
+import { formatStatePath, listStateNodes, listTransitions, type TransitionInfo } from '#runtime/statechart/coverage'
 
 type Transition = NonNullable<AnyStateNode['always']>[number]
 

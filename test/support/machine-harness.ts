@@ -6,9 +6,14 @@
 import { expect, test } from 'vitest'
 import type { AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate'
 import { resolveFeatures } from '#api/versions/features'
-import { currentEventDeliveryMetadata, type Effect, type EventDeliveryMetadata, hashString } from '#runtime/contract'
-import { formatStateValue } from '#runtime/inspect/state'
-import { startInterpretedMachine, stepInterpretedMachine } from '#runtime/interpreter'
+import {
+  currentEventDeliveryMetadata,
+  type Effect,
+  type EventDeliveryMetadata,
+  hashString,
+} from '#runtime/actor/contract'
+import { startInterpretedMachine, stepInterpretedMachine } from '#runtime/engines/interpreter'
+import { formatStateValue } from '#runtime/statechart/state-value'
 import { RECORDED_RELEASE } from '#test/reference/recorded-release'
 import { MachineCoverage } from './machine-coverage.ts'
 

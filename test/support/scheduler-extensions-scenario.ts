@@ -5,7 +5,7 @@
 import { setup } from 'xstate'
 import { type Cluster, type ClusterOptions, createCluster } from '#machines/index'
 import type { ExtenderRequest, PermitRequest, PermitResponse } from '#protocol/extender'
-import { createActionHelpers, initialContext, respond, send } from '#runtime/contract'
+import { createActionHelpers, initialContext, respond, send } from '#runtime/actor/contract'
 
 const schedulerConfiguration = {
   apiVersion: 'kubescheduler.config.k8s.io/v1',

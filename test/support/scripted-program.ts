@@ -1,6 +1,6 @@
 /** Programs that are written directly against the interface of the simulation, so that tests need no thread. */
 import type { Program, ProgramEffect, ProgramInput, ProgramSystem } from '#protocol/program'
-import { hashString } from '#runtime/contract'
+import { hashString } from '#runtime/actor/contract'
 import { defineScriptedProgram } from '#testing/graph/runs/programs'
 
 type Handler = (input: ProgramInput, system: ProgramSystem) => readonly ProgramEffect[]

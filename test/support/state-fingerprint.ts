@@ -5,13 +5,14 @@
  * Each large immutable object is traversed once. Its shape is cached as a hash with placeholders, and only the placeholders
  * are evaluated again.
  */
-import type { ActorSystem } from '#runtime/actor-system'
-import { hashString, mixHashes } from '#runtime/contract'
-import type { ExplorationTiming } from '#runtime/explore/choices'
-import { normalizeSystem } from '#runtime/explore/system-fingerprint'
-import { hashTwice, MachineData, toHex } from '#runtime/fingerprint'
-import { hasPlainPrototype } from '#runtime/plain-data'
-import { SortedMap } from '#runtime/sorted-map'
+
+import { hashString, mixHashes } from '#runtime/actor/contract'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import { hashTwice, MachineData, toHex } from '#runtime/base/fingerprint'
+import { hasPlainPrototype } from '#runtime/base/plain-data'
+import { SortedMap } from '#runtime/base/sorted-map'
+import type { ExplorationTiming } from '#runtime/simulation/choices'
+import { normalizeSystem } from '#runtime/simulation/explore/system-fingerprint'
 
 /** Defines which values are normalized before state is fingerprinted. */
 export interface StateFingerprintRules {

@@ -1,6 +1,6 @@
 /** Checks invariants on every step of an actor system, given the actor's context before and after. */
 import type { EventObject } from 'xstate'
-import type { ActorSystem } from '#runtime/actor-system'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
 
 export interface WatchedStep {
   readonly before: unknown

@@ -1,7 +1,7 @@
 /** An online store of twelve services, for the inspector's map. */
 import { createCluster } from '#cluster/create'
-import { recordTrace } from '#inspection/recorder'
-import type { RecordedTrace } from '#inspection/trace'
+import { recordTrace } from '#inspection/recording/recorder'
+import type { RecordedTrace } from '#inspection/trace/trace'
 
 const CALLS: Readonly<Record<string, readonly string[]>> = {
   frontend: ['cart', 'checkout', 'recommendations', 'ads'],

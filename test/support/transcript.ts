@@ -3,10 +3,10 @@
  * starting with `#` are comments. `UPDATE=1` rewrites the expected output.
  */
 
-import type { ActorSystem, ExternalOperation } from '#runtime/actor-system'
-import type { Address } from '#runtime/contract'
-import { formatStateValue } from '#runtime/inspect/state'
-import { ACTOR_START_EVENT, type TraceRecord } from '#runtime/trace'
+import type { Address } from '#runtime/actor/contract'
+import type { ActorSystem, ExternalOperation } from '#runtime/actor-system/actor-system'
+import { ACTOR_START_EVENT, type TraceRecord } from '#runtime/actor-system/trace'
+import { formatStateValue } from '#runtime/statechart/state-value'
 import { CausalTrace, matchStateChange } from '#test/support/causal-trace'
 import {
   createCounterSystem,

@@ -5,12 +5,18 @@ import { useMemo, useState } from 'preact/hooks'
 import { groupBy } from '#base/collections/group-by'
 import { getLoadBalancerAddress } from '#cloud/provider/messages'
 import type { CloudLoadBalancerView } from '#cluster-core/queries/cloud-view'
+import { isSystemKey } from '#inspection/application/ownership'
 import type { Application } from '#inspection/application/types'
-import { HIDDEN_PROGRAMS } from '#inspection/architecture'
 import { listChanges } from '#inspection/changes/changes'
-import { CLIENT_PLACE, type Flow, KUBECTL_PLACE } from '#inspection/flows'
-import { getProgram, type HostSummary, type PodSummary, type ProcessSummary, summarizeHosts } from '#inspection/hosts'
-import { isSystemKey } from '#inspection/ownership'
+import { HIDDEN_PROGRAMS } from '#inspection/pictures/architecture'
+import { CLIENT_PLACE, type Flow, KUBECTL_PLACE } from '#inspection/pictures/flows'
+import {
+  getProgram,
+  type HostSummary,
+  type PodSummary,
+  type ProcessSummary,
+  summarizeHosts,
+} from '#inspection/summaries/hosts'
 import { CLOUD_HOST } from '#protocol/cloud'
 import { getVersionColor } from '#runtime/diagrams/versions'
 import { FailureBadge } from './application-map.tsx'

@@ -1,9 +1,15 @@
 /** The picture of a component, as `orrery draw` gives it, with the states of its actors at the time cursor. */
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks'
-import { CONTROL_LOOP, CONTROL_LOOP_BOX, createPartBox, toRegionBox } from '#inspection/component-boxes'
-import { getPartState, getProcessState, listVisitedStates, type ProcessState } from '#inspection/component-state'
-import { shortenAddress } from '#inspection/labels'
+import { CONTROL_LOOP, CONTROL_LOOP_BOX, createPartBox, toRegionBox } from '#inspection/pictures/component-boxes'
+import { shortenAddress } from '#inspection/recording/labels'
+import {
+  getPartState,
+  getProcessState,
+  listVisitedStates,
+  type ProcessState,
+} from '#inspection/summaries/component-state'
 import type { Component, ComponentPart } from '#machines/components'
+import { formatVirtualTime } from '#runtime/base/options/duration'
 import {
   type ComponentBox,
   type ComponentPicture,
@@ -15,7 +21,6 @@ import { markLatestPass } from '#runtime/diagrams/statechart/latest-pass'
 import type { StatechartLayout } from '#runtime/diagrams/statechart/layout'
 import { createTextSlideView } from '#runtime/diagrams/statechart/slide-layout'
 import { shorten } from '#runtime/diagrams/statechart/view'
-import { formatVirtualTime } from '#runtime/options/duration'
 import { ChartCanvas, useZoom, ZoomButtons } from './chart-canvas.tsx'
 import { formatSelection, type PanelProps, parseSelection, showActor, showMachine } from './state.ts'
 

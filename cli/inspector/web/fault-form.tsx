@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
-import type { FaultMenu, InspectorCommand } from '#cluster/live-session'
-import { summarizeHosts } from '#inspection/hosts'
-import type { ClusterTrace } from '#inspection/trace'
+import type { FaultMenu, InspectorCommand } from '#cluster/control/live-session'
+import { summarizeHosts } from '#inspection/summaries/hosts'
+import type { ClusterTrace } from '#inspection/trace/trace'
 import type { TraceSource } from './sources.ts'
 import type { PanelProps } from './state.ts'
 

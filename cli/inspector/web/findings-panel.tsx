@@ -1,7 +1,7 @@
 /** The result of a manifest check: the table of experiments, the findings, and the timeline of the selected run. */
 import { useMemo } from 'preact/hooks'
-import { plotTimeSeries } from '#inspection/timeline-diagram'
-import { VERDICT_LABELS } from '#inspection/verdict-labels'
+import { plotTimeSeries } from '#inspection/pictures/timeline-diagram'
+import { VERDICT_LABELS } from '#inspection/pictures/verdict-labels'
 import type { CheckSummary } from '../protocol.ts'
 import type { PanelProps } from './state.ts'
 import { TimelineView, TraceTimeline } from './timeline-view.tsx'

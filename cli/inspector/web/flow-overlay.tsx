@@ -1,7 +1,7 @@
 /** Draws the arrows of a change or message over the map, between the elements with `data-place` attributes. */
 
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import type { Flow, FlowLeg, Place } from '#inspection/flows'
+import type { Flow, FlowLeg, Place } from '#inspection/pictures/flows'
 import { type Box, type Point, renderArrow } from '#runtime/diagrams/svg'
 import { ArrowRouter, getCentre, listCorners } from './arrow-router.ts'
 import { Words } from './words.tsx'

@@ -2,10 +2,11 @@
 
 import { useMemo, useState } from 'preact/hooks'
 import { summarizeApplication } from '#inspection/application/application'
-import { listVisitedStates } from '#inspection/component-state'
-import { findReportedSyncFailure, type SyncFailure } from '#inspection/failed-sync'
-import { getChangeFlow, getMessageFlow } from '#inspection/flows'
-import { shortenAddress } from '#inspection/labels'
+import { getChangeFlow, getMessageFlow } from '#inspection/pictures/flows'
+import { shortenAddress } from '#inspection/recording/labels'
+import { listVisitedStates } from '#inspection/summaries/component-state'
+import { findReportedSyncFailure, type SyncFailure } from '#inspection/summaries/failed-sync'
+import { formatVirtualTime } from '#runtime/base/options/duration'
 import { findMainFlow } from '#runtime/diagrams/statechart/fit'
 import {
   isWithinState,
@@ -15,7 +16,6 @@ import {
 } from '#runtime/diagrams/statechart/model'
 import { isDrawnWhole } from '#runtime/diagrams/statechart/outline'
 import { listFocusableStates } from '#runtime/diagrams/statechart/view'
-import { formatVirtualTime } from '#runtime/options/duration'
 import { ApplicationMap } from './application-map.tsx'
 import { ClusterMap, SimulationMap } from './cluster-map.tsx'
 import { FlowOverlay } from './flow-overlay.tsx'

@@ -1,9 +1,9 @@
 /** A model's statechart at the time cursor, with the events that can be taken next. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import type { TracedModelStep } from '#inspection/trace'
+import type { TracedModelStep } from '#inspection/trace/trace'
+import { formatRoundedDuration } from '#runtime/base/options/duration'
 import type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
 import type { Point } from '#runtime/diagrams/svg'
-import { formatRoundedDuration } from '#runtime/options/duration'
 import type { EnabledModelEvent } from '../../runs/types.ts'
 import { MarkIcon } from './model-paths.tsx'
 import { findModelStepIndex, goBack, hasActors, type ModelProps, type ModelRunner } from './model-state.ts'

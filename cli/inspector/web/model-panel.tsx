@@ -1,7 +1,7 @@
 /** The Model view: a model's paths, its statechart and the map of the system that it drives. */
 
 import { isExplainable } from '#inspection/explanations/failure'
-import { VERDICT_LABELS } from '#inspection/verdict-labels'
+import { VERDICT_LABELS } from '#inspection/pictures/verdict-labels'
 import { SystemMap, useFlow } from './map-panel.tsx'
 import { ModelChart } from './model-chart.tsx'
 import { ModelPaths, ModelSteps } from './model-paths.tsx'

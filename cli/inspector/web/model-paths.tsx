@@ -1,8 +1,8 @@
 /** The lists of the Model view: the steps of the current path, and all paths with their verdicts. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { formatVirtualTime } from '#runtime/base/options/duration'
 import { renderStateMark, type StateMark } from '#runtime/diagrams/statechart/marks'
-import { formatVirtualTime } from '#runtime/options/duration'
-import type { VerdictStatus } from '#runtime/verdict'
+import type { VerdictStatus } from '#runtime/simulation/verdict'
 import {
   findModelStepIndex,
   formatEnteredState,

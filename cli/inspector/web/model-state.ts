@@ -1,7 +1,7 @@
 /** The state that the parts of the Model view share. */
 import { useEffect, useState } from 'preact/hooks'
-import { type ClusterTrace, findLastAtMost } from '#inspection/trace'
-import { getErrorMessage } from '#runtime/error-message'
+import { type ClusterTrace, findLastAtMost } from '#inspection/trace/trace'
+import { getErrorMessage } from '#runtime/base/error-message'
 import type { ModelSummary } from '../../runs/types.ts'
 import type { InspectorSelection, ModelCommand } from '../protocol.ts'
 import type { TraceSource } from './sources.ts'

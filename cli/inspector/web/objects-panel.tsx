@@ -1,11 +1,16 @@
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { stringify } from 'yaml'
 import { listFieldChanges } from '#base/collections/field-changes'
+import {
+  buildOwnershipTree,
+  type ObjectSummary,
+  type OwnershipNode,
+  summarizeObject,
+} from '#inspection/application/ownership'
 import { formatObjectKey, listChanges } from '#inspection/changes/changes'
-import { parseRevision } from '#inspection/objects'
-import { buildOwnershipTree, type ObjectSummary, type OwnershipNode, summarizeObject } from '#inspection/ownership'
-import { findLastAtMost, type ObjectRevision } from '#inspection/trace'
-import { formatVirtualTime } from '#runtime/options/duration'
+import { parseRevision } from '#inspection/trace/objects'
+import { findLastAtMost, type ObjectRevision } from '#inspection/trace/trace'
+import { formatVirtualTime } from '#runtime/base/options/duration'
 import { getStatusClass } from './cluster-map.tsx'
 import { FieldDiff } from './field-diff.tsx'
 import { usePaging } from './paged.tsx'

@@ -1,6 +1,6 @@
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { formatObjectKey } from '#inspection/changes/changes'
-import { selectSequence } from '#inspection/sequence'
+import { selectSequence } from '#inspection/pictures/sequence'
 import { renderSequenceSvg } from '#runtime/diagrams/sequence'
 import type { PanelProps } from './state.ts'
 

@@ -1,5 +1,5 @@
 /** Spaces the positions of playback along the slider. */
-import { findLastAtMost } from '#inspection/trace'
+import { findLastAtMost } from '#inspection/trace/trace'
 
 export interface SliderScale {
   readonly maxValue: number

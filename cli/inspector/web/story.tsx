@@ -1,5 +1,5 @@
 /** The milestones of a run, which stay above every view. */
-import { formatVirtualTime } from '#runtime/options/duration'
+import { formatVirtualTime } from '#runtime/base/options/duration'
 import type { StoryLine } from '../protocol.ts'
 import type { PanelProps } from './state.ts'
 import { Words } from './words.tsx'

@@ -1,11 +1,11 @@
 /** The first screen: the verdict, the scenario's steps, the explanation and the timeline diagram. */
 
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { isRecovery } from '#inspection/outages'
-import { listSummaryMarkers } from '#inspection/timeline-diagram'
-import { type ClusterTrace, findLastAtMost, type TimelineMarker } from '#inspection/trace'
-import { getVerdictLabel } from '#inspection/verdict-labels'
-import { formatRoundedDuration, formatVirtualTime } from '#runtime/options/duration'
+import { listSummaryMarkers } from '#inspection/pictures/timeline-diagram'
+import { getVerdictLabel } from '#inspection/pictures/verdict-labels'
+import { isRecovery } from '#inspection/trace/outages'
+import { type ClusterTrace, findLastAtMost, type TimelineMarker } from '#inspection/trace/trace'
+import { formatRoundedDuration, formatVirtualTime } from '#runtime/base/options/duration'
 import type { ScriptStep, TestLine } from '../../runs/types.ts'
 import { hasActors } from './model-state.ts'
 import { getTimeColumnStyle, type PanelProps } from './state.ts'

@@ -1,5 +1,5 @@
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { selectConflict, selectTimeline } from '#inspection/timeline-diagram'
+import { selectConflict, selectTimeline } from '#inspection/pictures/timeline-diagram'
 import { createTimelineScale, renderTimelineSvg } from '#runtime/diagrams/timeline/render-svg'
 import type { TimelineDiagram } from '#runtime/diagrams/timeline/types'
 import type { PanelProps } from './state.ts'

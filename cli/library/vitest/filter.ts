@@ -2,7 +2,7 @@
 import { stripVTControlCharacters } from 'node:util'
 import type { TestContext } from 'vitest'
 import { Cluster } from '#cluster/cluster'
-import { getRedactor } from '#inspection/cluster-redactor'
+import { getRedactor } from '#inspection/redaction/cluster-redactor'
 import { filterError, filterText, getOutputRedactor, withRedactor } from '../../output/filter.ts'
 
 const PRINTED_FIELDS = ['message', 'stack', 'diff', 'actual', 'expected']

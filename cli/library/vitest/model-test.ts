@@ -1,7 +1,7 @@
 /** Models as vitest cases. It does not import vitest, because `kube-orrery/testing` uses it in Node.js too. */
 import type { TestContext } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
-import { SecretRedactor } from '#inspection/redact'
+import { SecretRedactor } from '#inspection/redaction/redact'
 import { ModelRunner } from '#testing/model/run-model'
 import {
   MAX_TIMEOUT_MS,

@@ -3,7 +3,7 @@
 import type { AnyActor, AnyMachineSnapshot, AnyStateMachine, AnyTransitionDefinition, InspectionEvent } from 'xstate'
 import { toMachineConfig } from '#runtime/diagrams/statechart/machine-config'
 import { listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
-import { getTakenTransitions } from '#runtime/xstate-internals'
+import { getTakenTransitions } from '#runtime/statechart/xstate-internals'
 import { requireBuiltin, wrap } from './internals.ts'
 import { emit } from './kernel.ts'
 

@@ -1,5 +1,5 @@
 /** Names what stays on the cluster. Nothing here deletes anything. */
-import type { DiscoveredResource } from '#cluster/real/connection'
+import type { DiscoveredResource } from '#cluster/real-connection/connection'
 import { isTerminating, type Namespace } from '#protocol/objects'
 import { RUN_LABEL } from '../names.ts'
 import { NAMESPACES_PATH } from '../paths.ts'

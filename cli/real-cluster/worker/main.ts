@@ -1,5 +1,5 @@
 /** The thread that talks to a real cluster while the test's thread is blocked. */
-import { getErrorMessage } from '#runtime/error-message'
+import { getErrorMessage } from '#runtime/base/error-message'
 import { connectToParent } from '../../common/blocking-worker.ts'
 import { readClock, type WorkerCommand, type WorkerMessage } from '../protocol.ts'
 import { Session } from './session.ts'

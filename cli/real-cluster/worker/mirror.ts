@@ -1,6 +1,6 @@
 /** All watches of a connection, and whether what they have reported is current. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ResourceReference } from '#cluster/real/connection'
+import type { ResourceReference } from '#cluster/real-connection/connection'
 import { type ApiObject, isTerminating } from '#protocol/objects'
 import { NAMESPACES_PATH } from '../paths.ts'
 import { readClock } from '../protocol.ts'

@@ -1,5 +1,5 @@
 /** What is read and checked before the first write. */
-import type { DiscoveredResource } from '#cluster/real/connection'
+import type { DiscoveredResource } from '#cluster/real-connection/connection'
 import type { meta, Namespace } from '#protocol/objects'
 import { DISPOSABLE_LABEL } from '../names.ts'
 import { NAMESPACES_PATH, toGroupPath } from '../paths.ts'

@@ -1,6 +1,6 @@
 /** Lists and watches one resource, as client-go's Reflector does. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ResourceReference } from '#cluster/real/connection'
+import type { ResourceReference } from '#cluster/real-connection/connection'
 import type { Status } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import { excludeHidden } from '../names.ts'

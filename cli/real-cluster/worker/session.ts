@@ -1,9 +1,9 @@
 /** The asynchronous half of a connection. Its methods are the `SessionCalls`. */
 import { join } from 'node:path'
 import type { PriorityClass } from 'kubernetes-types/scheduling/v1.js'
-import type { ResourceReference, StartOptions } from '#cluster/real/connection'
+import type { ResourceReference, StartOptions } from '#cluster/real-connection/connection'
 import type { ApiObject, Lease } from '#protocol/objects'
-import { getErrorMessage } from '#runtime/error-message'
+import { getErrorMessage } from '#runtime/base/error-message'
 import { NAMESPACES_PATH } from '../paths.ts'
 import {
   type PreparedCommand,

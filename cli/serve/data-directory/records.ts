@@ -10,9 +10,9 @@ import { attachKeyToLease, grantLease, lookupLease } from '#control-plane/etcd/l
 import { getLatestKeyVersion, isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
 import type { KeyValue } from '#protocol/etcd'
 import type { HardState, RaftSnapshot } from '#protocol/raft'
-import type { Address } from '#runtime/contract'
-import { type Disk, EMPTY_DISK } from '#runtime/disk'
-import { SortedMap } from '#runtime/sorted-map'
+import type { Address } from '#runtime/actor/contract'
+import { type Disk, EMPTY_DISK } from '#runtime/actor/disk'
+import { SortedMap } from '#runtime/base/sorted-map'
 import type { RecordChanges } from './record-store.ts'
 
 type Records = ReadonlyMap<string, unknown>

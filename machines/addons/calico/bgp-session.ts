@@ -11,7 +11,7 @@ import {
   type StreamEndedEvent,
   send,
   withConnectTimeout,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 
 export interface BgpSessionInput {
   readonly node: string

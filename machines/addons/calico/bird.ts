@@ -15,8 +15,8 @@ import {
   send,
   spawn,
   stop,
-} from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { type BgpUpdate, type BirdInput, type BirdProtocol, bgpSessionActor, birdActor } from './bgp-session.ts'
 import { listBlocks, listNodeBlocks } from './blocks.ts'
 

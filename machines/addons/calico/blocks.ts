@@ -2,8 +2,8 @@
 import type { CustomResourceOptions } from '#api/schema/custom-resource'
 import { type Cidr, formatCidr, getSubnet, parseCidr } from '#base/net/ipv4'
 import type { ApiObject } from '#protocol/objects'
-import { hashString } from '#runtime/contract'
-import type { SortedMap } from '#runtime/sorted-map'
+import { hashString } from '#runtime/actor/contract'
+import type { SortedMap } from '#runtime/base/sorted-map'
 
 export const IPAM_BLOCKS = 'ipamblocks.crd.projectcalico.org'
 export const IPAM_BLOCK_RESOURCE: CustomResourceOptions = {

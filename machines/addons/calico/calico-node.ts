@@ -37,7 +37,7 @@ import {
   type SendRefusedEvent,
   send,
   spawn,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import { birdActor } from './bgp-session.ts'
 import { BLOCK_SIZE, buildUnclaimedBlock, IPAM_BLOCKS, listNodeBlocks } from './blocks.ts'
 import { felixActor } from './felix.ts'

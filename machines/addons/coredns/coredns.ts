@@ -17,7 +17,7 @@ import {
   initialContext,
   type ProtocolEvent,
   spawn,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import { createEmptyDnsZone, type DnsZone, findServiceOfName, resolveRecursively } from './resolve.ts'
 import { applyDnsZoneChanges } from './zone.ts'
 

@@ -13,7 +13,7 @@ import {
   toEndpointTarget,
 } from '#protocol/network'
 import type { EndpointSlice, Service } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 export interface DnsZone {
   /** The cluster domain, for example `cluster.local`. */

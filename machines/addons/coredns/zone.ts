@@ -2,7 +2,7 @@
 
 import type { InformerCacheChanged } from '#protocol/cache'
 import type { ApiObject, EndpointSlice, Service } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { type DnsZone, listReadyEndpoints } from './resolve.ts'
 
 export function applyDnsZoneChanges(zone: DnsZone, { resource, deltas }: InformerCacheChanged): DnsZone {

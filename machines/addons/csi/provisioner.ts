@@ -19,7 +19,7 @@ import {
   toObjectReference,
 } from '#protocol/objects'
 import type { CloudDisks } from '#protocol/storage'
-import { hashString } from '#runtime/contract'
+import { hashString } from '#runtime/actor/contract'
 import { findCloudDisks, getVolumeZone, isCsiDriverName, ZONE_LABEL } from './drivers.ts'
 import { createSidecarMachine, type DriverOperation } from './sidecar.ts'
 

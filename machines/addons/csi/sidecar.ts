@@ -16,7 +16,14 @@ import {
 } from '#protocol/cloud'
 import type { ApiObject } from '#protocol/objects'
 import type { DiskCallArguments } from '#protocol/storage'
-import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext, send } from '#runtime/contract'
+import {
+  type CallLostEvent,
+  call,
+  closeChannel,
+  createActionHelpers,
+  initialContext,
+  send,
+} from '#runtime/actor/contract'
 import { DRIVER_CALL_MS, findCloudDisks } from './drivers.ts'
 
 /** Events to record, followed by writes in order. */

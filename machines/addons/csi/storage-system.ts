@@ -22,8 +22,8 @@ import {
   setTimer,
   syncDisk,
   writeDisk,
-} from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 interface Attachment {
   readonly volume: string

@@ -16,7 +16,7 @@ import {
   initialContext,
   type ProtocolEvent,
   spawn,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import { GATEWAY_CLASSES, GATEWAYS, listEstablishedResources } from './gateway-api.ts'
 import { findIngressNamespace, KNOWN_GATEWAYS_ANNOTATION, listExistingIds, listRecordedIds } from './known-gateways.ts'
 import { INGRESS_NAMESPACE, INSTALLER_USER } from './manifests.ts'

@@ -23,7 +23,7 @@ import {
   type ProtocolEvent,
   send,
   spawn,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import { listStaleNodes } from './stale-nodes.ts'
 
 interface PolicyAgentContext extends PolicyAgentInput {

@@ -13,7 +13,7 @@ import {
   initialContext,
   syncDisk,
   writeDisk,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 
 type Events = ApiResponse | CallLostEvent
 const { update, effect, when } = createActionHelpers<AddonInstallerInput, Events>()

@@ -19,8 +19,8 @@ import {
   send,
   spawn,
   stop,
-} from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { type KwokNodeInput, kwokNodeActor } from './node.ts'
 import { type KwokPodsInput, kwokPodsActor } from './pods.ts'
 

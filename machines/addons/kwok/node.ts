@@ -32,7 +32,7 @@ import {
   type Recipient,
   send,
   spawn,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import { type KwokLeaseInput, kwokLeaseActor } from './lease.ts'
 import { computeKwokBackoffMs, shouldRetryKwokRequest } from './retry.ts'
 import { buildKwokNodeStageStatus, computeNodeHeartbeatDelayMs, matchKwokNodeStage } from './stages.ts'

@@ -12,7 +12,7 @@ import {
   initialContext,
   type Recipient,
   send,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 
 export interface KwokPodListInput extends KwokClient {
   readonly node: string

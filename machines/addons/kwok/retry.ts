@@ -2,7 +2,7 @@
 
 import { getErrorReason } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
-import { deriveRandom } from '#runtime/contract'
+import { deriveRandom } from '#runtime/actor/contract'
 
 const RETRYABLE_REASONS = ['ServerTimeout', 'Timeout', 'ServiceUnavailable', 'TooManyRequests']
 const INITIAL_BACKOFF_MS = 1_000

@@ -16,8 +16,8 @@ import {
   createActionHelpers,
   defineActor,
   initialContext,
-} from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { createFakeNode, type FakeNodeCapacity, formatFakeNodeName, KWOKCTL_SCALE_LABEL } from './fake-node.ts'
 
 export interface KwokctlScaleInput extends KwokClient {

@@ -5,7 +5,7 @@
 import { emptyFifo, type Fifo, popFifo, pushFifo } from '#client/util/fifo'
 import type { KwokPodStage, KwokStageDue } from '#protocol/kwok'
 import { objectKey, type Pod } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { allocatePodIp, createPodIpPool, markPodIpUsed, type PodIpPool, releasePodIp } from './ip-pool.ts'
 import { buildPodCompleteStatus, buildPodReadyStatus, matchKwokPodStage } from './stages.ts'
 

@@ -22,7 +22,7 @@ import {
   defineActor,
   initialContext,
   writeDisk,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import { LOCAL_PATH_PROVISIONER_NAME } from './local-volume.ts'
 
 export interface DefaultStorageClassInput {

@@ -6,7 +6,7 @@ import { buildDeleteRequest, isSuccessOrNotFound, keyToObjectRequestTarget, REQU
 import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { PersistentVolume } from '#protocol/objects'
-import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/contract'
+import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/actor/contract'
 import { LOCAL_PATH_PROVISIONER_NAME } from './local-volume.ts'
 import { HELPER_POD_DURATION_MS } from './provisioning.ts'
 

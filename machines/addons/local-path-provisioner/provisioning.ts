@@ -15,7 +15,7 @@ import {
 import type { ApiResponse } from '#protocol/api'
 import type { InformerCaches, ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { PersistentVolumeClaim, StorageClass } from '#protocol/objects'
-import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/contract'
+import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/actor/contract'
 import {
   buildLocalPathVolume,
   getClaimSelectedNode,

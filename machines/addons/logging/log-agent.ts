@@ -13,7 +13,7 @@ import {
   type StreamEndedEvent,
   syncDisk,
   writeDisk,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import {
   bufferLines,
   EMPTY_TAIL_STATE,

@@ -1,8 +1,15 @@
 /** A log backend outside the cluster, like Loki or Elasticsearch. */
 import { setup } from 'xstate'
 import type { LogRecord, LogStoreInput, LogStoreProtocol, PushLogsRequest } from '#protocol/logging'
-import { type ActionResult, createActionHelpers, initialContext, respond, syncDisk, writeDisk } from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+import {
+  type ActionResult,
+  createActionHelpers,
+  initialContext,
+  respond,
+  syncDisk,
+  writeDisk,
+} from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 export interface LogStoreContext extends LogStoreInput {
   /** Keyed by time, node and offset, so a record that is pushed twice is stored once. */

@@ -4,8 +4,8 @@ import type { RuntimeAddress } from '#protocol/container-runtimes'
 import type { ContainerStatus } from '#protocol/cri'
 import type { LogRecord, LogSource } from '#protocol/logging'
 import { containerActor, type LogLine } from '#protocol/workload'
-import { type ActionResult, defineActor, openStream } from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+import { type ActionResult, defineActor, openStream } from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 export interface LogAgentInput {
   readonly node: string

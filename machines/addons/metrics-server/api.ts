@@ -8,7 +8,7 @@ import type { ApiRequest, ApiResponse, StatusDetails } from '#protocol/api'
 import type { InformerCaches } from '#protocol/cache'
 import type { NodeMetrics, PodMetrics, ResourceUsage } from '#protocol/metrics'
 import { type ApiObject, type Node, objectKey, type Pod, toNamespacedKey } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { getPodMetricsWindowMs, type MetricsScrape } from './scrapes.ts'
 import type { ResourceUsage as MeasuredUsage } from './usage.ts'
 

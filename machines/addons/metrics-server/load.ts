@@ -9,7 +9,7 @@ import { matchesLabelSelector } from '#api/selectors/selector'
 import { getObjectsInNamespace } from '#client/namespace-objects'
 import type { InformerCache, InformerCaches } from '#protocol/cache'
 import { type Deployment, objectKey, type Pod } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { addResourceUsage, type ResourceUsage } from './usage.ts'
 
 export const WORKLOAD_LOAD_ANNOTATION = 'orrery.dev/load'

@@ -21,8 +21,8 @@ import {
   periodic,
   respond,
   spawn,
-} from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { handleMetricsRequest, METRICS_UNAVAILABLE_RESPONSE } from './api.ts'
 import { computeLoadPerPod, RESOURCES_WITH_LOAD_ANNOTATION } from './load.ts'
 import {

@@ -5,7 +5,7 @@ import type { InformerCaches } from '#protocol/cache'
 import type { ContainerStatus } from '#protocol/cri'
 import { type Pod, toNamespacedKey } from '#protocol/objects'
 import type { ImageBehaviour } from '#protocol/workload'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { addResourceUsage, computeContainerUsage, type ResourceUsage, ZERO_USAGE } from './usage.ts'
 
 /** The scrape interval (`--metric-resolution`). */

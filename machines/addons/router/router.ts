@@ -19,8 +19,8 @@ import {
   send,
   spawn,
   writeDisk,
-} from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 interface RouterContext extends Pick<RouterInput, 'internalCIDRs'> {
   readonly routes: RouteTable

@@ -3,7 +3,7 @@ import type { EventObject } from 'xstate'
 import { TRANSPORT_ERROR_MESSAGES } from '#client/controller/sync'
 import type { ApiResponse } from '#protocol/api'
 import { CLOUD_API_ADDRESS, type CloudCall, type CloudErrorResponse, type CloudResponse } from '#protocol/cloud'
-import { type CallEffect, type CallLostEvent, call } from '#runtime/contract'
+import { type CallEffect, type CallLostEvent, call } from '#runtime/actor/contract'
 
 export type CloudCallOutcome = CloudResponse | CloudErrorResponse | CallLostEvent
 

@@ -1,7 +1,7 @@
 /** Amazon Web Services, after kubernetes/cloud-provider-aws. */
 import type { CloudProvider } from '#protocol/cloud'
 import type { core } from '#protocol/objects'
-import { hashString } from '#runtime/contract'
+import { hashString } from '#runtime/actor/contract'
 import { getLocalHealthTarget, getNodePortHealthTarget } from './health-check-target.ts'
 import { deriveHexId } from './identifiers.ts'
 

@@ -10,8 +10,8 @@ import {
 } from '#protocol/cloud'
 import type { core } from '#protocol/objects'
 import { ROUTER_ADDRESS } from '#protocol/router'
-import { type Effect, send, spawn, stop } from '#runtime/contract'
-import type { SortedMap } from '#runtime/sorted-map'
+import { type Effect, send, spawn, stop } from '#runtime/actor/contract'
+import type { SortedMap } from '#runtime/base/sorted-map'
 import { getLoadBalancerAddress } from './messages.ts'
 import type { LoadBalancerSpec } from './targets.ts'
 

@@ -27,8 +27,8 @@ import {
   spawn,
   syncDisk,
   writeDisk,
-} from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { type CloudResources, executeCloudCall, spawnLoadBalancer } from './calls.ts'
 import { type CloudApiInput, type CloudApiProtocol, getInstanceAddress } from './messages.ts'
 import { type CloudProviderName, cloudProviders } from './providers.ts'

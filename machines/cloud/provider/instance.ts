@@ -14,7 +14,7 @@ import {
   setHostPower,
   spawn,
   stop,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import type { CloudInstanceInput, CloudInstanceProtocol } from './messages.ts'
 
 type Events = ProtocolEvent<CloudInstanceProtocol>

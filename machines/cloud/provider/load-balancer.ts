@@ -2,7 +2,7 @@
 import { setup } from 'xstate'
 import { nodeNetworkActor } from '#protocol/cni'
 import { createPacket, type PacketPayload } from '#protocol/packet'
-import { createActionHelpers, initialContext, type ProtocolEvent, periodic, send } from '#runtime/contract'
+import { createActionHelpers, initialContext, type ProtocolEvent, periodic, send } from '#runtime/actor/contract'
 import type { CloudLoadBalancerProtocol } from './messages.ts'
 import { balancePacket, type LoadBalancerSpec, type LoadBalancerTarget, recordHealthCheck } from './targets.ts'
 

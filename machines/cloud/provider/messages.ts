@@ -4,7 +4,7 @@ import type { ApiServerAddress } from '#protocol/api'
 import { CLOUD_HOST, type CloudInstance, type CloudProvider, type CloudServiceProtocol } from '#protocol/cloud'
 import type { KubectlFinished } from '#protocol/kubectl'
 import type { Packet, PacketReply } from '#protocol/packet'
-import { defineActor } from '#runtime/contract'
+import { defineActor } from '#runtime/actor/contract'
 import type { LoadBalancerSpec } from './targets.ts'
 
 export interface InstanceCommand {

@@ -4,7 +4,7 @@ import type { LoadBalancerConfiguration, LoadBalancerHealthCheck } from '#protoc
 import { nodeNetworkActor } from '#protocol/cni'
 import type { core } from '#protocol/objects'
 import { addPacketHop, forwardPacket, OUTSIDE_CLIENT_HOST, type Packet, replyToPacket } from '#protocol/packet'
-import { deriveRandom, type Effects, getAddressHost } from '#runtime/contract'
+import { deriveRandom, type Effects, getAddressHost } from '#runtime/actor/contract'
 
 export interface LoadBalancerSpec {
   readonly service: core.Service

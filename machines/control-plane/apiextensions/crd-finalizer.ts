@@ -22,7 +22,7 @@ import {
 } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
-import { type CallLostEvent, call, createActionHelpers, initialContext } from '#runtime/contract'
+import { type CallLostEvent, call, createActionHelpers, initialContext } from '#runtime/actor/contract'
 
 interface Context extends ObjectReconcilerInput {
   /** The latest known version of the CRD; undefined if it needs no cleanup. */

@@ -18,7 +18,7 @@ import {
   getSharedReflectorAddress,
   type ReflectorInput,
 } from '#protocol/cache'
-import { type Address, getAddressHost, type SpawnEffect, spawn } from '#runtime/contract'
+import { type Address, getAddressHost, type SpawnEffect, spawn } from '#runtime/actor/contract'
 import { definitionDeletionMachine, needsCrdCleanup } from './crd-finalizer.ts'
 import { crdEstablishingController, definitionEstablishmentMachine } from './establishing.ts'
 import { definitionNamingControllerMachine } from './naming.ts'

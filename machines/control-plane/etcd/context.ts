@@ -13,8 +13,14 @@ import {
   type RaftProposal,
   type RaftSnapshot,
 } from '#protocol/raft'
-import { type Address, type CallId, defineActor, deriveRandom, type EventDeliveryMetadata } from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+import {
+  type Address,
+  type CallId,
+  defineActor,
+  deriveRandom,
+  type EventDeliveryMetadata,
+} from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import {
   applyInitialEtcdMember,
   applyRaftProposal,

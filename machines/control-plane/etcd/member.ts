@@ -4,7 +4,7 @@
  * `mvcc/` and `lease/`.
  */
 import { declareCauses } from '#protocol/causes'
-import { initialContext } from '#runtime/contract'
+import { initialContext } from '#runtime/actor/contract'
 import { createEtcdMemberContext, type EtcdMemberContext } from './context.ts'
 import { checkingBootstrapState, memberJoiningState, memberStartingState } from './states/bootstrap.ts'
 import { leaderTransferState } from './states/leader-transfer.ts'

@@ -15,8 +15,8 @@ import {
   respond,
   setTimer,
   writeDisk,
-} from '#runtime/contract'
-import { toSortableKey } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import { toSortableKey } from '#runtime/base/sorted-map'
 import {
   applyInitialEtcdMember,
   applyRaftProposal,

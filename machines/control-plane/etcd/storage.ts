@@ -5,7 +5,7 @@
  */
 
 import type { HardState } from '#protocol/raft'
-import { type Effect, syncDisk, writeDisk } from '#runtime/contract'
+import { type Effect, syncDisk, writeDisk } from '#runtime/actor/contract'
 import {
   type EtcdContextUpdate,
   type EtcdMemberContext,

@@ -10,8 +10,8 @@ import {
   pushToStream,
   type RequestDelivery,
   setTimer,
-} from '#runtime/contract'
-import { toSortableKey } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import { toSortableKey } from '#runtime/base/sorted-map'
 import type { EtcdContextUpdate, EtcdMemberContext } from './context.ts'
 import { fragmentWatchResponse } from './mvcc/fragments.ts'
 import type { MvccStore } from './mvcc/store.ts'

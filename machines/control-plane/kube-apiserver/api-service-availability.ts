@@ -21,8 +21,8 @@ import {
   type InformerCaches,
 } from '#protocol/cache'
 import type { ApiObject } from '#protocol/objects'
-import { type Address, getAddressHost, type SpawnEffect, spawn } from '#runtime/contract'
-import type { SortedMap } from '#runtime/sorted-map'
+import { type Address, getAddressHost, type SpawnEffect, spawn } from '#runtime/actor/contract'
+import type { SortedMap } from '#runtime/base/sorted-map'
 import { getResourceCache, type WatchCache } from './watch-cache/watch-cache.ts'
 
 const RESOURCES = [API_SERVICE_RESOURCE, 'services', 'endpoints']

@@ -5,8 +5,8 @@
  */
 
 import { getFeatures } from '#api/versions/features'
-import { initialContext } from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+import { initialContext } from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { DEFAULT_APISERVER_FLAGS } from './flags.ts'
 import { toServedApi } from './served-resources.ts'
 import { type ApiserverContext, type ApiserverInput, kubeApiserverSetup } from './setup.ts'

@@ -10,7 +10,7 @@ import { detectSimulationGaps, hasSimulationGapRules } from '#api/assumptions/de
 import { recordRemoval } from '#api/meta/removed-workloads'
 import { deepEqual } from '#base/collections/equality'
 import type { ApiObject, Pod } from '#protocol/objects'
-import type { RecordDiagnosticNoteEffect } from '#runtime/contract'
+import type { RecordDiagnosticNoteEffect } from '#runtime/actor/contract'
 import type { WatchCache, WatchCacheEvent } from './watch-cache/watch-cache.ts'
 
 /** Covers objects that were written while no watch was open, such as those of a restored dump. */

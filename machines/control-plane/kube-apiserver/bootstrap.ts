@@ -16,7 +16,7 @@ import {
   defineActor,
   getAddressHost,
   initialContext,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import { computeBootstrapWrites } from './bootstrap/writes.ts'
 import type { CacheRevisionReached, LocalApiServerAddress } from './messages.ts'
 import { isTxnSuccessful } from './storage/etcd-requests.ts'

@@ -25,7 +25,7 @@ import {
   type Recipient,
   type StreamEndedEvent,
   send,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import {
   createPodLogResponse,
   encodeWatchFrames,

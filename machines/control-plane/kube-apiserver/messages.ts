@@ -2,7 +2,7 @@
 
 import type { ApiBackendProtocol } from '#protocol/api'
 import type { EtcdAddress } from '#protocol/etcd'
-import type { ActorAddress, Exchange } from '#runtime/contract'
+import type { ActorAddress, Exchange } from '#runtime/actor/contract'
 import type { WatchCache } from './watch-cache/watch-cache.ts'
 
 /** A call that completes when the watch cache reaches `revision`. */

@@ -4,7 +4,7 @@ import { recordSimulatorAssumption, type SimulationGapOccurrence } from '#api/as
 import { isComponentConfigMap } from '#api/assumptions/detect'
 import type { ApiRequest } from '#protocol/api'
 import type { PersistentVolumeClaim } from '#protocol/objects'
-import type { RecordDiagnosticNoteEffect } from '#runtime/contract'
+import type { RecordDiagnosticNoteEffect } from '#runtime/actor/contract'
 import { NODES_GROUP } from './auth/authorization.ts'
 import { getResourceCache, type WatchCache } from './watch-cache/watch-cache.ts'
 

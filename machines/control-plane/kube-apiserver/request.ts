@@ -4,7 +4,7 @@
  */
 
 import { setup } from 'xstate'
-import { initialContext } from '#runtime/contract'
+import { initialContext } from '#runtime/actor/contract'
 import { writeRequestActions } from './request/actions.ts'
 import {
   CRD_PROPAGATION_DELAY_MS,

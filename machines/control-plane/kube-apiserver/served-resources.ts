@@ -13,7 +13,7 @@ import { getApiProfile } from '#api/versions/profile'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { ApiRequest } from '#protocol/api'
 import type { ApiObject, ResourceName } from '#protocol/objects'
-import type { SortedMap } from '#runtime/sorted-map'
+import type { SortedMap } from '#runtime/base/sorted-map'
 import { indexResourcesByPrefix, type ResourcesByEtcdPrefix } from './storage/etcd-keys.ts'
 import type { WatchCache } from './watch-cache/watch-cache.ts'
 

@@ -2,7 +2,7 @@
 import { shallowMerge } from '#base/collections/shallow-merge'
 import type { ApiRequest, ApiResponse, Status, StatusDetails } from '#protocol/api'
 import type { ResourceName } from '#protocol/objects'
-import { type Address, type CallId, respond } from '#runtime/contract'
+import { type Address, type CallId, respond } from '#runtime/actor/contract'
 
 /** Wraps a failure Status in an API response. */
 export const toErrorResponse = (status: Status): ApiResponse => ({ type: 'api.response', code: status.code, status })

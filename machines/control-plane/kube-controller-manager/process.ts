@@ -21,7 +21,7 @@ import {
   reflectorActor,
 } from '#protocol/cache'
 import type { ResourceName } from '#protocol/objects'
-import { type ActorSpec, type Address, describeActor } from '#runtime/contract'
+import { type ActorSpec, type Address, describeActor } from '#runtime/actor/contract'
 import { controllerAccountsActor, getAccountName } from './service-accounts.ts'
 
 const CONTROLLER_MANAGER_USER: UserInfo = {

@@ -3,7 +3,7 @@
 import { findResourceClaimProblem, hasResourceClaims, RESOURCE_CLAIMS } from '#api/scheduling/resource-claims'
 import type { CacheDelta, InformerCacheChanged } from '#protocol/cache'
 import { type Namespace, type Node, objectKey, type Pod, type Service } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import {
   forgetAssumedPod,
   removeCachedNode,

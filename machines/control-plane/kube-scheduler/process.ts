@@ -5,7 +5,7 @@ import type { ApiServerAddress, UserInfo } from '#protocol/api'
 import { type EventRecorderInput, eventRecorderActor, type ReflectorInput, reflectorActor } from '#protocol/cache'
 import { permitPluginActor } from '#protocol/extender'
 import type { ResourceName } from '#protocol/objects'
-import { type ActorSpec, type Address, describeActor, getAddressHost } from '#runtime/contract'
+import { type ActorSpec, type Address, describeActor, getAddressHost } from '#runtime/actor/contract'
 import { listWatchedResources, type SchedulerInput } from './scheduling-cycle.ts'
 import { schedulerActor } from './states/events.ts'
 

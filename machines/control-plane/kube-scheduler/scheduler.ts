@@ -7,7 +7,7 @@
  */
 import { getFeatures } from '#api/versions/features'
 import { declareCauses, type QueuedWork } from '#protocol/causes'
-import { initialContext } from '#runtime/contract'
+import { initialContext } from '#runtime/actor/contract'
 import { createSchedulerContext, type SchedulerContext, type SchedulerInput } from './scheduling-cycle.ts'
 import { schedulerPreemptingState } from './states/preempting.ts'
 import { schedulerSetup } from './states/setup.ts'

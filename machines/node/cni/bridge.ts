@@ -6,7 +6,7 @@
  */
 
 import { shallowMerge } from '#base/collections/shallow-merge'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import {
   type AllocatedIp,
   allocateContainerIps,

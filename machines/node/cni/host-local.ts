@@ -6,7 +6,7 @@
  */
 
 import { formatIpAddress, type IpAddress, parseIpAddress } from '#base/net/ip-address'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import {
   findRangeContainingIp,
   formatIpRangeSet,

@@ -3,8 +3,8 @@
 import { parseImageName } from '#api/meta/image-name'
 import type { Image } from '#protocol/cri'
 import type { ImageBehaviour } from '#protocol/workload'
-import { hashString } from '#runtime/contract'
-import type { SortedMap } from '#runtime/sorted-map'
+import { hashString } from '#runtime/actor/contract'
+import type { SortedMap } from '#runtime/base/sorted-map'
 import { resolveImageBehaviour } from '../workload/behaviour.ts'
 import { IMAGE_PULL_BYTES_PER_MS, IMAGE_PULL_OVERHEAD_MS } from './containerd/timings.ts'
 

@@ -5,8 +5,8 @@
  */
 import { parseIpv4 } from '#base/net/ipv4'
 import type { Connection, Endpoint } from '#protocol/network'
-import { deriveRandom } from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+import { deriveRandom } from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import type { NetfilterConfig } from './config.ts'
 import { type ConntrackTable, countConnections, getDestinationKey } from './conntrack.ts'
 import { formatEndpoint } from './endpoints.ts'

@@ -1,8 +1,8 @@
 /** The connection tracking table. A tracked connection keeps its translation and verdict when the rules change. */
 import type { Connection } from '#protocol/network'
 import type { Packet } from '#protocol/packet'
-import type { Address } from '#runtime/contract'
-import type { SortedMap } from '#runtime/sorted-map'
+import type { Address } from '#runtime/actor/contract'
+import type { SortedMap } from '#runtime/base/sorted-map'
 import { toServiceFrontendKey } from './rules.ts'
 
 interface ConntrackEntry {

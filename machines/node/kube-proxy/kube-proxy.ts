@@ -26,7 +26,7 @@ import {
   send,
   spawn,
   spawnProcess,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import {
   EMPTY_PROXY_CHANGE_TRACKER,
   markAllServicesChanged,

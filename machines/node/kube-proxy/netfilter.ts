@@ -18,8 +18,8 @@ import {
   type ProtocolEvent,
   respond,
   send,
-} from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { EMPTY_BALANCER_STATE } from './balancer.ts'
 import type { NetfilterConfig } from './config.ts'
 import { removeConnections } from './conntrack.ts'

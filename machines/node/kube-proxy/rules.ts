@@ -7,7 +7,7 @@
 import { formatIpNetwork, getNetworkBaseAddress, parseIpNetwork } from '#base/net/ip-address'
 import { findMissingTargetPort, type Protocol } from '#protocol/network'
 import type { EndpointSlice, Service } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { type CategorizedEndpoints, categorizeEndpoints, type ProxyNodeTopology } from './endpoints.ts'
 
 export interface ServicePortInfo extends CategorizedEndpoints {

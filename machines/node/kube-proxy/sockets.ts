@@ -1,8 +1,8 @@
 /** The processes attached to each IP address of a node. */
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import type { Packet, SocketBound } from '#protocol/packet'
-import type { Address, Effect } from '#runtime/contract'
-import type { SortedMap } from '#runtime/sorted-map'
+import type { Address, Effect } from '#runtime/actor/contract'
+import type { SortedMap } from '#runtime/base/sorted-map'
 
 type Socket = SocketBound & { readonly owner: Address }
 /** Sockets by IP address. */

@@ -2,7 +2,7 @@
 import { haveSameResources, isResizeCondition, withResourcesOf } from '#api/scheduling/pod-resize'
 import { type KubeletDependencies, podResizeActor, type ResizeDecided } from '#protocol/kubelet'
 import { type Node, objectKey, type Pod } from '#protocol/objects'
-import { type Effect, send, spawn } from '#runtime/contract'
+import { type Effect, send, spawn } from '#runtime/actor/contract'
 import {
   addResourceUsage,
   checkResizeCapacity,

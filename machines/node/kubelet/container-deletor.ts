@@ -14,7 +14,7 @@ import {
   createActionHelpers,
   initialContext,
   type ProtocolEvent,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 
 interface ContainerDeletorContext extends ContainerDeletorInput {
   readonly queue: readonly CriRequest[]

@@ -15,7 +15,7 @@ import {
   initialContext,
   type ProtocolEvent,
   send,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import { getContainerByName, getContainerFieldPath } from './pod/runtime-state.ts'
 import { getLifecycleHookError, runLifecycleHook } from './pod/start-container.ts'
 

@@ -29,8 +29,8 @@ import {
   type ProtocolEvent,
   periodic,
   send,
-} from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { addImageUsage, usesImage } from './eviction/images.ts'
 import {
   findMetThresholds,

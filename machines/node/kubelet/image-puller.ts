@@ -13,7 +13,7 @@ import {
   type ProtocolEvent,
   respond,
   send,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import { formatGrpcError, toCriError } from './pod/sync-pod.ts'
 
 interface ImagePullerContext extends ImagePullerInput {

@@ -33,8 +33,8 @@ import {
   type ProtocolEvent,
   periodic,
   setTimer,
-} from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { NODE_HEARTBEAT_TIMEOUT_MS } from './node/heartbeat.ts'
 import { recordNodeStatusEvent } from './node/node-events.ts'
 import {

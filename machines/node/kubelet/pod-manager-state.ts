@@ -2,8 +2,8 @@
 import type { PodRuntimeState } from '#protocol/kubelet'
 import type { NodePressureCondition } from '#protocol/node-pressure'
 import type { ApiObject, Pod } from '#protocol/objects'
-import type { Effect } from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+import type { Effect } from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { EMPTY_RESOURCE_USAGE, type PodResourceUsage } from './node/admission.ts'
 
 export interface TrackedPod {

@@ -9,7 +9,7 @@ import { RESIZE_IN_PROGRESS, RESIZE_PENDING } from '#api/scheduling/pod-resize'
 import { type Features, getFeatures, isEnabled } from '#api/versions/features'
 import { type PodResizeInput, type PodResizeProtocol, podWorkerActor, type ResizeDecided } from '#protocol/kubelet'
 import { type core, objectKey, type Pod, toObjectReference } from '#protocol/objects'
-import { createActionHelpers, type Effect, initialContext, type ProtocolEvent, send } from '#runtime/contract'
+import { createActionHelpers, type Effect, initialContext, type ProtocolEvent, send } from '#runtime/actor/contract'
 
 interface PodResizeContext extends PodResizeInput {
   readonly pending: core.PodCondition | undefined

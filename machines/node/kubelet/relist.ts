@@ -2,8 +2,8 @@
 
 import type { ContainerEvent } from '#protocol/cri'
 import { type PodRelisted, type PodRuntimeState, type PodWorkerProtocol, podWorkerActor } from '#protocol/kubelet'
-import { type ActorAddress, getAddressHost } from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+import { type ActorAddress, getAddressHost } from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { EMPTY_POD_RUNTIME_STATE, mergePodRuntimeState } from './pod/runtime-state.ts'
 
 export interface PendingPlegRelist {

@@ -27,7 +27,7 @@ import {
   periodic,
   send,
   setTimer,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import { nodeStatusActor } from './node-status.ts'
 import { getDelayToNextTickMs } from './ticks.ts'
 

@@ -4,7 +4,7 @@ import { hostActor } from '#protocol/host'
 import type { PodStopped } from '#protocol/kubelet'
 import type { ShutdownGracePeriods } from '#protocol/node-pressure'
 import type { Pod } from '#protocol/objects'
-import { createActionHelpers, defineActor, type Effect, initialContext, send } from '#runtime/contract'
+import { createActionHelpers, defineActor, type Effect, initialContext, send } from '#runtime/actor/contract'
 import { hasCriticalPriority, requestPodKill } from './node/kill-pod.ts'
 
 export interface ShutdownManagerInput extends ShutdownGracePeriods {

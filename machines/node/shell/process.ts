@@ -14,7 +14,7 @@ import {
 import type { NetworkRequest, RequestResult } from '#node/workload/network/types'
 import type { PackageScriptsFrame } from '#node/workload/start/package-scripts'
 import type { ProgramCommand, ProgramReference } from '#protocol/program'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { BrokenPipeError } from './errors.ts'
 import { CHARACTERS_PER_SHELL_INTERPRETER_STEP, checkShellLimit, consumeShellStepBudgetForText } from './limits.ts'
 import type { SignalForwarding, SignalName } from './signal-types.ts'

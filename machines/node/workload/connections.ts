@@ -2,7 +2,7 @@
 
 import { connectToShellPort } from '#node/shell/shell'
 import { isRunningUnsimulatedProgram } from '#node/shell/unknown'
-import { type Effect, getMonotonicTime, type HostClock } from '#runtime/contract'
+import { type Effect, getMonotonicTime, type HostClock } from '#runtime/actor/contract'
 import { listPortGaps, listResponseGaps, noteAssumedPort, recordContainerSimulationGap } from './assumptions.ts'
 import { getContainerHealth, getServedHttpStatus } from './behaviour.ts'
 import {

@@ -8,7 +8,7 @@
 
 import { declareWait } from '#protocol/causes'
 import type { ContainerInput } from '#protocol/workload'
-import { initialContext } from '#runtime/contract'
+import { initialContext } from '#runtime/actor/contract'
 import { createContainerContext } from './container-context.ts'
 import { containerSetup } from './container-setup.ts'
 import { FAULT_CAUSES } from './faults.ts'

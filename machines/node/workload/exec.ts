@@ -13,7 +13,14 @@ import {
 import { classifyUnsimulatedProgram } from '#node/shell/unknown'
 import type { CriErrorResponse, CriResponse } from '#protocol/cri'
 import type { ContainerExecRequest, ContainerTerminalInput } from '#protocol/workload'
-import { type ActionResult, deriveRandom, getMonotonicTime, type HostClock, respond, setTimer } from '#runtime/contract'
+import {
+  type ActionResult,
+  deriveRandom,
+  getMonotonicTime,
+  type HostClock,
+  respond,
+  setTimer,
+} from '#runtime/actor/contract'
 import { recordContainerSimulationGap } from './assumptions.ts'
 import { getContainerHealth } from './behaviour.ts'
 import {

@@ -3,7 +3,7 @@
 import { runShellUntil } from '#node/shell/shell'
 import { declareCauses } from '#protocol/causes'
 import type { ContainerFaultChanged, ContainerFaults } from '#protocol/workload'
-import { type ActionResult, cancelTimer, getMonotonicTime, type HostClock, setTimer } from '#runtime/contract'
+import { type ActionResult, cancelTimer, getMonotonicTime, type HostClock, setTimer } from '#runtime/actor/contract'
 import {
   applyShellResult,
   type ContainerContext,

@@ -1,5 +1,5 @@
 /** The bytes of a binary file. */
-import { SortedMap, toSortableKey } from '#runtime/sorted-map'
+import { SortedMap, toSortableKey } from '#runtime/base/sorted-map'
 
 /** The page size of PostgreSQL. */
 const BLOCK_BYTES = 8_192

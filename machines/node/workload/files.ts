@@ -2,7 +2,7 @@
  * A container's immutable file system: its writable layer with volumes mounted over it. Paths are absolute. A directory
  * is stored only if it was created explicitly; otherwise it is implied by the files in it.
  */
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import type { FileBlocks } from './file-blocks.ts'
 
 export interface FileEntry {

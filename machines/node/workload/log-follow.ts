@@ -1,6 +1,13 @@
 /** Streams a container's log to the logging agent. */
 import type { ImageBehaviour, LogAppended, LogLine, LogResponse } from '#protocol/workload'
-import { type CallId, type Effect, getMonotonicTime, type HostClock, pushToStream, setTimer } from '#runtime/contract'
+import {
+  type CallId,
+  type Effect,
+  getMonotonicTime,
+  type HostClock,
+  pushToStream,
+  setTimer,
+} from '#runtime/actor/contract'
 
 export interface FollowedContainer {
   readonly logStream?: CallId<LogAppended | LogResponse> | undefined

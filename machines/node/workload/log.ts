@@ -3,7 +3,7 @@
 import type { ShellState } from '#node/shell/shell'
 import { isRunningUnsimulatedProgram } from '#node/shell/unknown'
 import type { LogLine } from '#protocol/workload'
-import { getMonotonicTime, type HostClock } from '#runtime/contract'
+import { getMonotonicTime, type HostClock } from '#runtime/actor/contract'
 import { type FollowedContainer, pushLogLines } from './log-follow.ts'
 import type { ContainerProgram } from './program.ts'
 import { formatAccessLine, type LoggedRequest } from './web/access-log.ts'

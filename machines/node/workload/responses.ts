@@ -4,7 +4,7 @@ import type { CriErrorResponse, CriResponse, ProbeResponse } from '#protocol/cri
 import type { HttpResponse } from '#protocol/network'
 import type { FailureCause, Packet, PacketOutcome } from '#protocol/packet'
 import type { ContainerFaults, ContainerInput } from '#protocol/workload'
-import { type Address, type CallId, type Effect, setTimer } from '#runtime/contract'
+import { type Address, type CallId, type Effect, setTimer } from '#runtime/actor/contract'
 import type { ActiveFaults } from './node-process/types.ts'
 
 export interface PendingContainerCaller {

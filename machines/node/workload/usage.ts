@@ -4,8 +4,8 @@ import { parseQuantityValue } from '#api/meta/quantity'
 import type { ContainerConfig, VolumeSource } from '#protocol/cri'
 import type { ContainerUsage } from '#protocol/node-pressure'
 import type { ContainerInput, ImageBehaviour } from '#protocol/workload'
-import type { Effect } from '#runtime/contract'
-import type { SortedMap } from '#runtime/sorted-map'
+import type { Effect } from '#runtime/actor/contract'
+import type { SortedMap } from '#runtime/base/sorted-map'
 import type { ContainerFileSystem, FileEntry } from './files.ts'
 
 /** How long a program takes to allocate its memory. In recordings, it reaches a small limit within half a second. */

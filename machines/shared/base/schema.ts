@@ -1,1 +1,1 @@
-export * from '#runtime/options/schema'
+export * from '#runtime/base/options/schema'

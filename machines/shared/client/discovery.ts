@@ -4,7 +4,7 @@ import { getEstablishedCrdResources } from '#api/crd/served-resources'
 import type { CustomResourceOptions } from '#api/schema/custom-resource'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { ApiObject, ResourceName } from '#protocol/objects'
-import type { SortedMap } from '#runtime/sorted-map'
+import type { SortedMap } from '#runtime/base/sorted-map'
 
 export { CRD_RESOURCE } from '#api/crd/crd'
 

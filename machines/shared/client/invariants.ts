@@ -8,7 +8,7 @@ import type { InformerCache } from '#protocol/cache'
 import type { ActorTransitionToCheck } from '#protocol/invariants'
 import type { Lease } from '#protocol/objects'
 import { hasEntered } from '#protocol/states'
-import { formatVirtualTime } from '#runtime/contract'
+import { formatVirtualTime } from '#runtime/actor/contract'
 import type { leaderElectorMachine } from './leader-election/leader-elector.ts'
 
 /** The part of a reflector's context that the invariants read. */

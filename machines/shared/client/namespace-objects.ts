@@ -3,7 +3,7 @@
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { InformerCache } from '#protocol/cache'
 import type { ApiObject } from '#protocol/objects'
-import type { SortedMap } from '#runtime/sorted-map'
+import type { SortedMap } from '#runtime/base/sorted-map'
 
 /**
  * Returns the namespace's objects as a SortedMap, so that aggregates over them stay memoized. If the cache holds only

@@ -2,7 +2,7 @@
 import { parseIpAddress } from '#base/net/ip-address'
 import { type Cidr, cidrContains, getIndexedIp, parseCidr, parseIpv4 } from '#base/net/ipv4'
 import type { ApiObject, Service } from '#protocol/objects'
-import { deriveRandom } from '#runtime/contract'
+import { deriveRandom } from '#runtime/actor/contract'
 import type { LocatedManifest } from './problems.ts'
 
 /** Holds the fields as they were written, so that a change to them is still a change. */

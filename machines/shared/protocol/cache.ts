@@ -7,8 +7,8 @@ import {
   type Exchange,
   type PeriodicOptions,
   type Recipient,
-} from '#runtime/contract'
-import type { SortedMap } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import type { SortedMap } from '#runtime/base/sorted-map'
 import type { ApiClientAddress, ApiServerAddress, UserInfo } from './api.ts'
 import type { ApiObject, ObjectReference, ObjectTypeByResource, ResourceName } from './objects.ts'
 

@@ -1,6 +1,6 @@
 /** The cloud provider interface, and the messages of the simulated cloud API (k8s.io/cloud-provider). */
 
-import { defineActor, type Exchange, getAddressHost } from '#runtime/contract'
+import { defineActor, type Exchange, getAddressHost } from '#runtime/actor/contract'
 import type { core } from './objects.ts'
 import { type CloudDisks, STORAGE_ADDRESS, type StorageProtocol } from './storage.ts'
 

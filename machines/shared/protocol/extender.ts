@@ -3,7 +3,7 @@
  * An extender is an external HTTP service at the address `extender/workstation/<url>`, implemented by a gateway in live
  * mode or by a custom machine.
  */
-import { type Callee, defineActor, type Exchange, type Recipient } from '#runtime/contract'
+import { type Callee, defineActor, type Exchange, type Recipient } from '#runtime/actor/contract'
 import type { ApiServerAddress, UserInfo } from './api.ts'
 import type { Pod } from './objects.ts'
 

@@ -2,7 +2,7 @@
 
 import type { ExperimentName, ManifestProperty } from '#cluster/options/check-settings'
 import type { Explanation } from '#inspection/changes/types'
-import type { Recording } from '#runtime/record'
+import type { Recording } from '#runtime/actor-system/replay/record'
 import type { Coverage, RunResult, Verdict } from '#testing/engine/verdict'
 import type { ExperimentJob, HarmKind, Measurement, SuggestedPatch, TimeSeries } from './observation/types.ts'
 import type { FindingCause } from './rules/index.ts'

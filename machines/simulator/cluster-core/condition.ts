@@ -1,7 +1,7 @@
 /** Run-time checks of user-supplied functions, which may come from plain JavaScript. */
-import { formatException, isAssertionError } from '#runtime/assertion'
-import { withCheck } from '#runtime/inspect/current-check'
-import { UsageError } from '#runtime/options/usage-error'
+import { formatException, isAssertionError } from '#runtime/base/assertion'
+import { UsageError } from '#runtime/base/options/usage-error'
+import { withCheck } from '#runtime/handles/current-check'
 
 export const PASSES_ADVICE = 'If it is a block of assertions, wrap it in passes(…).'
 

@@ -1,5 +1,5 @@
 /** The error of a call that needs something which a fault can take away, such as a running node. */
-import { UsageError } from '#runtime/options/usage-error'
+import { UsageError } from '#runtime/base/options/usage-error'
 
 /** A call is well-formed, but the present state of the cluster does not allow it. The call has changed nothing. */
 export class PreconditionError extends UsageError {

@@ -17,10 +17,10 @@ import {
   type ContainerProtocol,
   containerActor,
 } from '#protocol/workload'
-import type { EventQueueItem } from '#runtime/actor-system'
+import { type ActorAddress, getAddressHost } from '#runtime/actor/contract'
+import type { EventQueueItem } from '#runtime/actor-system/actor-system'
 import { wakeSleepingTimers } from '#runtime/actor-system/scheduling'
-import { type ActorAddress, getAddressHost } from '#runtime/contract'
-import { UsageError } from '#runtime/options/usage-error'
+import { UsageError } from '#runtime/base/options/usage-error'
 import {
   describedField,
   type FaultContext,

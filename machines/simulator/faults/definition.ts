@@ -9,9 +9,9 @@ import type { CallFault } from '#node/workload/node-process/types'
 import type { ApiRequest, ApiVerb } from '#protocol/api'
 import type { ExternalRequest } from '#protocol/external-system'
 import type { Pod } from '#protocol/objects'
-import type { EventQueueItem, ExternalOperation } from '#runtime/actor-system'
-import type { Address, Effect } from '#runtime/contract'
-import { nameSchema } from '#runtime/options/faults'
+import type { Address, Effect } from '#runtime/actor/contract'
+import type { EventQueueItem, ExternalOperation } from '#runtime/actor-system/actor-system'
+import { nameSchema } from '#runtime/base/options/faults'
 
 /** `'script'` is the user. `'generated'` is a strategy, such as random search. */
 export type FaultOwner = 'script' | 'generated'

@@ -3,10 +3,10 @@
 import * as v from 'valibot'
 import { closedObject } from '#base/schema'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
-import { type Duration, formatElapsedTime, toMilliseconds } from '#runtime/options/duration'
-import { parseFaultFields, requireFaultKind } from '#runtime/options/faults'
-import { durationSchema } from '#runtime/options/parse'
-import { UsageError } from '#runtime/options/usage-error'
+import { type Duration, formatElapsedTime, toMilliseconds } from '#runtime/base/options/duration'
+import { parseFaultFields, requireFaultKind } from '#runtime/base/options/faults'
+import { durationSchema } from '#runtime/base/options/parse'
+import { UsageError } from '#runtime/base/options/usage-error'
 import {
   nameSchema,
   type RequestFilter,

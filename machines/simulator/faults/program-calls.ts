@@ -5,9 +5,9 @@ import { formatSystem } from '#node/workload/node-process/socket-table'
 import type { CallFault, CallFaultEvent, NodeProcessContext, Socket } from '#node/workload/node-process/types'
 import type { InClusterRequestInput } from '#protocol/in-cluster-request'
 import type { Packet, PacketReply, SocketPeer } from '#protocol/packet'
-import type { ActorSystem, EventQueueItem } from '#runtime/actor-system'
-import type { Address } from '#runtime/contract'
-import { deliverNow } from '#runtime/fault-operations'
+import type { Address } from '#runtime/actor/contract'
+import type { ActorSystem, EventQueueItem } from '#runtime/actor-system/actor-system'
+import { deliverNow } from '#runtime/actor-system/fault-operations'
 import type { FaultEffect } from './definition.ts'
 
 type Caller = Pick<SocketPeer, 'process' | 'socket'>

@@ -2,8 +2,8 @@
 
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
 import { naturalLogarithm } from '#control-plane/kube-scheduler/topology/natural-logarithm'
-import { deriveRandom } from '#runtime/contract'
-import { UsageError } from '#runtime/options/usage-error'
+import { deriveRandom } from '#runtime/actor/contract'
+import { UsageError } from '#runtime/base/options/usage-error'
 import { FAULT_KINDS, type Fault, type FaultKind, getFaultDefinition, parseFaultKind } from './kinds.ts'
 import { createRandomChoices } from './random-choices.ts'
 

@@ -1,6 +1,6 @@
 /** Inputs and assertions that the cases of several commands share. */
 import { expect } from 'vitest'
-import type { TraceChunk } from '#inspection/trace'
+import type { TraceChunk } from '#inspection/trace/trace'
 import { listTracedObjects, readPageTrace } from '#test/support/report-page'
 import type { Assertion, Case } from './case.ts'
 import type { Invocation } from './workspace.ts'

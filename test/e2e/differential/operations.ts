@@ -11,7 +11,7 @@ import type {
   TxnOperation,
   TxnRequest,
 } from '#protocol/etcd'
-import { deriveRandom } from '#runtime/contract'
+import { deriveRandom } from '#runtime/actor/contract'
 
 const KEYS = ['a', 'aa', 'ab', 'b', 'ba', 'd/1', 'd/2', 'd/3']
 const RANGE_ENDS = ['', '', '', 'b', 'c', 'd0', '\0', 'a']

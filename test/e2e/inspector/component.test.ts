@@ -7,9 +7,9 @@ import { demoCommand } from '#cli/commands/demo'
 import { createSampleManifest } from '#cli/inspector/sample-manifest'
 import { writeReport } from '#cli/library/node'
 import { createCluster } from '#cluster/create'
-import { summarizeHosts } from '#inspection/hosts'
-import { recordTrace } from '#inspection/recorder'
-import type { RecordedTrace } from '#inspection/trace'
+import { recordTrace } from '#inspection/recording/recorder'
+import { summarizeHosts } from '#inspection/summaries/hosts'
+import type { RecordedTrace } from '#inspection/trace/trace'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
 import {
   click,

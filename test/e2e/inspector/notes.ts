@@ -1,4 +1,4 @@
-import type { Recording } from '#runtime/record'
+import type { Recording } from '#runtime/actor-system/replay/record'
 
 export const listNotes = ({ operations }: Recording): string[] =>
   operations.flatMap(({ operation }) => (operation.op === 'note' ? operation.text : []))

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { KubeConfig } from '@kubernetes/client-node'
 import { expect, test } from 'vitest'
-import { formatTraceRecord } from '#runtime/inspect/log'
+import { formatTraceRecord } from '#runtime/actor-system/inspect/log'
 import { KubectlSession } from '#test/support/kubectl/session'
 import { runFleetController } from '../../../docs/examples/external-controller/controller.ts'
 

@@ -13,7 +13,7 @@ import { readKubeconfig } from '#cli/serve/kubeconfig'
 import { createCluster } from '#cluster/create'
 import { issueCertificate } from '#control-plane/kube-controller-manager/controllers/certificates/authority'
 import type { Secret } from '#protocol/objects'
-import { replayRecording } from '#runtime/record'
+import { replayRecording } from '#runtime/actor-system/replay/record'
 import { getRecordedSigningRequest } from '#test/support/certificates/recording'
 import { KubectlSession } from '#test/support/kubectl/session'
 

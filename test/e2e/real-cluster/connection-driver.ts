@@ -1,9 +1,9 @@
 /** Uses a `RealConnection` directly, without the checks that a `Cluster` makes first. */
 import { connectToRealCluster } from '#cli/real-cluster/connect'
 import type { ConnectionLimits } from '#cli/real-cluster/protocol'
-import type { AdminRequest } from '#cluster/command-effects'
-import type { DiscoveredResource, TimedRealEvent } from '#cluster/real/connection'
-import { splitWords } from '#cluster/split-words'
+import type { AdminRequest } from '#cluster/commands/command-effects'
+import { splitWords } from '#cluster/commands/split-words'
+import type { DiscoveredResource, TimedRealEvent } from '#cluster/real-connection/connection'
 import type { KubectlCommandLine } from '#protocol/kubectl'
 
 /** A busy machine can delay any answer, so a silence counts as an outage only in the tests that ask for that. */

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest'
 import { cloudProviders } from '#cloud/provider/providers'
 import type { Cluster } from '#cluster/cluster'
+import { runFaultCommand } from '#cluster/control/fault-commands'
 import { createCluster } from '#cluster/create'
-import { runFaultCommand } from '#cluster/fault-commands'
 import { getObjectCondition } from '#cluster-core/queries/views'
-import { summarizeHosts } from '#inspection/hosts'
-import { recordTrace } from '#inspection/recorder'
-import { replayRecording } from '#runtime/record'
+import { recordTrace } from '#inspection/recording/recorder'
+import { summarizeHosts } from '#inspection/summaries/hosts'
+import { replayRecording } from '#runtime/actor-system/replay/record'
 
 const POD =
   '{ apiVersion: v1, kind: Pod, metadata: { name: p }, spec: { nodeName: node-1, containers: [{ name: c, image: nginx }] } }'

@@ -26,7 +26,7 @@ test('a browser produces the same log as Node, and refuses programs', async (con
   const entry = {
     'kube-orrery': 'machines/index.ts',
     scenario: 'test/integration/determinism/shop-scenario.ts',
-    log: 'runtime/inspect/log.ts',
+    log: 'runtime/actor-system/inspect/log.ts',
   }
   await build({
     root,

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { createCluster } from '#machines/index'
-import { formatTraceRecord } from '#runtime/inspect/log'
+import { formatTraceRecord } from '#runtime/actor-system/inspect/log'
 import { runShopScenario, type ShopScenarioOptions } from './shop-scenario.ts'
 
 const SHOP = fileURLToPath(new URL('../../../docs/examples/shop', import.meta.url))

@@ -4,9 +4,9 @@ import { createFakeNode } from '#addons/kwok/fake-node'
 import { leaderElectorMachine } from '#client/leader-election/leader-elector'
 import { createCluster } from '#cluster/create'
 import { applyInitialEtcdMember, EMPTY_ETCD_REPLICATED_STATE } from '#control-plane/etcd/apply'
-import { withEventDeliveryMetadata } from '#runtime/actor-system/with-delivery'
-import { currentEventDeliveryMetadata } from '#runtime/contract'
-import { startInterpretedMachine, stepInterpretedMachine } from '#runtime/interpreter'
+import { currentEventDeliveryMetadata } from '#runtime/actor/contract'
+import { withEventDeliveryMetadata } from '#runtime/actor/with-delivery'
+import { startInterpretedMachine, stepInterpretedMachine } from '#runtime/engines/interpreter'
 
 test('a standalone leader elector does not read the clock of a cluster', () => {
   const createLease = () => {

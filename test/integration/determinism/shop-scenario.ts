@@ -3,7 +3,7 @@
  * compiled. The library is passed in so that this file runs unchanged in a browser.
  */
 import type { Cluster, ClusterOptions, createCluster } from '#machines/index'
-import type { TraceRecord } from '#runtime/trace'
+import type { TraceRecord } from '#runtime/actor-system/trace'
 
 export interface SimulatorLibrary {
   readonly createCluster: typeof createCluster

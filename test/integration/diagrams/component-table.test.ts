@@ -3,7 +3,7 @@ import { beforeAll, expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
 import { builtInMachines } from '#machines/catalogue'
 import { COMPONENTS, type Component, findComponentOfActor, isPlumbing } from '#machines/components'
-import type { ActorSystem } from '#runtime/actor-system'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { BUILT_IN_SAMPLE_RUNS } from '#testing/graph/runs/index'
 
 /** The addresses at which each machine ran, by component, and then by machine and process. */

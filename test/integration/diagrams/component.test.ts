@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { getComponentMachine } from '#cluster/draw-component'
+import { getComponentMachine } from '#cluster/statecharts/draw-component'
 import { COMPONENTS, findComponent } from '#machines/components'
 import { drawComponent } from '#machines/diagrams'
 import { layoutComponentFlow, renderComponentSvg } from '#runtime/diagrams/component'

@@ -1,8 +1,8 @@
 /** Every filter of a run applies to every view of it. */
 import { expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
-import { createArchitectureView } from '#inspection/architecture'
-import { listNotes } from '#inspection/notes'
+import { listNotes } from '#inspection/changes/notes'
+import { createArchitectureView } from '#inspection/pictures/architecture'
 import {
   createStatechartRunOverlay,
   drawArchitecture,

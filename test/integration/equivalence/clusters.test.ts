@@ -5,7 +5,7 @@ import type { AnyStateMachine } from 'xstate'
 import { decodeReplayToken, encodeReplayToken } from '#cli/runs/token'
 import { createCluster } from '#cluster/create'
 import type { ResolvedClusterOptions } from '#cluster-core/options/options'
-import { formatTraceRecord } from '#runtime/inspect/log'
+import { formatTraceRecord } from '#runtime/actor-system/inspect/log'
 
 const WEB = `
 apiVersion: apps/v1

@@ -2,8 +2,8 @@
 import { beforeEach, describe, expect, test } from 'vitest'
 import type { EventObject } from 'xstate'
 import type { EtcdResponse } from '#protocol/etcd'
-import type { ActorSystem } from '#runtime/actor-system'
-import { getAddressHost } from '#runtime/contract'
+import { getAddressHost } from '#runtime/actor/contract'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { createEtcdCluster, getEtcdMemberContext } from '#test/support/etcd/etcd-cluster'
 
 const MEMBERS = ['etcd/m-1', 'etcd/m-2', 'etcd/m-3']

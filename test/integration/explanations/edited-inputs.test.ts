@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { formatExplanation } from '#inspection/explanations/format'
-import type { Duration } from '#runtime/options/duration'
+import type { Duration } from '#runtime/base/options/duration'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario, scenario } from '#testing/scenario/scenario'
 import { forkCluster } from './ask.ts'

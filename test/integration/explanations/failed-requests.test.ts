@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import type { TrafficOptions } from '#cluster/traffic'
+import type { TrafficOptions } from '#cluster/traffic/traffic'
 import { formatExplanation } from '#inspection/explanations/format'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'

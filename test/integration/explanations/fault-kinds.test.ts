@@ -8,7 +8,7 @@ import { describeFault, FAULT_KINDS, type Fault, getFaultDefinition } from '#fau
 import { listChanges } from '#inspection/changes/changes'
 import { explainObject } from '#inspection/explanations/explain'
 import { formatExplanation } from '#inspection/explanations/format'
-import { recordTrace } from '#inspection/recorder'
+import { recordTrace } from '#inspection/recording/recorder'
 import { defineController } from '#machines/index'
 import { loadSource } from '#test/support/program-instance'
 import { web } from './questions.ts'

@@ -6,10 +6,10 @@ import { describeFault, type Fault } from '#faults/kinds'
 import { listChanges } from '#inspection/changes/changes'
 import { explainObject } from '#inspection/explanations/explain'
 import { formatExplanation } from '#inspection/explanations/format'
-import { TraceRecorder } from '#inspection/recorder'
-import { ClusterTrace } from '#inspection/trace'
+import { TraceRecorder } from '#inspection/recording/recorder'
+import { ClusterTrace } from '#inspection/trace/trace'
 import type { Pod } from '#protocol/objects'
-import { deriveRandom } from '#runtime/contract'
+import { deriveRandom } from '#runtime/actor/contract'
 import { web } from './questions.ts'
 
 /** Something that faults can bring about. The workload runs on node-1, and node-3 has no part in it. */

@@ -9,13 +9,13 @@ import { enableHelm } from '#cli/helm/program'
 import type { HelmClient } from '#cluster/helm/client'
 import { getHelmProgram } from '#cluster/helm/program'
 import { decodeRelease, type Release, ReleaseStorage, transition } from '#cluster/helm/storage'
-import { listFileCredentials } from '#inspection/credential-values'
+import { listFileCredentials } from '#inspection/redaction/credential-values'
 
 vi.mock('node:zlib', async (importOriginal) => {
   const zlib = await importOriginal<typeof import('node:zlib')>()
   return { ...zlib, gzipSync: vi.fn(zlib.gzipSync) }
 })
-vi.mock('#inspection/credential-values', { spy: true })
+vi.mock('#inspection/redaction/credential-values', { spy: true })
 
 test('a change of status compresses neither the chart nor the manifest again', () => {
   enableHelm()

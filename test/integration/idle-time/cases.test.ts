@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { nodeLifecycleControllerMachine } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/node-lifecycle'
 import { MAX_NODE_LEASE_INTERVAL_MS } from '#protocol/heartbeats'
-import { periodic } from '#runtime/contract'
+import { periodic } from '#runtime/actor/contract'
 import { IS_SOAK, sampleRows } from '#test/support/soak'
 import { assertSkippingAgrees, compareWithPlainRuns } from './compare.ts'
 import { generateCase, type IdleCase } from './generate.ts'

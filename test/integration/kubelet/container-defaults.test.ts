@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import { describeBlockers } from '#cluster/readiness'
+import { describeBlockers } from '#cluster/waits/readiness'
 import { buildPod, createSingleNodeCluster, getPodStatus } from './helpers.ts'
 
 const pod = (container: string, spec = '', behaviour = '', name = 'a') => `

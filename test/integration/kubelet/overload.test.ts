@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { checkManifests } from '#check/check-manifests'
 import { loadProgram } from '#cli/library/node'
-import { asMeasurement, type Traffic } from '#cluster/traffic'
+import { asMeasurement, type Traffic } from '#cluster/traffic/traffic'
 import { type Cluster, createCluster } from '#machines/index'
-import { replayRecording } from '#runtime/record'
+import { replayRecording } from '#runtime/actor-system/replay/record'
 import { executeScenario, scenario } from '#testing/scenario/scenario'
 
 const images = [

@@ -1,8 +1,8 @@
 import assert from 'node:assert'
 import { expect, expectTypeOf, test } from 'vitest'
 import { generateRandomFaults } from '#faults/random'
-import { recordTrace } from '#inspection/recorder'
-import { selectSequence } from '#inspection/sequence'
+import { selectSequence } from '#inspection/pictures/sequence'
+import { recordTrace } from '#inspection/recording/recorder'
 import {
   type Cluster,
   type ControllerOptions,
@@ -14,7 +14,7 @@ import {
   type Fault,
   scenario,
 } from '#machines/index'
-import { replayRecording } from '#runtime/record'
+import { replayRecording } from '#runtime/actor-system/replay/record'
 import { runScenario } from '#testing/scenario/scenario'
 import { diffClusterStates, normalizeClusterState } from '#testing/search/normalized-state'
 import { exploreFaults } from '#testing/search/systematic/explore-faults'

@@ -1,9 +1,9 @@
 /** The commands that follow or attach, and the namespace that outlives a command. */
 
 import { expect, test } from 'vitest'
+import { LiveSession } from '#cluster/control/live-session'
 import { createCluster } from '#cluster/create'
-import { LiveSession } from '#cluster/live-session'
-import { replayRecording } from '#runtime/record'
+import { replayRecording } from '#runtime/actor-system/replay/record'
 
 const base = createCluster({ nodes: 1 })
 

@@ -1,8 +1,8 @@
 /** Runs kubectl in the containers of pods. */
 import { beforeAll, expect, test } from 'vitest'
 import { listChanges } from '#inspection/changes/changes'
-import { recordTrace } from '#inspection/recorder'
-import { ClusterTimeline } from '#inspection/timeline'
+import { recordTrace } from '#inspection/recording/recorder'
+import { ClusterTimeline } from '#inspection/recording/timeline'
 import { type Cluster, createCluster } from '#machines/index'
 import { pod, web } from '#test/support/fixtures/manifest-check'
 

@@ -6,7 +6,7 @@ import { parseJsonInput, parseYamlInput } from '#base/encoding/syntax-errors'
 import { listBases } from '#cli/input/kustomize-audit'
 import { createCluster } from '#cli/library/index'
 import { filterText, resetFilter } from '#cli/output/filter'
-import { LiveSession } from '#cluster/live-session'
+import { LiveSession } from '#cluster/control/live-session'
 import { createTempDirectory } from '#test/support/cli'
 
 const VALUE = 'Walrus-4417'

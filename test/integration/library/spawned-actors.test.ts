@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
+import { runKubectl } from '#cluster/commands/run-kubectl'
 import { createCluster } from '#cluster/create'
-import { runKubectl } from '#cluster/run-kubectl'
 import { runTaskSync } from '#testing/engine/task'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'

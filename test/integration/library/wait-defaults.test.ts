@@ -1,6 +1,6 @@
 /** The `within` and `stableFor` of a test are the defaults of its scenario's `waitForReady`. */
 import { expect, test } from 'vitest'
-import type { WaitOptions } from '#cluster/waiting'
+import type { WaitOptions } from '#cluster/waits/waiting'
 import { scenario } from '#machines/index'
 import { runScenario } from '#machines/testing'
 

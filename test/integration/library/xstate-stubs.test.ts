@@ -14,11 +14,11 @@ import {
   setup,
   spawnChild,
 } from 'xstate'
-import { createStatechartRunOverlay } from '#inspection/draw'
-import { recordTrace } from '#inspection/recorder'
+import { createStatechartRunOverlay } from '#inspection/pictures/draw'
+import { recordTrace } from '#inspection/recording/recorder'
 import { type ActorStub, createCluster } from '#machines/index'
 import { runScenario } from '#machines/testing'
-import { replayRecording } from '#runtime/record'
+import { replayRecording } from '#runtime/actor-system/replay/record'
 
 const base = createCluster({ nodes: 1 })
 const never = (): never => expect.fail('the real function was called')

@@ -24,7 +24,7 @@ import {
 } from 'xstate'
 import * as secondCopy from 'xstate-oldest'
 import { createCluster } from '#machines/index'
-import { replayRecording } from '#runtime/record'
+import { replayRecording } from '#runtime/actor-system/replay/record'
 
 const base = createCluster({ nodes: 1 })
 type Config = Parameters<typeof createMachine>[0]

@@ -6,7 +6,7 @@ import { Monitor } from '#check/observation/monitor'
 import { getExitCode } from '#cli/runs/verdict'
 import { defineController } from '#machines/index'
 import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
-import { MachineCrashedError } from '#runtime/actor-system'
+import { MachineCrashedError } from '#runtime/actor-system/actor-system'
 import { object, service, web } from '#test/support/fixtures/manifest-check'
 import { IS_SOAK } from '#test/support/soak'
 

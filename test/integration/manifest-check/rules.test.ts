@@ -4,8 +4,8 @@ import { type DeployedApplication, deployApplication } from '#check/deployed-app
 import { planExperiments, runExperiment } from '#check/experiments/index'
 import { resolveObservation } from '#check/resolve'
 import { FINDINGS_PAGE, RULES } from '#check/rules/index'
+import { readApplication } from '#cluster/install/read-manifests'
 import { resolveCheckSettings } from '#cluster/options/check-settings'
-import { readApplication } from '#cluster/read-manifests'
 import { createCluster, defineExperiment, type Manifest } from '#machines/index'
 import {
   type CheckManifestsOptions,
@@ -13,7 +13,7 @@ import {
   type ExperimentName,
   type ManifestCheckReport,
 } from '#machines/testing'
-import { deriveRandom } from '#runtime/contract'
+import { deriveRandom } from '#runtime/actor/contract'
 import { autoscaler, budget, script, service, slow, statefulSet, web } from '#test/support/fixtures/manifest-check'
 import { IS_SOAK } from '#test/support/soak'
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import type { Traffic } from '#cluster/traffic'
+import type { Traffic } from '#cluster/traffic/traffic'
 import { runModel } from '#machines/testing'
 
 const booted = createCluster({ nodes: 1 })

@@ -10,7 +10,7 @@ import {
   type ModelVerdict,
   runModel,
 } from '#machines/testing'
-import { createActionHelpers } from '#runtime/contract'
+import { createActionHelpers } from '#runtime/actor/contract'
 import { IS_SOAK } from '#test/support/soak'
 
 test.each([

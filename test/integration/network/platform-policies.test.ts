@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import type { RequestOptions } from '#cluster/traffic'
+import type { RequestOptions } from '#cluster/traffic/traffic'
 import type { NetworkPolicyObject } from '#protocol/cni'
 import type { networking } from '#protocol/objects'
 import { appPod, block, egressPolicy, ingressPolicy, namespaces, pods } from '#test/support/network-policies'

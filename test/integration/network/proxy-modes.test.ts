@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import type { TrafficOptions } from '#cluster/traffic'
+import type { TrafficOptions } from '#cluster/traffic/traffic'
 import { applyInShop, deployShop, findShopPod, IN_SHOP } from './shop.ts'
 
 function countByServer(cluster: Cluster, options: TrafficOptions = {}, url = 'http://api') {

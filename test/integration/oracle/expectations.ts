@@ -4,7 +4,7 @@ import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { Fault } from '#faults/kinds'
 import { drawFirstOffsetMs, generateRandomFaults } from '#faults/random'
-import { deriveRandom } from '#runtime/contract'
+import { deriveRandom } from '#runtime/actor/contract'
 import type { OracleCase } from './case.ts'
 import { type Expectation, judgeRun, judgeTest, type OracleRun, type Outcome } from './oracle.ts'
 

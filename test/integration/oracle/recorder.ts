@@ -3,8 +3,8 @@
  * neither the cluster's queries nor its waits.
  */
 import type { Cluster } from '#cluster/cluster'
-import { KubectlError } from '#cluster/kubectl-result'
-import type { Traffic } from '#cluster/traffic'
+import { KubectlError } from '#cluster/commands/kubectl-result'
+import type { Traffic } from '#cluster/traffic/traffic'
 import type { MvccKeyChange, MvccStore } from '#control-plane/etcd/mvcc/store'
 import type { Fault } from '#faults/kinds'
 import { type FaultState, listScheduledFaults } from '#faults/schedule'

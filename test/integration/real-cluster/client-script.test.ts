@@ -10,7 +10,7 @@ import { afterAll, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { formatHttpRequest } from '#cluster/real/client/http'
 import { toRequestResult } from '#cluster/real/client/result'
 import { createClientScript, createStopScript, parseClientLine } from '#cluster/real/client/script'
-import { parseTrafficOptions, type TrafficOptions } from '#cluster/traffic'
+import { parseTrafficOptions, type TrafficOptions } from '#cluster/traffic/traffic'
 import { BUSYBOX, installApplets } from '#test/support/busybox'
 import { skipOnWindows, skipUnlessInstalled } from '#test/support/prerequisites'
 

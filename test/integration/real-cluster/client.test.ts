@@ -2,7 +2,7 @@
 import { beforeEach, expect, test, vi } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createRealCluster } from '#cluster/real/real-cluster'
-import type { TrafficOptions } from '#cluster/traffic'
+import type { TrafficOptions } from '#cluster/traffic/traffic'
 import type { core } from '#protocol/objects'
 import { ScriptedConnection } from '#test/support/scripted-connection'
 import type { ScenarioContext } from '#testing/scenario/context'

@@ -1,9 +1,9 @@
 /** This example is too long to repeat under faults and mutations, as the others are. */
 import { expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
-import { drawTimeline } from '#inspection/draw'
-import { TraceRecorder } from '#inspection/recorder'
-import { ClusterTrace } from '#inspection/trace'
+import { drawTimeline } from '#inspection/pictures/draw'
+import { TraceRecorder } from '#inspection/recording/recorder'
+import { ClusterTrace } from '#inspection/trace/trace'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario } from '#testing/scenario/scenario'
 import { daylightSavingScenario } from '../../../docs/examples/scenarios/daylight-saving.ts'

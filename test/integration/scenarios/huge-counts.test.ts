@@ -6,7 +6,7 @@
 import { beforeAll, describe, expect, test } from 'vitest'
 import { type Cluster, createCluster } from '#machines/index'
 import type { ApiObject } from '#protocol/objects'
-import { UsageError } from '#runtime/options/usage-error'
+import { UsageError } from '#runtime/base/options/usage-error'
 
 const MAX = 2 ** 31 - 1
 const labels = { app: 'a' }

@@ -3,7 +3,7 @@ import { observeSymptoms } from '#check/observation/symptoms'
 import { formatSchedulingExplanation } from '#cli/output/scheduling-explanation'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import { listWorkloads } from '#cluster/readiness'
+import { listWorkloads } from '#cluster/waits/readiness'
 import { getPodStatus, listEvents } from '../kubelet/helpers.ts'
 import { deploy, getCondition, podYaml } from './pod-helpers.ts'
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { omitPostFilterMessage } from '#api/scheduling/fit-error'
 import { observeSymptoms } from '#check/observation/symptoms'
 import { createCluster } from '#cluster/create'
-import { listWorkloads } from '#cluster/readiness'
+import { listWorkloads } from '#cluster/waits/readiness'
 import { formatExplanation } from '#inspection/explanations/format'
 
 const TAINTED_NODE =

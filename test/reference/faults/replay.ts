@@ -1,8 +1,8 @@
 /** Runs a recorded experiment on the simulator. */
 import { isPodReady } from '#client/controller/pod-utils'
 import type { Cluster } from '#cluster/cluster'
+import { KubectlError } from '#cluster/commands/kubectl-result'
 import { createCluster } from '#cluster/create'
-import { KubectlError } from '#cluster/kubectl-result'
 import type { Fault } from '#faults/kinds'
 import type { CommandResult, Experiment, FaultStep, Observations } from './recording.ts'
 import { formatPlacement, Timeline } from './timeline.ts'

@@ -1,7 +1,7 @@
 /** Replays the recorded kubectl commands that need a kubelet, with the real kubectl against a paused cluster. */
 
 import { join } from 'node:path'
-import { parseSimulationPace } from '#runtime/drivers/pacing'
+import { parseSimulationPace } from '#runtime/actor-system/drivers/pacing'
 import { matchesRecordedOutput } from '#test/e2e/kubectl/output-matcher'
 import { hasKubectl, KubectlSession } from '#test/support/kubectl/session'
 import { type RecordingFamily, type ReplayOutcome, summarizeOutcomes } from '../family.ts'

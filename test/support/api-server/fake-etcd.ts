@@ -11,7 +11,7 @@ import type {
   TxnOperationReply,
   TxnRequest,
 } from '#protocol/etcd'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 export class FakeEtcd {
   revision = 1

@@ -1,6 +1,6 @@
 /** The fault scenarios of a controller convergence test. */
 import type { Fault } from '#faults/kinds'
-import { type Address, deriveRandom } from '#runtime/contract'
+import { type Address, deriveRandom } from '#runtime/actor/contract'
 import {
   listReflectorAddresses,
   CONTROLLER_MANAGER_ADDRESS as MANAGER,

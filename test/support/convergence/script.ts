@@ -5,9 +5,9 @@ import { buildCreateRequest, buildPatchRequest, keyToObjectRequestTarget } from 
 import type { Cluster } from '#cluster/cluster'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import { type ApiObject, objectKey } from '#protocol/objects'
-import type { EventQueueItem } from '#runtime/actor-system'
-import type { Address } from '#runtime/contract'
-import { UsageError } from '#runtime/options/usage-error'
+import type { Address } from '#runtime/actor/contract'
+import type { EventQueueItem } from '#runtime/actor-system/actor-system'
+import { UsageError } from '#runtime/base/options/usage-error'
 import { normalizeClusterState } from '#testing/search/normalized-state'
 import {
   bootTestCluster,

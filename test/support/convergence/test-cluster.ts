@@ -27,8 +27,8 @@ import { buildControllerManagerInput } from '#control-plane/kube-controller-mana
 import { reflectorActor } from '#protocol/cache'
 import { CLOUD_DISKS_ADDRESS } from '#protocol/cloud'
 import { type HostInput, type HostUnitInput, hostActor } from '#protocol/host'
-import { ActorSystem } from '#runtime/actor-system'
-import { type ActorSpec, type Address, describeActor } from '#runtime/contract'
+import { type ActorSpec, type Address, describeActor } from '#runtime/actor/contract'
+import { ActorSystem } from '#runtime/actor-system/actor-system'
 import type { ConvergenceTest } from './types.ts'
 
 export const CONTROLLER_MANAGER_ADDRESS = kubeControllerManagerActor.at('manager')

@@ -2,10 +2,10 @@
 
 import type { EtcdMemberContext, EtcdMemberInput } from '#control-plane/etcd/context'
 import { etcdMachine } from '#control-plane/etcd/member'
-import { ActorSystem, type ActorSystemOptions } from '#runtime/actor-system'
-import { type Address, getAddressHost } from '#runtime/contract'
-import { createCompiledLogic, type MachineLogic } from '#runtime/logic'
-import { DEFAULT_LATENCIES } from '#runtime/network'
+import { type Address, getAddressHost } from '#runtime/actor/contract'
+import { ActorSystem, type ActorSystemOptions } from '#runtime/actor-system/actor-system'
+import { DEFAULT_LATENCIES } from '#runtime/actor-system/network'
+import { createCompiledLogic, type MachineLogic } from '#runtime/engines/logic'
 import { createEtcdMachineWithBug, type InjectableEtcdBug } from '#test/support/etcd/injectable-bugs'
 
 export interface EtcdClusterOptions {

@@ -3,8 +3,8 @@
  * and clock skew.
  */
 
-import type { ExternalOperation } from '#runtime/actor-system'
-import { type Address, deriveRandom, getAddressHost } from '#runtime/contract'
+import { type Address, deriveRandom, getAddressHost } from '#runtime/actor/contract'
+import type { ExternalOperation } from '#runtime/actor-system/actor-system'
 import {
   BUG_ACK_BEFORE_SYNC,
   BUG_COMPACTED_DELETION,

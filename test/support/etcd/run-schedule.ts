@@ -2,7 +2,7 @@
 
 import { EtcdHistoryRecorder } from '#control-plane/etcd/history/recorder'
 import { findRaftViolations } from '#control-plane/etcd/invariants'
-import type { ActorSystem, ExternalOperation } from '#runtime/actor-system'
+import type { ActorSystem, ExternalOperation } from '#runtime/actor-system/actor-system'
 import { checkEtcdHistory, type EtcdHistoryResult } from '../../../machines/simulator/testing/etcd/consistency.ts'
 import {
   createEtcdCluster,

@@ -9,7 +9,7 @@ import { type ClusterServer, serveCluster } from '#cli/serve/serve-cluster'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { ClusterOptions } from '#cluster-core/options/options'
-import { parseSimulationPace } from '#runtime/drivers/pacing'
+import { parseSimulationPace } from '#runtime/actor-system/drivers/pacing'
 import { startEtcd } from '../real-etcd.ts'
 
 export interface KubectlResult {

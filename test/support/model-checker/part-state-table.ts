@@ -3,8 +3,8 @@
  * each step is computed once and cached.
  */
 import type { EventObject } from 'xstate'
-import type { ActorSystem } from '#runtime/actor-system'
-import type { Address } from '#runtime/contract'
+import type { Address } from '#runtime/actor/contract'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import type { ExplorationBudgetTable } from './budgets.ts'
 import {
   applyModelAction,

@@ -1,6 +1,6 @@
 /** A waiting actor is in a box, and its moves follow drawn arrows. What is lit is read from the SVG. */
-import { listVisitedStates } from '#inspection/component-state'
-import type { RecordedTrace } from '#inspection/trace'
+import { listVisitedStates } from '#inspection/summaries/component-state'
+import type { RecordedTrace } from '#inspection/trace/trace'
 import { findMainFlow } from '#runtime/diagrams/statechart/fit'
 import { markLatestPass } from '#runtime/diagrams/statechart/latest-pass'
 import { layoutStatechartView, type StatechartLayout } from '#runtime/diagrams/statechart/layout'

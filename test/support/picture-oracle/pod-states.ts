@@ -5,7 +5,7 @@ import { listChanges } from '#inspection/changes/changes'
 import { explainObject } from '#inspection/explanations/explain'
 import { StateTracker } from '#inspection/lifecycle/history'
 import { listTracedVersions } from '#inspection/lifecycle/trace'
-import type { ClusterTrace, ObjectRevision } from '#inspection/trace'
+import type { ClusterTrace, ObjectRevision } from '#inspection/trace/trace'
 import { formatPlace, listPodRevisions, readPodViews } from './pod-views.ts'
 import type { PictureRule } from './types.ts'
 

@@ -1,9 +1,9 @@
 /** Reads what the views show of each stored version of a pod. */
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
-import { summarizeHosts } from '#inspection/hosts'
-import { summarizeObject } from '#inspection/ownership'
-import { selectTimeline } from '#inspection/timeline-diagram'
-import { type ClusterTrace, findAtStep, type ObjectRevision } from '#inspection/trace'
+import { summarizeObject } from '#inspection/application/ownership'
+import { selectTimeline } from '#inspection/pictures/timeline-diagram'
+import { summarizeHosts } from '#inspection/summaries/hosts'
+import { type ClusterTrace, findAtStep, type ObjectRevision } from '#inspection/trace/trace'
 import type { TimelineDiagram } from '#runtime/diagrams/timeline/types'
 
 interface PodView {

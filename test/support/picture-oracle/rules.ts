@@ -1,5 +1,5 @@
 import type { Cluster } from '#cluster/cluster'
-import { recordTrace } from '#inspection/recorder'
+import { recordTrace } from '#inspection/recording/recorder'
 import { checkMainFlows } from './main-flows.ts'
 import { checkPodStates } from './pod-states.ts'
 import { checkPodVersions } from './pod-versions.ts'

@@ -22,11 +22,11 @@ import { type EtcdMemberContext, isRaftLeader } from '#control-plane/etcd/contex
 import { checkLeaderAppendOnly as findAppendOnlyViolations, findRaftViolations } from '#control-plane/etcd/invariants'
 import { etcdMachine } from '#control-plane/etcd/member'
 import { ELECTION_TIMEOUT_TICKS, getElectionDeadline, isWithinLeaderLease } from '#control-plane/etcd/raft/election'
-import { ActorSystem, type EventQueueItem } from '#runtime/actor-system'
-import { type Address, getAddressHost } from '#runtime/contract'
-import { isStaleQueueItem } from '#runtime/explore/choices'
-import { createCompiledLogic, type MachineLogic } from '#runtime/logic'
-import { SortedMap } from '#runtime/sorted-map'
+import { type Address, getAddressHost } from '#runtime/actor/contract'
+import { ActorSystem, type EventQueueItem } from '#runtime/actor-system/actor-system'
+import { SortedMap } from '#runtime/base/sorted-map'
+import { createCompiledLogic, type MachineLogic } from '#runtime/engines/logic'
+import { isStaleQueueItem } from '#runtime/simulation/choices'
 import {
   createEtcdMemberInput,
   type EtcdClusterOptions,

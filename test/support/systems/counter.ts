@@ -9,7 +9,7 @@ import {
   respond,
   syncDisk,
   writeDisk,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 
 interface Increment {
   readonly type: 'increment'

@@ -1,8 +1,8 @@
 /** A gossip protocol among three identical actors, as one actor system and as a compositional model. */
 import { setup } from 'xstate'
-import { ActorSystem } from '#runtime/actor-system'
-import { createActionHelpers, getAddressHost, send } from '#runtime/contract'
-import { createCompiledLogic } from '#runtime/logic'
+import { createActionHelpers, getAddressHost, send } from '#runtime/actor/contract'
+import { ActorSystem } from '#runtime/actor-system/actor-system'
+import { createCompiledLogic } from '#runtime/engines/logic'
 import type { CompositionalModel, ModelAction } from '#test/support/model-checker/compositional-model'
 
 /** Each actor sends the rumour to its peers when it first receives it or when its timer fires. */

@@ -9,7 +9,7 @@ import {
   pushToStream,
   type StreamClosedEvent,
   type StreamEndedEvent,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 
 interface Subscribed {
   readonly type: 'subscribed'

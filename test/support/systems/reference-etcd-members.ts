@@ -5,9 +5,9 @@
 import type { AnyMachineSnapshot, EventObject } from 'xstate'
 import type { EtcdMemberContext } from '#control-plane/etcd/context'
 import { etcdMachine } from '#control-plane/etcd/member'
-import { currentEventDeliveryMetadata, deriveRandom, type Effect } from '#runtime/contract'
-import { startInterpretedMachine, stepInterpretedMachine } from '#runtime/interpreter'
-import { SortedMap } from '#runtime/sorted-map'
+import { currentEventDeliveryMetadata, deriveRandom, type Effect } from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
+import { startInterpretedMachine, stepInterpretedMachine } from '#runtime/engines/interpreter'
 import type { EtcdModelBounds } from './bounded-etcd.ts'
 
 export interface ReferenceEtcdMember {

@@ -3,11 +3,18 @@
  * Latencies are fixed at 1 ms between hosts and 0.1 ms within a host, so timings are easy to predict.
  */
 import { setup } from 'xstate'
-import { ActorSystem, type ActorSystemOptions, type EventQueueItem } from '#runtime/actor-system'
+import {
+  type Address,
+  busy,
+  createActionHelpers,
+  type Effect,
+  getAddressHost,
+  initialContext,
+} from '#runtime/actor/contract'
+import { ActorSystem, type ActorSystemOptions, type EventQueueItem } from '#runtime/actor-system/actor-system'
+import { roundToMicroseconds } from '#runtime/actor-system/network'
 import { EVENT_QUEUE_ITEM_DEFAULTS } from '#runtime/actor-system/stepper'
-import { type Address, busy, createActionHelpers, type Effect, getAddressHost, initialContext } from '#runtime/contract'
-import { createCompiledLogic, createInterpretedLogic } from '#runtime/logic'
-import { roundToMicroseconds } from '#runtime/network'
+import { createCompiledLogic, createInterpretedLogic } from '#runtime/engines/logic'
 
 export interface ReceivedEvent {
   readonly type: string

@@ -1,9 +1,9 @@
 /** A driver that runs events in time order and uses a seed to break ties between connections. */
 
+import { deriveRandom } from '../../../runtime/actor/contract.ts'
+import type { SimulationDriver } from '../../../runtime/actor-system/drivers/time-ordered.ts'
 import type { EventQueueItem } from '../../../runtime/actor-system/queue-item.ts'
 import type { ActorSystemState } from '../../../runtime/actor-system/state.ts'
-import { deriveRandom } from '../../../runtime/contract.ts'
-import type { SimulationDriver } from '../../../runtime/drivers/time-ordered.ts'
 
 /**
  * Creates a driver that orders simultaneous events by `seed`. Latencies still depend on the actor system's own seed.

@@ -12,8 +12,8 @@ import {
 import type { ApiResponse } from '#protocol/api'
 import type { ControllerInput, InformerCacheChanged } from '#protocol/cache'
 import type { core, Node } from '#protocol/objects'
-import { call, closeChannel, createActionHelpers, initialContext, periodic } from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+import { call, closeChannel, createActionHelpers, initialContext, periodic } from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { type CloudCallOutcome, callCloud, getCallErrorMessage } from '../requests.ts'
 
 interface Context extends ControllerInput {

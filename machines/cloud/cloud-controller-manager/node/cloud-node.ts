@@ -13,7 +13,7 @@ import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { InstanceMetadata } from '#protocol/cloud'
 import type { Node } from '#protocol/objects'
-import { call, closeChannel, createActionHelpers, initialContext } from '#runtime/contract'
+import { call, closeChannel, createActionHelpers, initialContext } from '#runtime/actor/contract'
 import { type CloudCallOutcome, callCloud } from '../requests.ts'
 import {
   buildAddressPatch,

@@ -14,8 +14,8 @@ import {
   initialContext,
   periodic,
   send,
-} from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { type CloudCallOutcome, callCloud, getCallErrorMessage } from '../requests.ts'
 import { buildNetworkCondition, isNetworkConditionStale, planRoutes, type RoutePlan } from './plan.ts'
 

@@ -6,7 +6,7 @@ import { formatRfc3339 } from '#base/time/time'
 import type { CloudRoute } from '#protocol/cloud'
 import type { core, Node } from '#protocol/objects'
 import { POD_CIDRS } from '#protocol/pod-network'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 const CLUSTER_CIDRS = POD_CIDRS.flatMap((cidr) => parseCidr(cidr) ?? [])
 

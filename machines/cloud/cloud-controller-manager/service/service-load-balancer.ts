@@ -15,7 +15,7 @@ import {
   initialContext,
   type Recipient,
   send,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import { type CloudCallOutcome, callCloud, getCallErrorMessage } from '../requests.ts'
 import { type HostsListed, type HostsRequested, recordNoAvailableNodes } from './messages.ts'
 import { CLEANUP_FINALIZER, hasCleanupFinalizer, needsCleanup, wantsLoadBalancer } from './predicates.ts'

@@ -5,7 +5,7 @@
  */
 
 import type { EtcdErrorResponse, EtcdRequest, EtcdResponse, EtcdWatchRequest, EtcdWatchResponse } from '#protocol/etcd'
-import type { Address, Effect, PushToStreamEffect, RespondEffect } from '#runtime/contract'
+import type { Address, Effect, PushToStreamEffect, RespondEffect } from '#runtime/actor/contract'
 import { EMPTY_MVCC_STORE, type MvccStore } from '../mvcc/store.ts'
 
 export interface RecordedEtcdOperation {

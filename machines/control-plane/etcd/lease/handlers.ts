@@ -8,8 +8,8 @@ import type {
   LeaseKeepAliveRequest,
   LeaseTimeToLiveRequest,
 } from '#protocol/etcd'
-import { call, type Effect, type EventDeliveryMetadata, type RequestDelivery, respond } from '#runtime/contract'
-import { toSortableKey } from '#runtime/sorted-map'
+import { call, type Effect, type EventDeliveryMetadata, type RequestDelivery, respond } from '#runtime/actor/contract'
+import { toSortableKey } from '#runtime/base/sorted-map'
 import type { EtcdContextUpdate, EtcdMemberContext } from '../context.ts'
 import { ERR_TIMEOUT } from '../errors.ts'
 import { getMemberAddress } from '../membership/identity.ts'

@@ -17,7 +17,7 @@ import {
   type RequestDelivery,
   respond,
   writeDisk,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import type { EtcdContextUpdate, EtcdMemberContext } from '../context.ts'
 import * as errors from '../errors.ts'
 import { toNumericMemberId } from '../membership/identity.ts'

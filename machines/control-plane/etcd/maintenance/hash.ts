@@ -4,7 +4,7 @@
  */
 
 import type { KeyValue } from '#protocol/etcd'
-import { hashString, mixHashes } from '#runtime/contract'
+import { hashString, mixHashes } from '#runtime/actor/contract'
 import type { MvccStore } from '../mvcc/store.ts'
 import { forEachKeyVersion } from '../mvcc/versions.ts'
 

@@ -11,7 +11,7 @@ import {
   type RequestDelivery,
   respond,
   writeDisk,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import type { EtcdContextUpdate, EtcdMemberContext } from '../context.ts'
 import { getPeerUrl } from './identity.ts'
 

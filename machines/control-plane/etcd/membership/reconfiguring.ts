@@ -13,7 +13,7 @@ import {
   type RequestDelivery,
   respond,
   setTimer,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import type { EtcdReplicatedState } from '../apply.ts'
 import { deriveRaftConfig, type EtcdContextUpdate, type EtcdMemberContext, isRaftLeader } from '../context.ts'
 import * as errors from '../errors.ts'

@@ -5,7 +5,7 @@
 
 import { RevisionLog } from '#base/collections/revision-log'
 import type { KeyRange, KeyValue } from '#protocol/etcd'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { ERR_COMPACTED, ERR_FUTURE_REVISION } from '../errors.ts'
 import { compactKeyHistory, getKeyAtRevision, type KeyHistory } from './versions.ts'
 

@@ -4,8 +4,8 @@
  */
 
 import { type EtcdWatchEvent, type EtcdWatchRequest, type EtcdWatchResponse, getPrefixRangeEnd } from '#protocol/etcd'
-import type { CallId } from '#runtime/contract'
-import { SortedMap, toSortableKey } from '#runtime/sorted-map'
+import type { CallId } from '#runtime/actor/contract'
+import { SortedMap, toSortableKey } from '#runtime/base/sorted-map'
 import { type EtcdKeyBounds, type MvccKeyChange, toEtcdKeyBounds } from './store.ts'
 import { isLiveKeyVersion } from './versions.ts'
 

@@ -4,7 +4,7 @@
  */
 
 import type { RaftEntry } from '#protocol/raft'
-import { SortedMap, toSortableKey } from '#runtime/sorted-map'
+import { SortedMap, toSortableKey } from '#runtime/base/sorted-map'
 
 /** The number of entries per segment, in memory and on disk. */
 const SEGMENT_SIZE = 64

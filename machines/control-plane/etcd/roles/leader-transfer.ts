@@ -2,8 +2,8 @@
 
 import type { EtcdCallResponse } from '#protocol/etcd'
 import type { MoveLeaderRequest } from '#protocol/etcd-admin'
-import { type Effect, type EventDeliveryMetadata, type RequestDelivery, respond } from '#runtime/contract'
-import { toSortableKey } from '#runtime/sorted-map'
+import { type Effect, type EventDeliveryMetadata, type RequestDelivery, respond } from '#runtime/actor/contract'
+import { toSortableKey } from '#runtime/base/sorted-map'
 import type { EtcdContextUpdate, EtcdMemberContext } from '../context.ts'
 import * as errors from '../errors.ts'
 import { resolveNumericMemberId } from '../membership/reconfig-check.ts'

@@ -4,7 +4,7 @@
  */
 
 import type { MemberId } from '#protocol/raft'
-import { call, closeChannel, type Effect, type EventDeliveryMetadata } from '#runtime/contract'
+import { call, closeChannel, type Effect, type EventDeliveryMetadata } from '#runtime/actor/contract'
 import {
   EMPTY_PEER_DIAL_STATE,
   type EtcdContextUpdate,

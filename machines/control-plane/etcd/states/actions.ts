@@ -2,7 +2,7 @@
 
 import type { EtcdErrorResponse, EtcdRequest, EtcdResponse } from '#protocol/etcd'
 import type { RaftWriteRequest } from '#protocol/raft'
-import { respond } from '#runtime/contract'
+import { respond } from '#runtime/actor/contract'
 import * as errors from '../errors.ts'
 import * as leaseHandlers from '../lease/handlers.ts'
 import * as maintenance from '../maintenance/handlers.ts'

@@ -12,7 +12,7 @@ import {
   createActionHelpers,
   initialContext,
   respond,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import { newReadTimeoutError, newServiceUnavailable, respondWithError } from '../statuses.ts'
 
 export interface AggregatedRequestInput {

@@ -12,8 +12,8 @@ import {
   createActionHelpers,
   initialContext,
   respond,
-} from '#runtime/contract'
-import type { SortedMap } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import type { SortedMap } from '#runtime/base/sorted-map'
 import type { LocalApiServerAddress } from '../messages.ts'
 import { findRequestedResource, type ServedApi } from '../served-resources.ts'
 import { newInternalError, newWriteTimeoutError, toErrorResponse } from '../statuses.ts'

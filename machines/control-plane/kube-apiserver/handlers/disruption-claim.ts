@@ -29,7 +29,7 @@ import {
   initialContext,
   type ProtocolEvent,
   respond,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import type { LocalApiServerAddress } from '../messages.ts'
 import {
   canEvictUnhealthyPod,

@@ -15,7 +15,7 @@ import {
   defineActor,
   initialContext,
   respond,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import { ETCD_HEALTH_REQUEST } from '../storage/etcd-requests.ts'
 
 export interface ApiHealthCheckInput {

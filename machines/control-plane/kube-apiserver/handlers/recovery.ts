@@ -1,7 +1,15 @@
 /** An exception while handling a request fails only that request. Upstream: `WithPanicRecovery` in apiserver/pkg/server/filters. */
 
 import type { ApiRequest, ApiResponse, Status } from '#protocol/api'
-import { type Address, type CallId, type Effect, type FailedActorStep, respond, send, stop } from '#runtime/contract'
+import {
+  type Address,
+  type CallId,
+  type Effect,
+  type FailedActorStep,
+  respond,
+  send,
+  stop,
+} from '#runtime/actor/contract'
 import { recoverQuotaEvaluator } from '../quota/evaluator.ts'
 import { newFailureStatus, toErrorResponse } from '../statuses.ts'
 import type { WebhookCallInput } from '../webhooks/call.ts'

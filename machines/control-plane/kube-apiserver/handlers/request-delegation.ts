@@ -10,8 +10,8 @@ import {
   getAddressHost,
   type SpawnEffect,
   spawn,
-} from '#runtime/contract'
-import type { SortedMap } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import type { SortedMap } from '#runtime/base/sorted-map'
 import type { ApiserverFlags } from '../flags.ts'
 import type { LocalApiServerAddress } from '../messages.ts'
 import { isConnectRequest } from '../pod-subresources/connect-validation.ts'

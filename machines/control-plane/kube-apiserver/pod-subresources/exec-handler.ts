@@ -14,7 +14,7 @@ import {
   createActionHelpers,
   initialContext,
   respond,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import { newFailureStatus, withContainerDown, withUnavailableBackend } from '../statuses.ts'
 import type { PodExecOptions } from './exec-location.ts'
 import { dialKubelet, formatConnectionLoss, KUBELET_DIAL_TIMEOUT_MS } from './kubelet-connection.ts'

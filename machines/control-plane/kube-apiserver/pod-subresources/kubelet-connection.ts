@@ -4,7 +4,7 @@
  */
 import { kubeletActor } from '#protocol/kubelet'
 import type { HttpRequest } from '#protocol/network'
-import { type Callee, type CallLostEvent, call } from '#runtime/contract'
+import { type Callee, type CallLostEvent, call } from '#runtime/actor/contract'
 
 export const KUBELET_PORT = 10_250
 export const KUBELET_DIAL_TIMEOUT_MS = 30_000

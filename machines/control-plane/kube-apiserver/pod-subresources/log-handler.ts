@@ -18,7 +18,7 @@ import {
   call,
   createActionHelpers,
   initialContext,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import { READ_REQUEST_LATENCY_MS } from '../latencies.ts'
 import { findServedResource, type ServedApi } from '../served-resources.ts'
 import { respondToClient, respondWithError } from '../statuses.ts'

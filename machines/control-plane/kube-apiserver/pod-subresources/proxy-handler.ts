@@ -14,7 +14,7 @@ import {
   createActionHelpers,
   initialContext,
   respond,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import { newFailureStatus, toErrorResponse } from '../statuses.ts'
 import type { PodProxyTarget } from './proxy-location.ts'
 

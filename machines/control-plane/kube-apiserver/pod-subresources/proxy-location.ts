@@ -8,7 +8,7 @@ import { getRuntimeAddress, type RuntimeAddress } from '#protocol/container-runt
 import { kubeletActor } from '#protocol/kubelet'
 import type { ProxiedMessage } from '#protocol/network'
 import type { Endpoints, Node, Pod, Service } from '#protocol/objects'
-import { deriveRandom } from '#runtime/contract'
+import { deriveRandom } from '#runtime/actor/contract'
 import { newBadRequest, newFailureStatus, newNotFound } from '../statuses.ts'
 import { getResourceCache, type WatchCache } from '../watch-cache/watch-cache.ts'
 import { KUBELET_PORT } from './kubelet-connection.ts'

@@ -27,7 +27,7 @@ import {
   respond,
   spawn,
   stop,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import type { CacheRevisionReached, LocalApiServerAddress } from '../messages.ts'
 import { newWriteTimeoutError } from '../statuses.ts'
 import {

@@ -5,7 +5,7 @@ import { deepFreeze } from '#base/collections/deep-freeze'
 import { type Mutable, shallowMerge } from '#base/collections/shallow-merge'
 import { formatRfc3339 } from '#base/time/time'
 import { type ApiObject, toNamespacedKey } from '#protocol/objects'
-import { deriveRandom } from '#runtime/contract'
+import { deriveRandom } from '#runtime/actor/contract'
 import { newInternalError } from '../statuses.ts'
 import { withoutResourceVersion } from '../storage/versioner.ts'
 import {

@@ -6,7 +6,14 @@
 import { setup } from 'xstate'
 import type { EtcdAddress, EtcdErrorResponse, EtcdResponse, RangeReply, TxnReply, TxnRequest } from '#protocol/etcd'
 import { LONG_HEARTBEAT_ROUND_MS } from '#protocol/heartbeats'
-import { type CallLostEvent, call, createActionHelpers, defineActor, initialContext, periodic } from '#runtime/contract'
+import {
+  type CallLostEvent,
+  call,
+  createActionHelpers,
+  defineActor,
+  initialContext,
+  periodic,
+} from '#runtime/actor/contract'
 
 export interface EtcdCompactorInput {
   readonly etcd: readonly EtcdAddress[]

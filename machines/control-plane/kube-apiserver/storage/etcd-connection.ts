@@ -4,7 +4,7 @@
  */
 
 import type { EtcdAddress, LeaseGrantRequest, RangeRequest, TxnRequest } from '#protocol/etcd'
-import { call, type Effect } from '#runtime/contract'
+import { call, type Effect } from '#runtime/actor/contract'
 import type { LocalApiServerAddress } from '../messages.ts'
 
 interface EtcdCaller {

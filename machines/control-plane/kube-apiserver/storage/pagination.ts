@@ -6,7 +6,7 @@ import type { ResourceInfo } from '#api/schema/schema'
 import type { ApiRequest, ApiResponse, Status } from '#protocol/api'
 import { getPrefixRangeEnd, type RangeReply, type RangeRequest } from '#protocol/etcd'
 import type { ApiObject } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import {
   newBadRequest,
   newContinueExpiredError,

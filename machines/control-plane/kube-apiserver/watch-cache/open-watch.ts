@@ -12,7 +12,7 @@ import {
   periodic,
   pushToStream,
   setTimer,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import { findRequestedResource, type ServedApi } from '../served-resources.ts'
 import { newResourceExpired } from '../statuses.ts'
 import { parseRequestedRevision, selectCachedObjects } from './reads.ts'

@@ -2,7 +2,7 @@
 
 import type { ApiRequest, ApiResponse, ListResult, Status } from '#protocol/api'
 import { type ApiObject, type ResourceName, toNamespacedKey } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { newInvalidResourceVersionError, newNotFoundForRequest, toErrorResponse } from '../statuses.ts'
 import { hasNoSelectors, matchesSelectionPredicate, type SelectionPredicate } from './selection-predicate.ts'
 import { getResourceCache, type ResourceCache, type WatchCache } from './watch-cache.ts'

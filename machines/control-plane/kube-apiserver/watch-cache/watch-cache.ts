@@ -7,7 +7,7 @@ import { RevisionLog } from '#base/collections/revision-log'
 import type { WatchChange } from '#protocol/api'
 import type { EtcdWatchEvent, KeyValue } from '#protocol/etcd'
 import type { ApiObject, Pod, ResourceName } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { parseEtcdKey, type ResourcesByEtcdPrefix } from '../storage/etcd-keys.ts'
 import { withResourceVersion } from '../storage/versioner.ts'
 

@@ -5,8 +5,8 @@
 
 import type { WatchChange, WatchEvents } from '#protocol/api'
 import { type ApiObject, type ResourceName, toNamespacedKey } from '#protocol/objects'
-import { type CallId, type Effect, pushToStream } from '#runtime/contract'
-import { SortedMap, toSortableKey } from '#runtime/sorted-map'
+import { type CallId, type Effect, pushToStream } from '#runtime/actor/contract'
+import { SortedMap, toSortableKey } from '#runtime/base/sorted-map'
 import { withoutResourceVersion, withResourceVersion } from '../storage/versioner.ts'
 import { matchesAllObjects, matchesSelectionPredicate, type SelectionPredicate } from './selection-predicate.ts'
 import { getBoundNodeName, type WatchCacheEvent } from './watch-cache.ts'

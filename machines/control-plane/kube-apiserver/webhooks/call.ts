@@ -13,7 +13,7 @@ import {
   initialContext,
   type Recipient,
   send,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import { answerReview, hasWebhookFunction } from './functions.ts'
 import type { WebhookCall, WebhookResult, WebhookReview, WebhookTarget } from './types.ts'
 

@@ -9,7 +9,7 @@ import {
   createActionHelpers,
   type EventDeliveryMetadata,
   initialContext,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import type { AdmissionAttributes } from '../admission/policies/attributes.ts'
 import type { PodExecOptions } from '../pod-subresources/exec-location.ts'
 import type { PodProxyOptions } from '../pod-subresources/proxy-location.ts'

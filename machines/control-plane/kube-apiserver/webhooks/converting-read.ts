@@ -12,8 +12,8 @@ import {
   pushToStream,
   respond,
   type StreamEndedEvent,
-} from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { rejectRequest } from '../handlers/dispatch.ts'
 import type { CacheRevisionReached } from '../messages.ts'
 import { toScale } from '../registry/subresources/scale.ts'

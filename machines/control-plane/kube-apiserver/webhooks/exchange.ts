@@ -3,7 +3,7 @@
  * far, and each step runs a new generator through them.
  */
 import type { Endpoints, Pod, Service } from '#protocol/objects'
-import { deriveRandom, type EventDeliveryMetadata, type SpawnEffect, spawn } from '#runtime/contract'
+import { deriveRandom, type EventDeliveryMetadata, type SpawnEffect, spawn } from '#runtime/actor/contract'
 import { resolveServiceEndpoint } from '../pod-subresources/proxy-location.ts'
 import { getResourceCache, type WatchCache } from '../watch-cache/watch-cache.ts'
 import { webhookCallActor } from './call.ts'

@@ -2,7 +2,7 @@
 import { getOwnProperty } from '#base/collections/own-property'
 import { encodeBase64 } from '#base/encoding/base64'
 import type { WebhookFunctions } from '#protocol/webhook'
-import { getErrorMessage, isAssertionError } from '#runtime/contract'
+import { getErrorMessage, isAssertionError } from '#runtime/actor/contract'
 import type { WebhookCall, WebhookResult } from './types.ts'
 
 export const hasWebhookFunction = ({ admission, conversion }: WebhookFunctions, { webhook, review }: WebhookCall) =>

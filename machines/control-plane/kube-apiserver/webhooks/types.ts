@@ -5,7 +5,7 @@ import type { ApiRequest, ApiResponse, WatchEvents, WatchFailed } from '#protoco
 import type { RuntimeAddress } from '#protocol/container-runtimes'
 import type { ApiObject, LabelSelector } from '#protocol/objects'
 import type { AdmissionRequest } from '#protocol/webhook'
-import type { Address, CallId } from '#runtime/contract'
+import type { Address, CallId } from '#runtime/actor/contract'
 import type { ApiserverFlags } from '../flags.ts'
 import type { LocalApiServerAddress } from '../messages.ts'
 import type { ServedApi } from '../served-resources.ts'

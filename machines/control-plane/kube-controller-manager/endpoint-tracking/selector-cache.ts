@@ -6,7 +6,7 @@
 import { type Labels, matchesLabelSet } from '#api/selectors/selector'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ApiObject, Service } from '#protocol/objects'
-import { MemoizedTreeFold, type SortedMap } from '#runtime/sorted-map'
+import { MemoizedTreeFold, type SortedMap } from '#runtime/base/sorted-map'
 
 const NONE: readonly never[] = []
 const concat = <T>(a: readonly T[], b: readonly T[]): readonly T[] => {

@@ -4,7 +4,7 @@ import { getFeatures } from '#api/versions/features'
 import { buildCreateRequest, buildUpdateRequest, toObjectRequestTarget } from '#client/requests'
 import { toExtenderAddress } from '#protocol/extender'
 import { objectKey } from '#protocol/objects'
-import { call, send } from '#runtime/contract'
+import { call, send } from '#runtime/actor/contract'
 import type { CachedPv, CachedPvc } from '../cache/storage.ts'
 import {
   buildExtenderBindRequest,

@@ -4,7 +4,7 @@
  */
 import { setup } from 'xstate'
 import { isSuccessResponse, REQUEST_TIMEOUT_MS } from '#client/requests'
-import { initialContext } from '#runtime/contract'
+import { initialContext } from '#runtime/actor/contract'
 import { getExtenderBindError, type SchedulerExtender } from '../extenders/extender.ts'
 import { NO_VOLUME_BINDING_UPDATES } from '../volumes/volume-binder.ts'
 import { bindingCycleActions, getNextVolumeUpdate, getVolumeBindingProgress } from './actions.ts'

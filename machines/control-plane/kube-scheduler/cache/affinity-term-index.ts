@@ -5,7 +5,7 @@
 
 import type { Labels } from '#api/selectors/selector'
 import type { Node } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import {
   aggregateMapEntriesMemoized,
   createTopologyCountAggregator,

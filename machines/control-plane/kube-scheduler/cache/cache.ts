@@ -5,7 +5,7 @@
 
 import type { Labels } from '#api/selectors/selector'
 import { type ApiObject, type Namespace, type Node, objectKey, type Pod, type Service } from '#protocol/objects'
-import { MemoizedTreeFold, SortedMap } from '#runtime/sorted-map'
+import { MemoizedTreeFold, SortedMap } from '#runtime/base/sorted-map'
 import type { PodDisruptionBudget } from '../preemption/disruption-budgets.ts'
 import { deleteNominatedPod, NO_POD_NOMINATIONS, type PodNominations } from '../queue/nominations.ts'
 import { HOSTNAME_TOPOLOGY_KEY } from '../topology/tally.ts'

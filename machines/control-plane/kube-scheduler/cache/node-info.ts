@@ -2,7 +2,7 @@
 
 import { type Labels, NO_LABELS } from '#api/selectors/selector'
 import type { core, Node } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import {
   addResourceAmounts,
   type NonZeroRequests,

@@ -6,7 +6,7 @@
 import { getRegionAndZone } from '#api/scheduling/region-and-zone'
 import { type Labels, NO_LABELS } from '#api/selectors/selector'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
-import { SortedMap, toSortableKey } from '#runtime/sorted-map'
+import { SortedMap, toSortableKey } from '#runtime/base/sorted-map'
 
 export interface ZoneNodeTree {
   /** The zones by ordinal, each with its node names by ordinal. */

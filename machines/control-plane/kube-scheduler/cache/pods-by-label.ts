@@ -5,7 +5,7 @@
 
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { LabelSelector, Node } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import type { PodInfo } from './pod-info.ts'
 
 /** Pods by `key=value` label. The empty key holds all pods. */

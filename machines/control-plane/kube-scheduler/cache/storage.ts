@@ -3,7 +3,7 @@
 import { BIND_COMPLETED_ANNOTATION, getStorageClassName, SELECTED_NODE_ANNOTATION } from '#api/storage/binding'
 import type { CacheDelta } from '#protocol/cache'
 import type { ApiObject, core, LabelSelector, PersistentVolume, PersistentVolumeClaim } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import type { PodInfo } from './pod-info.ts'
 
 export type CachedPvc = PersistentVolumeClaim

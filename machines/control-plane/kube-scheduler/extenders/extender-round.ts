@@ -13,7 +13,7 @@ import {
   initialContext,
   type Recipient,
   send,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import {
   applyExtenderResponse,
   buildExtenderRequest,

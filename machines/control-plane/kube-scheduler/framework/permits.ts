@@ -5,7 +5,7 @@
 
 import { formatDuration } from '#base/time/duration'
 import { type PermitRequest, type PermitResponse, permitPluginActor } from '#protocol/extender'
-import { type Address, call, type Effect, getAddressHost } from '#runtime/contract'
+import { type Address, call, type Effect, getAddressHost } from '#runtime/actor/contract'
 import { bindingCycleActor } from '../binding/types.ts'
 import { forgetAssumedPod } from '../cache/cache.ts'
 import { EXTENDER_PLUGIN_NAME } from '../extenders/extender.ts'

@@ -4,7 +4,7 @@
 
 import { findUntoleratedTaint, tolerationsTolerateTaint } from '#api/scheduling/tolerations'
 import type { core, Node } from '#protocol/objects'
-import { MemoizedTreeFold } from '#runtime/sorted-map'
+import { MemoizedTreeFold } from '#runtime/base/sorted-map'
 import { createUnresolvableStatus, defaultNormalizeScore, type SchedulerPlugin } from '../framework/plugin.ts'
 
 /** The PreScore state holds the pod's tolerations that apply to PreferNoSchedule. */

@@ -23,7 +23,7 @@ import {
   initialContext,
   type Recipient,
   send,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import { buildDisruptionTargetPatch, createPreemptedEvent, hasPreemptionCondition } from '../report.ts'
 
 export interface VictimEvictionInput {

@@ -1,5 +1,5 @@
 /** Carries out a preemption: selects a candidate node, evicts its victims and finds the nominations to clear. */
-import { type Address, deriveRandom, type Effect, getAddressHost, spawn } from '#runtime/contract'
+import { type Address, deriveRandom, type Effect, getAddressHost, spawn } from '#runtime/actor/contract'
 import { reserveRateLimitToken } from '../rate-limiter.ts'
 import type { SchedulerContext, SchedulingAttempt } from '../scheduling-cycle.ts'
 import { createUnschedulableFailure } from '../scheduling-cycle.ts'

@@ -4,7 +4,7 @@
  */
 
 import type { Pod } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { type PodInfo, toPodInfo } from '../cache/pod-info.ts'
 
 export interface PodNominations {

@@ -5,7 +5,7 @@
 
 import { zeroPad } from '#base/time/time'
 import { objectKey, type Pod } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 export interface SchedulingQueue {
   readonly pods: SortedMap<QueuedPod>

@@ -1,6 +1,6 @@
 /** The actions of the scheduler machine. */
 import { getFeatures } from '#api/versions/features'
-import { call, respond, send } from '#runtime/contract'
+import { call, respond, send } from '#runtime/actor/contract'
 import { handleBindingResult, reserveSelectedNode, startBindingCycle } from '../binding/reserve.ts'
 import { hasNodeObject } from '../cache/node-info.ts'
 import { toPodInfo } from '../cache/pod-info.ts'

@@ -2,7 +2,7 @@
 import { setup } from 'xstate'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import { LONG_HEARTBEAT_ROUND_MS } from '#protocol/heartbeats'
-import { periodic, withCreateStateConfig } from '#runtime/contract'
+import { periodic, withCreateStateConfig } from '#runtime/actor/contract'
 import { numFeasibleNodesToFind } from '../framework/sampling.ts'
 import { getNextUnschedulableFlushTime } from '../queue/queue.ts'
 import { reserveRateLimitToken } from '../rate-limiter.ts'

@@ -12,8 +12,15 @@ import type {
 } from '#protocol/cri'
 import { kubeletActor } from '#protocol/kubelet'
 import type { ContainerInput, VolumeFile } from '#protocol/workload'
-import { type ActionResult, type EventDeliveryMetadata, monitor, send, setTimer, spawnProcess } from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+import {
+  type ActionResult,
+  type EventDeliveryMetadata,
+  monitor,
+  send,
+  setTimer,
+  spawnProcess,
+} from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { createContainerFileSystem, resolveContainerProgram } from '../../workload/program.ts'
 import { exceedsMemoryLimit } from '../../workload/usage.ts'
 import { findImage } from '../images.ts'

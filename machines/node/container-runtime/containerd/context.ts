@@ -10,8 +10,8 @@ import {
   type EventDeliveryMetadata,
   pushToStream,
   respond,
-} from '#runtime/contract'
-import type { SortedMap } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import type { SortedMap } from '#runtime/base/sorted-map'
 import type { ContainerdRecords } from './records.ts'
 
 export interface CriCaller<Response = CriResponse | CriErrorResponse> {

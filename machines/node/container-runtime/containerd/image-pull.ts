@@ -4,7 +4,7 @@
  */
 import { setup } from 'xstate'
 import type { ImagePullOutcome } from '#protocol/workload'
-import { createActionHelpers, defineActor, initialContext, type Recipient, send } from '#runtime/contract'
+import { createActionHelpers, defineActor, initialContext, type Recipient, send } from '#runtime/actor/contract'
 import { REGISTRY_RESPONSE_MS } from './timings.ts'
 
 /** Input of the `image-pull` machine. */

@@ -1,7 +1,7 @@
 /** The disk space that images take. Only declared sizes count, because a guess must not fail a pull or evict a pod. */
 import { evictionManagerActor } from '#protocol/kubelet'
 import type { ImageUsage } from '#protocol/node-pressure'
-import { type Effect, send } from '#runtime/contract'
+import { type Effect, send } from '#runtime/actor/contract'
 import { resolveUserProfile } from '../../workload/behaviour.ts'
 import type { ContainerdContext } from './context.ts'
 

@@ -13,7 +13,7 @@ import {
   type ProtocolEvent,
   respond,
   send,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import { SANDBOX_SETUP_JITTER_MS, SANDBOX_SETUP_MS, SANDBOX_STOP_MS } from './timings.ts'
 
 interface PodSandboxContext extends PodSandboxInput {

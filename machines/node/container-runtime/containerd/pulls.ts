@@ -2,7 +2,7 @@
 
 import { parseImageName } from '#api/meta/image-name'
 import type { Image, PullImage, RemoveImage } from '#protocol/cri'
-import { type ActionResult, type EventDeliveryMetadata, spawn } from '#runtime/contract'
+import { type ActionResult, type EventDeliveryMetadata, spawn } from '#runtime/actor/contract'
 import { resolveImageBehaviour } from '../../workload/behaviour.ts'
 import { findImage, getImagePullDurationMs, getSimulatedImage } from '../images.ts'
 import { RUNTIME_PROFILES, resolveShortImageName } from '../profiles.ts'

@@ -17,7 +17,7 @@ import {
   type EventDeliveryMetadata,
   type RequestDelivery,
   respond,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import { findImage } from '../images.ts'
 import { RUNTIME_PROFILES, resolveShortImageName } from '../profiles.ts'
 import { formatContainerNotFoundError } from './containers.ts'

@@ -13,8 +13,8 @@ import type {
   PodSandboxStatus,
 } from '#protocol/cri'
 import type { ContainerExitStatus, VolumeFile } from '#protocol/workload'
-import { deriveRandom, type Effect, syncDisk, writeDisk } from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+import { deriveRandom, type Effect, syncDisk, writeDisk } from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { type CniAttachments, EMPTY_CNI_ATTACHMENTS } from '../../cni/bridge.ts'
 import { RUNTIME_PROFILES } from '../profiles.ts'
 

@@ -3,7 +3,7 @@
 import { podWorkerActor } from '#protocol/kubelet'
 import type { KillPodRequest } from '#protocol/node-pressure'
 import { objectKey, type Pod } from '#protocol/objects'
-import { type Effect, send } from '#runtime/contract'
+import { type Effect, send } from '#runtime/actor/contract'
 
 const SYSTEM_CRITICAL_PRIORITY = 2_000_000_000
 

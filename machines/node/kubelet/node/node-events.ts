@@ -2,7 +2,7 @@
 
 import type { EventRecorderAddress } from '#protocol/cache'
 import type { ObjectReference } from '#protocol/objects'
-import { send } from '#runtime/contract'
+import { send } from '#runtime/actor/contract'
 
 const toNodeReference = (name: string): ObjectReference => ({ apiVersion: 'v1', kind: 'Node', name, uid: name })
 

@@ -1,7 +1,7 @@
 /** The pod worker's side of the volume manager. */
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ContainerConfig } from '#protocol/cri'
-import { type ActionResult, type Address, type Effect, send, spawn } from '#runtime/contract'
+import { type ActionResult, type Address, type Effect, send, spawn } from '#runtime/actor/contract'
 import { podVolumeActor } from '../volume-manager/pod-volume.ts'
 import { listManagedVolumes, toHostPathSource } from '../volume-manager/volumes.ts'
 import type { PodWorkerContext } from './worker.ts'

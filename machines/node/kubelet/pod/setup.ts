@@ -3,7 +3,7 @@
 import { setup } from 'xstate'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import { type PodWorkerInput, RUNTIME_REQUEST_TIMEOUT_MS } from '#protocol/kubelet'
-import { withCreateStateConfig } from '#runtime/contract'
+import { withCreateStateConfig } from '#runtime/actor/contract'
 import { getPostStartHook } from './start-container.ts'
 import { podWorkerActions } from './states/actions.ts'
 import { delay, type PodWorkerEvent } from './states/events.ts'

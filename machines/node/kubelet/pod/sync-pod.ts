@@ -16,7 +16,7 @@ import {
   probeWorkerActor,
 } from '#protocol/kubelet'
 import { type core, isTerminating } from '#protocol/objects'
-import { type ActionResult, type Address, call, deriveRandom, type Effect, send, spawn } from '#runtime/contract'
+import { type ActionResult, type Address, call, deriveRandom, type Effect, send, spawn } from '#runtime/actor/contract'
 import { needsImmediateReadinessProbe, parseContainerId } from '../status/container-statuses.ts'
 import { applyProbeResultToPodStatus, markSandboxReady } from '../status/pod-status.ts'
 import { getDelayToKubeletTickAtOrAfterMs } from '../ticks.ts'

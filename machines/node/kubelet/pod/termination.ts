@@ -2,7 +2,7 @@
 
 import type { ContainerStatus } from '#protocol/cri'
 import { type PodStopped, type PodTerminated, probeWorkerActor } from '#protocol/kubelet'
-import { type ActionResult, type Address, type Effect, send, stop } from '#runtime/contract'
+import { type ActionResult, type Address, type Effect, send, stop } from '#runtime/actor/contract'
 import { buildTerminatedPodStatus } from '../status/pod-status.ts'
 import { getInitAndRegularContainers, mergePodRuntimeState } from './runtime-state.ts'
 import { callContainerRuntime, PROBE_KINDS } from './sync-pod.ts'

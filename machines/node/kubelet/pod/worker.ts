@@ -19,7 +19,7 @@ import type {
   SetPodStatusRequest,
 } from '#protocol/kubelet'
 import { type core, isTerminating, objectKey, type Pod, toObjectReference } from '#protocol/objects'
-import { type Effect, type EventDeliveryMetadata, send } from '#runtime/contract'
+import { type Effect, type EventDeliveryMetadata, send } from '#runtime/actor/contract'
 import { keepsStatusAfterRestart } from '../probe/kubelet-restart.ts'
 import type { ContainerStartErrors, ProbeResults } from '../status/container-statuses.ts'
 import { isPodPhaseTerminal } from '../status/phase.ts'

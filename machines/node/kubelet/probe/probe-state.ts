@@ -2,7 +2,7 @@
 import { parseTime } from '#base/time/time'
 import type { ProbeKind, ProbeResult, ProbeWorkerInput } from '#protocol/kubelet'
 import type { core } from '#protocol/objects'
-import { getMonotonicTime, type HostClock } from '#runtime/contract'
+import { getMonotonicTime, type HostClock } from '#runtime/actor/contract'
 import { parseContainerId } from '../status/container-statuses.ts'
 import { getProbePeriodMs } from './prober.ts'
 

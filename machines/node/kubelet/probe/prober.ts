@@ -6,7 +6,7 @@ import type { CriErrorResponse, CriRequest, CriResponse, ExecResult, ProbeReques
 import { type ProbeKind, RUNTIME_REQUEST_TIMEOUT_MS } from '#protocol/kubelet'
 import type { core } from '#protocol/objects'
 import type { ContainerProtocol } from '#protocol/workload'
-import { type ActorAddress, call, type Effect } from '#runtime/contract'
+import { type ActorAddress, call, type Effect } from '#runtime/actor/contract'
 import { resolveContainerPort } from '../pod/start-container.ts'
 import { formatGrpcError } from '../pod/sync-pod.ts'
 

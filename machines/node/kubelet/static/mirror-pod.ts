@@ -20,7 +20,7 @@ import {
   defineActor,
   initialContext,
   type ProtocolEvent,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 
 interface PodPair {
   readonly pod: Pod | undefined

@@ -14,8 +14,8 @@ import {
   stop,
   syncDisk,
   writeDisk,
-} from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { handlePodDeltas } from '../pod-manager.ts'
 import type { PodManagerState } from '../pod-manager-state.ts'
 import { mirrorPodActor } from './mirror-pod.ts'

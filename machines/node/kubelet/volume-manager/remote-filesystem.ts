@@ -20,8 +20,8 @@ import {
   type StreamEndedEvent,
   send,
   setTimer,
-} from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 export interface RemoteFilesystemInput {
   /** The `VolumeSource.id`. */

@@ -1,7 +1,7 @@
 /** `head` and `tail`. A `tail` that follows prints new text at once, whereas BusyBox looks every second. */
 
 import { type FileRemovals, getFileEntry } from '#node/workload/files'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { isBusyBoxImage } from '../dialect.ts'
 import { checkShellLimit, rejectBinaryFile } from '../limits.ts'
 import type { FollowedFile, Mutable, ShellProcess, ShellRunContext } from '../process.ts'

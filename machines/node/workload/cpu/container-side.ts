@@ -1,8 +1,8 @@
 /** How a container with declared CPU usage uses the scheduler of its node. */
 import { parseMilliValue } from '#api/meta/quantity'
 import { replyToPacket } from '#protocol/packet'
-import { type Effect, getAddressHost, send, spawnProcess } from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+import { type Effect, getAddressHost, send, spawnProcess } from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { listThrottlingGaps, recordContainerSimulationGap } from '../assumptions.ts'
 import type { ContainerContext, ContainerUpdate } from '../container-context.ts'
 import type { CallResponse, QueuedResponse } from '../responses.ts'

@@ -19,8 +19,8 @@ import {
   type PeerLostEvent,
   type ProtocolEvent,
   send,
-} from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { detectOverload, detectSlowdown } from './overload.ts'
 import {
   addJob,

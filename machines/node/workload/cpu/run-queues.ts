@@ -4,8 +4,8 @@
  * time slices: between two events, each container runs at a constant speed. Steady usage is spread evenly over time,
  * so it causes no events of its own.
  */
-import type { Address } from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+import type { Address } from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import type { CpuSettings } from './types.ts'
 
 export const CPU_PERIOD_MS = 100

@@ -1,6 +1,6 @@
 /** The messages of the `cpu-scheduler` machine. */
 import type { SimulationGapOccurrence } from '#api/assumptions/assumption'
-import { defineActor } from '#runtime/contract'
+import { defineActor } from '#runtime/actor/contract'
 
 /** The CPU settings of a container's cgroup. A limit of 0 means no limit. */
 export interface CpuSettings {

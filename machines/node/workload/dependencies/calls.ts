@@ -2,7 +2,7 @@
 import { deepEqual } from '#base/collections/equality'
 import type { ServiceUrl } from '#base/net/service-url'
 import { addPacketHop, type DependencyCall, type Packet, type PacketPayload, replyToPacket } from '#protocol/packet'
-import { type Address, type Effect, send } from '#runtime/contract'
+import { type Address, type Effect, send } from '#runtime/actor/contract'
 import { recordContainerSimulationGap } from '../assumptions.ts'
 import type { ContainerContext, ContainerUpdate } from '../container-context.ts'
 import { getClientAddress, spawnNetworkClient } from '../network/container-requests.ts'

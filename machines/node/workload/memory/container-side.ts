@@ -2,7 +2,7 @@
 import { parseQuantityValue } from '#api/meta/quantity'
 import { type OomCandidate, oomKillerActor } from '#protocol/node-pressure'
 import type { ContainerInput } from '#protocol/workload'
-import { type Effect, getAddressHost, send, spawnProcess } from '#runtime/contract'
+import { type Effect, getAddressHost, send, spawnProcess } from '#runtime/actor/contract'
 import { describeContainer } from '../usage.ts'
 
 type Container = Pick<ContainerInput, 'runtime' | 'config' | 'network' | 'siblingMemoryBytes'>

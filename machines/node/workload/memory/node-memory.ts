@@ -1,6 +1,6 @@
 /** Who holds a node's memory, and whom the kernel kills when none is left (`select_bad_process` in mm/oom_kill.c). */
 import type { OomCandidate } from '#protocol/node-pressure'
-import type { Address } from '#runtime/contract'
+import type { Address } from '#runtime/actor/contract'
 
 export interface MemoryConsumer {
   readonly address: Address

@@ -20,7 +20,7 @@ import {
   type PeerLostEvent,
   type ProtocolEvent,
   send,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import { MEMORY_ALLOCATION_MS } from '../usage.ts'
 import {
   describeKill,

@@ -3,7 +3,7 @@ import { deepEqual } from '#base/collections/equality'
 import type { ShellState } from '#node/shell/process'
 import type { SocketBound } from '#protocol/packet'
 import type { ContainerInput } from '#protocol/workload'
-import { type Effect, send } from '#runtime/contract'
+import { type Effect, send } from '#runtime/actor/contract'
 import type { ContainerProgram } from '../program.ts'
 import { getNetfilterAddress } from './container-requests.ts'
 

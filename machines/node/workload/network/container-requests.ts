@@ -3,7 +3,7 @@
 import type { ShellState } from '#node/shell/process'
 import { nodeNetworkActor } from '#protocol/cni'
 import type { ContainerInput } from '#protocol/workload'
-import { type Effect, getAddressHost, hashString, send, spawn } from '#runtime/contract'
+import { type Effect, getAddressHost, hashString, send, spawn } from '#runtime/actor/contract'
 import { type NetworkClientAddress, type NetworkRequest, networkClientActor } from './types.ts'
 
 type Container = Pick<ContainerInput, 'id' | 'runtime' | 'network' | 'config'>

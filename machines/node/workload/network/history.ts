@@ -1,7 +1,7 @@
 /** The operations that traffic draws, and its record of them. */
 import type { EventObject } from 'xstate'
 import type { HttpMessage, PacketPayload } from '#protocol/packet'
-import { deriveRandom } from '#runtime/contract'
+import { deriveRandom } from '#runtime/actor/contract'
 import type { RequestFailure, RequestResult } from './types.ts'
 
 export interface PlannedOperation {

@@ -16,7 +16,7 @@ import {
   getAddressHost,
   initialContext,
   send,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import type { SenderFound, SenderPod } from './types.ts'
 
 /** The workload, or the single pod, that traffic comes from. */

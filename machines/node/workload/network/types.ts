@@ -12,7 +12,7 @@ import type {
   PacketReply,
   SocketPeer,
 } from '#protocol/packet'
-import { type ActorAddress, type Address, defineActor, type Recipient } from '#runtime/contract'
+import { type ActorAddress, type Address, defineActor, type Recipient } from '#runtime/actor/contract'
 
 export interface RequestSource {
   readonly ip: string

@@ -1,6 +1,6 @@
 /** Faults of a program's calls. They act on the caller's socket, so they are the same for every server and protocol. */
 import type { ProgramInput, SocketId } from '#protocol/program'
-import { cancelTimer, getMonotonicTime, monitor, setTimer } from '#runtime/contract'
+import { cancelTimer, getMonotonicTime, monitor, setTimer } from '#runtime/actor/contract'
 import { FAULT_BODY } from '../responses.ts'
 import { truncateResponse } from './partial-response.ts'
 import { getSocket, removeSocket, setSocket } from './socket-table.ts'

@@ -3,7 +3,7 @@
  * the probes, timers, signals and data that have arrived meanwhile only after that.
  */
 import type { SocketId } from '#protocol/program'
-import { getAddressHost, send } from '#runtime/contract'
+import { getAddressHost, send } from '#runtime/actor/contract'
 import { cpuSchedulerActor } from '../cpu/types.ts'
 import { assumeNoRequestCpu } from '../usage.ts'
 import type { ProcessStep } from './types.ts'

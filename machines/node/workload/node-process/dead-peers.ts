@@ -3,7 +3,7 @@
  * notice that a host is unreachable stands for client-go's health check, which a plain socket lacks.
  */
 import type { SocketId } from '#protocol/program'
-import { type Address, monitor, type PeerLostEvent } from '#runtime/contract'
+import { type Address, monitor, type PeerLostEvent } from '#runtime/actor/contract'
 import { isSilent } from './call-faults.ts'
 import { closeClientConnection } from './incoming.ts'
 import { findPeer, receiveAnswerOfHost, restartKeepAlive, sendProbe } from './keep-alive.ts'

@@ -3,7 +3,7 @@
 import type { FileWrite } from '#node/shell/process'
 import { isUnknownFile } from '#node/shell/unknown-files'
 import type { ProgramFileChange, ProgramFileStatus, ProgramFiles } from '#protocol/program'
-import { hashString } from '#runtime/contract'
+import { hashString } from '#runtime/actor/contract'
 import {
   type ContainerFileSystem,
   DIRECTORY_ENTRY,

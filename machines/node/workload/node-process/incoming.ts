@@ -9,7 +9,7 @@ import {
   replyToPacket,
 } from '#protocol/packet'
 import type { SocketId, SocketMessage, SocketMode } from '#protocol/program'
-import { type Address, monitor } from '#runtime/contract'
+import { type Address, monitor } from '#runtime/actor/contract'
 import { addSlowdown, describeCpuWait } from '../cpu/overload.ts'
 import { createFaultResponse, explainByFault } from '../responses.ts'
 import { countQueuedWork, queueRequestWork } from './cpu.ts'

@@ -4,7 +4,7 @@
  */
 import type { ProgramEffect, ProgramInput, ProgramInstance, ProgramReference } from '#protocol/program'
 import { requireProgram } from '#protocol/program-registry'
-import { hashString, steppingSystem } from '#runtime/contract'
+import { hashString, steppingSystem } from '#runtime/actor/contract'
 import type { ContainerFileSystem } from '../files.ts'
 import { describeFirstDifference } from './effect-difference.ts'
 import { openProgramFiles } from './files.ts'

@@ -3,7 +3,7 @@ import { nodeNetworkActor } from '#protocol/cni'
 import type { SocketPeer } from '#protocol/packet'
 import type { KeepAlive, SocketId } from '#protocol/program'
 import { createSegment, UNORDERED } from '#protocol/segment'
-import { getAddressHost, housekeeping, periodic, send, setTimer } from '#runtime/contract'
+import { getAddressHost, housekeeping, periodic, send, setTimer } from '#runtime/actor/contract'
 import {
   failSocket,
   getOwnEnd,

@@ -2,7 +2,7 @@
 import { EXTERNAL_HOST_IP } from '#protocol/external-hosts'
 import { API_SERVER_PORT, API_SERVICE_IP } from '#protocol/in-cluster-request'
 import type { SocketId } from '#protocol/program'
-import { spawn } from '#runtime/contract'
+import { spawn } from '#runtime/actor/contract'
 import type { RequestResult } from '../network/types.ts'
 import { failSocket, getApiRequestAddress } from './socket-table.ts'
 import type { Destination, OutgoingHttpSocket, ProcessStep } from './types.ts'

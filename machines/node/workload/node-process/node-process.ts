@@ -14,8 +14,8 @@ import {
   type ProtocolEvent,
   type SendRefusedEvent,
   send,
-} from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { readResolverConfig } from '../network/resolver.ts'
 import { applyCallFault } from './call-faults.ts'
 import { handlePeerLoss, handleRefusedSegment, handleRetransmissionTimeout } from './dead-peers.ts'

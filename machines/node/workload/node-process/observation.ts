@@ -1,8 +1,8 @@
 /** What a container keeps of its programs for tests and explanations. Nothing in the simulation reads it. */
 import type { ProgramActorChanged, ProgramCrash } from '#protocol/program'
 import type { ContainerInput, LogLine } from '#protocol/workload'
-import type { Effect, EMBEDDED_STEP_EVENT, EventDeliveryMetadata } from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+import type { Effect, EMBEDDED_STEP_EVENT, EventDeliveryMetadata } from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 /** Each step is a message of its own, so that conditions see it even if the actor takes the next one at once. */
 export interface ProgramActorStepped {

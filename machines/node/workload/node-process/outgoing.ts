@@ -2,7 +2,7 @@
 import { nodeNetworkActor } from '#protocol/cni'
 import type { PacketPayload } from '#protocol/packet'
 import type { ProgramEffect, SocketId, SocketMessage } from '#protocol/program'
-import { getAddressHost, hashString, monitor, send, spawn } from '#runtime/contract'
+import { getAddressHost, hashString, monitor, send, spawn } from '#runtime/actor/contract'
 import { isLoopback } from '../network/resolver.ts'
 import type {
   NetworkRequest,

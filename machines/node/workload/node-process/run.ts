@@ -13,7 +13,7 @@ import {
   getMonotonicTime,
   send,
   setTimer,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import { withContainerFile } from '../files.ts'
 import { endResponseFault, filterInput, isHung } from './call-faults.ts'
 import { removeOldestWork } from './cpu.ts'

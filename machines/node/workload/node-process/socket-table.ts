@@ -1,7 +1,7 @@
 /** The open sockets of a process. */
 import type { InClusterRequestProtocol } from '#protocol/in-cluster-request'
 import type { SocketId } from '#protocol/program'
-import { cancelTimer, defineChildActor, send, stop } from '#runtime/contract'
+import { cancelTimer, defineChildActor, send, stop } from '#runtime/actor/contract'
 import type { NetworkClientProtocol } from '../network/types.ts'
 import type { Destination, OutgoingHttpSocket, ProcessStep, Socket } from './types.ts'
 

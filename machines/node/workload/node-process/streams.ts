@@ -15,8 +15,8 @@ import {
   monitor,
   send,
   setTimer,
-} from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { FAULT_BODY } from '../responses.ts'
 import { queueRequestWork, reportUncountedRequests } from './cpu.ts'
 import { receiveAnswerOfHost, restartKeepAlive } from './keep-alive.ts'

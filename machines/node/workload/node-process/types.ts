@@ -14,8 +14,14 @@ import type {
   SocketMessage,
 } from '#protocol/program'
 import type { ContainerFaults } from '#protocol/workload'
-import { type Address, defineActor, type Effect, type EventDeliveryMetadata, type Recipient } from '#runtime/contract'
-import type { SortedMap } from '#runtime/sorted-map'
+import {
+  type Address,
+  defineActor,
+  type Effect,
+  type EventDeliveryMetadata,
+  type Recipient,
+} from '#runtime/actor/contract'
+import type { SortedMap } from '#runtime/base/sorted-map'
 import type { CpuDone, CpuSlowdownChanged } from '../cpu/types.ts'
 import type { ContainerFileSystem } from '../files.ts'
 import type { RequestFinished, RequestSource } from '../network/types.ts'

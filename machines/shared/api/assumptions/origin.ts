@@ -3,7 +3,7 @@
 import { parseTime } from '#base/time/time'
 import type { ContainerManifestSource } from '#protocol/cri'
 import type { ApiObject, core, OwnerReference, Pod, Service } from '#protocol/objects'
-import type { SortedMap } from '#runtime/sorted-map'
+import type { SortedMap } from '#runtime/base/sorted-map'
 import { formatObjectId } from './assumption.ts'
 
 /** The path of the pod spec in each built-in workload kind. */

@@ -9,7 +9,7 @@ import {
   type ImageBehaviour,
   imageBehaviourSchema,
 } from '#protocol/workload'
-import { isDuration, toMilliseconds } from '#runtime/contract'
+import { isDuration, toMilliseconds } from '#runtime/actor/contract'
 import { parseMilliValue, parseQuantity, parseQuantityValue } from './quantity.ts'
 
 /** `orrery.dev/behaviour.<container>` takes precedence over `orrery.dev/behaviour`. */

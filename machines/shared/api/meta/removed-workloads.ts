@@ -1,7 +1,7 @@
 /** Remembers the outcome of Jobs and standalone Pods that the control plane deletes, so that verdicts include them. */
 import { parseTime } from '#base/time/time'
 import type { ApiObject, Job, Pod } from '#protocol/objects'
-import type { RecordDiagnosticNoteEffect } from '#runtime/contract'
+import type { RecordDiagnosticNoteEffect } from '#runtime/actor/contract'
 
 /** Each outcome has its own topic, so that many successes cannot crowd out a failure. */
 export const REMOVAL_TOPICS = {

@@ -5,7 +5,7 @@
 
 import { formatRfc3339 } from '#base/time/time'
 import type { ApiObject, meta, Pod, PodDisruptionBudget, policy } from '#protocol/objects'
-import type { SortedMap } from '#runtime/sorted-map'
+import type { SortedMap } from '#runtime/base/sorted-map'
 import { findStatusCondition, isStatusConditionTrue } from '../meta/conditions.ts'
 import { matchesLabelSelector } from '../selectors/selector.ts'
 

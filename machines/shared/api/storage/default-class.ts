@@ -4,7 +4,7 @@
  */
 
 import type { ApiObject } from '#protocol/objects'
-import type { SortedMap } from '#runtime/sorted-map'
+import type { SortedMap } from '#runtime/base/sorted-map'
 import { findDefaultClass } from '../meta/default-class.ts'
 
 const DEFAULT_CLASS_ANNOTATION = 'storageclass.kubernetes.io/is-default-class'

@@ -2,7 +2,7 @@
 
 import { compareKeys } from '#base/collections/compare'
 import { getOwnProperty } from '#base/collections/own-property'
-import type { EventDeliveryMetadata } from '#runtime/contract'
+import type { EventDeliveryMetadata } from '#runtime/actor/contract'
 import { FEATURE_GATES, type FeatureGateSpec } from './gate-table.ts'
 import {
   DEFAULT_KUBERNETES_VERSION,

@@ -1,1 +1,1 @@
-export { findNearestName } from '#runtime/contract'
+export { findNearestName } from '#runtime/actor/contract'

@@ -3,7 +3,7 @@
 import type { EventObject } from 'xstate'
 import type { ApiResponse } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
-import { createActionHelpers } from '#runtime/contract'
+import { createActionHelpers } from '#runtime/actor/contract'
 import { canAdopt, isOwnershipPatchDone, type OwnershipChange } from './ref-manager.ts'
 
 export interface ClaimingContext {

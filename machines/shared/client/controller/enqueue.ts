@@ -12,8 +12,8 @@ import {
   send,
   setTimer,
   spawn,
-} from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { addWorkQueueKey, addWorkQueueKeyAfter, getNextWorkQueueKey, type WorkQueue } from '../work-queue.ts'
 import type { ControllerContext, ControllerDefinition, RequeueDelayElapsedEvent } from './definition.ts'
 

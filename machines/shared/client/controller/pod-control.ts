@@ -5,7 +5,7 @@
 import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput } from '#protocol/cache'
 import type { ApiObject, Pod } from '#protocol/objects'
-import type { SendEffect } from '#runtime/contract'
+import type { SendEffect } from '#runtime/actor/contract'
 import { isNamespaceTerminatingError } from '../requests.ts'
 import { type ControllerExpectations, expectCreation } from './expectations.ts'
 import { recordEvent } from './sync.ts'

@@ -5,7 +5,14 @@
 import { setup } from 'xstate'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { InformerCaches, ObjectReconcilerInput, RecordEventMessage, SyncRequested } from '#protocol/cache'
-import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext, send } from '#runtime/contract'
+import {
+  type CallLostEvent,
+  call,
+  closeChannel,
+  createActionHelpers,
+  initialContext,
+  send,
+} from '#runtime/actor/contract'
 import { getErrorReason, isSuccessResponse, REQUEST_TIMEOUT_MS } from '../requests.ts'
 import { finishSync } from './sync.ts'
 

@@ -4,7 +4,7 @@
  */
 
 import type { ApiObject } from '#protocol/objects'
-import type { SortedMap } from '#runtime/sorted-map'
+import type { SortedMap } from '#runtime/base/sorted-map'
 import { newControllerRef } from './owner-references.ts'
 
 export interface OwnershipChange<T extends ApiObject = ApiObject> {

@@ -2,7 +2,7 @@
 
 import type { ObjectReconcilerInput, RecordEventMessage, SyncFinished } from '#protocol/cache'
 import { type ApiObject, toObjectReference } from '#protocol/objects'
-import { type SendEffect, send } from '#runtime/contract'
+import { type SendEffect, send } from '#runtime/actor/contract'
 
 /**
  * Returns the effect that reports a sync's outcome. Send exactly one per `sync.requested`.

@@ -22,7 +22,7 @@ import {
   type ProtocolEvent,
   spawn,
   spawnFromSpec,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 
 export interface LeaderElectedProcessInput {
   /** Name of the Lease in kube-system. */

@@ -3,8 +3,8 @@ import { type CustomResourceDefinition, isCrdConditionTrue } from '#api/crd/crd'
 import type { CacheDelta, InformerCacheChanged } from '#protocol/cache'
 import { NETWORK_POLICIES, type NetworkPolicyTable } from '#protocol/cni'
 import type { ApiObject, Pod } from '#protocol/objects'
-import { type Effect, type SpawnEffect, stop } from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+import { type Effect, type SpawnEffect, stop } from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { indexPodByIp } from './workload-endpoints.ts'
 
 const VENDOR_POLICY_RESOURCES = [

@@ -1,7 +1,7 @@
 /** Maps IP addresses to pods. Modelled on libcalico-go/lib/backend/k8s/conversion. */
 import type { CacheDelta } from '#protocol/cache'
 import type { Pod } from '#protocol/objects'
-import type { SortedMap } from '#runtime/sorted-map'
+import type { SortedMap } from '#runtime/base/sorted-map'
 
 /** Publishes a pod's IP before the kubelet does, so that policies are in place when its first container starts. */
 export const POD_IP_ANNOTATION = 'cni.projectcalico.org/podIP'

@@ -6,7 +6,7 @@
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import { findNearestName } from '#base/collections/nearest'
 import type { Cluster } from '#cluster/cluster'
-import type { InstallOptions } from '#cluster/install'
+import type { InstallOptions } from '#cluster/install/install'
 import { toSimulatorAssumption } from '#cluster-core/queries/assumptions'
 import { listHookEvents } from '#manifests/hooks'
 import {

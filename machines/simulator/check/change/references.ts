@@ -5,8 +5,8 @@
 
 import { groupBy } from '#base/collections/group-by'
 import { isRecord } from '#base/collections/records'
-import type { RequestOptions } from '#cluster/traffic'
-import { asMeasurement } from '#cluster/traffic'
+import type { RequestOptions } from '#cluster/traffic/traffic'
+import { asMeasurement } from '#cluster/traffic/traffic'
 import { listConfiguration } from '#cluster-core/queries/configuration'
 import {
   type Dependency,

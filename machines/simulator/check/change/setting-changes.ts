@@ -10,7 +10,7 @@ import {
   listContainerSettings,
   type Setting,
 } from '#cluster-core/queries/settings'
-import { getRedactor, learnCluster } from '#inspection/cluster-redactor'
+import { getRedactor, learnCluster } from '#inspection/redaction/cluster-redactor'
 import type { core, PersistentVolumeClaim, StatefulSet } from '#protocol/objects'
 import type { DeployedApplication } from '../deployed-application.ts'
 import type { ClusterView } from '../queries/objects.ts'

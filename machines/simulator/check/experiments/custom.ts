@@ -3,19 +3,19 @@
 import * as v from 'valibot'
 import { findNearestName } from '#base/collections/nearest'
 import { closedObject, listOf, oneOf, openObject, stringOf } from '#base/schema'
-import { WaitTimeoutError } from '#cluster/checked-waits'
-import { KubectlError } from '#cluster/kubectl-result'
+import { KubectlError } from '#cluster/commands/kubectl-result'
 import type {
   CustomExperiment,
   ExperimentContext,
   ExperimentFinding,
   ExperimentProperty,
 } from '#cluster/options/custom-experiment'
+import { WaitTimeoutError } from '#cluster/waits/checked-waits'
 import { getId } from '#cluster-core/queries/pod-templates'
-import { isAssertionError } from '#runtime/contract'
-import { getErrorMessage } from '#runtime/error-message'
-import { parseOptions } from '#runtime/options/parse'
-import { UsageError } from '#runtime/options/usage-error'
+import { isAssertionError } from '#runtime/actor/contract'
+import { getErrorMessage } from '#runtime/base/error-message'
+import { parseOptions } from '#runtime/base/options/parse'
+import { UsageError } from '#runtime/base/options/usage-error'
 import { isClusterError } from '#testing/engine/errors'
 import type { DeployedApplication } from '../deployed-application.ts'
 import type { TolerableHarm } from '../observation/observation.ts'

@@ -1,6 +1,6 @@
 /** The table of experiments, and how one of them runs on the test engine. */
 
-import { KubectlError } from '#cluster/kubectl-result'
+import { KubectlError } from '#cluster/commands/kubectl-result'
 import {
   type BuiltInExperimentName,
   type CheckSettings,

@@ -1,7 +1,7 @@
 /** Experiments on nodes and the control plane. */
 
 import type { Cluster } from '#cluster/cluster'
-import { KubectlError, type KubectlResult } from '#cluster/kubectl-result'
+import { KubectlError, type KubectlResult } from '#cluster/commands/kubectl-result'
 import { listSelectedExperiments } from '#cluster/options/check-settings'
 import { getController, type Workload } from '#cluster-core/queries/workloads'
 import { listApiServers, listControlPlaneHosts } from '#cluster-core/topology/topology'

@@ -3,7 +3,7 @@
 import { parseMilliValue, quantityToMilliValue } from '#api/meta/quantity'
 import { sumPodResources } from '#api/quota/pod'
 import type { Cluster } from '#cluster/cluster'
-import { listWorkloads } from '#cluster/readiness'
+import { listWorkloads } from '#cluster/waits/readiness'
 import { getObjectCondition } from '#cluster-core/queries/views'
 import type { Workload } from '#cluster-core/queries/workloads'
 import { getNodesFromClusterDump } from '#cluster-core/topology/dump'

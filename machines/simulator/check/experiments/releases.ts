@@ -2,8 +2,8 @@
 
 import { kubeControllerManagerActor } from '#client/leader-election/leader-elected-process'
 import type { Cluster } from '#cluster/cluster'
-import { toDeleteCommand } from '#cluster/kubectl-line'
-import { KubectlError } from '#cluster/kubectl-result'
+import { toDeleteCommand } from '#cluster/commands/kubectl-line'
+import { KubectlError } from '#cluster/commands/kubectl-result'
 import { getNamespace, getPodSpec } from '#cluster-core/queries/pod-templates'
 import { getContainerStatuses, type Workload } from '#cluster-core/queries/workloads'
 import { listControlPlaneHosts } from '#cluster-core/topology/topology'

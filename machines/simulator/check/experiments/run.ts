@@ -1,9 +1,9 @@
 /** Defines experiments and their runs. An experiment disrupts the cluster and records facts; rules derive findings. */
 
 import type { Cluster } from '#cluster/cluster'
-import { toDeleteCommand } from '#cluster/kubectl-line'
-import { awaitQuiet } from '#cluster/quiet'
-import { awaitReadiness, listWorkloads } from '#cluster/readiness'
+import { toDeleteCommand } from '#cluster/commands/kubectl-line'
+import { awaitQuiet } from '#cluster/waits/quiet'
+import { awaitReadiness, listWorkloads } from '#cluster/waits/readiness'
 import { getPodSpec } from '#cluster-core/queries/pod-templates'
 import { isReady } from '#cluster-core/queries/views'
 import type { Workload } from '#cluster-core/queries/workloads'

@@ -1,8 +1,8 @@
 /** Runs the application without disruption, to find delayed failures and restarts that no experiment has caused. */
 
-import { listWorkloads } from '#cluster/readiness'
+import { listWorkloads } from '#cluster/waits/readiness'
 import { getContainerStatuses, type Workload } from '#cluster-core/queries/workloads'
-import { formatVirtualTime } from '#runtime/options/duration'
+import { formatVirtualTime } from '#runtime/base/options/duration'
 import { findLateFailures } from '#testing/engine/late-failures'
 import { listFacts } from '../observation/facts.ts'
 import { Monitor, type WorkloadHistory } from '../observation/monitor.ts'

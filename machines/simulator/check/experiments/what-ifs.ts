@@ -5,9 +5,9 @@
 
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import { getBehaviourAnnotation } from '#api/meta/behaviour-annotation'
-import { KubectlError } from '#cluster/kubectl-result'
+import { KubectlError } from '#cluster/commands/kubectl-result'
 import type { ExperimentName } from '#cluster/options/check-settings'
-import { listWorkloads } from '#cluster/readiness'
+import { listWorkloads } from '#cluster/waits/readiness'
 import { toSimulatorAssumption } from '#cluster-core/queries/assumptions'
 import { listConfiguration } from '#cluster-core/queries/configuration'
 import { getId, getNamespace, getPodSpec, getTemplatePod, selectsPod } from '#cluster-core/queries/pod-templates'

@@ -1,7 +1,7 @@
 /** Tests connectivity before any disruption: every Service port, NodePorts on every node, and DNS. */
 import type { Cluster } from '#cluster/cluster'
-import type { RequestOptions } from '#cluster/traffic'
-import { asMeasurement } from '#cluster/traffic'
+import type { RequestOptions } from '#cluster/traffic/traffic'
+import { asMeasurement } from '#cluster/traffic/traffic'
 import { getId, getNamespace, getPodSpec, getTemplatePod, selectsPod } from '#cluster-core/queries/pod-templates'
 import { getTargetPort, isMetricsPort } from '#cluster-core/queries/ports'
 import type { Workload } from '#cluster-core/queries/workloads'

@@ -1,8 +1,8 @@
 /** Finds out whether a NetworkPolicy or a declared dependency keeps a workload from starting. */
 
 import type { Cluster } from '#cluster/cluster'
-import { toDeleteCommand } from '#cluster/kubectl-line'
-import { awaitReadiness } from '#cluster/readiness'
+import { toDeleteCommand } from '#cluster/commands/kubectl-line'
+import { awaitReadiness } from '#cluster/waits/readiness'
 import { createLiveReader } from '#cluster-core/diagnosis/live-reader'
 import { readContext } from '#cluster-core/queries/actor-context'
 import type { Workload } from '#cluster-core/queries/workloads'

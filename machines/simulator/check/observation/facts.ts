@@ -1,7 +1,7 @@
 /** Facts are the raw observations of an experiment, such as a blocked eviction. Rules derive causes from them. */
 
 import type { ExperimentFinding } from '#cluster/options/custom-experiment'
-import type { RequestOptions } from '#cluster/traffic'
+import type { RequestOptions } from '#cluster/traffic/traffic'
 import type { MountedFile } from '#cluster-core/queries/settings'
 import type { Workload } from '#cluster-core/queries/workloads'
 import type { LocatedManifest } from '#manifests/problems'

@@ -1,7 +1,7 @@
 /** Sends requests during an experiment, and records what happens to each workload's pods. */
 
 import type { Cluster } from '#cluster/cluster'
-import { asMeasurement, startTraffic, type Traffic, type TrafficOptions } from '#cluster/traffic'
+import { asMeasurement, startTraffic, type Traffic, type TrafficOptions } from '#cluster/traffic/traffic'
 import { getId, getPodSpec, selectsPod } from '#cluster-core/queries/pod-templates'
 import { getTargetPort } from '#cluster-core/queries/ports'
 import { getObjectCondition } from '#cluster-core/queries/views'
@@ -10,7 +10,7 @@ import { PROXY_MIN_SYNC_PERIOD_MS } from '#node/kube-proxy/runner'
 import type { TrafficOutage } from '#node/workload/network/outages'
 import type { RequestFailure } from '#node/workload/network/types'
 import { isTerminating, type Pod } from '#protocol/objects'
-import { formatVirtualTime } from '#runtime/options/duration'
+import { formatVirtualTime } from '#runtime/base/options/duration'
 import { countRestarts, getControllerId, getEndpoint, isServing } from '../queries/objects.ts'
 import { isInformational, type TestRequest } from './facts.ts'
 import type { TimeSeries } from './types.ts'

@@ -2,7 +2,7 @@
 
 import { getPodClaims } from '#api/storage/pod-claims'
 import type { Cluster } from '#cluster/cluster'
-import { KubectlError } from '#cluster/kubectl-result'
+import { KubectlError } from '#cluster/commands/kubectl-result'
 import { diagnose } from '#cluster-core/diagnosis/diagnose'
 import { createLiveReader } from '#cluster-core/diagnosis/live-reader'
 import { findFailedWebhook } from '#cluster-core/diagnosis/workloads'

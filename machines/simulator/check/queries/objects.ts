@@ -21,7 +21,7 @@ import {
   type Pod,
   type PodDisruptionBudget,
 } from '#protocol/objects'
-import { formatSeconds } from '#runtime/options/duration'
+import { formatSeconds } from '#runtime/base/options/duration'
 
 /** The part of a cluster that can be read without changing it. */
 export type ClusterView = Pick<

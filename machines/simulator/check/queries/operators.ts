@@ -2,7 +2,7 @@
 
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import { findResourceByName } from '#api/schema/schema'
-import { listWorkloads } from '#cluster/readiness'
+import { listWorkloads } from '#cluster/waits/readiness'
 import type { Workload } from '#cluster-core/queries/workloads'
 import { isIntendedWorkload, mayActIn, mayCreatePods } from '#cluster-core/references/suppliers'
 import type { ApiObject } from '#protocol/objects'

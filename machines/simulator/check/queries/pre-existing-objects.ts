@@ -1,5 +1,5 @@
 /** Separates the input from the rest of a cluster dump, which takes up room and answers requests but is not checked. */
-import { listWorkloads } from '#cluster/readiness'
+import { listWorkloads } from '#cluster/waits/readiness'
 import { getId, selectsPod } from '#cluster-core/queries/pod-templates'
 import { flattenManifestLists, getNodesFromClusterDump } from '#cluster-core/topology/dump'
 import type { ApiObject } from '#protocol/objects'

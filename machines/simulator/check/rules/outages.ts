@@ -3,7 +3,7 @@
 import { getId, getPodSpec } from '#cluster-core/queries/pod-templates'
 import type { Workload } from '#cluster-core/queries/workloads'
 import { type core, isTerminating } from '#protocol/objects'
-import { toMilliseconds } from '#runtime/options/duration'
+import { toMilliseconds } from '#runtime/base/options/duration'
 import { isInformational } from '../observation/facts.ts'
 import { describeOutage } from '../observation/harm.ts'
 import { formatChanges, isDown, measureDowntimeMs } from '../observation/monitor.ts'

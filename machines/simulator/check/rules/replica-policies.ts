@@ -1,7 +1,7 @@
 /** Rules for PodDisruptionBudgets, topology spread constraints and autoscalers that do not work as declared. */
 
 import { matchesLabelSelector } from '#api/selectors/selector'
-import { listWorkloads } from '#cluster/readiness'
+import { listWorkloads } from '#cluster/waits/readiness'
 import { findMissingRequest } from '#cluster-core/diagnosis/autoscalers'
 import { getId, getPodSpec } from '#cluster-core/queries/pod-templates'
 import { getObjectCondition } from '#cluster-core/queries/views'

@@ -1,7 +1,7 @@
 /** Rules for problems in the upgrade between two versions that each work alone. */
 
 import { CRD_RESOURCE } from '#api/crd/crd'
-import { listWorkloads } from '#cluster/readiness'
+import { listWorkloads } from '#cluster/waits/readiness'
 import { getId } from '#cluster-core/queries/pod-templates'
 import { listUndeclaredPorts } from '#cluster-core/queries/undeclared-ports'
 import { isHook } from '#manifests/hooks'

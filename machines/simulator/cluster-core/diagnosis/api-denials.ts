@@ -4,7 +4,7 @@ import { formatObjectId, type SimulationGapOccurrence } from '#api/assumptions/a
 import { inferWorkload } from '#api/assumptions/origin'
 import { PROGRAM_DENIAL_TOPIC } from '#protocol/in-cluster-request'
 import type { Pod } from '#protocol/objects'
-import type { ActorSystem } from '#runtime/actor-system'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import type { Blocker } from './blocker.ts'
 
 type Denial = Pick<SimulationGapOccurrence, 'object' | 'detail'>

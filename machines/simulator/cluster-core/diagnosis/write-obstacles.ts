@@ -1,7 +1,7 @@
 /** Says why the possible writers of a missing Secret or ConfigMap have not written it. */
 import type { rbac } from '#protocol/objects'
-import type { ActorSystem } from '#runtime/actor-system'
-import { MAX_DIAGNOSTIC_NOTES_PER_TOPIC } from '#runtime/contract'
+import { MAX_DIAGNOSTIC_NOTES_PER_TOPIC } from '#runtime/actor/contract'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
 
 /** The keys of the notes sort by time, and the last note about an object is in force. */
 export const OBSTACLES_TOPIC = 'write-obstacles'

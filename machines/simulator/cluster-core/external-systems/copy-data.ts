@@ -1,4 +1,4 @@
-import { UsageError } from '#runtime/options/usage-error'
+import { UsageError } from '#runtime/base/options/usage-error'
 
 /**
  * Copies a state, an argument or a result. Anything but JSON data could not be forked or compared.

@@ -11,8 +11,8 @@ import {
   setTimer,
   syncDisk,
   writeDisk,
-} from '#runtime/contract'
-import { UsageError } from '#runtime/options/usage-error'
+} from '#runtime/actor/contract'
+import { UsageError } from '#runtime/base/options/usage-error'
 import { assertSynchronousResult, isProgrammingError } from '../condition.ts'
 import { copyData, isPlainObject } from './copy-data.ts'
 

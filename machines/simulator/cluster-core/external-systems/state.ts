@@ -1,7 +1,7 @@
 /** Reads the external systems of a cluster. Their state can be read during an outage too. */
 import { toExternalSystemAddress } from '#protocol/external-system'
-import type { ActorSystem } from '#runtime/actor-system'
-import { UsageError } from '#runtime/options/usage-error'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import { UsageError } from '#runtime/base/options/usage-error'
 import type { ResolvedClusterOptions } from '../options/options.ts'
 import { copyData } from './copy-data.ts'
 import { STATE_DISK_KEY } from './machine.ts'

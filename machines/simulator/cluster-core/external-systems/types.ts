@@ -1,6 +1,6 @@
 /** The types of `defineExternalSystem`. */
 import type { AnyStateMachine } from 'xstate'
-import type { Duration } from '#runtime/options/duration'
+import type { Duration } from '#runtime/base/options/duration'
 
 /**
  * The calls of an external system, by name. Each receives a copy of the state and the caller's arguments, and returns

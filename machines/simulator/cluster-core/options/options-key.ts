@@ -1,5 +1,5 @@
 /** Identifies a set of cluster options, so that clusters with the same options can share one boot. */
-import { isPlainData } from '#runtime/plain-data'
+import { isPlainData } from '#runtime/base/plain-data'
 import type { ResolvedClusterOptions } from './options.ts'
 
 const identities = new WeakMap<object, number>()

@@ -7,8 +7,8 @@ import {
 } from '#control-plane/kube-scheduler/configuration/configuration'
 import { formatConfigProblem } from '#control-plane/kube-scheduler/configuration/field-reader'
 import { EXTENSION_POINTS_BY_PLUGIN } from '#control-plane/kube-scheduler/framework/profile'
-import { getErrorMessage } from '#runtime/error-message'
-import { InvalidOptionsError } from '#runtime/options/invalid-options-error'
+import { getErrorMessage } from '#runtime/base/error-message'
+import { InvalidOptionsError } from '#runtime/base/options/invalid-options-error'
 import type { ResolvedClusterOptions } from './schema.ts'
 
 /**

@@ -4,7 +4,7 @@ import { type FeatureGates, findGateSpec, isEnabledByDefault, listFeatureGates }
 import type { FeatureGateSpec } from '#api/versions/gate-table'
 import { isAtLeast, isInRange, KUBERNETES_VERSIONS, type KubernetesVersion } from '#api/versions/releases'
 import { booleanSchema, expecting, mapOf } from '#base/schema'
-import { findNearestName } from '#runtime/contract'
+import { findNearestName } from '#runtime/actor/contract'
 
 /** YAML reads `1.34` as a number, and kubectl prints `v1.34.3`. */
 const toMinorVersion = (version: unknown): string => String(version).replace(/^v?(\d+\.\d+)(\.\d+)?$/, '$1')

@@ -14,8 +14,8 @@ import type { NodeNetwork } from '#node/kube-proxy/forward'
 import type { KubeletContext } from '#node/kubelet/kubelet'
 import type { ContainerContext } from '#node/workload/container-context'
 import type { TrafficContext } from '#node/workload/network/traffic'
-import type { ActorSystem } from '#runtime/actor-system'
-import type { SpawnAddress } from '#runtime/contract'
+import type { SpawnAddress } from '#runtime/actor/contract'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
 
 interface ContextByMachine {
   readonly 'cloud-api': CloudApiContext

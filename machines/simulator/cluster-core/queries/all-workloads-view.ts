@@ -1,6 +1,6 @@
 /** The view of all workloads of a namespace or a cluster. */
 import type { ApiObject } from '#protocol/objects'
-import { withoutReportingReads } from '#runtime/reads'
+import { withoutReportingReads } from '#runtime/handles/reads'
 import { createCheckedView, type ViewSource } from './checked-view.ts'
 import { memoizeReadiness } from './memoize-readiness.ts'
 import { getId } from './pod-templates.ts'

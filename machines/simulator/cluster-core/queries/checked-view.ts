@@ -1,9 +1,9 @@
 /** Makes a view answer truly or throw: it refuses the fields that it lacks, and those that have changed since it was made. */
 import { deepEqual } from '#base/collections/equality'
 import type { ApiObject } from '#protocol/objects'
-import type { ActorSystem } from '#runtime/actor-system'
-import { UsageError } from '#runtime/options/usage-error'
-import { getEvaluation } from '#runtime/reads'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import { UsageError } from '#runtime/base/options/usage-error'
+import { getEvaluation } from '#runtime/handles/reads'
 import type { ResolvedClusterOptions } from '../options/options.ts'
 import type { ObjectReader } from './object-reader.ts'
 import { getObjectCondition } from './views.ts'

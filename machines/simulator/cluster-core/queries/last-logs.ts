@@ -4,7 +4,7 @@ import type { ContainerdContext } from '#node/container-runtime/containerd/conte
 import { listLastLines } from '#node/workload/node-process/observation'
 import { getRuntimeAddress } from '#protocol/container-runtimes'
 import { type ApiObject, objectKey, type Pod } from '#protocol/objects'
-import type { ActorSystem } from '#runtime/actor-system'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import type { ResolvedClusterOptions } from '../options/options.ts'
 import { readContext } from './actor-context.ts'
 import type { ObjectReader } from './object-reader.ts'

@@ -2,10 +2,10 @@
 
 import { matchesWildcard } from '#base/wildcard'
 import { LOG_STORE_ADDRESS, type LogRecord, type LogSource } from '#protocol/logging'
-import type { ActorSystem } from '#runtime/actor-system'
-import { getAddressHost } from '#runtime/contract'
-import { type Duration, toMilliseconds } from '#runtime/options/duration'
-import { UsageError } from '#runtime/options/usage-error'
+import { getAddressHost } from '#runtime/actor/contract'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import { type Duration, toMilliseconds } from '#runtime/base/options/duration'
+import { UsageError } from '#runtime/base/options/usage-error'
 import { PreconditionError } from '../precondition.ts'
 import { readContext } from './actor-context.ts'
 

@@ -4,7 +4,7 @@ import { netfilterActor } from '#node/kube-proxy/netfilter'
 import { formatIptablesRules } from '#node/kube-proxy/print/iptables'
 import { formatIpvsRules } from '#node/kube-proxy/print/ipvs'
 import { formatNftablesRules } from '#node/kube-proxy/print/nftables'
-import type { ActorSystem } from '#runtime/actor-system'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { PreconditionError } from '../precondition.ts'
 import { readContext } from './actor-context.ts'
 

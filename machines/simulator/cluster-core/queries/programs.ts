@@ -8,10 +8,10 @@ import { findActorStep, PROGRAM_CRASH_TOPIC, type ProgramCrashNote } from '#node
 import { objectKey, type Pod } from '#protocol/objects'
 import type { ProgramActorChanged, ProgramCrash } from '#protocol/program'
 import { containerActor } from '#protocol/workload'
-import type { ActorSystem } from '#runtime/actor-system'
-import { withCheckedMatches } from '#runtime/inspect/checked-matches'
-import { formatStateValue } from '#runtime/inspect/state'
-import { reportOtherRead, toSnapshotResult } from '#runtime/reads'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import { withCheckedMatches } from '#runtime/handles/checked-matches'
+import { reportOtherRead, toSnapshotResult } from '#runtime/handles/reads'
+import { formatStateValue } from '#runtime/statechart/state-value'
 import { readContext } from './actor-context.ts'
 
 /** An XState actor inside a program, as it was after one of its steps. It does not update. */

@@ -23,7 +23,7 @@ import type { KubeletInput } from '#protocol/kubelet'
 import { LOG_STORE_ADDRESS, type LogStoreInput } from '#protocol/logging'
 import type { Pod } from '#protocol/objects'
 import type { RouterInput } from '#protocol/router'
-import { getAddressHost, type SpawnAddress } from '#runtime/contract'
+import { getAddressHost, type SpawnAddress } from '#runtime/actor/contract'
 import { InvalidOptionsError, type ResolvedClusterOptions } from '../options/options.ts'
 import { listDumpedStaticPods, parseStaticPod, toStaticPod } from './static-pods.ts'
 

@@ -19,7 +19,7 @@ import { deepFreeze } from '#base/collections/deep-freeze'
 import { formatRfc3339, parseTime } from '#base/time/time'
 import { toEtcdKey } from '#control-plane/kube-apiserver/storage/etcd-keys'
 import { type ApiObject, type Node, objectKey, type Pod } from '#protocol/objects'
-import { hashString } from '#runtime/contract'
+import { hashString } from '#runtime/actor/contract'
 
 /** Replaces each List object with its items, recursively. */
 export const flattenManifestLists = (objects: readonly ApiObject[]): readonly ApiObject[] =>

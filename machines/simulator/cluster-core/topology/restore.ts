@@ -3,7 +3,7 @@ import type { EventObject } from 'xstate'
 import { etcdMemberActor } from '#control-plane/etcd/context'
 import { notifyStorageWriteListeners } from '#control-plane/kube-apiserver/storage/write-listeners'
 import type { PutRequest, TxnRequest } from '#protocol/etcd'
-import type { ActorSystem } from '#runtime/actor-system'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import type { EtcdRestoreEntry } from './dump.ts'
 
 /** The address of the external client that writes the objects. */

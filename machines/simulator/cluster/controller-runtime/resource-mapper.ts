@@ -2,7 +2,7 @@
 import { guessPlural } from '#api/meta/plural'
 import { type ApiProfile, findResourceByAlias, findResourceByKind, findResourceByName } from '#api/schema/schema'
 import type { ApiObject, ResourceName } from '#protocol/objects'
-import { UsageError } from '#runtime/options/usage-error'
+import { UsageError } from '#runtime/base/options/usage-error'
 
 /** @throws {UsageError} When the name is neither known nor of the form `plural.group`. */
 export function resolveResourceName(profile: ApiProfile, name: string): ResourceName {

@@ -4,7 +4,7 @@ import type { ExternalClient, ExternalSystem } from '#cluster-core/external-syst
 import type { Manifest, ResourceTypes, VersionedManifest } from '#cluster-core/queries/resource-types'
 import type { Status } from '#protocol/api'
 import type { ApiObject, Pod } from '#protocol/objects'
-import type { Duration } from '#runtime/options/duration'
+import type { Duration } from '#runtime/base/options/duration'
 
 /** An object of a custom resource, such as `CustomObject<{ replicas: number }, { ready: boolean }>`. */
 export interface CustomObject<Spec = Record<string, unknown>, ObjectStatus = Record<string, unknown>>

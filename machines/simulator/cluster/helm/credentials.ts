@@ -1,7 +1,7 @@
 /** Keeps the credentials among a chart's values out of a command line. */
 import { joinShellWords } from '#base/encoding/shell-words'
-import { type Assignment, isCredential, listEmbeddedCredentials } from '#inspection/credential-values'
-import { REDACTED } from '#inspection/redact'
+import { type Assignment, isCredential, listEmbeddedCredentials } from '#inspection/redaction/credential-values'
+import { REDACTED } from '#inspection/redaction/redact'
 
 const ASSIGNED_PATH = /^[\w.[\]\\/-]+(?==)/
 

@@ -5,7 +5,7 @@ import { getContainerStatuses, getController } from '#cluster-core/queries/workl
 import type { FaultState } from '#faults/schedule'
 import type { ManifestObject } from '#protocol/kubectl'
 import { objectKey, type Pod } from '#protocol/objects'
-import { listFiredGeneratedFaults } from '../default-limits.ts'
+import { listFiredGeneratedFaults } from '../waits/default-limits.ts'
 import type { HelmCluster } from './program.ts'
 
 /** What a fault can have acted on. */

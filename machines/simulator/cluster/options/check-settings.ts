@@ -11,7 +11,7 @@ import {
   stringSchema,
   wholeNumber,
 } from '#base/schema'
-import { durationSchema, parseOptions } from '#runtime/options/parse'
+import { durationSchema, parseOptions } from '#runtime/base/options/parse'
 import { type CustomExperiment, customExperimentSchema } from './custom-experiment.ts'
 
 export const EXPERIMENT_NAMES = [

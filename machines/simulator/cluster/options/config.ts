@@ -2,7 +2,7 @@ import * as v from 'valibot'
 import { closedObject, stringSchema } from '#base/schema'
 import { type ClusterOptions, type ResolvedClusterOptions, resolveClusterOptions } from '#cluster-core/options/options'
 import { clusterOptionsSchema } from '#cluster-core/options/schema'
-import { parseOptions } from '#runtime/options/parse'
+import { parseOptions } from '#runtime/base/options/parse'
 import { type CheckSettings, checkSettingsSchema, getCheckSettingsSchema } from './check-settings.ts'
 import { type WarningLevels, warningLevelsSchema } from './warnings.ts'
 

@@ -3,7 +3,7 @@
 import * as v from 'valibot'
 import { closedObject, functionSchema, listOf, oneOf, stringOf } from '#base/schema'
 import type { ApiObject } from '#protocol/objects'
-import { parseOptions } from '#runtime/options/parse'
+import { parseOptions } from '#runtime/base/options/parse'
 import type { Cluster } from '../cluster.ts'
 
 /** A workload of the input. */

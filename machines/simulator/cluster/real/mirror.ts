@@ -11,11 +11,11 @@ import { toEtcdKey } from '#control-plane/kube-apiserver/storage/etcd-keys'
 import { notifyStorageWriteListeners } from '#control-plane/kube-apiserver/storage/write-listeners'
 import { getPrefixRangeEnd } from '#protocol/etcd'
 import { type ApiObject, isTerminating, objectKey } from '#protocol/objects'
-import type { ActorSystem } from '#runtime/actor-system'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { recordNote } from '#runtime/actor-system/apply-effects'
+import { RealClusterError, type ResourceReference } from '../real-connection/connection.ts'
+import type { ObjectEvent, RealSession } from '../real-connection/session.ts'
 import { isClientPodEvent } from './client/pod.ts'
-import { RealClusterError, type ResourceReference } from './connection.ts'
-import type { ObjectEvent, RealSession } from './session.ts'
 
 /** Each gap restarts the waits, which must not go on for ever. */
 const MAX_GAPS = 5

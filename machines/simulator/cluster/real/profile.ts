@@ -4,7 +4,7 @@ import { type ApiProfile, findResourceByGvr, type Schema } from '#api/schema/sch
 import { resolveFeatures } from '#api/versions/features'
 import { getApiProfile } from '#api/versions/profile'
 import { KUBERNETES_VERSIONS, NEWEST_KUBERNETES_VERSION } from '#api/versions/releases'
-import type { RealConnection } from './connection.ts'
+import type { RealConnection } from '../real-connection/connection.ts'
 
 const ANY_OBJECT: Schema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
 

@@ -2,8 +2,8 @@
 
 import * as v from 'valibot'
 import type { ApiRequest } from '#protocol/api'
-import type { ActorSystem } from '#runtime/actor-system'
-import { UsageError } from '#runtime/options/usage-error'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import { UsageError } from '#runtime/base/options/usage-error'
 import type { FaultAnnouncement } from '../announcement.ts'
 import {
   defineFault,

@@ -14,10 +14,10 @@ import {
   type NodeShutdownRequest,
 } from '#protocol/node-pressure'
 import { isInState } from '#protocol/states'
-import { type Duration, formatElapsedTime, isDuration, toMilliseconds } from '#runtime/options/duration'
-import { HOST_FIELDS } from '#runtime/options/faults'
-import { durationSchema } from '#runtime/options/parse'
-import { UsageError } from '#runtime/options/usage-error'
+import { type Duration, formatElapsedTime, isDuration, toMilliseconds } from '#runtime/base/options/duration'
+import { HOST_FIELDS } from '#runtime/base/options/faults'
+import { durationSchema } from '#runtime/base/options/parse'
+import { UsageError } from '#runtime/base/options/usage-error'
 import {
   afterLastFault,
   defineFault,

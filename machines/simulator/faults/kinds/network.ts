@@ -1,7 +1,7 @@
 /** Faults of the network between hosts. Those between pods are in `pod-network.ts`. */
 
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
-import { formatElapsedTime, toMilliseconds } from '#runtime/options/duration'
+import { formatElapsedTime, toMilliseconds } from '#runtime/base/options/duration'
 import {
   checkHostPair,
   DELAY_FIELDS,
@@ -9,8 +9,8 @@ import {
   listPeers,
   PAIR_FIELDS,
   PARTITION_FIELDS,
-} from '#runtime/options/faults'
-import { UsageError } from '#runtime/options/usage-error'
+} from '#runtime/base/options/faults'
+import { UsageError } from '#runtime/base/options/usage-error'
 import { defineFault, type FaultEffect, operate, orInPods, toPreviousValue } from '../definition.ts'
 import { requireHost } from '../targets.ts'
 import { isHost, POD_DELAY, POD_PARTITION, POD_RESET } from './pod-network.ts'

@@ -4,9 +4,9 @@ import { describePodState } from '#cluster-core/queries/pod-state'
 import { hasTrueCondition } from '#cluster-core/queries/views'
 import { countReplicas, getController, WORKLOAD_RESOURCES } from '#cluster-core/queries/workloads'
 import type { ApiObject, CronJob, DaemonSet, Deployment, Pod } from '#protocol/objects'
-import { findKeyOfObjectId } from '../explanations/object-reference.ts'
-import { parseRevision } from '../objects.ts'
-import type { ClusterTrace } from '../trace.ts'
+import { findKeyOfObjectId } from '../trace/object-reference.ts'
+import { parseRevision } from '../trace/objects.ts'
+import type { ClusterTrace } from '../trace/trace.ts'
 import type { ApplicationNode } from './types.ts'
 
 const RESOURCES = [...WORKLOAD_RESOURCES, 'cronjobs.batch']

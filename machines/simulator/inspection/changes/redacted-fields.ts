@@ -1,7 +1,7 @@
 /** Finds the changes that a trace could not show, because it has the old and the new value as `<redacted>`. */
 import { deepEqual } from '#base/collections/equality'
 import type { ApiObject } from '#protocol/objects'
-import type { SecretRedactor } from '../redact.ts'
+import type { SecretRedactor } from '../redaction/redact.ts'
 import { isWithin, listWrittenFields } from './edits.ts'
 
 /** Returns the paths of the fields outside `status` whose change the redaction may hide, such as `data.password`. */

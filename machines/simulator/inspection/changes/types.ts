@@ -1,7 +1,7 @@
 /** What happened in a run, in terms of objects and decisions. `why`, the diagrams and the inspector all read it. */
 import type { CommandPurpose } from '#protocol/kubectl'
-import type { AffectedPart, Outage } from '../outages.ts'
-import type { ObjectRevision, TracedAction } from '../trace.ts'
+import type { AffectedPart, Outage } from '../trace/outages.ts'
+import type { ObjectRevision, TracedAction } from '../trace/trace.ts'
 import type { WriteDescription, WriteFacts } from './describe-write.ts'
 
 /** One thing that happened: who changed which object, how, and because of what. */

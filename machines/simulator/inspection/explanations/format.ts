@@ -1,6 +1,6 @@
 /** Explanations as text. */
 import { addLabel } from '#cluster-core/queries/read-log'
-import { formatVirtualTime } from '#runtime/options/duration'
+import { formatVirtualTime } from '#runtime/base/options/duration'
 import type { Explanation } from '../changes/types.ts'
 
 const MIN_TIME_WIDTH = '59m59.999s'.length

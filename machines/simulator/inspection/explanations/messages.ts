@@ -1,7 +1,7 @@
 /** The messages behind an explanation. */
 import { findOrigin, listChanges } from '../changes/changes.ts'
 import type { Change } from '../changes/types.ts'
-import type { ClusterTrace } from '../trace.ts'
+import type { ClusterTrace } from '../trace/trace.ts'
 import { explainObject, findLastTransition, listLeafStates } from './explain.ts'
 
 /** One delivery, or a fault. */

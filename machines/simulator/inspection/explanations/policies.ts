@@ -3,7 +3,7 @@ import { matchesLabelSelector } from '#api/selectors/selector'
 import type { RequestFailure } from '#node/workload/network/types'
 import { NETWORK_POLICIES } from '#protocol/cni'
 import { type ApiObject, type networking, objectKey } from '#protocol/objects'
-import { findKeyOfObjectId } from './object-reference.ts'
+import { findKeyOfObjectId } from '../trace/object-reference.ts'
 import { type History, isIntent, type TraceSnapshot } from './trace-snapshot.ts'
 
 type NetworkPolicy = ApiObject & Pick<networking.NetworkPolicy, 'spec'>

@@ -1,9 +1,9 @@
 /** Lists what the user's programs sent, received and logged around the faults of a failed run. It claims no cause. */
 import { describeFault } from '#faults/kinds'
 import { type FaultState, nameChosenPods } from '#faults/schedule'
-import { formatVirtualTime } from '#runtime/options/duration'
-import { toLane } from '../program-requests.ts'
-import type { ClusterTrace } from '../trace.ts'
+import { formatVirtualTime } from '#runtime/base/options/duration'
+import { toLane } from '../trace/program-requests.ts'
+import type { ClusterTrace } from '../trace/trace.ts'
 
 /** How many calls, and how many log lines, are shown on each side of a moment. */
 const CONTEXT_ROWS = { before: 4, after: 6 }

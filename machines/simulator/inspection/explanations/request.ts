@@ -3,9 +3,9 @@
 import type { FailedRequest } from '#cluster-core/queries/request-reads'
 import type { TrafficContext } from '#node/workload/network/traffic'
 import type { RequestFailure, RequestResult } from '#node/workload/network/types'
-import { getActorState } from '../actor-state.ts'
 import type { Explanation, ExplanationLine } from '../changes/types.ts'
-import type { ClusterTrace } from '../trace.ts'
+import { getActorState } from '../trace/actor-state.ts'
+import type { ClusterTrace } from '../trace/trace.ts'
 import { render } from './explain.ts'
 import { findRequestCause, type RequestCause } from './request-causes.ts'
 

@@ -6,7 +6,7 @@ import type { RoutedRequest } from '#addons/ingress/request'
 import { findIngressRoute, INGRESS_CLASSES, INGRESSES } from '#addons/ingress/routing'
 import type { InformerCache, InformerCaches } from '#protocol/cache'
 import { type ApiObject, objectKey } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import type { Change } from '../changes/types.ts'
 import { TraceSnapshot } from './trace-snapshot.ts'
 

@@ -11,9 +11,9 @@ import { CONTAINER_RUNTIME_NAMES } from '#protocol/container-runtimes'
 import type { ApiObject } from '#protocol/objects'
 import { formatObjectKey, listChanges } from '../changes/changes.ts'
 import type { Change } from '../changes/types.ts'
-import { parseRevision } from '../objects.ts'
-import { getOutageKey, type Outage } from '../outages.ts'
-import { type ClusterTrace, findAtStep, findLastAtMost, type TraceStepDetails } from '../trace.ts'
+import { parseRevision } from '../trace/objects.ts'
+import { getOutageKey, type Outage } from '../trace/outages.ts'
+import { type ClusterTrace, findAtStep, findLastAtMost, type TraceStepDetails } from '../trace/trace.ts'
 
 /** Writes that a program must see before an object can make progress. */
 export interface AwaitedWrites {

@@ -1,8 +1,8 @@
 /** The statuses of one revision of a Helm release. Every status that `helm` stores comes from this machine. */
 import { createMachine } from 'xstate'
 import { getOwnProperty } from '#base/collections/own-property'
-import { formatStateValue } from '#runtime/inspect/state'
-import { stepInterpretedMachine } from '#runtime/interpreter'
+import { stepInterpretedMachine } from '#runtime/engines/interpreter'
+import { formatStateValue } from '#runtime/statechart/state-value'
 
 /**
  * A command that is interrupted leaves its revision pending or `uninstalling`, so later commands accept those too.

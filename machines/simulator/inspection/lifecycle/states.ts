@@ -15,7 +15,7 @@ import type {
   ReplicaSet,
   StatefulSet,
 } from '#protocol/objects'
-import { UsageError } from '#runtime/options/usage-error'
+import { UsageError } from '#runtime/base/options/usage-error'
 
 /** Returns the name of an object's state, or undefined if it has none yet. */
 export type StateFunction<T = ApiObject> = (object: T) => string | undefined

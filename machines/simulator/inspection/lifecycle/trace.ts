@@ -1,9 +1,10 @@
 /** Reads the versions of objects from a recorded run. */
-import { isAddon } from '../addons.ts'
+
 import { listChanges } from '../changes/changes.ts'
-import { parseRevision } from '../objects.ts'
-import { applyRunFilter, isInRange, type RunFilter } from '../run-filter.ts'
-import type { ClusterTrace } from '../trace.ts'
+import { applyRunFilter, isInRange, type RunFilter } from '../changes/run-filter.ts'
+import { isAddon } from '../trace/addons.ts'
+import { parseRevision } from '../trace/objects.ts'
+import type { ClusterTrace } from '../trace/trace.ts'
 import type { ObjectVersion } from './history.ts'
 import { findFieldManager } from './watch-log.ts'
 

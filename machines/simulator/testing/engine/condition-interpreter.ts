@@ -1,6 +1,6 @@
 /** Decides what the result or the exception of a user's condition means. See docs/reference/verdicts.md#conditions. */
 import { type Attempt, evaluateClusterPredicate, isBlockFailure, NoDataError } from '#cluster-core/condition'
-import { isAssertionError } from '#runtime/assertion'
+import { isAssertionError } from '#runtime/base/assertion'
 import { isRetryable } from './errors.ts'
 
 /** The parts of a run that the interpreter uses. */

@@ -4,12 +4,12 @@
  * `eventually` is open at its time, it is left out.
  */
 import type { Cluster } from '#cluster/cluster'
-import { hasTakenEffect } from '#cluster/default-limits'
+import { hasTakenEffect } from '#cluster/waits/default-limits'
 import { addLabel } from '#cluster-core/queries/read-log'
 import { type Fault, getTrigger } from '#faults/kinds'
 import { getClusterObservers } from '#faults/observers'
 import { type FaultHandle, type FaultState, getStartMs, nameChosenPods } from '#faults/schedule'
-import { formatVirtualTime } from '#runtime/options/duration'
+import { formatVirtualTime } from '#runtime/base/options/duration'
 
 /** An action of the script, for which faults are generated. Times are virtual milliseconds since power-on. */
 interface ScriptAction {

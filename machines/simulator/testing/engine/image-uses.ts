@@ -10,7 +10,7 @@ import { readUnvalidatedManifests } from '#manifests/manifests'
 import { matchesImageBehaviour } from '#node/workload/behaviour'
 import type { ApiObject, core, Secret } from '#protocol/objects'
 import type { ImageBehaviour } from '#protocol/workload'
-import { findSimilarName } from '#runtime/contract'
+import { findSimilarName } from '#runtime/actor/contract'
 
 export const TEMPLATE_RESOURCES = [
   'cronjobs.batch',

@@ -1,5 +1,5 @@
 /** A wait for conditions that must hold together, such as those of a model's active states. */
-import type { StatusFreshness } from '#cluster/waiting'
+import type { StatusFreshness } from '#cluster/waits/waiting'
 import { RunEndedError } from './errors.ts'
 import type { Goal } from './goal.ts'
 

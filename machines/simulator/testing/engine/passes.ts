@@ -1,7 +1,7 @@
 /** Turns a block of assertions into a condition. */
 import type { Cluster } from '#cluster/cluster'
 import { assertSynchronousResult, markBlockFailure } from '#cluster-core/condition'
-import { UsageError } from '#runtime/options/usage-error'
+import { UsageError } from '#runtime/base/options/usage-error'
 import { isRetryable } from './errors.ts'
 
 /**

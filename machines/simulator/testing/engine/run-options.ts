@@ -3,9 +3,9 @@
 import * as v from 'valibot'
 import { booleanSchema } from '#base/schema'
 import { type WarningLevels, warningLevelsSchema } from '#cluster/options/warnings'
-import { type WaitOptions, waitEntries } from '#cluster/waiting'
-import type { Duration } from '#runtime/options/duration'
-import { durationSchema, parseOptions } from '#runtime/options/parse'
+import { type WaitOptions, waitEntries } from '#cluster/waits/waiting'
+import type { Duration } from '#runtime/base/options/duration'
+import { durationSchema, parseOptions } from '#runtime/base/options/parse'
 
 /**
  * The options that every kind of test gives to its runs. `within` and `stableFor` are the defaults for `eventually`,

@@ -1,9 +1,9 @@
 /** The settle period follows the test script. It waits for faults to end and for the cluster to stabilize. */
 
-import { rejectUnrunWorkloads, WaitTimeoutError } from '#cluster/checked-waits'
 import type { Cluster } from '#cluster/cluster'
-import { awaitReadiness } from '#cluster/readiness'
-import { resolveWait, StatusFreshness, type WaitOptions } from '#cluster/waiting'
+import { rejectUnrunWorkloads, WaitTimeoutError } from '#cluster/waits/checked-waits'
+import { awaitReadiness } from '#cluster/waits/readiness'
+import { resolveWait, StatusFreshness, type WaitOptions } from '#cluster/waits/waiting'
 import { type FaultState, listScheduledFaults } from '#faults/schedule'
 import { listUnsettledReasons } from '../invariants/settled.ts'
 import { isScheduledByScript } from './goal.ts'

@@ -1,7 +1,7 @@
 /** Shrinks the generated faults or model path of a failed run to a minimal example. Scripts are never shrunk. */
 
 import type { Fault } from '#faults/kinds'
-import { toMilliseconds } from '#runtime/options/duration'
+import { toMilliseconds } from '#runtime/base/options/duration'
 import { isAuthoringError } from './errors.ts'
 import type { FinishedRun } from './run.ts'
 import type { Task } from './task.ts'

@@ -6,7 +6,7 @@ import { CALL_FAULT_KINDS } from '#faults/program-calls'
 import type { RandomFaultKind } from '#faults/random'
 import { listScheduledFaults } from '#faults/schedule'
 import { listUserCode, type UserCode } from '#faults/user-code'
-import { listSpawnedActors } from '#runtime/xstate/spawned'
+import { listSpawnedActors } from '#runtime/handles/spawned'
 import { createRequirement, createWarning, type RunResult, type Warning } from './verdict.ts'
 
 const MAX_LISTED = 5

@@ -6,9 +6,9 @@ import { mergeSimulatorAssumptions } from '#cluster-core/queries/assumptions'
 import type { ConditionReads } from '#cluster-core/queries/read-log'
 import { describeFault, type Fault } from '#faults/kinds'
 import type { Explanation } from '#inspection/changes/types'
-import type { ConflictingOperation } from '#inspection/conflict-diagram'
 import { formatExplanation } from '#inspection/explanations/format'
-import { formatVirtualTime } from '#runtime/options/duration'
+import type { ConflictingOperation } from '#inspection/pictures/conflict-diagram'
+import { formatVirtualTime } from '#runtime/base/options/duration'
 import {
   type Coverage as BaseCoverage,
   type DiagnosticFields,
@@ -16,7 +16,7 @@ import {
   decideStatus,
   type VerdictFields,
   type VerdictStatus,
-} from '#runtime/verdict'
+} from '#runtime/simulation/verdict'
 
 export type { DiagnosticKind, VerdictStatus }
 

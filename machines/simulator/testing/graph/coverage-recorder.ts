@@ -2,11 +2,11 @@
 import type { AnyStateMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { listEnteredStates, readConfiguration } from '#runtime/actor-system/entry-counts'
-import { formatStatePath, listStateNodes, listTransitions } from '#runtime/coverage'
+import { UsageError } from '#runtime/base/options/usage-error'
 import type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
-import { UsageError } from '#runtime/options/usage-error'
+import { isMachine } from '#runtime/engines/xstate/actor-kind'
 import type { Simulation } from '#runtime/simulation/simulation'
-import { isMachine } from '#runtime/xstate/actor-kind'
+import { formatStatePath, listStateNodes, listTransitions } from '#runtime/statechart/coverage'
 import { type ModelCoverage, measureCoverage, toCoverageOverlay } from './coverage.ts'
 
 /** Adds up the states and transitions that all actors of one machine reach, in any number of clusters. */

@@ -1,8 +1,8 @@
 /** The states and transitions that a set of model steps covers. */
 import type { AnyStateMachine } from 'xstate'
-import { formatStatePath, listStateNodes, listTransitions } from '#runtime/coverage'
 import { listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
 import type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
+import { formatStatePath, listStateNodes, listTransitions } from '#runtime/statechart/coverage'
 import type { ModelNode } from './step.ts'
 
 /** How many states or transitions were reached, and the names of the others. */

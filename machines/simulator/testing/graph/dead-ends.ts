@@ -2,9 +2,9 @@
 
 import { getShortestPaths } from '@xstate/graph'
 import { type AnyMachineSnapshot, type AnyStateMachine, type AnyStateNode } from 'xstate'
-import { formatStateValue } from '#runtime/inspect/state'
-import { AT_REST_TAG } from '#runtime/lint'
-import { getActiveStates } from '#runtime/xstate-internals'
+import { AT_REST_TAG } from '#runtime/engines/lint'
+import { formatStateValue } from '#runtime/statechart/state-value'
+import { getActiveStates } from '#runtime/statechart/xstate-internals'
 import type { MachineModel, ModelPath } from './machine-model.ts'
 import { listHandledEventTypes, matchesEventType } from './step.ts'
 

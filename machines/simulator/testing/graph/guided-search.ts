@@ -4,10 +4,10 @@
  */
 import type { EventObject } from 'xstate'
 import { deepEqual } from '#base/collections/equality'
-import { listStateNodes } from '#runtime/coverage'
-import { formatStateValue } from '#runtime/inspect/state'
-import { UsageError } from '#runtime/options/usage-error'
-import { ACTOR_START_EVENT } from '#runtime/trace'
+import { ACTOR_START_EVENT } from '#runtime/actor-system/trace'
+import { UsageError } from '#runtime/base/options/usage-error'
+import { listStateNodes } from '#runtime/statechart/coverage'
+import { formatStateValue } from '#runtime/statechart/state-value'
 import type { RunSamples } from './record.ts'
 import {
   listEventsWithoutPayload,

@@ -1,9 +1,9 @@
 /** Computes identities for a model's snapshots and events, and distinguishes values that have the same JSON. */
 import type { EventObject } from 'xstate'
-import { DataDescription, isOpaque, type Reference } from '#runtime/explore/data-description'
-import { fingerprintText } from '#runtime/fingerprint'
-import { isJsonData } from '#runtime/plain-data'
-import { isMachine } from '#runtime/xstate/actor-kind'
+import { fingerprintText } from '#runtime/base/fingerprint'
+import { isJsonData } from '#runtime/base/plain-data'
+import { isMachine } from '#runtime/engines/xstate/actor-kind'
+import { DataDescription, isOpaque, type Reference } from '#runtime/simulation/explore/data-description'
 
 /**
  * Returns a hash that is equal for equal data. Functions, symbols and class instances are compared by identity, so the

@@ -1,10 +1,10 @@
 /** The clock and the randomness that a user's machine sees while its paths are generated. */
 import type { AnyMachineSnapshot, AnyStateNode, EventObject } from 'xstate'
-import { DEFAULT_EPOCH_MS } from '#runtime/actor-system'
-import { formatStatePath, type TransitionInfo } from '#runtime/coverage'
-import { hashString } from '#runtime/random'
-import { isClock, type VirtualGlobals, withVirtualGlobals } from '#runtime/xstate/virtual-globals'
-import { evaluateGuard } from '#runtime/xstate-internals'
+import { DEFAULT_EPOCH_MS } from '#runtime/actor-system/actor-system'
+import { hashString } from '#runtime/base/random'
+import { isClock, type VirtualGlobals, withVirtualGlobals } from '#runtime/engines/xstate/virtual-globals'
+import { formatStatePath, type TransitionInfo } from '#runtime/statechart/coverage'
+import { evaluateGuard } from '#runtime/statechart/xstate-internals'
 import { formatValue } from './identity.ts'
 
 /**

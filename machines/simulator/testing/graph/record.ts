@@ -2,11 +2,11 @@
 import type { EventObject } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import type { ActorSystem } from '#runtime/actor-system'
-import { getAddressHost } from '#runtime/contract'
-import { EMPTY_DISK } from '#runtime/disk'
-import type { MachineLogic } from '#runtime/logic'
-import type { ActorStepSnapshots, TraceRecord, TraceSink } from '#runtime/trace'
+import { getAddressHost } from '#runtime/actor/contract'
+import { EMPTY_DISK } from '#runtime/actor/disk'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import type { ActorStepSnapshots, TraceRecord, TraceSink } from '#runtime/actor-system/trace'
+import type { MachineLogic } from '#runtime/engines/logic'
 import type { ModelEvent, Stimulus } from './step.ts'
 
 /** A deterministic cluster run from which a model takes input and event payloads. It is executed at most once. */

@@ -1,8 +1,8 @@
 /** Explains why a model lacks a state, from what its search has observed. */
 
 import type { AnyStateMachine, AnyStateNode } from 'xstate'
-import { formatStatePath, listStateNodes, listTransitions, type TransitionInfo } from '#runtime/coverage'
-import { getActiveStates } from '#runtime/xstate-internals'
+import { formatStatePath, listStateNodes, listTransitions, type TransitionInfo } from '#runtime/statechart/coverage'
+import { getActiveStates } from '#runtime/statechart/xstate-internals'
 import { type ModelNode, matchesEventType } from './step.ts'
 
 /** What a search has tried, including the steps that are not in its graph. */

@@ -2,7 +2,7 @@
 import type { EventObject } from 'xstate'
 import { deepEqual } from '#base/collections/equality'
 import { isRecord, type JsonObject } from '#base/collections/records'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import type { ModelEvent } from './step.ts'
 
 const isDataRecord = (value: unknown): value is JsonObject => isRecord(value) && !(value instanceof SortedMap)

@@ -1,9 +1,9 @@
 /** Selects and describes the few operations that show why a history is not linearizable. */
-import type { ConflictingOperation } from '#inspection/conflict-diagram'
+import type { ConflictingOperation } from '#inspection/pictures/conflict-diagram'
 import type { HistoryEntry } from '#node/workload/network/history'
-import type { LinearizabilityViolation } from '#runtime/explore/linearizable'
-import { formatStateValue } from '#runtime/inspect/state'
-import { formatVirtualTime } from '#runtime/options/duration'
+import { formatVirtualTime } from '#runtime/base/options/duration'
+import type { LinearizabilityViolation } from '#runtime/simulation/explore/linearizable'
+import { formatStateValue } from '#runtime/statechart/state-value'
 import type { Diagnostic } from '../engine/verdict.ts'
 import { formatValue } from '../graph/identity.ts'
 import type { MachineModel, MachineState, RequestOperation } from './machine-model.ts'

@@ -2,8 +2,8 @@
 import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode, EventObject } from 'xstate'
 import { classifyDelivery } from '#node/workload/network/delivery'
 import type { HistoryEntry } from '#node/workload/network/history'
-import type { LinearizabilityHistoryOperation, SequentialModel } from '#runtime/explore/linearizable'
-import { UsageError } from '#runtime/options/usage-error'
+import { UsageError } from '#runtime/base/options/usage-error'
+import type { LinearizabilityHistoryOperation, SequentialModel } from '#runtime/simulation/explore/linearizable'
 import { fingerprintValue } from '../graph/identity.ts'
 import { type ModelNode, matchesEventType, stepMachine } from '../graph/step.ts'
 

@@ -4,9 +4,9 @@ import type { AnyStateMachine } from 'xstate'
 import { formatRequestTarget } from '#node/workload/network/request-names'
 import type { TrafficInput } from '#node/workload/network/traffic'
 import { isSafeMethod } from '#protocol/call-classes'
-import type { ActorSystem } from '#runtime/actor-system'
-import type { Address } from '#runtime/contract'
-import { formatVirtualTime } from '#runtime/options/duration'
+import type { Address } from '#runtime/actor/contract'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import { formatVirtualTime } from '#runtime/base/options/duration'
 import { isReadOnlyEvent } from './machine-model.ts'
 
 const MAX_LISTED_WRITES = 3

@@ -25,8 +25,8 @@ import type { ActorTransitionToCheck } from '#protocol/invariants'
 import { objectKey, type Pod, type Service, toNamespacedKey } from '#protocol/objects'
 import { isInState } from '#protocol/states'
 import type { ContainerInput } from '#protocol/workload'
-import type { ActorSystem } from '#runtime/actor-system'
-import { type Address, getAddressHost } from '#runtime/contract'
+import { type Address, getAddressHost } from '#runtime/actor/contract'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
 
 /** A violated invariant. `upstreamBug` describes the known Kubernetes bug that caused it, if any. */
 type Violation = readonly [description: string, detail: string, upstreamBug?: string]

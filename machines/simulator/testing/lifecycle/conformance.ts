@@ -3,8 +3,8 @@
 import type { AnyStateMachine, AnyStateNode, AnyTransitionDefinition } from 'xstate'
 import type { StateChange } from '#inspection/lifecycle/history'
 import { ABSENT, NO_STATUS, type StateNames } from '#inspection/lifecycle/states'
-import { listStateNodes } from '#runtime/coverage'
-import { UsageError } from '#runtime/options/usage-error'
+import { UsageError } from '#runtime/base/options/usage-error'
+import { listStateNodes } from '#runtime/statechart/coverage'
 import type { DiagnosticInput, WarningInput } from '../engine/verdict.ts'
 
 /** A change that the machine does not allow. */

@@ -1,7 +1,8 @@
 /** The lifecycle as a view of a recorded run. */
+
+import type { RunFilter } from '#inspection/changes/run-filter'
 import type { StateFunction } from '#inspection/lifecycle/states'
-import type { RunFilter } from '#inspection/run-filter'
-import type { ClusterTrace } from '#inspection/trace'
+import type { ClusterTrace } from '#inspection/trace/trace'
 import { type DrawStatechartOptions, drawStatechart } from '#runtime/diagrams/statechart/draw'
 import { checkDiagramOptions, type Drawing, type PageOptions } from '#runtime/diagrams/steps'
 import { loadTracedLifecycle } from './load.ts'

@@ -1,11 +1,11 @@
 /** Builds the lifecycle of a kind from a history: a recorded run, or versions from another source such as a watch log. */
 import { findNearestName } from '#base/collections/nearest'
+import type { RunFilter } from '#inspection/changes/run-filter'
 import { type ObjectVersion, StateTracker } from '#inspection/lifecycle/history'
 import { ABSENT, NO_STATUS, type StateFunction } from '#inspection/lifecycle/states'
 import { listTracedVersions } from '#inspection/lifecycle/trace'
-import { findResourceNames } from '#inspection/objects'
-import type { RunFilter } from '#inspection/run-filter'
-import type { ClusterTrace } from '#inspection/trace'
+import { findResourceNames } from '#inspection/trace/objects'
+import type { ClusterTrace } from '#inspection/trace/trace'
 import { DiagramOptionsError } from '#runtime/diagrams/errors'
 import { ObservedLifecycle } from './observe.ts'
 

@@ -6,10 +6,10 @@ import type { Cluster } from '#cluster/cluster'
 import type { ResourceTypes } from '#cluster-core/queries/resource-types'
 import { type StateChange, StateTracker } from '#inspection/lifecycle/history'
 import { ABSENT, DELETED, type StateFunction } from '#inspection/lifecycle/states'
-import { omitSecretValues } from '#inspection/redact'
+import { omitSecretValues } from '#inspection/redaction/redact'
 import type { ApiObject } from '#protocol/objects'
-import { formatRoundedDuration } from '#runtime/options/duration'
-import { parseOptions } from '#runtime/options/parse'
+import { formatRoundedDuration } from '#runtime/base/options/duration'
+import { parseOptions } from '#runtime/base/options/parse'
 import { watchVersions } from './watch-cluster.ts'
 
 export interface LifecycleOptions<T = ApiObject> {

@@ -1,9 +1,9 @@
 /** Finds the events that take no transition, because a guard refuses them or no active state handles them. */
 
 import type { AnyMachineSnapshot, EventObject } from 'xstate'
-import { deriveRandom } from '#runtime/contract'
-import { formatStateValue } from '#runtime/inspect/state'
-import { getActiveStates } from '#runtime/xstate-internals'
+import { deriveRandom } from '#runtime/actor/contract'
+import { formatStateValue } from '#runtime/statechart/state-value'
+import { getActiveStates } from '#runtime/statechart/xstate-internals'
 import { createEventKeys } from '../graph/identity.ts'
 import { startMachine } from '../graph/machine-model.ts'
 import { type SearchSettings, tryStep } from '../graph/search.ts'

@@ -1,8 +1,8 @@
 /** The steps from which a user builds a path, by clicks in the inspector or with `--path`. */
 import type { AnyStateMachine } from 'xstate'
 import { groupBy } from '#base/collections/group-by'
+import { UsageError } from '#runtime/base/options/usage-error'
 import { listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
-import { UsageError } from '#runtime/options/usage-error'
 import {
   followEvents,
   formatModelEvent,

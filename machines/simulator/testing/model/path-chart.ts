@@ -1,6 +1,5 @@
 /** Shows a failing path in the statechart of its model. */
 import type { AnyStateNode } from 'xstate'
-import { formatStatePath, listStateNodes, listTransitions } from '#runtime/coverage'
 import {
   describeStatechart,
   formatTransitionLabel,
@@ -10,6 +9,7 @@ import {
   listTransitionDefinitions,
 } from '#runtime/diagrams/statechart/model'
 import type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
+import { formatStatePath, listStateNodes, listTransitions } from '#runtime/statechart/coverage'
 import { toCoverageOverlay } from '../graph/coverage.ts'
 import { listActiveKeys, type PlannedPath, type PlannedStep } from './path.ts'
 import type { ModelPlan } from './test-plan.ts'

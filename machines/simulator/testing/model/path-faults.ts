@@ -2,7 +2,7 @@
 
 import type { Cluster } from '#cluster/cluster'
 import { type Fault, getTrigger } from '#faults/kinds'
-import { UsageError } from '#runtime/options/usage-error'
+import { UsageError } from '#runtime/base/options/usage-error'
 import { parseRunOptions } from '../engine/run-options.ts'
 import { type Task, toTaskFunction } from '../engine/task.ts'
 import {

@@ -2,9 +2,9 @@
 
 import type { AnyMachineSnapshot } from 'xstate'
 import { Cluster } from '#cluster/cluster'
-import type { WaitOptions } from '#cluster/waiting'
+import type { WaitOptions } from '#cluster/waits/waiting'
 import type { Fault } from '#faults/kinds'
-import { withCheckedMatches } from '#runtime/inspect/checked-matches'
+import { withCheckedMatches } from '#runtime/handles/checked-matches'
 import type { RunNames } from '../engine/names.ts'
 import type { Task } from '../engine/task.ts'
 import type { RunResult } from '../engine/verdict.ts'

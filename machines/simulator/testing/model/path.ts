@@ -2,9 +2,9 @@
 
 import type { AnyMachineSnapshot, EventObject } from 'xstate'
 import { groupBy } from '#base/collections/group-by'
-import { formatStatePath } from '#runtime/coverage'
-import { formatStateValue } from '#runtime/inspect/state'
-import { getActiveStates } from '#runtime/xstate-internals'
+import { formatStatePath } from '#runtime/statechart/coverage'
+import { formatStateValue } from '#runtime/statechart/state-value'
+import { getActiveStates } from '#runtime/statechart/xstate-internals'
 import type { ModelCoverage } from '../graph/coverage.ts'
 import { formatValue } from '../graph/identity.ts'
 import type { DrawnEvent } from './payloads.ts'

@@ -1,8 +1,8 @@
 /** Draws and shrinks event payloads with fast-check's arbitraries, without importing fast-check. */
 import type { EventObject } from 'xstate'
-import { deriveRandom } from '#runtime/contract'
-import { UsageError } from '#runtime/options/usage-error'
-import { isJsonData } from '#runtime/plain-data'
+import { deriveRandom } from '#runtime/actor/contract'
+import { UsageError } from '#runtime/base/options/usage-error'
+import { isJsonData } from '#runtime/base/plain-data'
 import { formatValue } from '../graph/identity.ts'
 
 interface GeneratedValue<T> {

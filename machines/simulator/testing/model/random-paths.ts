@@ -1,9 +1,9 @@
 /** Generates seeded random walks through a model. */
 
 import type { AnyMachineSnapshot, AnyStateNode } from 'xstate'
-import { deriveRandom } from '#runtime/contract'
-import { listTransitions } from '#runtime/coverage'
-import { getActiveStates } from '#runtime/xstate-internals'
+import { deriveRandom } from '#runtime/actor/contract'
+import { listTransitions } from '#runtime/statechart/coverage'
+import { getActiveStates } from '#runtime/statechart/xstate-internals'
 import { fingerprintNode, type SearchSettings } from '../graph/search.ts'
 import type { ModelNode } from '../graph/step.ts'
 import { type Arbitraries, LazyModel } from './lazy-model.ts'

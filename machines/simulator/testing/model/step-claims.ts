@@ -1,8 +1,8 @@
 /** Derives from the statechart what a step claims besides its target state. See docs/reference/models.md#rules. */
 
 import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode, AnyTransitionDefinition } from 'xstate'
-import { formatStatePath } from '#runtime/coverage'
-import { getActiveStates } from '#runtime/xstate-internals'
+import { formatStatePath } from '#runtime/statechart/coverage'
+import { getActiveStates } from '#runtime/statechart/xstate-internals'
 import { fingerprintValue } from '../graph/identity.ts'
 import { startMachine } from '../graph/machine-model.ts'
 import { type ModelEvent, stepMachine } from '../graph/step.ts'

@@ -1,7 +1,7 @@
 /** Registers the paths of a model as test cases. */
 import type { AnyStateMachine } from 'xstate'
-import { getErrorMessage } from '#runtime/error-message'
-import { UsageError } from '#runtime/options/usage-error'
+import { getErrorMessage } from '#runtime/base/error-message'
+import { UsageError } from '#runtime/base/options/usage-error'
 import { formatDiagnostics } from '../engine/verdict.ts'
 import { formatModelCoverage } from '../graph/coverage.ts'
 import { formatPath, type PlannedPath } from './path.ts'

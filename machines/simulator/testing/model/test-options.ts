@@ -13,9 +13,9 @@ import {
   stringSchema,
   wholeNumber,
 } from '#base/schema'
-import { type WaitOptions, waitEntries } from '#cluster/waiting'
-import { parseOptions } from '#runtime/options/parse'
-import { UsageError } from '#runtime/options/usage-error'
+import { type WaitOptions, waitEntries } from '#cluster/waits/waiting'
+import { parseOptions } from '#runtime/base/options/parse'
+import { UsageError } from '#runtime/base/options/usage-error'
 import { isEventList, type MachineModelOptions, type ModelPath, type SampleEvent } from '../graph/machine-model.ts'
 import { GRAPH_OPTIONS } from '../graph/search.ts'
 import { isWildcard } from '../graph/step.ts'

@@ -1,5 +1,5 @@
 /** Checks that a run with faults reaches the same final state as a run without faults. */
-import type { WaitOptions } from '#cluster/waiting'
+import type { WaitOptions } from '#cluster/waits/waiting'
 import type { ExplainFailure } from '../engine/goal.ts'
 import type { TestRun } from '../engine/run.ts'
 import type { StateDifference } from './normalized-state.ts'

@@ -2,7 +2,7 @@
 import { groupBy } from '#base/collections/group-by'
 import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { describeFault, type Fault } from '#faults/kinds'
-import type { Recording } from '#runtime/record'
+import type { Recording } from '#runtime/actor-system/replay/record'
 import { explainFailure, explainVerdict, hasPrograms } from '../engine/explain.ts'
 import { createLocalBatch, type JobBatch } from '../engine/jobs.ts'
 import type { FinishedRun } from '../engine/run.ts'

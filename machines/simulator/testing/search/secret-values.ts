@@ -1,6 +1,6 @@
 /** Decodes the values of Secrets for a comparison, and keeps them out of its messages. */
 import { decodeBase64 } from '#base/encoding/base64'
-import { getRedactor } from '#inspection/cluster-redactor'
+import { getRedactor } from '#inspection/redaction/cluster-redactor'
 import type { ApiObject } from '#protocol/objects'
 
 const DECODER = new TextDecoder()

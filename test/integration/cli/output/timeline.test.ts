@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { formatResourceTables } from '#cli/output/tables'
 import { formatTimelineEntry } from '#cli/output/timeline'
 import { createCluster } from '#cluster/create'
-import { ClusterTimeline } from '#inspection/timeline'
+import { ClusterTimeline } from '#inspection/recording/timeline'
 
 const cluster = createCluster({ nodes: 1 })
 const printedLines: string[] = []

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { createClusterForReplay } from '#cli/runs/recording-setup'
 import { createScenarioSetup, ScenarioRunner } from '#cli/runs/run-scenario'
 import { loadScenarios } from '#cli/test-files/load'
-import { replayRecording } from '#runtime/record'
+import { replayRecording } from '#runtime/actor-system/replay/record'
 
 const SCENARIO_FILE = 'docs/examples/scenarios/rollback.ts'
 

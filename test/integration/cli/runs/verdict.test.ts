@@ -9,7 +9,7 @@ import { testCommand } from '#cli/commands/test'
 import { whyCommand } from '#cli/commands/why'
 import { encodeReplayToken } from '#cli/runs/token'
 import { Cluster } from '#cluster/cluster'
-import { RECORDING_VERSION } from '#runtime/record'
+import { RECORDING_VERSION } from '#runtime/actor-system/replay/record'
 import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '#test/support/cli'
 
 const COMMANDS = {

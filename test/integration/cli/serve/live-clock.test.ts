@@ -3,7 +3,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { LiveClock, type LiveClockOptions } from '#cli/serve/live-clock'
 import { createCluster } from '#cluster/create'
-import { ActorSystem } from '#runtime/actor-system'
+import { ActorSystem } from '#runtime/actor-system/actor-system'
 
 beforeEach(
   () =>

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { drawCommand } from '#cli/commands/draw'
 import { toExportName } from '#cli/dev/generate/machine-exports'
 import { loadMachine } from '#cli/test-files/machine'
-import { findBuiltInMachine } from '#cluster/machine-name'
+import { findBuiltInMachine } from '#cluster/statecharts/machine-name'
 import { builtInMachines } from '#machines/catalogue'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
 

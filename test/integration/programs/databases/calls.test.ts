@@ -1,7 +1,7 @@
 /** The names and the faults of the calls that real clients make to the stand-ins. */
 import { beforeAll, describe, expect, test } from 'vitest'
 import { loadProgram } from '#cli/programs/load-program'
-import { recordTrace } from '#inspection/recorder'
+import { recordTrace } from '#inspection/recording/recorder'
 import { type Cluster, createCluster } from '#machines/index'
 import { STAND_IN_FOLDER } from './servers.ts'
 

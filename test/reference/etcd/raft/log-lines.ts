@@ -4,8 +4,8 @@ import type { EtcdMemberContext } from '#control-plane/etcd/context'
 import { getMemberAddress } from '#control-plane/etcd/membership/identity'
 import * as voter from '#control-plane/etcd/roles/voter'
 import type { MsgPreVote, MsgVote } from '#protocol/raft'
-import { currentEventDeliveryMetadata } from '#runtime/contract'
-import { formatStateValue } from '#runtime/inspect/state'
+import { currentEventDeliveryMetadata } from '#runtime/actor/contract'
+import { formatStateValue } from '#runtime/statechart/state-value'
 import type { MemberStepRecord } from '#test/support/etcd/test-cluster'
 
 const formatMember = (id: string): string => `<${getMemberAddress(id)}>`

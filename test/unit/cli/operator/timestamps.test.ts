@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { TimestampTranslator } from '#cli/operator/timestamps'
 import type { ApiResponse } from '#protocol/api'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 const virtual = (time: string): string => `2026-01-01T00:${time}Z`
 const real = (time: string): string => `2030-06-01T12:${time}Z`

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { drawCommand } from '#cli/commands/draw'
-import { GENERIC_MACHINES, listInstances } from '#cluster/generic-machines'
+import { GENERIC_MACHINES, listInstances } from '#cluster/statecharts/generic-machines'
 import { machineCatalog } from '#machines/catalogue'
 import { findComponent, findComponentOfMachine } from '#machines/components'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'

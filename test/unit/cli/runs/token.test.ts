@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { decodeReplayToken, encodeReplayToken, InvalidReplayTokenError } from '#cli/runs/token'
-import type { Recording } from '#runtime/record'
+import type { Recording } from '#runtime/actor-system/replay/record'
 
 const RECORDING: Recording = {
   version: 1,

@@ -3,8 +3,8 @@
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { KubectlCommand, KubectlFinished, KubectlOutput } from '#protocol/kubectl'
 import { type ApiObject, objectKey } from '#protocol/objects'
-import type { Effect } from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+import type { Effect } from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 export const createKubectlInput = <Command extends KubectlCommand>(command: Command) => ({
   apiserver: 'load-balancer/lb',

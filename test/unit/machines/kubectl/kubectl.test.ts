@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createCommandLine } from '#cluster/kubectl-line'
+import { createCommandLine } from '#cluster/commands/kubectl-line'
 import { kubectlMachine } from '#machines/kubectl/kubectl'
 import { NO_OUTPUT, toApiFailure } from '#machines/kubectl/output'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'

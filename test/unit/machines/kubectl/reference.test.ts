@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { KUBECTL_PAGE, renderKubectlReference } from '#cli/dev/generate/kubectl-reference'
-import { splitWords } from '#cluster/split-words'
+import { splitWords } from '#cluster/commands/split-words'
 import { parseCommandLine } from '#machines/kubectl/command-line'
 import { FLAGS, type Flag, GLOBAL_FLAGS } from '#machines/kubectl/flags'
 import { VERBS } from '#machines/kubectl/verbs/index'

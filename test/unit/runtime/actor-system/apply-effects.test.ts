@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { MachineCrashedError } from '#runtime/actor-system'
-import { monitor, send, spawn, spawnProcess, writeDisk } from '#runtime/contract'
-import type { TraceRecord } from '#runtime/trace'
+import { monitor, send, spawn, spawnProcess, writeDisk } from '#runtime/actor/contract'
+import { MachineCrashedError } from '#runtime/actor-system/actor-system'
+import type { TraceRecord } from '#runtime/actor-system/trace'
 import { RuntimeHarness } from '#test/support/systems/runtime-harness'
 
 const HELLO = { type: 'hello' }

@@ -1,5 +1,15 @@
 import { describe, expect, test } from 'vitest'
-import { call, closeChannel, endStream, openStream, pushToStream, reset, respond, send, spawn } from '#runtime/contract'
+import {
+  call,
+  closeChannel,
+  endStream,
+  openStream,
+  pushToStream,
+  reset,
+  respond,
+  send,
+  spawn,
+} from '#runtime/actor/contract'
 import { RuntimeHarness } from '#test/support/systems/runtime-harness'
 
 const REQUEST = { type: 'request' }

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import type { ExternalOperation } from '#runtime/actor-system'
+import { call, openStream, respond, send, withConnectTimeout } from '#runtime/actor/contract'
+import type { ExternalOperation } from '#runtime/actor-system/actor-system'
 import { DIAL_TIMEOUT_MS, TLS_HANDSHAKE_TIMEOUT_MS } from '#runtime/actor-system/connection-timeouts'
 import { CONNECTION_HEALTH_CHECK_MS } from '#runtime/actor-system/faults'
-import { call, openStream, respond, send, withConnectTimeout } from '#runtime/contract'
 import { RuntimeHarness } from '#test/support/systems/runtime-harness'
 
 const HELLO = { type: 'hello' }

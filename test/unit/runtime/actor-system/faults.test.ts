@@ -1,6 +1,4 @@
 import { describe, expect, test } from 'vitest'
-import type { ExternalOperation } from '#runtime/actor-system'
-import { CONNECTION_HEALTH_CHECK_MS, getHostState } from '#runtime/actor-system/faults'
 import {
   call,
   monitor,
@@ -12,7 +10,9 @@ import {
   spawn,
   syncDisk,
   writeDisk,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
+import type { ExternalOperation } from '#runtime/actor-system/actor-system'
+import { CONNECTION_HEALTH_CHECK_MS, getHostState } from '#runtime/actor-system/faults'
 import { RuntimeHarness } from '#test/support/systems/runtime-harness'
 
 const HELLO = { type: 'hello' }

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { createMachine, setup } from 'xstate'
-import type { ActorSystem } from '#runtime/actor-system'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { createSimulation, housekeeping, type PeriodicOptions, periodic } from '#runtime/index'
 
 type Delay = number | ((args: never) => number)

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
+import { monitor, send, setTimer, spawn, spawnProcess, stop, syncDisk, writeDisk } from '#runtime/actor/contract'
 import { listActorSubtree } from '#runtime/actor-system/lifecycle'
-import { monitor, send, setTimer, spawn, spawnProcess, stop, syncDisk, writeDisk } from '#runtime/contract'
 import { RuntimeHarness } from '#test/support/systems/runtime-harness'
 
 const HELLO = { type: 'hello' }

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import type { ExternalOperation } from '#runtime/actor-system'
-import { send } from '#runtime/contract'
+import { send } from '#runtime/actor/contract'
+import type { ExternalOperation } from '#runtime/actor-system/actor-system'
 import { RuntimeHarness } from '#test/support/systems/runtime-harness'
 
 const createHarness = () => new RuntimeHarness(['one/a', 'far/b'])

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { ExternalOperation } from '#runtime/actor-system'
-import { call, send } from '#runtime/contract'
+import { call, send } from '#runtime/actor/contract'
+import type { ExternalOperation } from '#runtime/actor-system/actor-system'
 import { RuntimeHarness } from '#test/support/systems/runtime-harness'
 
 const PARTITION = { op: 'partition', from: 'a', to: 'b' } as const

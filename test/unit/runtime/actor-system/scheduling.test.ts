@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
+import { cancelTimer, periodic, send, setTimer, spawn, stop } from '#runtime/actor/contract'
 import { getProcessAddress } from '#runtime/actor-system/scheduling'
-import { cancelTimer, periodic, send, setTimer, spawn, stop } from '#runtime/contract'
 import { RuntimeHarness } from '#test/support/systems/runtime-harness'
 
 const TICK = { type: 'tick' }

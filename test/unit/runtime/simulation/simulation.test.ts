@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { assign, createMachine, fromPromise, sendTo, setup } from 'xstate'
 import { parseFault } from '#faults/kinds'
-import { selectSequence } from '#inspection/sequence'
+import { selectSequence } from '#inspection/pictures/sequence'
 import { recordTrace } from '#machines/diagrams'
 import { createActionHelpers, createSimulation, initialContext, syncDisk, writeDisk } from '#runtime/index'
 import { fingerprintSystem } from '#test/support/state-fingerprint'

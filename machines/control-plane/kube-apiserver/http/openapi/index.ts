@@ -5,7 +5,7 @@
 
 import type { ApiProfile, ResourceInfo } from '#api/schema/schema'
 import type { JsonObject } from '#base/collections/records'
-import { deriveRandom } from '#runtime/contract'
+import { deriveRandom } from '#runtime/actor/contract'
 import { parseAcceptHeader } from '../response/negotiation.ts'
 import type { HttpResponse } from '../types.ts'
 import { buildOpenApiPaths, collectOpenApiSchemaRefs, type OpenApiPaths } from './paths.ts'

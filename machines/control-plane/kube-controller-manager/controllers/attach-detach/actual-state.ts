@@ -7,7 +7,7 @@ import {
 } from '#api/storage/attachment'
 import type { CacheDelta, ControllerInput, InformerCacheChanged, InformerCaches } from '#protocol/cache'
 import type { Node, Pod } from '#protocol/objects'
-import type { SortedMap } from '#runtime/sorted-map'
+import type { SortedMap } from '#runtime/base/sorted-map'
 import { needsVolumes, toAttachmentKey, type VolumeOnNode } from './desired-state.ts'
 
 export interface AttachedVolume extends VolumeOnNode {

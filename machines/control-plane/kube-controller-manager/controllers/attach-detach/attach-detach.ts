@@ -5,8 +5,8 @@ import type { InformerSubscription } from '#client/controller/definition'
 import { isSuccessOrNotFound } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { ControllerInput, InformerCacheChanged } from '#protocol/cache'
-import { type CallLostEvent, createActionHelpers, initialContext } from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+import { type CallLostEvent, createActionHelpers, initialContext } from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import {
   type AttachDetachContext,
   applyCacheChange,

@@ -21,7 +21,7 @@ import {
   initialContext,
   type Recipient,
   send,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import type { AttachedVolume, OperationFinished, OperationKind } from './actual-state.ts'
 import type { VolumeToAttach } from './desired-state.ts'
 

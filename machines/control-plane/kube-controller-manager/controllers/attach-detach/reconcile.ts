@@ -7,7 +7,7 @@ import {
 } from '#api/storage/attachment'
 import { recordEvent } from '#client/controller/sync'
 import { buildPatchRequest } from '#client/requests'
-import { type ActionResult, type Address, call, type Effect, setTimer, spawn } from '#runtime/contract'
+import { type ActionResult, type Address, call, type Effect, setTimer, spawn } from '#runtime/actor/contract'
 import { type AttachDetachContext, type AttachedVolume, type OperationKind, toOperationKey } from './actual-state.ts'
 import { formatMultiAttachError, getVolumesToAttach, toAttachmentKey, type VolumeToAttach } from './desired-state.ts'
 import { attachDetachOperationActor, type OperationInput } from './operation.ts'

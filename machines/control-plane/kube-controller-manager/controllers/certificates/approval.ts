@@ -11,7 +11,7 @@ import {
 } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
-import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/contract'
+import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/actor/contract'
 import { hasCondition, KUBELET_CLIENT_SIGNER, validateKubeletClientRequest } from './signers.ts'
 
 type Permission = 'selfnodeclient' | 'nodeclient'

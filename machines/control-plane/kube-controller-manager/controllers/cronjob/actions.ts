@@ -12,7 +12,7 @@ import {
   toObjectRequestTarget,
 } from '#client/requests'
 import type { CronJob, Job } from '#protocol/objects'
-import { call, closeChannel, createActionHelpers, send } from '#runtime/contract'
+import { call, closeChannel, createActionHelpers, send } from '#runtime/actor/contract'
 import { getJobFromTemplate } from './new-job.ts'
 import {
   addActiveJob,

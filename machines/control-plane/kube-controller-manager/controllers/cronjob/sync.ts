@@ -3,7 +3,7 @@
 import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { CronJob, Job, ObjectReference } from '#protocol/objects'
-import type { CallLostEvent } from '#runtime/contract'
+import type { CallLostEvent } from '#runtime/actor/contract'
 import type { DueCronJobRun } from './runs.ts'
 
 export interface CronJobSyncContext extends ObjectReconcilerInput {

@@ -23,7 +23,7 @@ import {
 } from '#client/requests'
 import type { DaemonSet, Pod } from '#protocol/objects'
 import { objectKey } from '#protocol/objects'
-import { call, closeChannel, createActionHelpers, send } from '#runtime/contract'
+import { call, closeChannel, createActionHelpers, send } from '#runtime/actor/contract'
 import { buildDaemonPod } from './new-pod.ts'
 import {
   applyOwnershipChange,

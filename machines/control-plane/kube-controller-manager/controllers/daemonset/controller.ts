@@ -10,7 +10,7 @@ import { enqueueWhenAvailable, isPodReady, isPodTerminal } from '#client/control
 import { getObjectsInNamespace } from '#client/namespace-objects'
 import type { CacheDelta, InformerCaches } from '#protocol/cache'
 import { type ApiObject, type DaemonSet, type Node, objectKey, type Pod } from '#protocol/objects'
-import type { SortedMap } from '#runtime/sorted-map'
+import type { SortedMap } from '#runtime/base/sorted-map'
 import { getEligibilityByNode, getNodeEligibility, type NodeEligibility } from './node-eligibility.ts'
 import { CONTROLLER_REVISIONS_RESOURCE, DAEMON_SETS_RESOURCE, getOwnedObjects } from './observed-state.ts'
 import { groupDaemonPodsByNode, isPodScheduled } from './pods-by-node.ts'

@@ -7,7 +7,7 @@ import type { ControllerRevision } from '#client/controller/history'
 import { createPodBatchGuards } from '#client/controller/pod-batches'
 import { getErrorReason, isSuccessOrNotFound, isSuccessResponse } from '#client/requests'
 import type { DaemonSet } from '#protocol/objects'
-import { createActionHelpers } from '#runtime/contract'
+import { createActionHelpers } from '#runtime/actor/contract'
 import { findCurrentRevision, isNewestRevision, revisionMatchesTemplate } from './revisions.ts'
 import { type DaemonSetSyncContext, type DaemonSetSyncEvent, requireDaemonSet } from './sync.ts'
 

@@ -7,7 +7,7 @@ import { findUntoleratedTaint } from '#api/scheduling/tolerations'
 import { matchesLabelSet, matchesNodeSelectorTerms } from '#api/selectors/selector'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { core, DaemonSet, Node } from '#protocol/objects'
-import type { SortedMap } from '#runtime/sorted-map'
+import type { SortedMap } from '#runtime/base/sorted-map'
 import { getDaemonPodTolerations } from './default-tolerations.ts'
 
 /**

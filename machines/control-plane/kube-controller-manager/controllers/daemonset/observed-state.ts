@@ -5,7 +5,7 @@ import type { ControllerRevision } from '#client/controller/history'
 import { computeOwnershipChanges, type OwnershipChange } from '#client/controller/ref-manager'
 import { type InformerCache, type InformerCaches, orphanIndexKey } from '#protocol/cache'
 import { type ApiObject, type DaemonSet, objectKey, type Pod, type ResourceName } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 export const DAEMON_SETS_RESOURCE = 'daemonsets.apps'
 export const CONTROLLER_REVISIONS_RESOURCE = 'controllerrevisions.apps'

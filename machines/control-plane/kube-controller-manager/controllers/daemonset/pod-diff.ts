@@ -2,7 +2,7 @@
 
 import { isPodActive, isPodAvailable, isPodReady, isPodTerminal } from '#client/controller/pod-utils'
 import { type DaemonSet, isTerminating, type Node, type Pod } from '#protocol/objects'
-import type { SortedMap } from '#runtime/sorted-map'
+import type { SortedMap } from '#runtime/base/sorted-map'
 import { getEligibilityByNode } from './node-eligibility.ts'
 import { isPodScheduled, type PodsByNode } from './pods-by-node.ts'
 import { allowsSurge } from './rollout-limits.ts'

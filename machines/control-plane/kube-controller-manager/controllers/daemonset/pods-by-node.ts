@@ -3,7 +3,7 @@
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { isPodTerminal } from '#client/controller/pod-utils'
 import { type core, isTerminating, type Pod } from '#protocol/objects'
-import type { SortedMap } from '#runtime/sorted-map'
+import type { SortedMap } from '#runtime/base/sorted-map'
 
 /** Pods by node name. Each list has scheduled pods first, oldest first. */
 export type PodsByNode = ReadonlyMap<string, readonly Pod[]>

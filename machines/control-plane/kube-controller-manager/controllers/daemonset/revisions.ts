@@ -11,7 +11,7 @@ import {
   sortControllerRevisions,
 } from '#client/controller/history'
 import type { DaemonSet, Pod } from '#protocol/objects'
-import type { SortedMap } from '#runtime/sorted-map'
+import type { SortedMap } from '#runtime/base/sorted-map'
 import { REVISION_HASH_LABEL } from './version.ts'
 
 /** Returns the newest revision that matches the current template. */

@@ -2,7 +2,7 @@
 
 import { isPodAvailable, isPodReady } from '#client/controller/pod-utils'
 import type { apps, DaemonSet, Node } from '#protocol/objects'
-import type { SortedMap } from '#runtime/sorted-map'
+import type { SortedMap } from '#runtime/base/sorted-map'
 import { getEligibilityByNode } from './node-eligibility.ts'
 import type { PodsByNode } from './pods-by-node.ts'
 import { getTemplateVersionLabels, isDaemonPodUpdated } from './version.ts'

@@ -6,7 +6,7 @@
 import { buildEvent } from '#client/controller/sync'
 import type { RecordEventMessage } from '#protocol/cache'
 import type { DaemonSet, Pod } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { getTargetNodeName } from './pods-by-node.ts'
 
 const INITIAL_BACKOFF_MS = 1_000

@@ -8,7 +8,7 @@
 
 import { shallowMerge } from '#base/collections/shallow-merge'
 import type { ObjectReconcilerInput } from '#protocol/cache'
-import { initialContext } from '#runtime/contract'
+import { initialContext } from '#runtime/actor/contract'
 import { creatingReplicaSetState } from './states/creating-replica-set.ts'
 import { finishingState } from './states/finishing.ts'
 import { pausedDeploymentState } from './states/paused.ts'

@@ -5,7 +5,7 @@ import { semanticEqual } from '#base/collections/equality'
 import { createClaimingGuards } from '#client/controller/claiming'
 import { getErrorReason, isNamespaceTerminatingError, isSuccessOrNotFound, isSuccessResponse } from '#client/requests'
 import { toNamespacedKey } from '#protocol/objects'
-import { createActionHelpers } from '#runtime/contract'
+import { createActionHelpers } from '#runtime/actor/contract'
 import { buildNewReplicaSet } from './new-replica-set.ts'
 import {
   annotateNewReplicaSet,

@@ -17,7 +17,7 @@ import {
 import type { ApiResponse } from '#protocol/api'
 import type { InformerCaches, ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { Endpoints, Service } from '#protocol/objects'
-import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/contract'
+import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/actor/contract'
 import { selectObjectsByLabels } from '../../endpoint-tracking/selector-cache.ts'
 import {
   computeLastChangeTriggerTime,

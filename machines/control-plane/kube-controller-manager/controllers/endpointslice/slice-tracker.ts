@@ -3,7 +3,7 @@
  */
 
 import type { ApiObject, EndpointSlice } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 interface Version {
   readonly generation: number

@@ -16,7 +16,7 @@ import {
 } from '#client/requests'
 import type { ApiResponse, RequestOptions } from '#protocol/api'
 import type { ApiObject, OwnerReference } from '#protocol/objects'
-import { type CallLostEvent, call, createActionHelpers, send } from '#runtime/contract'
+import { type CallLostEvent, call, createActionHelpers, send } from '#runtime/actor/contract'
 import { getAbsentOwnerKeys, toAbsentOwnerKey } from './absent-owners.ts'
 import { FOREGROUND_DELETION_FINALIZER, type GcObjectIdentity, ORPHAN_FINALIZER } from './graph.ts'
 import { isCustomResourceKind, resolveOwnerKind } from './kinds.ts'

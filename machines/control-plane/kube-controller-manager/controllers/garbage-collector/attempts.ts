@@ -11,7 +11,7 @@ import {
   markWorkQueueKeyDone,
   recordWorkQueueKeyFailure,
 } from '#client/work-queue'
-import { type Address, type Effect, setTimer, spawn } from '#runtime/contract'
+import { type Address, type Effect, setTimer, spawn } from '#runtime/actor/contract'
 import { getAbsentOwnerKeys } from './absent-owners.ts'
 import {
   type GarbageCollectorContext,

@@ -23,7 +23,7 @@ import {
   setTimer,
   spawn,
   stop,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 
 /** The timer for the next discovery poll has fired. */
 export interface GcDiscoveryDueEvent {

@@ -4,7 +4,7 @@
  * its owners.
  */
 import { getFeatures, isEnabled } from '#api/versions/features'
-import { initialContext } from '#runtime/contract'
+import { initialContext } from '#runtime/actor/contract'
 import { garbageCollectionAttemptSetup } from './attempt-setup.ts'
 import type { GcAttemptInput } from './messages.ts'
 

@@ -14,8 +14,8 @@ import {
   markWorkQueueKeyDone,
 } from '#client/work-queue'
 import type { InformerInput } from '#protocol/cache'
-import { createActionHelpers, initialContext } from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+import { createActionHelpers, initialContext } from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { dispatchGcAttempts, getBlockingDependentsToDelete, requeueGcAttempt } from './attempts.ts'
 import { type GarbageCollectorContext, type GarbageCollectorEvent, getGcQueueKey } from './context.ts'
 import { resyncResourceMonitors, scheduleNextDiscovery } from './discovery.ts'

@@ -6,7 +6,7 @@
  */
 
 import type { ApiObject, OwnerReference, ResourceName } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 export const ORPHAN_FINALIZER = 'orphan'
 export const FOREGROUND_DELETION_FINALIZER = 'foregroundDeletion'

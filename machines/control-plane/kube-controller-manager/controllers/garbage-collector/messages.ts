@@ -2,7 +2,7 @@
 
 import type { DiscoveredResource } from '#client/discovery'
 import type { ControllerInput } from '#protocol/cache'
-import { defineChildActor, type Recipient } from '#runtime/contract'
+import { defineChildActor, type Recipient } from '#runtime/actor/contract'
 import type { GcObjectIdentity } from './graph.ts'
 
 export interface GcAttemptInput extends ControllerInput {

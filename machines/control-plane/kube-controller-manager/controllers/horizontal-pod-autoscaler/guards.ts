@@ -3,7 +3,7 @@
 import { getFeatures } from '#api/versions/features'
 import { semanticEqual } from '#base/collections/equality'
 import { isSuccessResponse } from '#client/requests'
-import { createActionHelpers } from '#runtime/contract'
+import { createActionHelpers } from '#runtime/actor/contract'
 import { getReplicaBounds } from './evaluate.ts'
 import { findOverlappingHpas } from './selector-overlap.ts'
 import { setObservedGeneration } from './status.ts'

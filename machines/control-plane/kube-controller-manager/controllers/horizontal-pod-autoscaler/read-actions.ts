@@ -7,7 +7,7 @@ import { getSharedReflectorAddress, type InformerCacheRequest } from '#protocol/
 import { declareCauses } from '#protocol/causes'
 import { METRICS_SERVER_ADDRESS } from '#protocol/metrics'
 import type { autoscalingV1 } from '#protocol/objects'
-import { call, createActionHelpers, send } from '#runtime/contract'
+import { call, createActionHelpers, send } from '#runtime/actor/contract'
 import { evaluateHpa } from './evaluate.ts'
 import { recordInitialHpaRecommendation } from './history.ts'
 import { getTolerances } from './replica-calculator.ts'

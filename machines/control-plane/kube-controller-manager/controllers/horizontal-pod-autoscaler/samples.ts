@@ -6,7 +6,7 @@ import { parseDuration } from '#base/time/duration'
 import { parseTime } from '#base/time/time'
 import type { ApiResponse } from '#protocol/api'
 import type { PodMetrics } from '#protocol/metrics'
-import type { SortedMap } from '#runtime/sorted-map'
+import type { SortedMap } from '#runtime/base/sorted-map'
 
 /** A pod's usage of one resource. */
 export interface PodMetricSample {

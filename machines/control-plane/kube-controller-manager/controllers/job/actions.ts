@@ -19,7 +19,7 @@ import {
   toObjectRequestTarget,
 } from '#client/requests'
 import type { Job } from '#protocol/objects'
-import { call, closeChannel, createActionHelpers, send } from '#runtime/contract'
+import { call, closeChannel, createActionHelpers, send } from '#runtime/actor/contract'
 import {
   applyJobPodOwnershipChange,
   buildPodOwnershipPatch,

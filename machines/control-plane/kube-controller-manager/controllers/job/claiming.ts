@@ -6,7 +6,7 @@ import { isSuccessResponse } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import { type InformerCaches, orphanIndexKey } from '#protocol/cache'
 import { type Job, objectKey, type Pod } from '#protocol/objects'
-import type { SortedMap } from '#runtime/sorted-map'
+import type { SortedMap } from '#runtime/base/sorted-map'
 import { hasJobTrackingFinalizer, JOB_TRACKING_FINALIZER, NO_PODS, REMOVE_TRACKING_FINALIZER_PATCH } from './pods.ts'
 
 export const getCachedJob = (key: string, view: InformerCaches): Job | undefined => view['jobs.batch']?.objects.get(key)

@@ -4,7 +4,7 @@ import { semanticEqual } from '#base/collections/equality'
 import { createClaimingGuards } from '#client/controller/claiming'
 import { createPodBatchGuards } from '#client/controller/pod-batches'
 import { isSuccessResponse } from '#client/requests'
-import { createActionHelpers } from '#runtime/contract'
+import { createActionHelpers } from '#runtime/actor/contract'
 import { isJobFinished } from './outcome.ts'
 import { type JobSyncContext, type JobSyncEvent, requireJob, shouldManageJobPods } from './sync.ts'
 

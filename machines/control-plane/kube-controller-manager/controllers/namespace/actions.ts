@@ -17,7 +17,7 @@ import {
   toObjectRequestTarget,
 } from '#client/requests'
 import type { core, Namespace } from '#protocol/objects'
-import { call, closeChannel, createActionHelpers } from '#runtime/contract'
+import { call, closeChannel, createActionHelpers } from '#runtime/actor/contract'
 import { computeNamespaceConditions } from './conditions.ts'
 import {
   computeDeletionRequeueMs,

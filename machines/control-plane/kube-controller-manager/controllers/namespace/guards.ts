@@ -2,7 +2,7 @@
 
 import { getFeatures, isEnabled } from '#api/versions/features'
 import { getErrorReason, isSuccessResponse } from '#client/requests'
-import { createActionHelpers } from '#runtime/contract'
+import { createActionHelpers } from '#runtime/actor/contract'
 import { hasRemainingPods } from './content.ts'
 import type { NamespaceDeletionContext, NamespaceDeletionEvent } from './sync.ts'
 

@@ -4,7 +4,7 @@ import type { DiscoveredResource } from '#client/discovery'
 import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { core, Namespace } from '#protocol/objects'
-import type { CallLostEvent } from '#runtime/contract'
+import type { CallLostEvent } from '#runtime/actor/contract'
 import { EMPTY_NAMESPACE_DELETION_PASS, type NamespaceDeletionPass } from './content.ts'
 
 export interface NamespaceDeletionContext extends ObjectReconcilerInput {

@@ -17,8 +17,8 @@ import {
   setTimer,
   spawn,
   stop,
-} from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { allocateNextCidr, type CidrSet, createCidrSet, occupyCidr, releaseCidr } from './cidr-set.ts'
 import {
   type CidrAssignedEvent,

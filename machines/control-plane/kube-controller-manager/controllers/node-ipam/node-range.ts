@@ -2,7 +2,14 @@
 import { setup } from 'xstate'
 import { buildPatchRequest, isSuccessResponse, REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
-import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext, send } from '#runtime/contract'
+import {
+  type CallLostEvent,
+  call,
+  closeChannel,
+  createActionHelpers,
+  initialContext,
+  send,
+} from '#runtime/actor/contract'
 import type { NodeCidrWriterInput } from './messages.ts'
 
 interface Context extends NodeCidrWriterInput {

@@ -2,7 +2,7 @@
 
 import type { ControllerInput } from '#protocol/cache'
 import type { Node, Pod } from '#protocol/objects'
-import { defineChildActor, type Recipient } from '#runtime/contract'
+import { defineChildActor, type Recipient } from '#runtime/actor/contract'
 
 export interface NodeHealthInput extends ControllerInput {
   readonly node: Node

@@ -18,8 +18,8 @@ import {
   setTimer,
   spawn,
   stop,
-} from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { getNodeReadyStatus } from './conditions.ts'
 import { getHeartbeatDeadline, isHeartbeatOverdue, type NodeHeartbeat, observeNodeHeartbeat } from './heartbeats.ts'
 import { getBetaLabelUpdates } from './labels.ts'

@@ -22,8 +22,8 @@ import {
   createActionHelpers,
   initialContext,
   periodic,
-} from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { getHeartbeatGracePeriodMs, type NodeHeartbeat } from './heartbeats.ts'
 import type { MarkPodsNotReadyFailedEvent } from './messages.ts'
 import {

@@ -4,7 +4,7 @@ import { getRegionAndZone } from '#api/scheduling/region-and-zone'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { createTokenBucket, refillTokens, reserveToken, type TokenBucket } from '#client/util/token-bucket'
 import type { Node } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 export type ZoneDisruptionState = 'initial' | 'normal' | 'partial disruption' | 'full disruption'
 export interface ZoneEvictionState {

@@ -6,7 +6,7 @@ import { buildUpdateRequest, getErrorReason, isSuccessResponse, toObjectRequestT
 import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { PersistentVolumeClaim as Claim, PersistentVolume as Volume } from '#protocol/objects'
-import { type CallLostEvent, call, closeChannel, createActionHelpers } from '#runtime/contract'
+import { type CallLostEvent, call, closeChannel, createActionHelpers } from '#runtime/actor/contract'
 import { withClaimStatus } from './claim-status.ts'
 import {
   bindClaimToVolume,

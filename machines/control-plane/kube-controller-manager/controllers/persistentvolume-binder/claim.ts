@@ -6,7 +6,7 @@
 import { setup } from 'xstate'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ObjectReconcilerInput } from '#protocol/cache'
-import { initialContext } from '#runtime/contract'
+import { initialContext } from '#runtime/actor/contract'
 import {
   type ClaimSyncContext,
   type ClaimSyncEvent,

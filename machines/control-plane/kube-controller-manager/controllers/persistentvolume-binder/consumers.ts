@@ -5,7 +5,7 @@ import { isPodTerminal } from '#client/controller/pod-utils'
 import { getObjectsInNamespace } from '#client/namespace-objects'
 import type { InformerCaches } from '#protocol/cache'
 import type { PersistentVolumeClaim as Claim, Pod } from '#protocol/objects'
-import { MemoizedTreeFold } from '#runtime/sorted-map'
+import { MemoizedTreeFold } from '#runtime/base/sorted-map'
 
 export const findUnscheduledPodsForClaim = ({ metadata }: Claim, { pods }: InformerCaches): readonly string[] =>
   (getObjectsInNamespace(pods, metadata.namespace)?.fold(UNSCHEDULED_PODS) ?? [])

@@ -13,7 +13,7 @@ import {
 import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { PersistentVolumeClaim as Claim, PersistentVolume as Volume } from '#protocol/objects'
-import { type CallLostEvent, call, closeChannel, createActionHelpers } from '#runtime/contract'
+import { type CallLostEvent, call, closeChannel, createActionHelpers } from '#runtime/actor/contract'
 import { BINDER_RESYNC_PERIOD_MS } from './claim-actions.ts'
 import {
   evaluateVolumeBinding,

@@ -5,7 +5,7 @@
 import { setup } from 'xstate'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ObjectReconcilerInput } from '#protocol/cache'
-import { initialContext } from '#runtime/contract'
+import { initialContext } from '#runtime/actor/contract'
 import {
   EMPTY_SYNC_STATE,
   persistentVolumeActions,

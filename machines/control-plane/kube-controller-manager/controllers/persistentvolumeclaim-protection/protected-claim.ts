@@ -16,7 +16,7 @@ import {
 import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { ApiObject, PersistentVolumeClaim as Claim, Pod } from '#protocol/objects'
-import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/contract'
+import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/actor/contract'
 import { isClaimUsedByPod } from './usage.ts'
 
 export const PVC_PROTECTION_FINALIZER = 'kubernetes.io/pvc-protection'

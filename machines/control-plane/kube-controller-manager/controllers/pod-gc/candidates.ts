@@ -4,7 +4,7 @@ import { isStatusConditionTrue } from '#api/meta/conditions'
 import { compareStrings } from '#base/collections/compare'
 import { isPodTerminal } from '#client/controller/pod-utils'
 import { isTerminating, type Node, type Pod } from '#protocol/objects'
-import { MemoizedTreeFold, type SortedMap } from '#runtime/sorted-map'
+import { MemoizedTreeFold, type SortedMap } from '#runtime/base/sorted-map'
 
 /** The default of `--terminated-pod-gc-threshold`. */
 export const TERMINATED_POD_GC_THRESHOLD = 12_500

@@ -27,8 +27,8 @@ import {
   createActionHelpers,
   initialContext,
   periodic,
-} from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+} from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import {
   findExcessTerminatedPods,
   findPodsOnDeletedNodes,

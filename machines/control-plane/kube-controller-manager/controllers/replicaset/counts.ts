@@ -4,7 +4,7 @@ import { type Labels, matchesLabelSet, NO_LABELS } from '#api/selectors/selector
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { isPodActive, isPodAvailable, isPodReady, isPodTerminal } from '#client/controller/pod-utils'
 import type { Pod, ReplicaSet } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 /** The pod counts of a ReplicaSet. All but `terminating` include only active pods. */
 export interface ReplicaSetPodCounts {

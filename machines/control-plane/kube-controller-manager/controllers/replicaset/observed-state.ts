@@ -6,7 +6,7 @@ import { isPodActive } from '#client/controller/pod-utils'
 import { computeOwnershipChanges, type OwnershipChange } from '#client/controller/ref-manager'
 import { type InformerCaches, orphanIndexKey } from '#protocol/cache'
 import type { Pod, ReplicaSet } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { countReplicaSetPods } from './counts.ts'
 import type { ReplicaControllerKind } from './kind.ts'
 

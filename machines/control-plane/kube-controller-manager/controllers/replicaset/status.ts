@@ -5,7 +5,7 @@ import { formatRfc3339 } from '#base/time/time'
 import type { PodControlError } from '#client/controller/pod-control'
 import { getPodReadyTime, isPodActive } from '#client/controller/pod-utils'
 import type { apps, Pod, ReplicaSet } from '#protocol/objects'
-import type { SortedMap } from '#runtime/sorted-map'
+import type { SortedMap } from '#runtime/base/sorted-map'
 import type { ReplicaSetPodCounts } from './counts.ts'
 
 type Condition = apps.ReplicaSetCondition

@@ -6,8 +6,8 @@ import type { OwnershipChange } from '#client/controller/ref-manager'
 import type { ApiResponse } from '#protocol/api'
 import type { InformerCaches, ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { apps, Pod, ReplicaSet } from '#protocol/objects'
-import type { CallLostEvent } from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+import type { CallLostEvent } from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import type { ReplicaSetPodCounts } from './counts.ts'
 
 export interface ReplicaSetSyncContext extends ObjectReconcilerInput {

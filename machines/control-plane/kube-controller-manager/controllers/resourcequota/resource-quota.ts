@@ -17,7 +17,7 @@ import {
   type SyncRequested,
 } from '#protocol/cache'
 import type { ResourceName } from '#protocol/objects'
-import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/contract'
+import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/actor/contract'
 import { getResourcesLimitedByQuota, recomputeQuotaStatus } from './status.ts'
 
 interface Context extends ObjectReconcilerInput {

@@ -4,7 +4,7 @@ import { addResourceLists, areResourceListsEqual, maskResourceList } from '#api/
 import { computeTotalQuotaUsage, getMatchingQuotaResources, type ResourceQuota } from '#api/quota/usage'
 import type { Features } from '#api/versions/features'
 import type { ApiObject, ResourceName } from '#protocol/objects'
-import type { SortedMap } from '#runtime/sorted-map'
+import type { SortedMap } from '#runtime/base/sorted-map'
 import { listQuotaTrackedResources } from './kinds.ts'
 
 /** Returns the built-in resources that any entry of `spec.hard` applies to. */

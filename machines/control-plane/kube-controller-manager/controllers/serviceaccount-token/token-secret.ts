@@ -17,7 +17,7 @@ import {
 import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { Secret, ServiceAccount } from '#protocol/objects'
-import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/contract'
+import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/actor/contract'
 import {
   getSecretServiceAccountName,
   isServiceAccountTokenSecret,

@@ -16,7 +16,7 @@ import {
 } from '#client/requests'
 import { getSharedReflectorAddress } from '#protocol/cache'
 import type { StatefulSet } from '#protocol/objects'
-import { call, closeChannel, createActionHelpers } from '#runtime/contract'
+import { call, closeChannel, createActionHelpers } from '#runtime/actor/contract'
 import { failStatefulPodTask, handlePodOrPvcOperationResponse, startNextStatefulPodBatch } from './batch.ts'
 import {
   applyStatefulSetPodOwnershipChange,

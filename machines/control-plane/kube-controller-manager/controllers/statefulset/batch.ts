@@ -3,7 +3,7 @@
 import { getErrorReason, isSuccessResponse } from '#client/requests'
 import type { ApiResponse } from '#protocol/api'
 import type { RecordEventMessage } from '#protocol/cache'
-import { type ActionResult, call, send } from '#runtime/contract'
+import { type ActionResult, call, send } from '#runtime/actor/contract'
 import {
   buildPodOrPvcOperationFailureEvents,
   buildPodOrPvcOperationSuccessEvents,

@@ -3,7 +3,7 @@
 import { createClaimingGuards } from '#client/controller/claiming'
 import { type ControllerRevision, isEqualRevision } from '#client/controller/history'
 import { getErrorReason, isSuccessOrNotFound, isSuccessResponse } from '#client/requests'
-import { createActionHelpers } from '#runtime/contract'
+import { createActionHelpers } from '#runtime/actor/contract'
 import { isStatefulPodBatchDone } from './batch.ts'
 import { isStatefulSetStatusUpToDate } from './status.ts'
 import {

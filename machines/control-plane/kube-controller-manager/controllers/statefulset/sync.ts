@@ -5,7 +5,7 @@ import type { OwnershipChange } from '#client/controller/ref-manager'
 import type { ApiResponse } from '#protocol/api'
 import type { InformerCacheResponse, InformerCaches, ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { apps, Pod, StatefulSet } from '#protocol/objects'
-import type { CallLostEvent } from '#runtime/contract'
+import type { CallLostEvent } from '#runtime/actor/contract'
 import type { PodOrPvcOperation, StatefulPodTask } from './operation.ts'
 import { findCurrentRevision, type UpdateRevisionChoice } from './revisions.ts'
 

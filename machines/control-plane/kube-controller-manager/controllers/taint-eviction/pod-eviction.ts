@@ -23,7 +23,7 @@ import {
   initialContext,
   type ProtocolEvent,
   send,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
 import type { PodEvictionInput, PodEvictionProtocol } from './messages.ts'
 
 interface Context extends PodEvictionInput {

@@ -7,10 +7,10 @@ import { trafficActor } from '#node/workload/network/traffic'
 import type { RequestResult } from '#node/workload/network/types'
 import type { ApiResponse } from '#protocol/api'
 import { type ApiObject, isTerminating, type Pod } from '#protocol/objects'
-import { WaitTimeoutError } from '../../checked-waits.ts'
 import type { Cluster } from '../../cluster.ts'
-import type { AdminRequest } from '../../command-effects.ts'
-import { isObserving } from '../../default-limits.ts'
+import type { AdminRequest } from '../../commands/command-effects.ts'
+import { RealClusterError } from '../../real-connection/connection.ts'
+import type { RealSession } from '../../real-connection/session.ts'
 import {
   describeRequest,
   parseTrafficOptions,
@@ -19,10 +19,10 @@ import {
   type TrafficOperation,
   type TrafficOptions,
   toSingleRequest,
-} from '../../traffic.ts'
-import { type LimitOptions, resolveLimit } from '../../waiting.ts'
-import { RealClusterError } from '../connection.ts'
-import type { RealSession } from '../session.ts'
+} from '../../traffic/traffic.ts'
+import { WaitTimeoutError } from '../../waits/checked-waits.ts'
+import { isObserving } from '../../waits/default-limits.ts'
+import { type LimitOptions, resolveLimit } from '../../waits/waiting.ts'
 import { TrafficGenerator } from './generator.ts'
 import { formatHttpRequest } from './http.ts'
 import {

@@ -1,8 +1,8 @@
 /** Writes a request and reads a response in HTTP/1.1 (RFC 9112). Node's parser is not available to simulation code. */
 import { encodeUtf8 } from '#base/encoding/base64'
 import type { HttpRequestMessage } from '#protocol/packet'
-import { UsageError } from '#runtime/options/usage-error'
-import { RealClusterError } from '../connection.ts'
+import { UsageError } from '#runtime/base/options/usage-error'
+import { RealClusterError } from '../../real-connection/connection.ts'
 
 const FRAMING_HEADERS = ['connection', 'content-length', 'transfer-encoding', 'upgrade']
 

@@ -3,7 +3,7 @@ import type { NetworkPolicyPeer, NetworkPolicySpec } from 'kubernetes-types/netw
 import type { ResourceQuota } from '#api/quota/usage'
 import { matchesLabelSelector } from '#api/selectors/selector'
 import type { ApiObject, Event, Pod, PodDisruptionBudget } from '#protocol/objects'
-import { CLIENT_POD_LABEL } from '../connection.ts'
+import { CLIENT_POD_LABEL } from '../../real-connection/connection.ts'
 import { NAMESPACE_VARIABLE } from './script.ts'
 
 type Labels = Readonly<Record<string, string>>

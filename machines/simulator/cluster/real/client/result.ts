@@ -1,7 +1,7 @@
 /** Turns what the client pod has seen of a connection into the result of a request. */
 import type { RequestFailure, RequestResult } from '#node/workload/network/types'
 import type { PacketPayload } from '#protocol/packet'
-import { RealClusterError } from '../connection.ts'
+import { RealClusterError } from '../../real-connection/connection.ts'
 import { parseHttpResponse } from './http.ts'
 import { type ConnectionEnd, EXIT_CODES, MAX_RESPONSE_MEBIBYTES } from './script.ts'
 

@@ -6,8 +6,8 @@ import type { NetworkClientContext } from '#node/workload/network/client-context
 import { getClientAddress } from '#node/workload/network/container-requests'
 import type { Packet, PacketReply } from '#protocol/packet'
 import type { ContainerExited } from '#protocol/workload'
-import type { ActorSystem } from '#runtime/actor-system'
-import type { Effect } from '#runtime/contract'
+import type { Effect } from '#runtime/actor/contract'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
 
 export type AssumedSuccess = 'answered a request' | 'completed'
 

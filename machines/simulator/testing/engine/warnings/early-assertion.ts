@@ -1,15 +1,15 @@
 /** Warns of a test that ends with an assertion before its last command or fault has taken effect. */
 
 import type { Cluster } from '#cluster/cluster'
-import { resolveWait, StatusFreshness } from '#cluster/waiting'
+import { resolveWait, StatusFreshness } from '#cluster/waits/waiting'
 import { readContext } from '#cluster-core/queries/actor-context'
 import { formatField, formatTarget, toShownValue } from '#cluster-core/queries/read-log'
 import type { ObjectRead, TrafficCounter } from '#cluster-core/queries/reads'
 import { getRequestedHost } from '#node/workload/network/request-names'
 import type { TrafficContext } from '#node/workload/network/traffic'
 import type { ApiObject } from '#protocol/objects'
-import type { Address } from '#runtime/contract'
-import { formatVirtualTime } from '#runtime/options/duration'
+import type { Address } from '#runtime/actor/contract'
+import { formatVirtualTime } from '#runtime/base/options/duration'
 import { canLookAhead } from '../look-ahead.ts'
 import { awaitDecision } from '../open-goals.ts'
 import { StabilityWindow } from '../properties.ts'

@@ -1,9 +1,9 @@
 /** Finds the syncs that a user's object machine began and did not end with `finishSync`. */
 import type { ControllerContext } from '#client/controller/definition'
 import type { ControllerRegistration } from '#client/controller/registration'
-import type { ActorSystem } from '#runtime/actor-system'
-import type { Address } from '#runtime/contract'
-import type { TraceRecord } from '#runtime/trace'
+import type { Address } from '#runtime/actor/contract'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import type { TraceRecord } from '#runtime/actor-system/trace'
 import type { WarningInput } from '../verdict.ts'
 
 /** A younger sync may just have been interrupted by the end of the run. */

@@ -6,7 +6,7 @@ import type { ContainerContext } from '#node/workload/container-context'
 import { isCalledFor } from '#node/workload/dependencies/rules'
 import type { Pod } from '#protocol/objects'
 import type { Packet } from '#protocol/packet'
-import type { TraceSink } from '#runtime/trace'
+import type { TraceSink } from '#runtime/actor-system/trace'
 import type { WarningInput } from '../verdict.ts'
 import { isTestRequest } from './assumed-successes.ts'
 

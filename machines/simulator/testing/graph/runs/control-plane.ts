@@ -1,12 +1,12 @@
 /** Sample runs for the API server, the scheduler and etcd. */
 import { setup } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
-import { createCommandLine } from '#cluster/kubectl-line'
+import { createCommandLine } from '#cluster/commands/kubectl-line'
 import { etcdMemberActor } from '#control-plane/etcd/context'
 import { kubeApiserverActor } from '#control-plane/kube-apiserver/setup'
 import type { EtcdMembersReply } from '#protocol/etcd-admin'
 import { type ExtenderRequest, type PermitRequest, toExtenderAddress } from '#protocol/extender'
-import { createActionHelpers, respond } from '#runtime/contract'
+import { createActionHelpers, respond } from '#runtime/actor/contract'
 import { buildObject, buildPod } from '../manifests.ts'
 import { callActor, callApi } from './requests.ts'
 

@@ -3,7 +3,7 @@ import type { EventObject } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import type { ApiRequest } from '#protocol/api'
 import type { RangeReply } from '#protocol/etcd'
-import type { Address } from '#runtime/contract'
+import type { Address } from '#runtime/actor/contract'
 
 const SAMPLE_CLIENT_ADDRESS: Address = 'sample-client/workstation'
 

@@ -4,7 +4,7 @@ import * as v from 'valibot'
 import { closedObject } from '#base/schema'
 import { matchesWildcard } from '#base/wildcard'
 import type { Fault } from '#faults/kinds'
-import { listOf, oneOf, stringOf } from '#runtime/options/schema'
+import { listOf, oneOf, stringOf } from '#runtime/base/options/schema'
 import {
   createWarning,
   type Diagnostic,

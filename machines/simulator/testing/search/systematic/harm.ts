@@ -1,5 +1,5 @@
 /** Describes the problems that a fault has caused, without run-specific names, and filters out accepted findings. */
-import { listWorkloads } from '#cluster/readiness'
+import { listWorkloads } from '#cluster/waits/readiness'
 import type { Diagnostic, Harm, RunResult } from '../../engine/verdict.ts'
 import { getId, readStoredObjects } from '../normalized-state.ts'
 import { type AcceptedFinding, accepts } from './accepted.ts'

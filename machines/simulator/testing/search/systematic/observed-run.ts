@@ -1,6 +1,6 @@
 /** Runs the system under test, with or without faults, and records its writes. */
 import type { Cluster } from '#cluster/cluster'
-import { awaitQuiet, trackLastChange } from '#cluster/quiet'
+import { awaitQuiet, trackLastChange } from '#cluster/waits/quiet'
 import { describeFault, type Fault } from '#faults/kinds'
 import { listScheduledFaults } from '#faults/schedule'
 import { OPERATOR_CONTROLLER } from '#faults/senders'

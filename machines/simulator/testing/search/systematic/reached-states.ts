@@ -2,7 +2,7 @@
 
 import { findResourceByName } from '#api/schema/schema'
 import { isRecord } from '#base/collections/records'
-import { listWorkloads } from '#cluster/readiness'
+import { listWorkloads } from '#cluster/waits/readiness'
 import type { ApiObject } from '#protocol/objects'
 import type { Verdict, Warning } from '../../engine/verdict.ts'
 import { createDiagnostic, type Diagnostic } from '../../engine/verdict.ts'

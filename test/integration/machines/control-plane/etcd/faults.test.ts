@@ -5,7 +5,7 @@
 
 import { expect, test } from 'vitest'
 import type { EtcdResponse, RangeReply } from '#protocol/etcd'
-import { deriveRandom } from '#runtime/contract'
+import { deriveRandom } from '#runtime/actor/contract'
 import { EtcdTestCluster, putRequest, rangeRequest } from '#test/support/etcd/test-cluster'
 import { sampleRows } from '#test/support/soak'
 

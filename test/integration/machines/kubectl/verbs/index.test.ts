@@ -1,8 +1,8 @@
 /** What every verb prints without optional flags, and when it finds nothing. */
 
 import { describe, expect, test } from 'vitest'
+import { createCommandLine } from '#cluster/commands/kubectl-line'
 import { createCluster } from '#cluster/create'
-import { createCommandLine } from '#cluster/kubectl-line'
 import { parseCommandLine } from '#machines/kubectl/command-line'
 import { VERBS } from '#machines/kubectl/verbs/index'
 import { EMPTY_RESULTS } from '#test/support/kubectl/empty-results'

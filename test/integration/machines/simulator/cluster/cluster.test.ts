@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest'
-import { WaitTimeoutError } from '#cluster/checked-waits'
 import type { Cluster } from '#cluster/cluster'
+import { KubectlError } from '#cluster/commands/kubectl-result'
 import { createCluster } from '#cluster/create'
-import { KubectlError } from '#cluster/kubectl-result'
-import { InvalidManifestError } from '#cluster/read-manifests'
+import { InvalidManifestError } from '#cluster/install/read-manifests'
+import { WaitTimeoutError } from '#cluster/waits/checked-waits'
 import type { Pod } from '#protocol/objects'
-import { formatTraceRecord } from '#runtime/inspect/log'
-import { replayRecording } from '#runtime/record'
+import { formatTraceRecord } from '#runtime/actor-system/inspect/log'
+import { replayRecording } from '#runtime/actor-system/replay/record'
 
 const base = createCluster({ nodes: 1 })
 const forkCluster = (): Cluster => base.fork()

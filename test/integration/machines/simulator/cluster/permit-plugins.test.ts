@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { setup } from 'xstate'
 import { createCluster } from '#cluster/create'
 import type { PermitRequest, PermitResponse } from '#protocol/extender'
-import { createActionHelpers, initialContext, respond, send } from '#runtime/contract'
+import { createActionHelpers, initialContext, respond, send } from '#runtime/actor/contract'
 
 interface Context {
   readonly waiting: readonly string[]

@@ -3,7 +3,7 @@ import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { Fault } from '#faults/kinds'
-import { UsageError } from '#runtime/options/usage-error'
+import { UsageError } from '#runtime/base/options/usage-error'
 import { WEB_DEPLOYMENT_YAML } from '#test/support/cli'
 import { runTest, type TestRun } from '#testing/engine/run'
 

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
+import { runFaultCommand } from '#cluster/control/fault-commands'
 import { createCluster } from '#cluster/create'
-import { runFaultCommand } from '#cluster/fault-commands'
 import type { Fault } from '#faults/kinds'
 import { generateRandomFaults } from '#faults/random'
 import { explainObject } from '#inspection/explanations/explain'
-import { recordTrace } from '#inspection/recorder'
+import { recordTrace } from '#inspection/recording/recorder'
 import { runScenario, scenario } from '#testing/scenario/scenario'
 import { GENERATED } from './clusters.ts'
 

@@ -5,7 +5,7 @@ import { chooseApiServerToFreeze } from '#faults/kinds/caches'
 import { findSender } from '#faults/senders'
 import type { ApiRequest } from '#protocol/api'
 import type { InformerCacheChanged } from '#protocol/cache'
-import { replayRecording } from '#runtime/record'
+import { replayRecording } from '#runtime/actor-system/replay/record'
 import { web } from '#test/support/fixtures/manifest-check'
 import { forkBalancedCluster, forkCluster } from './clusters.ts'
 

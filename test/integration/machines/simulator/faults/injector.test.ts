@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
-import type { ExternalOperation } from '#runtime/actor-system'
+import type { ExternalOperation } from '#runtime/actor-system/actor-system'
 
 const base = createCluster({ nodes: 1, controlPlanes: 1 })
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { describeFault, type Fault, parseFault } from '#faults/kinds'
-import { ClusterTimeline } from '#inspection/timeline'
+import { ClusterTimeline } from '#inspection/recording/timeline'
 import { CLOUD_API_ADDRESS } from '#protocol/cloud'
 import {
   forkCloudCluster,

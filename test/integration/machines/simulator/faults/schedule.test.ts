@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { Fault } from '#faults/kinds'
-import { replayRecording } from '#runtime/record'
+import { replayRecording } from '#runtime/actor-system/replay/record'
 import { forkCloudCluster, forkCluster, GENERATED, getHost, getIncarnation, listPartitions } from './clusters.ts'
 
 const host = 'node-1'

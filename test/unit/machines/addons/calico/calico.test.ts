@@ -6,7 +6,7 @@ import { calicoNodeMachine } from '#addons/calico/calico-node'
 import { felixMachine } from '#addons/calico/felix'
 import { indexPodByIp, POD_IP_ANNOTATION } from '#client/network-policy/workload-endpoints'
 import type { ApiObject, Pod } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const named = (name: string, rest = {}) => ({ metadata: { name, uid: name }, ...rest }) as ApiObject

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { addonInstallerMachine } from '#addons/kubeadm/addon-installer'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const start = (disk?: SortedMap<unknown>) =>

@@ -2,7 +2,7 @@
 import type { ApiResponse } from '#protocol/api'
 import type { CacheDelta } from '#protocol/cache'
 import type { ApiObject, Node, Pod } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 export const KWOK_INPUT = {
   host: 'kwok',

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import type { EtcdMemberContext } from '#control-plane/etcd/context'
 import { toPendingEtcdRequest } from '#control-plane/etcd/pending-request'
 import { sendRaftMessages } from '#control-plane/etcd/transport'
-import { currentEventDeliveryMetadata } from '#runtime/contract'
+import { currentEventDeliveryMetadata } from '#runtime/actor/contract'
 
 const message = { type: 'MsgTimeoutNow', term: 3 } as const
 const from = (id: string) => ({ id, self: 'etcd/a' }) as EtcdMemberContext

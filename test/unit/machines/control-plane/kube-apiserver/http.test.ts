@@ -9,7 +9,7 @@ import {
 } from '#control-plane/kube-apiserver/http'
 import { encodeProtobuf } from '#control-plane/kube-apiserver/http/protobuf/encode'
 import { EMPTY_WATCH_CACHE } from '#control-plane/kube-apiserver/watch-cache/watch-cache'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { ApiServerHttpHarness } from '#test/support/api-server/http-harness'
 import { profile } from '#test/support/profile'
 

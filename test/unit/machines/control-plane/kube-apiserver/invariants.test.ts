@@ -3,7 +3,7 @@ import type { EvictionPdbCheckContext } from '#control-plane/kube-apiserver/hand
 import { evictionInvariants } from '#control-plane/kube-apiserver/invariants'
 import type { WriteRequestContext } from '#control-plane/kube-apiserver/request/context'
 import type { Invariant } from '#protocol/invariants'
-import { call } from '#runtime/contract'
+import { call } from '#runtime/actor/contract'
 
 const findViolations = <C>(machine: string, after: object, event: object): readonly string[] =>
   (evictionInvariants as unknown as readonly Invariant<C>[])

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { bindingCycleMachine } from '#control-plane/kube-scheduler/binding/binding-cycle'
 import { evictionMachine } from '#control-plane/kube-scheduler/preemption/eviction'
 import { schedulerMachine } from '#control-plane/kube-scheduler/scheduler'
-import { lintMachine } from '#runtime/lint'
+import { lintMachine } from '#runtime/engines/lint'
 import { assertCompiledMatchesXState } from '#test/support/equivalence'
 import { createChangeEvent, createInitialSyncEvents, makeNode, makePod } from '#test/support/fixtures/scheduler'
 

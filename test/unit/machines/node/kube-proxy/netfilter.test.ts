@@ -3,7 +3,7 @@ import { netfilterMachine } from '#node/kube-proxy/netfilter'
 import { EMPTY_PROXY_RULES, replaceServiceRules } from '#node/kube-proxy/rules'
 import type { EndpointSlice, Service } from '#protocol/objects'
 import { createPacket } from '#protocol/packet'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const [client, server, self] = ['traffic/network/1', 'container/node-1/web', 'netfilter/node-1']

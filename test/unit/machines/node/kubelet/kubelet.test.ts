@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { resolveFeatures } from '#api/versions/features'
 import { kubeletMachine } from '#node/kubelet/kubelet'
 import type { ApiObject, Pod } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import {
   apiFailure,
   apiSuccess,

@@ -17,7 +17,7 @@ import {
   startShell,
 } from '#node/shell/shell'
 import { type ContainerFileSystem, createTextFile, emptyFileSystem } from '#node/workload/files'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 const at = 1_000_000
 

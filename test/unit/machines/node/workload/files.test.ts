@@ -9,7 +9,7 @@ import {
   resolveAbsolutePath,
   withContainerFile,
 } from '#node/workload/files'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 const mount = {
   path: '/v',

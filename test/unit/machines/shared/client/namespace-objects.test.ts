@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { getObjectsInNamespace } from '#client/namespace-objects'
 import type { InformerCache } from '#protocol/cache'
 import type { ApiObject } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 const createCache = (...keys: string[]): InformerCache => {
   const objects = keys.map(

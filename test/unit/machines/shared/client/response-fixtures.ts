@@ -1,7 +1,7 @@
 /** API server responses for tests that step a machine manually. */
 import type { ApiResponse } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 export const okResponse = (object: unknown = {}): ApiResponse => ({
   type: 'api.response',

@@ -8,7 +8,6 @@ import { type ReflectorProtocol, reflectorActor } from '#protocol/cache'
 import { getRuntimeAddress } from '#protocol/container-runtimes'
 import { containerDeletorActor, kubeletActor, plegActor, podWorkerActor, probeWorkerActor } from '#protocol/kubelet'
 import type { ContainerProtocol } from '#protocol/workload'
-import { ActorSystem } from '#runtime/actor-system'
 import {
   call,
   createActionHelpers,
@@ -21,7 +20,8 @@ import {
   send,
   spawn,
   spawnProcess,
-} from '#runtime/contract'
+} from '#runtime/actor/contract'
+import { ActorSystem } from '#runtime/actor-system/actor-system'
 
 const kubelet = kubeletActor.at('node-1')
 const runtime = getRuntimeAddress('node-1', 'containerd')

@@ -6,7 +6,7 @@ import {
   OBSTACLES_TOPIC,
 } from '#cluster-core/diagnosis/write-obstacles'
 import type { rbac } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 test.each([
   [

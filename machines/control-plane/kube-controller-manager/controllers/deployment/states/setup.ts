@@ -2,7 +2,7 @@
 import { setup } from 'xstate'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { ObjectReconcilerInput } from '#protocol/cache'
-import { withCreateStateConfig } from '#runtime/contract'
+import { withCreateStateConfig } from '#runtime/actor/contract'
 import { deploymentActions } from '../actions.ts'
 import { deploymentGuards } from '../guards.ts'
 import type { DeploymentSyncContext, DeploymentSyncEvent } from '../sync.ts'

@@ -3,7 +3,7 @@
 import { recordEvent } from '#client/controller/sync'
 import { buildGetRequest, buildPatchRequest, buildUpdateRequest, toObjectRequestTarget } from '#client/requests'
 import type { Node, Pod } from '#protocol/objects'
-import { call, closeChannel, send } from '#runtime/contract'
+import { call, closeChannel, send } from '#runtime/actor/contract'
 import { markNodeConditionsUnknown } from '../conditions.ts'
 import { getBetaLabelUpdates } from '../labels.ts'
 import { filterReadyPods, markPodNotReady } from '../pods.ts'

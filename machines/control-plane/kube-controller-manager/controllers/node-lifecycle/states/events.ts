@@ -2,7 +2,7 @@
 
 import type { ApiResponse } from '#protocol/api'
 import type { Pod } from '#protocol/objects'
-import { type CallLostEvent, createActionHelpers, type ProtocolEvent } from '#runtime/contract'
+import { type CallLostEvent, createActionHelpers, type ProtocolEvent } from '#runtime/actor/contract'
 import type { NodeHealthInput, NodeHealthProtocol } from '../messages.ts'
 import type { NoExecuteTaintAction, TaintChange } from '../taints.ts'
 

@@ -3,8 +3,8 @@ import type { EventObject } from 'xstate'
 import * as budgets from '#api/scheduling/disruption-budget'
 import { createCluster } from '#cluster/create'
 import * as quotaClaims from '#control-plane/kube-apiserver/quota/claims'
-import { MachineCrashedError } from '#runtime/actor-system'
-import { replayRecording } from '#runtime/record'
+import { MachineCrashedError } from '#runtime/actor-system/actor-system'
+import { replayRecording } from '#runtime/actor-system/replay/record'
 
 const [SERVER, CLIENT] = ['kube-apiserver/cp-1', 'client/workstation']
 const user = { name: 'admin', groups: ['system:masters', 'system:authenticated'] }

@@ -14,7 +14,7 @@ import { createTextFile, emptyFileSystem } from '#node/workload/files'
 import { formatAccessLine } from '#node/workload/web/access-log'
 import { type FileServer, serveStaticFile } from '#node/workload/web/static-files'
 import { formatBindError, getBindAttempts } from '#node/workload/web/stock-servers'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
 
 const NGINX = '/usr/sbin/nginx'

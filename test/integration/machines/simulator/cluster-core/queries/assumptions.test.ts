@@ -4,7 +4,7 @@ import { FIDELITY_DOC_URL, updateFidelityDocTable } from '#cli/dev/generate/fide
 import { defineController } from '#cluster/controller-runtime/define-controller'
 import { formatSimulatorAssumptions } from '#cluster-core/queries/assumptions'
 import { type Cluster, createCluster, UnmodelledFeatureError } from '#machines/index'
-import type { Duration } from '#runtime/options/duration'
+import type { Duration } from '#runtime/base/options/duration'
 
 const base = createCluster({ nodes: 1, cni: 'flannel' })
 const manifest = (apiVersion: string, kind: string, body: string, name = 'a') =>

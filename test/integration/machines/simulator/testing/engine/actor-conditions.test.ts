@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { type AnyMachineSnapshot, createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
-import type { ActorHandle } from '#runtime/actor-handle'
-import { formatTraceRecord } from '#runtime/inspect/log'
-import { UsageError } from '#runtime/options/usage-error'
+import { formatTraceRecord } from '#runtime/actor-system/inspect/log'
+import { UsageError } from '#runtime/base/options/usage-error'
+import type { ActorHandle } from '#runtime/handles/actor-handle'
 import type { ScenarioBody } from '#testing/scenario/scenario'
 import { deployed, runBody } from './fixtures.ts'
 

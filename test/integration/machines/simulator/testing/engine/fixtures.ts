@@ -1,5 +1,5 @@
 import { createCluster } from '#cluster/create'
-import { roundToMicroseconds } from '#runtime/network'
+import { roundToMicroseconds } from '#runtime/actor-system/network'
 import { executeScenario, type RunScenarioOptions, type ScenarioBody, scenario } from '#testing/scenario/scenario'
 
 export const configMap = (name: string, data: Record<string, string> = {}) =>

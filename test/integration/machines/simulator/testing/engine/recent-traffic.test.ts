@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
-import type { Traffic } from '#cluster/traffic'
+import type { Traffic } from '#cluster/traffic/traffic'
 import { NoDataError } from '#cluster-core/condition'
 import { readContext } from '#cluster-core/queries/actor-context'
 import { runModel } from '#machines/testing'

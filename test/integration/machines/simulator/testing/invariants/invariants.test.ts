@@ -3,7 +3,7 @@ import { RevisionLog } from '#base/collections/revision-log'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { listEtcdMembers } from '#cluster-core/topology/topology'
-import type { ActorStepSnapshots, TraceRecord } from '#runtime/trace'
+import type { ActorStepSnapshots, TraceRecord } from '#runtime/actor-system/trace'
 import { formatInvariantViolation, InvariantMonitor } from '#testing/invariants/invariants'
 
 const base = createCluster({ nodes: 1 })

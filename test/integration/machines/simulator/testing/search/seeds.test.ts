@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest'
-import { resolveWait } from '#cluster/waiting'
+import { resolveWait } from '#cluster/waits/waiting'
 import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
 import { runSearch } from '#testing/search/search'
 import { type CheckScenarioOptions, checkScenario, createSeedStrategy } from '#testing/search/seeds'

@@ -5,7 +5,7 @@ import type { RecordedEtcdOperation, RecordedEtcdWatch } from '#control-plane/et
 import { createKeyRegisterModel } from '#control-plane/etcd/history/register'
 import { findEtcdWatchViolations } from '#control-plane/etcd/history/watch-violations'
 import type { EtcdRequest, EtcdResponse, EtcdWatchResponse, KeyValue } from '#protocol/etcd'
-import { findLinearizabilityViolations } from '#runtime/explore/linearizable'
+import { findLinearizabilityViolations } from '#runtime/simulation/explore/linearizable'
 
 const kv = (value: unknown, modRevision: number, version = 1, createRevision = modRevision): KeyValue => ({
   key: 'a',

@@ -3,7 +3,7 @@ import type { EventObject } from 'xstate'
 import type { EtcdMemberContext } from '#control-plane/etcd/context'
 import { etcdMachine } from '#control-plane/etcd/member'
 import type { MsgApp, RaftEntry, RaftMessage } from '#protocol/raft'
-import type { Effect } from '#runtime/contract'
+import type { Effect } from '#runtime/actor/contract'
 import { type MachineHarness, startMachine } from '#test/support/machine-harness'
 
 export type MemberHarness = MachineHarness<EtcdMemberContext>

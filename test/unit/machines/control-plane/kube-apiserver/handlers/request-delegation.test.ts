@@ -7,7 +7,7 @@ import {
   spawnWriteHandler,
 } from '#control-plane/kube-apiserver/handlers/request-delegation'
 import type { ApiRequest } from '#protocol/api'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { BUILT_IN_API } from '#test/support/profile'
 import { makeWatchCache } from '../fixtures.ts'
 

@@ -6,7 +6,7 @@ import {
   toRevisionWaiterKey,
 } from '#control-plane/kube-apiserver/watch-cache/waiters'
 import { addWatcher, NO_WATCHERS } from '#control-plane/kube-apiserver/watch-cache/watchers'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { makeWatchCache } from '../fixtures.ts'
 
 test('releases only the waiters whose revision has been reached', () => {

@@ -9,7 +9,7 @@ import {
   type StorageClass,
   type PersistentVolume as Volume,
 } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { makeObject, makePod } from '#test/support/fixtures/controllers'
 
 export const accessModes = ['ReadWriteOnce']

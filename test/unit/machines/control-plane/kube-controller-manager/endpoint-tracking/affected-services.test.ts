@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { getServicesToUpdateOnPodChange } from '#control-plane/kube-controller-manager/endpoint-tracking/affected-services'
 import { objectKey } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { makePod, makeService } from '#test/support/fixtures/controllers'
 
 const serviceList = [

@@ -4,7 +4,7 @@ import {
   selectObjectsByLabels,
 } from '#control-plane/kube-controller-manager/endpoint-tracking/selector-cache'
 import { objectKey } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { makePod, makeService } from '#test/support/fixtures/controllers'
 
 const names = (objects: readonly { metadata: { name: string } }[]) => objects.map(({ metadata }) => metadata.name)

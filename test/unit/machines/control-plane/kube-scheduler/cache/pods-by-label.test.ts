@@ -9,7 +9,7 @@ import {
   type PodsByLabel,
   removePodFromLabelIndex,
 } from '#control-plane/kube-scheduler/cache/pods-by-label'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { makeNode, makePod } from '#test/support/fixtures/scheduler'
 
 const podWithLabels = (name: string, labels: object) => toPodInfo(makePod(name, { metadata: { labels } } as object))

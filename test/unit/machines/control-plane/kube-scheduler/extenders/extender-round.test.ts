@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { SchedulerExtender } from '#control-plane/kube-scheduler/extenders/extender'
 import { extenderRoundMachine } from '#control-plane/kube-scheduler/extenders/extender-round'
-import { lintMachine } from '#runtime/lint'
+import { lintMachine } from '#runtime/engines/lint'
 import { assertCompiledMatchesXState } from '#test/support/equivalence'
 import { makeNode, makePod } from '#test/support/fixtures/scheduler'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'

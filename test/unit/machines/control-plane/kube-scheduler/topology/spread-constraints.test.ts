@@ -5,7 +5,7 @@ import {
   matchNodeInclusionPolicies,
 } from '#control-plane/kube-scheduler/topology/spread-constraints'
 import type { ApiObject, Service } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const service = {

@@ -6,8 +6,8 @@ import { imagePullMachine } from '#node/container-runtime/containerd/image-pull'
 import { podSandboxMachine } from '#node/container-runtime/containerd/pod-sandbox'
 import { containerMachine } from '#node/workload/container'
 import type { ContainerStatus, CriReply } from '#protocol/cri'
-import { ActorSystem } from '#runtime/actor-system'
-import { createCompiledLogic } from '#runtime/logic'
+import { ActorSystem } from '#runtime/actor-system/actor-system'
+import { createCompiledLogic } from '#runtime/engines/logic'
 
 /** containerd cancels StopContainer unless the kubelet's process exists. */
 const kubeletStub = createMachine({ id: 'kubelet' })

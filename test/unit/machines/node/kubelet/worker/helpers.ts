@@ -1,7 +1,7 @@
 /** Helpers that start a pod worker, advance it through CRI responses and inspect its effects. */
 import { podWorkerMachine } from '#node/kubelet/pod-worker'
 import type { core, Pod } from '#protocol/objects'
-import type { Effect } from '#runtime/contract'
+import type { Effect } from '#runtime/actor/contract'
 import {
   createContainerStatus,
   createPod,

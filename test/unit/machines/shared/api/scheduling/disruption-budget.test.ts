@@ -10,7 +10,7 @@ import {
   withPdbStatus,
 } from '#api/scheduling/disruption-budget'
 import type { Pod, PodDisruptionBudget } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 const NOW = Date.UTC(2026, 0, 1)
 const budget = (spec: object, status?: object, name = 'b') =>

@@ -3,7 +3,7 @@ import { createControllerMachine } from '#client/controller/controller'
 import type { ControllerDefinition } from '#client/controller/definition'
 import type { ControllerInput, InformerCache, InformerCaches } from '#protocol/cache'
 import type { ApiObject } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { asEvent } from '../response-fixtures.ts'
 

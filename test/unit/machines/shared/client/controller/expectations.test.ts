@@ -8,7 +8,7 @@ import {
 } from '#client/controller/expectations'
 import type { InformerCache } from '#protocol/cache'
 import type { ApiObject } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 const pod = (name: string, version: number, uid = name, deleted = false): ApiObject => ({
   apiVersion: 'v1',

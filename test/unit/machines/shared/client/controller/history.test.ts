@@ -14,7 +14,7 @@ import {
   sortControllerRevisions,
 } from '#client/controller/history'
 import { type ApiObject, objectKey } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { readJsonFile } from '#test/reference/recording-files'
 
 const owner: ApiObject = {

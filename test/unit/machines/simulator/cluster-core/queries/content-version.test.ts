@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { hasSameContent } from '#cluster-core/queries/content-version'
 import { compactMvccStore, EMPTY_MVCC_STORE, type MvccStore } from '#control-plane/etcd/mvcc/store'
 import { beginTransaction, commitTransaction, putKey } from '#control-plane/etcd/mvcc/transaction'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 function write(store: MvccStore, ...resources: string[]): MvccStore {
   const transaction = beginTransaction(store, SortedMap.of())

@@ -4,7 +4,7 @@ import { LiveList } from '#cluster-core/queries/live-list'
 import { compactMvccStore, EMPTY_MVCC_STORE, type MvccStore } from '#control-plane/etcd/mvcc/store'
 import { beginTransaction, commitTransaction, deleteKeyRange, putKey } from '#control-plane/etcd/mvcc/transaction'
 import { getKeyAtRevision } from '#control-plane/etcd/mvcc/versions'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 const PREFIX = '/pods/a/'
 const KEYS = ['/nodes/1', '/pods/a/1', '/pods/a/2', '/pods/a/3', '/pods/a/4', '/pods/ab/1']

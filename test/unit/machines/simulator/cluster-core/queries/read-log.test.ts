@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
 import { ReadLog } from '#cluster-core/queries/read-log'
 import { toQueryResult } from '#cluster-core/queries/reads'
-import { reportOtherRead } from '#runtime/reads'
+import { reportOtherRead } from '#runtime/handles/reads'
 
 const system = {}
 

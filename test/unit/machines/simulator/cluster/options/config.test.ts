@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { configSchema, type OrreryConfig, parseConfig } from '#cluster/options/config'
 import { resolveClusterOptions } from '#cluster-core/options/options'
 import type { ImageBehaviour } from '#protocol/workload'
-import { InvalidOptionsError, type OptionPath } from '#runtime/options/invalid-options-error'
+import { InvalidOptionsError, type OptionPath } from '#runtime/base/options/invalid-options-error'
 
 const PROFILE: Required<Omit<ImageBehaviour, 'program'>> = {
   image: 'shop/*',

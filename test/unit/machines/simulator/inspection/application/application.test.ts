@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { ResourceInfo } from '#api/schema/schema'
 import { summarizeApplication } from '#inspection/application/application'
-import { ClusterTrace, type TraceStep } from '#inspection/trace'
+import { ClusterTrace, type TraceStep } from '#inspection/trace/trace'
 import { PROCESS_ANNOTATION_PREFIX } from '#protocol/host'
 
 const RESOURCES: Record<string, string> = {

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import { formatCounts } from '#inspection/change-rows'
 import { describeWrite } from '#inspection/changes/describe-write'
 import { joinLabels } from '#inspection/changes/edits'
 import { listRedactedFields } from '#inspection/changes/redacted-fields'
 import { TemplateHistory } from '#inspection/changes/rollbacks'
-import { SecretRedactor } from '#inspection/redact'
+import { formatCounts } from '#inspection/pictures/change-rows'
+import { SecretRedactor } from '#inspection/redaction/redact'
 import type { ApiObject } from '#protocol/objects'
 
 const create = (kind: string, fields: object) => ({ apiVersion: 'v1', kind, metadata: {}, ...fields }) as ApiObject

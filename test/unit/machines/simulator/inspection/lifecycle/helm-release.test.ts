@@ -5,7 +5,7 @@ import {
   type ReleaseEvent,
   type ReleaseStatus,
 } from '#inspection/lifecycle/helm-release'
-import { lintMachine } from '#runtime/lint'
+import { lintMachine } from '#runtime/engines/lint'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 test.each<[ReleaseEvent[], ReleaseStatus[]]>([

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { expect, test } from 'vitest'
-import { isAssertionError } from '#runtime/assertion'
+import { isAssertionError } from '#runtime/base/assertion'
 import { type Assert, AssertionCounter } from '#testing/engine/assertions'
 import { describeAssertion } from '#testing/engine/errors'
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Fault } from '#faults/kinds'
-import { UsageError } from '#runtime/options/usage-error'
+import { UsageError } from '#runtime/base/options/usage-error'
 import { shrinkFaults, shrinkList } from '#testing/engine/shrink'
 import { runTaskSync, toTaskFunction } from '#testing/engine/task'
 import { createDiagnostic, createRunResult } from '#testing/engine/verdict'

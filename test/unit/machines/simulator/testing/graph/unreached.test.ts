@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { createMachine, raise } from 'xstate'
-import { ACTOR_START_EVENT } from '#runtime/trace'
+import { ACTOR_START_EVENT } from '#runtime/actor-system/trace'
 import { measureCoverage } from '#testing/graph/coverage'
 import { searchExhaustively } from '#testing/graph/search'
 import { stepMachine } from '#testing/graph/step'

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { type AnyMachineSnapshot, assign, createMachine } from 'xstate'
 import type { HistoryEntry } from '#node/workload/network/history'
 import type { RequestFailure } from '#node/workload/network/types'
-import { deriveRandom } from '#runtime/contract'
+import { deriveRandom } from '#runtime/actor/contract'
 import { judgeOperations } from '#testing/history/linearizable'
 import { type EntryCheck, listOperations, validateModel } from '#testing/history/machine-model'
 

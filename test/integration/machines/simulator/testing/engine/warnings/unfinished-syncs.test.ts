@@ -4,7 +4,7 @@ import { defineQueueController } from '#client/controller/registration'
 import { buildGetRequest } from '#client/requests'
 import { createCluster } from '#machines/index'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
-import { call, createActionHelpers } from '#runtime/contract'
+import { call, createActionHelpers } from '#runtime/actor/contract'
 import { runTest } from '#testing/engine/run'
 
 const { effect } = createActionHelpers<ObjectReconcilerInput, SyncRequested>()

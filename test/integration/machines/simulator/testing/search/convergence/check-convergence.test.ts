@@ -1,6 +1,6 @@
 import { assert, describe, expect, test } from 'vitest'
 import { traceCluster } from '#cli/inspector/report'
-import { replayRecording } from '#runtime/record'
+import { replayRecording } from '#runtime/actor-system/replay/record'
 import { checkConvergence, replayConvergence } from '#test/support/convergence/check-convergence'
 import {
   alwaysWritingController,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { type Cluster, createCluster, defineController, scenario } from '#machines/index'
 import { type ExploreFaultsOptions, exploreFaults, formatDiagnostics, formatFaultCoverage } from '#machines/testing'
-import { replayRecording } from '#runtime/record'
+import { replayRecording } from '#runtime/actor-system/replay/record'
 import { runTaskSync } from '#testing/engine/task'
 import { combineSearches } from '#testing/model/path-faults'
 import { concludeSearch, runSearchJob } from '#testing/search/search'

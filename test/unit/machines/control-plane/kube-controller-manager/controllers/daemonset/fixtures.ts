@@ -4,7 +4,7 @@ import { createInformerCache, replaceCacheContents } from '#client/cache/store'
 import { buildTemplatePatch } from '#client/controller/history'
 import type { InformerCaches } from '#protocol/cache'
 import { type ApiObject, type apps, type DaemonSet, type Node, objectKey, type Pod } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 export const LABELS = { app: 'log' }
 const template = { metadata: { labels: LABELS }, spec: { containers: [{ name: 'c', image: 'img:2' }] } }

@@ -4,7 +4,7 @@ import { createInformerCache, replaceCacheContents } from '#client/cache/store'
 import { buildNewReplicaSet } from '#control-plane/kube-controller-manager/controllers/deployment/new-replica-set'
 import type { InformerCache, InformerCaches } from '#protocol/cache'
 import type { ApiObject, apps, Deployment, Pod, ReplicaSet } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { features } from '#test/support/profile'
 
 export const makePodTemplate = (image: string) => ({

@@ -3,7 +3,7 @@ import { deploymentMachine } from '#control-plane/kube-controller-manager/contro
 import { deploymentInvariants } from '#control-plane/kube-controller-manager/controllers/deployment/invariants'
 import type { ApiRequest } from '#protocol/api'
 import type { ReplicaSet } from '#protocol/objects'
-import { type CallEffect, call, type Effect } from '#runtime/contract'
+import { type CallEffect, call, type Effect } from '#runtime/actor/contract'
 import { objectInput } from '#test/support/fixtures/controllers'
 import { startMachine } from '#test/support/machine-harness'
 import {

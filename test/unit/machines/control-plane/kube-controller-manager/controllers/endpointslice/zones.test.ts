@@ -4,7 +4,7 @@ import {
   computeZoneCpuRatios,
 } from '#control-plane/kube-controller-manager/controllers/endpointslice/zones'
 import type { Node } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { makeNode } from '#test/support/fixtures/controllers'
 
 const makeZonedNode = (name: string, zone: string, cpu = '4', labels = {}): Node =>

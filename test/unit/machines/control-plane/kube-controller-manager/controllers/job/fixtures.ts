@@ -2,7 +2,7 @@
 import { createInformerCache, replaceCacheContents } from '#client/cache/store'
 import type { InformerCaches } from '#protocol/cache'
 import type { ApiObject, batch, Job, Pod } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 export const NOW_MS = 86_400_000
 export const NOW_TIMESTAMP = '1970-01-02T00:00:00Z'

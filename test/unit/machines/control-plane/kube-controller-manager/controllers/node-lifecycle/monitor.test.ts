@@ -8,8 +8,8 @@ import {
 } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/monitor'
 import type { InformerCache } from '#protocol/cache'
 import type { Lease, Node } from '#protocol/objects'
-import type { Effect } from '#runtime/contract'
-import { SortedMap } from '#runtime/sorted-map'
+import type { Effect } from '#runtime/actor/contract'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { controllerInput, makeCaches, makeNode, makeObject, makePod, NOW_MS } from '#test/support/fixtures/controllers'
 
 const SELF = 'node-lifecycle-controller/cp-1'

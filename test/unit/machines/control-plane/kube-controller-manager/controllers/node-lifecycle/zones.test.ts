@@ -12,7 +12,7 @@ import {
   shuffleNewlyQueuedNodes,
   type ZoneEvictionState,
 } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/zones'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { makeNode, NOW_MS } from '#test/support/fixtures/controllers'
 
 test('the zone key combines the region and zone labels', () => {

@@ -8,7 +8,7 @@ import {
   mustMarkPodFailed,
 } from '#control-plane/kube-controller-manager/controllers/pod-gc/candidates'
 import { type Node, objectKey, type Pod } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { makeNode, makePod } from '#test/support/fixtures/controllers'
 
 const pods = (...items: readonly Pod[]) => SortedMap.of(items.map((item) => [objectKey(item), item] as const))

@@ -2,7 +2,7 @@
 import { createInformerCache, replaceCacheContents } from '#client/cache/store'
 import type { InformerCaches } from '#protocol/cache'
 import type { ApiObject, apps, Pod, ReplicaSet } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 
 const POD_LABELS = { app: 'web' }
 export const makeReplicaSet = (

@@ -5,7 +5,7 @@ import {
   recomputeQuotaStatus,
 } from '#control-plane/kube-controller-manager/controllers/resourcequota/status'
 import { objectKey } from '#protocol/objects'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { makeObject, makePod, NOW_MS } from '#test/support/fixtures/controllers'
 import { features } from '#test/support/profile'
 

@@ -3,7 +3,7 @@ import { containerdMachine } from '#node/container-runtime/containerd/containerd
 import type { ContainerdInput } from '#protocol/container-runtimes'
 import type { ContainerConfig, PodSandboxConfig } from '#protocol/cri'
 import type { ContainerExitStatus } from '#protocol/workload'
-import { SortedMap } from '#runtime/sorted-map'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { startMachine } from '#test/support/machine-harness'
 
 export const START_TIME_MS = 1_000_000

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { buildPatchRequest } from '#client/requests'
-import { UsageError } from '#runtime/options/usage-error'
+import { UsageError } from '#runtime/base/options/usage-error'
 import { correctController, makeConvergenceTest } from '#test/support/convergence/sample-controllers'
 import { ConvergenceScript, TEST_ADMIN_USER } from '#test/support/convergence/script'
 import { CONTROLLER_MANAGER_ADDRESS, listReflectorAddresses } from '#test/support/convergence/test-cluster'

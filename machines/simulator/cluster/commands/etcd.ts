@@ -1,0 +1,225 @@
+/** `cluster.etcd`: the maintenance operations of etcdctl and etcdutl. */
+import * as v from 'valibot'
+import { closedObject, wholeNumber } from '#base/schema'
+import { PreconditionError } from '#cluster-core/precondition'
+import { readContext } from '#cluster-core/queries/actor-context'
+import { ETCD_SNAPSHOT_PREFIX, type EtcdMemberStatus, readEtcdStatus } from '#cluster-core/queries/etcd-status'
+import { hasCaughtUp } from '#cluster-core/queries/objects'
+import { listEtcdMembers, usesExternalEtcd } from '#cluster-core/topology/topology'
+import { type EtcdMemberContext, isRaftLeader, readEtcdDisk } from '#control-plane/etcd/context'
+import { RESTORE_DISK_KEY, type RestoreSettings } from '#control-plane/etcd/maintenance/restore'
+import { getLatestKeyVersion } from '#control-plane/etcd/mvcc/versions'
+import { sendToUnit } from '#faults/kinds/processes'
+import type { EtcdErrorResponse, EtcdRequest, EtcdResponse } from '#protocol/etcd'
+import type { EtcdAlarm } from '#protocol/etcd-admin'
+import type { HardState } from '#protocol/raft'
+import { type Address, type CallLostEvent, deriveRandom, getAddressHost } from '#runtime/actor/contract'
+import { EMPTY_DISK } from '#runtime/actor/disk'
+import { parseOptions } from '#runtime/base/options/parse'
+import { UsageError } from '#runtime/base/options/usage-error'
+import { reportOtherRead } from '#runtime/handles/reads'
+import type { ObservedControlPlane } from '../waits/waiting.ts'
+import { awaitPrecondition } from './command-retry.ts'
+
+/** A backup of etcd. It can be restored any number of times, in the cluster that took it and in later forks. */
+export interface EtcdSnapshot {
+  readonly id: string
+  /** The last revision that the snapshot contains. */
+  readonly revision: number
+}
+
+/** The options of `cluster.etcd.restore`. */
+export interface EtcdRestoreOptions {
+  /**
+   * How many revisions to add to that of the snapshot, up to ten billion. All earlier ones are marked as compacted, as
+   * with `--bump-revision` and `--mark-compacted`. It must exceed the number of writes since the snapshot. Default 0.
+   */
+  readonly bumpRevision?: number
+}
+
+const restoreSchema = closedObject({ bumpRevision: v.optional(wholeNumber(0, 10_000_000_000), 0) })
+
+/** Outlasts etcd's own request timeout, and several elections. */
+const TIMEOUT_MS = 10_000
+
+/** etcdctl takes a revision or a member here, and scripts run without a type check, so an argument would go unnoticed. */
+function refuseArguments(operation: string, given: readonly unknown[], behaviour: string): void {
+  if (given.length > 0) throw new UsageError(`etcd.${operation} takes no arguments: it ${behaviour}`)
+}
+
+/**
+ * Maintains a cluster's etcd. See docs/guides/etcd.md.
+ *
+ * @example
+ * cluster.etcd.compact()
+ * cluster.etcd.defragment()
+ * cluster.etcd.disarm()
+ */
+export class EtcdMaintenance {
+  private readonly cluster: ObservedControlPlane
+
+  /** @internal */
+  constructor(cluster: ObservedControlPlane) {
+    this.cluster = cluster
+  }
+
+  /** Returns each member's role, revision, size and alarms. Virtual time does not advance. */
+  status(...none: []): EtcdMemberStatus[] {
+    refuseArguments('status', none, 'lists every member')
+    const { system, options } = this.cluster
+    this.requireSimulatedEtcd()
+    system.idle.noteTimeRead()
+    reportOtherRead(system, 'etcd status', () => 'the status of etcd')
+    return readEtcdStatus(system, options)
+  }
+
+  /**
+   * Discards the history before the current revision, as `etcdctl compact` does. The file keeps its size.
+   *
+   * @throws {UsageError} When etcd has no quorum.
+   */
+  compact(...none: []): void {
+    refuseArguments('compact', none, 'compacts up to the current revision')
+    awaitPrecondition(this.cluster, () => {
+      const { self } = this.selectMember('compact')
+      const { revision } = this.request('compact', self, { type: 'etcd.Range', key: 'health' })
+      const isCompacted = this.listRunning().some(({ replica }) => replica.store.compactRevision >= revision)
+      if (!isCompacted) this.request('compact', self, { type: 'etcd.Compact', revision })
+      this.awaitFollowers()
+    })
+  }
+
+  /**
+   * Shrinks the file of each member to the size in use, as `etcdctl defrag --cluster` does.
+   *
+   * @throws {UsageError} When a member is down or does not respond. The running members come first.
+   */
+  defragment(...none: []): void {
+    refuseArguments('defragment', none, 'defragments every member')
+    awaitPrecondition(this.cluster, () => {
+      for (const { self } of this.listRunning()) this.request('defragment', self, { type: 'etcd.Defragment' })
+      const down = this.status().find(({ role }) => role === 'down')
+      if (down !== undefined) throw new PreconditionError(`etcd.defragment: ${down.member} is not running`)
+    })
+  }
+
+  /**
+   * Clears all alarms, as `etcdctl alarm disarm` does. A member that is still full raises its alarm again.
+   *
+   * @throws {UsageError} When etcd has no quorum.
+   */
+  disarm(...none: []): void {
+    refuseArguments('disarm', none, 'clears all alarms')
+    awaitPrecondition(this.cluster, () => {
+      const { self } = this.selectMember('disarm')
+      const { reply } = this.request('disarm', self, { type: 'etcd.Alarm', action: 'get', memberId: 0, alarm: 'none' })
+      for (const alarm of (reply as { readonly alarms: readonly EtcdAlarm[] }).alarms)
+        this.request('disarm', self, { type: 'etcd.Alarm', action: 'deactivate', ...alarm })
+      this.awaitFollowers()
+    })
+  }
+
+  /**
+   * Backs up the most up-to-date member, as `etcdctl snapshot save` does. From then on, no idle time is skipped.
+   *
+   * @throws {UsageError} When no member is running.
+   */
+  snapshot(...none: []): EtcdSnapshot {
+    refuseArguments('snapshot', none, 'returns a backup of the most up-to-date member')
+    const { system } = this.cluster
+    const { self } = awaitPrecondition(this.cluster, () => this.selectMember('snapshot'))
+    const { revision, keys } = readEtcdDisk(this.readDisk(self)).replica.store
+    // A counter would let a snapshot of another cluster or fork pass for one of this cluster's.
+    const contentHash = keys
+      .values()
+      .reduce((hash, history) => deriveRandom(hash, JSON.stringify(getLatestKeyVersion(history))), system.seed)
+    const id = `${ETCD_SNAPSHOT_PREFIX}${[system.counts.steps, revision, contentHash].join('-')}`
+    system.operate({ op: 'saveDisk', process: self, backup: id })
+    return { id, revision }
+  }
+
+  /**
+   * Stops all members, replaces their data as `etcdutl snapshot restore` does, starts them, and waits up to ten seconds
+   * for a leader. A member that was down stays down. Nothing else is restarted, so caches can be ahead of etcd.
+   *
+   * @throws {UsageError} When the snapshot is not one of this cluster.
+   * @throws {InvalidOptionsError} When an option is unknown or out of range.
+   */
+  restore(snapshot: EtcdSnapshot, options: EtcdRestoreOptions = {}): void {
+    const { cluster } = this
+    const { system, clock } = cluster
+    const { bumpRevision } = parseOptions(restoreSchema, options, 'etcd.restore')
+    const running = this.listRunning().map(({ self }) => self)
+    if (!system.internals.disks.has(snapshot?.id))
+      throw new UsageError(
+        'etcd.restore: expected a result of etcd.snapshot() on this cluster, or on its original before the fork',
+      )
+    for (const member of running) sendToUnit(member, 'unit.stop')(cluster)
+    const settings = this.planRestore(snapshot, bumpRevision)
+    const files = { [RESTORE_DISK_KEY]: settings }
+    system.operate({ op: 'restoreDisks', processes: settings.members, backup: snapshot.id, files })
+    for (const member of running) sendToUnit(member, 'unit.start')(cluster)
+    const isServing = (): boolean => this.listRunning().filter(hasCaughtUp).length >= running.length
+    clock.advance(isServing, { withinMs: TIMEOUT_MS, every: 'step' })
+  }
+
+  private planRestore({ revision }: EtcdSnapshot, bumpRevision: number): RestoreSettings {
+    const { system, reader, options } = this.cluster
+    const members = listEtcdMembers(options)
+    const terms = members.map((member) => (this.readDisk(member).get('hard-state') as HardState | undefined)?.term ?? 0)
+    const previousRevision = Math.max(reader.revision, reader.store?.restore?.previousRevision ?? 0)
+    // A watch resumes after the last revision that it saw, and fails only if that next one is below the compaction.
+    const invalidatesCaches = revision + bumpRevision > previousRevision + 1
+    // A pre-vote carries the term after its sender's.
+    const term = Math.max(...terms) + 2
+    return { generation: system.counts.steps, previousRevision, invalidatesCaches, members, term, bumpRevision }
+  }
+
+  private readDisk(member: Address) {
+    return (this.cluster.system.internals.disks.get(member) ?? EMPTY_DISK).written
+  }
+
+  private requireSimulatedEtcd(): void {
+    if (usesExternalEtcd(this.cluster.options))
+      throw new UsageError('cluster.etcd needs the simulated etcd; use etcdctl for an external one')
+  }
+
+  private listRunning(): EtcdMemberContext[] {
+    const { system, options } = this.cluster
+    this.requireSimulatedEtcd()
+    return listEtcdMembers(options).flatMap((member) => readContext(system, member) ?? [])
+  }
+
+  /** A leader that is cut off does not know it at once, so the applied index counts before the role. */
+  private selectMember(operation: string): EtcdMemberContext {
+    const [best] = this.listRunning().sort(
+      (a, b) => b.applied - a.applied || Number(isRaftLeader(b)) - Number(isRaftLeader(a)),
+    )
+    if (best === undefined) throw new PreconditionError(`etcd.${operation}: no etcd member is running`)
+    return best
+  }
+
+  /** A script is faster than a person, and would otherwise defragment a follower before that has compacted. */
+  private awaitFollowers(): void {
+    const index = Math.max(...this.listRunning().map(({ applied }) => applied))
+    const haveApplied = (): boolean => this.listRunning().every(({ applied, lead }) => applied >= index || lead === '')
+    this.cluster.clock.advance(haveApplied, { withinMs: TIMEOUT_MS, every: 'step' })
+  }
+
+  /** Each member is asked from its own host, which no partition prevents. */
+  private request(operation: string, member: Address, event: EtcdRequest): EtcdResponse {
+    const { system, clock } = this.cluster
+    const from = `etcdctl/${getAddressHost(member)}`
+    const replies = new Map<number, EtcdResponse | EtcdErrorResponse | CallLostEvent>()
+    system.bindExternal(from, (item) => replies.set(item.number, item.event as EtcdResponse))
+    const id = system.call(member, event, from)
+    clock.advance(() => replies.has(id), { withinMs: TIMEOUT_MS, every: 'step' })
+    const reply = replies.get(id)
+    if (reply?.type === 'etcd.response') return reply
+    if (reply === undefined) system.operate({ op: 'closeChannel', number: id, from })
+    const problem = reply?.type === 'etcd.failed' ? `answered "${reply.error}"` : 'did not respond'
+    throw new PreconditionError(
+      `etcd.${operation}: ${member} ${problem}; see etcd.status() for the state of the members`,
+    )
+  }
+}

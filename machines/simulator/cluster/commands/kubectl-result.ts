@@ -1,0 +1,120 @@
+/** How a kubectl command ends. */
+
+import { deepFreeze } from '#base/collections/deep-freeze'
+import { formatFieldPaths } from '#base/collections/field-changes'
+import { isUnavailable } from '#client/errors'
+import { getRedactor, learnCommand } from '#inspection/redaction/cluster-redactor'
+import type { SecretRedactor } from '#inspection/redaction/redact'
+import type { Status } from '#protocol/api'
+import type { KubectlCommand, KubectlFailure, KubectlFinished } from '#protocol/kubectl'
+import type { ApiObject } from '#protocol/objects'
+
+/** The exit code and output of a kubectl command. The optional fields are absent on success. */
+export interface KubectlResult {
+  readonly exitCode: number
+  readonly stdout: string
+  readonly stderr: string
+  /** The warnings of the API server or about a likely mistake, such as `unknown field "spec.replica"`. */
+  readonly warnings: readonly string[]
+  /** Every error, in order. A command continues after an object that it could not handle, so it can have several. */
+  readonly failures?: readonly KubectlFailure[]
+  /** The reason of the first error that a retry cannot resolve, or else of the first error. */
+  readonly reason?: KubectlFailure['reason']
+  /** The API Status of that error, if the server responded. */
+  readonly status?: Status
+  /** The causes, one per line: what holds up the objects of a wait, or the immutable fields that an update changes. */
+  readonly details?: readonly string[]
+}
+
+/** The hook or object that a wait has given up on. The command may delete it or roll it back afterwards. */
+export interface Blocker {
+  /** `Kind/namespace/name`. */
+  readonly object: string
+  /** The virtual time at which the wait ended. */
+  readonly objectAtMs: number
+}
+
+const selectMainFailure = (failures: readonly KubectlFailure[] = []): KubectlFailure | undefined =>
+  failures.find((failure) => !isUnavailable(failure)) ?? failures[0]
+
+export function toResult({
+  exitCode,
+  stdout,
+  stderr,
+  warnings,
+  failures,
+}: Omit<KubectlFinished, 'type'>): KubectlResult {
+  const output = { exitCode, stdout, stderr, warnings }
+  if (exitCode === 0) return deepFreeze(output)
+  const { reason = 'CommandFailed', status } = selectMainFailure(failures) ?? {}
+  const details = failures?.flatMap((failure) => describeChangedFields(failure.status)) ?? []
+  return deepFreeze({ ...output, failures, reason, ...(status && { status }), ...(details.length > 0 && { details }) })
+}
+
+/** Returns a line that names the immutable fields for which an update was rejected, if the message does not. */
+export function describeChangedFields(status: Status | undefined): string[] {
+  if (status?.changedFields === undefined) return []
+  const { kind, name } = status.details ?? {}
+  return [`The update of ${kind} ${name} changes what is immutable: ${formatFieldPaths(status.changedFields)}`]
+}
+
+/** The result of a command that ended with one error. */
+export const toFailedResult = (failure: KubectlFailure): KubectlResult =>
+  toResult({ exitCode: 1, stdout: '', stderr: `${failure.message}\n`, warnings: [], failures: [failure] })
+
+/** Describes a failed command by its errors, and then by its warnings, progress and details. */
+export function formatCommandFailure(title: string, result: KubectlResult): string {
+  const { exitCode, stdout, stderr, failures = [], details = [] } = result
+  const errors = failures.map(({ message }) => message).filter((message) => `\n${stderr}`.includes(`\n${message}`))
+  const texts = [...errors, stderr, stdout].map((text) => text.trimEnd()).filter(Boolean)
+  // The errors are also in stderr, and a drain repeats its lines every five seconds.
+  const lines = new Set(texts.flatMap((text) => text.split('\n')))
+  return [`${title} ended with ${exitCode}: ${[...lines].join('\n')}`, ...details].join('\n  ')
+}
+
+/**
+ * Thrown when a kubectl command exits with a non-zero code. Use `Kubectl.attempt` when a failure is expected.
+ * Classify it with `isNotFound`, `isConflict`, `isUnavailable` and the like, not by its message.
+ */
+export class KubectlError extends Error {
+  override name = 'KubectlError'
+  readonly result: KubectlResult
+  readonly exitCode: number
+  readonly stderr: string
+  /** The reason of `status`, such as `NotFound`, or why there is none, such as `ConnectionRefused`. */
+  readonly reason: KubectlFailure['reason']
+  /** The API server's Status, with `code`, `reason` and `details.causes`, if it responded with an error. */
+  readonly status: Status | undefined
+  /** The entry of `result.failures` that `reason` and `status` come from. */
+  declare readonly cause: KubectlFailure | undefined
+  /** @internal */
+  blocker: Blocker | undefined
+
+  /**
+   * @param title The command line.
+   * @param redact Removes Secret values from the message. `result` keeps them.
+   */
+  constructor(title: string, result: KubectlResult, redact: (text: string) => string = getRedactor().redactText) {
+    super(redact(formatCommandFailure(title, result)), { cause: selectMainFailure(result.failures) })
+    this.result = result
+    this.exitCode = result.exitCode
+    this.stderr = result.stderr
+    this.reason = result.reason ?? 'CommandFailed'
+    this.status = result.status
+  }
+}
+
+/** Returns the error of a command, after teaching `redactor` what the command has sent in vain. */
+export function createCommandError(
+  title: string,
+  command: KubectlCommand,
+  result: KubectlResult,
+  redactor: SecretRedactor,
+): KubectlError {
+  learnCommand(redactor, command)
+  for (const { status } of result.failures ?? []) {
+    const { kind, name } = status?.details ?? {}
+    if (status?.reason === 'Invalid') redactor.learnNames({ kind, metadata: { name } } as ApiObject)
+  }
+  return new KubectlError(title, result, redactor.redactText)
+}

@@ -1,0 +1,198 @@
+/** The kubectl API, `cluster.kubectl`. Its methods build command lines, so both go through the same table of verbs. */
+import { isRecord } from '#base/collections/records'
+import type { Manifests } from '#cluster-core/queries/resource-types'
+import { CommandLineError, takesNextArgument } from '#machines/kubectl/command-line'
+import { type Flags, formatFlagName } from '#machines/kubectl/flags'
+import type { ApiRequest, ApiResponse } from '#protocol/api'
+import type { Duration } from '#runtime/base/options/duration'
+import type { LimitOptions } from '../waits/waiting.ts'
+import { type CommandLine, createCommandLine, type Stdin } from './kubectl-line.ts'
+import type { KubectlResult } from './kubectl-result.ts'
+import type { KubectlRunner } from './kubectl-runner.ts'
+
+export interface CommandLineOptions extends LimitOptions {
+  /** The input of `-f -` or `-i`: text, an object or a list of objects. */
+  readonly stdin?: Stdin | undefined
+}
+
+/** kubectl's flags in camel case, with kubectl's defaults. See docs/reference/kubectl.md. */
+type FlagOptions<Name extends keyof Flags = never> = LimitOptions & {
+  readonly [Key in Name | 'namespace' | 'as']?: (Key extends 'timeout' ? Duration : Flags[Key]) | undefined
+}
+/** A `null` value removes the key. */
+type KeyValues = Readonly<Record<string, string | null>>
+
+/**
+ * Runs simulated kubectl commands as the cluster administrator. A command advances virtual time until it exits, and
+ * throws `KubectlError` if it fails. The methods take objects as `type/name`, such as `deployment/web`.
+ *
+ * Every command takes `within`, after which it fails with the reason `WaitTimeout`. The default is ten minutes beyond
+ * the command's own `--timeout`. Until then, a request that fails only because of a random fault is retried every five
+ * seconds. A warning of the API server, such as an unknown field in a patch, becomes a warning of the test.
+ * Without `within`, `rollout status` waits up to an hour longer for a Deployment whose progress deadline is running.
+ */
+export interface Kubectl {
+  /**
+   * Runs a command line, and returns its stdout. See docs/reference/kubectl.md for the verbs and flags.
+   *
+   * @param line Text that is quoted as in a shell, or the arguments. A leading `kubectl` is optional. Nothing is expanded.
+   * @throws {KubectlError} When the command fails. The error has `exitCode` and `stderr`.
+   * @throws {UsageError} When a verb or flag is unknown, or only the real kubectl has it.
+   * @example
+   * kubectl('taint nodes node-1 maintenance=yes:NoExecute')
+   * kubectl("get pods -l app=web -o jsonpath='{.items[*].spec.nodeName}'")
+   * kubectl('apply -f -', { stdin: yaml })
+   */
+  (line: CommandLine, options?: CommandLineOptions): string
+  /** Runs a command line, and returns its result whatever the exit code. Use it when a failure is expected. */
+  attempt(line: CommandLine, options?: CommandLineOptions): KubectlResult
+  /** Runs `kubectl apply -f` on YAML text or objects. `Cluster.apply` also orders them, and runs Helm hooks. */
+  apply(manifests: Manifests, options?: FlagOptions<'serverSide' | 'forceConflicts' | 'dryRun'>): KubectlResult
+  /** Runs `kubectl create -f` on YAML text or objects. */
+  create(manifests: Manifests, options?: FlagOptions<'dryRun'>): KubectlResult
+  /** Runs `kubectl delete`. Unless `wait` is false, it waits until the object is gone or replaced by one of its name. */
+  delete(
+    object: string,
+    options?: FlagOptions<'wait' | 'gracePeriod' | 'force' | 'cascade' | 'ignoreNotFound' | 'timeout' | 'dryRun'>,
+  ): KubectlResult
+  /** Runs `kubectl scale`. It does not wait for the pods. */
+  scale(object: string, replicas: number, options?: FlagOptions<'currentReplicas' | 'dryRun'>): KubectlResult
+  /**
+   * Runs `kubectl set image`.
+   *
+   * @param images Images by container name, such as `{ web: 'nginx:1.27' }`. `*` matches every container.
+   */
+  setImage(object: string, images: Readonly<Record<string, string>>, options?: FlagOptions<'dryRun'>): KubectlResult
+  /** Runs `kubectl annotate`. Changing a value needs `overwrite`. */
+  annotate(object: string, annotations: KeyValues, options?: FlagOptions<'overwrite' | 'dryRun'>): KubectlResult
+  /** Runs `kubectl label`. Changing a value needs `overwrite`. */
+  label(object: string, labels: KeyValues, options?: FlagOptions<'overwrite' | 'dryRun'>): KubectlResult
+  /**
+   * Runs `kubectl patch`. The default type is a strategic merge patch; custom resources need `merge` or `json`.
+   *
+   * @example
+   * kubectl.patch('deployment/web', { spec: { paused: true } })
+   */
+  patch(object: string, patch: object, options?: FlagOptions<'type' | 'subresource' | 'dryRun'>): KubectlResult
+  /** Runs `kubectl rollout status`, which waits for the rollout to finish. */
+  rolloutStatus(object: string, options?: FlagOptions<'timeout'>): KubectlResult
+  /** Runs `kubectl rollout undo`, by default to the previous revision. */
+  rolloutUndo(object: string, options?: FlagOptions<'toRevision' | 'dryRun'>): KubectlResult
+  /** Runs `kubectl rollout restart`. */
+  rolloutRestart(object: string, options?: FlagOptions): KubectlResult
+  /** Marks a node as unschedulable. */
+  cordon(node: string, options?: FlagOptions<'dryRun'>): KubectlResult
+  /** Marks a node as schedulable. */
+  uncordon(node: string, options?: FlagOptions<'dryRun'>): KubectlResult
+  /**
+   * Runs `kubectl drain`: cordons the node, evicts its pods and waits until they are gone. Like kubectl, it refuses a
+   * node with pods of a DaemonSet, with an `emptyDir` or without a controller, unless the options allow them.
+   *
+   * @example
+   * kubectl.drain('node-1', { ignoreDaemonsets: true })
+   */
+  drain(
+    node: string,
+    options?: FlagOptions<'ignoreDaemonsets' | 'deleteEmptydirData' | 'force' | 'gracePeriod' | 'timeout' | 'dryRun'>,
+  ): KubectlResult
+  /**
+   * Sends one API request and waits for its response.
+   *
+   * @throws {KubectlError} When the response is an error, or none arrives in time.
+   */
+  request(request: Omit<ApiRequest, 'type' | 'user'>, limit?: LimitOptions): ApiResponse
+  /** @internal */
+  readonly runner: KubectlRunner
+}
+
+export function createKubectl(runner: KubectlRunner): Kubectl {
+  const runLine = (method: 'run' | 'attempt', line: CommandLine, options: CommandLineOptions = {}): KubectlResult => {
+    const { stdin, ...limit } = requireOptions(options)
+    return runner[method](runner.withContext(createCommandLine(line, stdin)), limit)
+  }
+  const runMethod = (argv: readonly string[], options: LimitOptions = {}, stdin?: Stdin): KubectlResult => {
+    const { within, ...flags } = requireOptions(options)
+    const isImplied = (name: string, value: unknown) =>
+      name === 'namespace' && value === 'default' && runner.namespace === undefined
+    const given = Object.entries(flags).filter(([name, value]) => !isImplied(name, value))
+    return runLine('run', [...argv, ...given.flatMap(formatOption)], { within, stdin })
+  }
+  const runOnObject = (
+    verb: string,
+    object: string,
+    args: readonly string[],
+    options?: LimitOptions,
+  ): KubectlResult => {
+    if (typeof object !== 'string' || !/^[^-\s]\S*$/.test(object))
+      throw new CommandLineError(`kubectl ${verb} needs the name of one object, not ${describeArgument(object)}`)
+    return runMethod([...verb.split(' '), object, ...args], options)
+  }
+  const methods: Pick<Kubectl, keyof Kubectl> = {
+    runner,
+    attempt: (line, options) => runLine('attempt', line, options),
+    apply: (manifests, options) => runMethod(['apply', '-f', '-'], options, manifests),
+    create: (manifests, options) => runMethod(['create', '-f', '-'], options, manifests),
+    delete: (object, options) => runOnObject('delete', object, [], options),
+    scale: (object, replicas, options) => runOnObject('scale', object, [`--replicas=${replicas}`], options),
+    setImage: (object, images, options) => runOnObject('set image', object, formatPairs(images), options),
+    annotate: (object, annotations, options) => runOnObject('annotate', object, formatPairs(annotations), options),
+    label: (object, labels, options) => runOnObject('label', object, formatPairs(labels), options),
+    patch: (object, patch, options) => runOnObject('patch', object, ['-p', formatPatch(patch)], options),
+    rolloutStatus: (object, options) => runOnObject('rollout status', object, [], options),
+    rolloutUndo: (object, options) => runOnObject('rollout undo', object, [], options),
+    rolloutRestart: (object, options) => runOnObject('rollout restart', object, [], options),
+    cordon: (node, options) => runOnObject('cordon', node, [], options),
+    uncordon: (node, options) => runOnObject('uncordon', node, [], options),
+    drain: (node, options) => runOnObject('drain', node, [], options),
+    request: (request, limit) => runner.request(request, limit),
+  }
+  const kubectl = (line: CommandLine, options?: CommandLineOptions) => runLine('run', line, options).stdout
+  return Object.assign(kubectl, methods)
+}
+
+/** Quotes only what is too simple to be a manifest, a patch or a flag, any of which may hold a Secret. */
+function describeArgument(value: unknown): string {
+  if (Array.isArray(value)) return 'a list'
+  if (isRecord(value)) return 'an object'
+  if (typeof value !== 'string') return String(value)
+  return /[:=]/.test(value) ? 'this string' : JSON.stringify(value)
+}
+
+function requireOptions<Options>(options: Options): Options {
+  if (isRecord(options)) return options
+  throw new CommandLineError(`kubectl's options must be an object, not ${describeArgument(options)}`)
+}
+
+/** The parser of command lines then checks the flag and its value. */
+function formatOption([name, value]: readonly [string, unknown]): readonly string[] {
+  if (value === undefined) return []
+  if (!['string', 'number', 'boolean'].includes(typeof value))
+    throw new CommandLineError(`the option "${name}" must be a string, a number or a boolean`)
+  if (name === 'namespace') return ['-n', String(value)]
+  const unit = name === 'timeout' && typeof value === 'number' ? 'ms' : ''
+  const flag = formatFlagName(name)
+  return [value === true && !takesNextArgument(flag) ? flag : `${flag}=${value}${unit}`]
+}
+
+function formatPairs(pairs: KeyValues): string[] {
+  if (!isRecord(pairs))
+    throw new CommandLineError(`expected an object of keys and values, not ${describeArgument(pairs)}`)
+  return Object.entries(pairs).map(([key, value]) => {
+    if (/^-|=/.test(key)) throw new CommandLineError(`"${key}" is not a valid key`)
+    if (value !== null && typeof value !== 'string')
+      throw new CommandLineError(`the value of "${key}" must be a string, not ${describeArgument(value)}`)
+    return value === null ? `${key}-` : `${key}=${value}`
+  })
+}
+
+function formatPatch(patch: object): string {
+  if (typeof patch === 'object' && patch !== null) return JSON.stringify(patch, requireJsonValue)
+  throw new CommandLineError(`a patch must be an object or a list of operations, not ${describeArgument(patch)}`)
+}
+
+/** JSON would leave out `undefined`, and turn `NaN` into `null`, which removes the field. */
+function requireJsonValue(key: string, value: unknown): unknown {
+  if (value === undefined || (typeof value === 'number' && !Number.isFinite(value)))
+    throw new CommandLineError(`in the patch, "${key}" is ${value}; give it a value, or null to remove the field`)
+  return value
+}

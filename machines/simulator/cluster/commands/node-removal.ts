@@ -1,0 +1,54 @@
+/** Removes workers as an administrator does, with kubectl. */
+import { isNotFound } from '#client/errors'
+import { MAX_NODE_POOL_SIZE } from '#cluster-core/options/node-options'
+import {
+  addWorker,
+  type ClusterHosts,
+  destroyWorker,
+  listWorkers,
+  requireNamed,
+  requireRoomForWorkers,
+  requireWorker,
+} from '#cluster-core/topology/node-membership'
+import { listNodePools } from '#cluster-core/topology/node-placement'
+import { toForcedDrain } from '#protocol/kubectl'
+import { UsageError } from '#runtime/base/options/usage-error'
+import type { LimitOptions } from '../waits/waiting.ts'
+import type { Kubectl } from './kubectl.ts'
+
+type ClusterWithKubectl = ClusterHosts & { readonly kubectl: Kubectl }
+
+export interface RemoveNodeOptions extends LimitOptions {
+  /** Whether the pods are evicted first. Default true. */
+  readonly drain?: boolean
+}
+
+export function removeWorker(
+  cluster: ClusterWithKubectl,
+  name: string,
+  { drain = true, ...limit }: RemoveNodeOptions,
+): void {
+  requireWorker(cluster, name)
+  const { kubectl } = cluster
+  const isRegistered = () => !isNotFound(kubectl.attempt(['get', 'node', name], limit))
+  // Pods on a host without power never finish terminating.
+  if (drain && cluster.system.isUp(name) && isRegistered()) kubectl.runner.run(toForcedDrain(name), limit)
+  destroyWorker(cluster, name)
+  if (isRegistered()) kubectl.delete(`node/${name}`, { wait: false, ...limit })
+}
+
+export function resizeNodePool(
+  cluster: ClusterWithKubectl,
+  pool: string,
+  size: number,
+  limit: LimitOptions,
+): readonly string[] {
+  requireNamed('node pool', pool, listNodePools(cluster.options))
+  if (!Number.isInteger(size) || size < 0 || size > MAX_NODE_POOL_SIZE)
+    throw new UsageError(`the size of a node pool must be a whole number from 0 to ${MAX_NODE_POOL_SIZE}, not ${size}`)
+  const members = listWorkers(cluster).flatMap((worker) => (worker.pool.name === pool ? [worker.name] : []))
+  requireRoomForWorkers(cluster, size - members.length)
+  for (const name of members.splice(size).reverse()) removeWorker(cluster, name, limit)
+  while (members.length < size) members.push(addWorker(cluster, { pool }))
+  return members
+}

@@ -1,0 +1,100 @@
+/** The actor logic with which a user's machine calls Kubernetes. Its child runs kubectl's own statechart. */
+import type { ActorLogic, AnyActorScope, EventObject, Snapshot } from 'xstate'
+import type { Manifests } from '#cluster-core/queries/resource-types'
+import { notifyStorageWriteListeners } from '#control-plane/kube-apiserver/storage/write-listeners'
+import { getRedactor } from '#inspection/redaction/cluster-redactor'
+import { redactCommandLine } from '#inspection/redaction/redact-command-line'
+import { CommandLineError, needsWorkstation, parseCommandLine } from '#machines/kubectl/command-line'
+import { listSentSecrets } from '#machines/kubectl/secret-data'
+import {
+  ACTOR_USER,
+  CONTROL_PLANE_SYSTEM_ID,
+  getChildCommandAddress,
+  type KubectlCommandLine,
+  type KubectlFinished,
+} from '#protocol/kubectl'
+import { type Address, spawn } from '#runtime/actor/contract'
+import { ActorUsageError } from '#runtime/base/options/usage-error'
+import { createCommandLine } from './kubectl-line.ts'
+import { createCommandError, toResult } from './kubectl-result.ts'
+
+/** A command line that is quoted as in a shell, its arguments, or either of them with the input for `-f -` or `-i`. */
+export type RunKubectlInput =
+  | string
+  | readonly string[]
+  | { readonly command: string | readonly string[]; readonly stdin?: Manifests }
+
+type CommandSnapshot = Snapshot<string> & { readonly command: KubectlCommandLine }
+
+/**
+ * Runs one kubectl command for an actor from `cluster.spawn`, which invokes or spawns it. The output is stdout, and a
+ * non-zero exit code reaches `onError` as a `KubectlError`. Leaving the state stops the command.
+ *
+ * The requests leave from the actor's host as the user `orrery:actor`, who may do everything. They are not retried.
+ * The default namespace is `default`.
+ *
+ * @throws {UsageError} From the call that advances time, when the command is malformed or not simulated, reads a file,
+ *   follows logs or changes, or changes the kubeconfig.
+ * @example
+ * scaling: { invoke: { src: runKubectl, input: 'scale deployment/web --replicas=5', onDone: 'idle', onError: 'backingOff' } }
+ */
+export const runKubectl: ActorLogic<Snapshot<string>, EventObject, RunKubectlInput> = {
+  getInitialSnapshot(scope, input): CommandSnapshot {
+    const command = parseInput(scope, input)
+    getControlPlaneAddress(scope)
+    // The output filter must also know the Secrets that are rejected, or sent as a dry run.
+    for (const secret of listSentSecrets(command)) notifyStorageWriteListeners(secret)
+    return { status: 'active', output: undefined, error: undefined, command }
+  },
+  start: (snapshot, scope) => startCommand(scope, (snapshot as CommandSnapshot).command),
+  transition(snapshot, event, scope) {
+    const { command } = snapshot as CommandSnapshot
+    if (event.type === 'kubectl.finished') return finishCommand(scope, command, event as KubectlFinished)
+    return snapshot
+  },
+  getPersistedSnapshot: (snapshot) => snapshot,
+}
+
+/** A mistake does not go to `onError`, where a machine would take it for an outage and retry forever. */
+const createRefusal = ({ sessionId }: AnyActorScope, reason: string): ActorUsageError =>
+  new ActorUsageError(`runKubectl at ${sessionId}: ${reason}`)
+
+function parseInput(scope: AnyActorScope, input: RunKubectlInput): KubectlCommandLine {
+  const hasFields = typeof input === 'object' && input !== null && 'command' in input
+  const { command: line, stdin, ...others } = hasFields ? input : { command: input, stdin: undefined }
+  const isLine = typeof line === 'string' || Array.isArray(line)
+  if (!isLine || Object.keys(others).length > 0)
+    throw createRefusal(scope, '"input" must be a command line, an array of its arguments, or { command, stdin }')
+  const refuseFile = (path: string): never => {
+    throw createRefusal(scope, `an actor cannot read "${path}". Use input: { command: 'apply -f -', stdin: yaml }`)
+  }
+  let command: KubectlCommandLine
+  try {
+    command = createCommandLine(line, stdin, refuseFile)
+  } catch (error) {
+    throw error instanceof CommandLineError ? createRefusal(scope, error.message) : error
+  }
+  if (!needsWorkstation(parseCommandLine(command.argv))) return command
+  throw createRefusal(
+    scope,
+    `cannot run "${redactCommandLine(command)}": an actor gets the output only at the end, and has no kubeconfig. Use "wait" in place of following, and --namespace in place of a context`,
+  )
+}
+
+function getControlPlaneAddress(scope: AnyActorScope): Address {
+  const endpoint = scope.system.get(CONTROL_PLANE_SYSTEM_ID)
+  if (endpoint === undefined) throw createRefusal(scope, 'there is no cluster. Start the machine with cluster.spawn')
+  return endpoint.sessionId
+}
+
+function startCommand(scope: AnyActorScope, command: KubectlCommandLine): void {
+  const input = { apiserver: getControlPlaneAddress(scope), user: ACTOR_USER, command, notify: scope.sessionId }
+  scope.emit({ type: 'effects', effects: [spawn(getChildCommandAddress(scope.sessionId), 'kubectl', input)] })
+}
+
+function finishCommand(scope: AnyActorScope, command: KubectlCommandLine, finished: KubectlFinished): Snapshot<string> {
+  const unknown = finished.failures.find(({ reason }) => reason === 'NotSimulated')
+  if (unknown !== undefined) throw createRefusal(scope, unknown.message)
+  if (finished.exitCode === 0) return { status: 'done', output: finished.stdout, error: undefined }
+  throw createCommandError(redactCommandLine(command), command, toResult(finished), getRedactor())
+}

@@ -1,0 +1,57 @@
+/** Finds the positions in a trace that the notes of `cluster.note` are about. */
+import type { NoteTarget } from '#runtime/actor-system/actor-system'
+import type { ClusterTrace } from '../trace/trace.ts'
+import { listChanges } from './changes.ts'
+
+export interface Caption {
+  readonly text: string
+  readonly step: number
+  /** The id of the change to show. Default: the latest one. */
+  readonly change?: number | undefined
+  /** Whether to show the step's message instead of a change. */
+  readonly isMessage?: true
+  /** Set if the target of the note matches nothing. The caption then stays where the note was made. */
+  readonly missingTarget?: NoteTarget
+}
+type Position = Pick<Caption, 'step' | 'change' | 'isMessage'>
+
+export function listNoteCaptions(trace: ClusterTrace): Caption[] {
+  const captions: Caption[] = []
+  for (const { step, text, target } of trace.markers) {
+    if (target === undefined) continue
+    const position = locate(trace, target, step, captions.at(-1))
+    captions.push({ text, ...(position ?? { step, missingTarget: target }) })
+  }
+  return captions
+}
+
+/** Lists the notes as a diagram shows them. */
+export const listNotes = (trace: ClusterTrace) =>
+  listNoteCaptions(trace).map(
+    ({ step, text }) => ({ kind: 'note', step, atMs: trace.getTimeMs(step), label: text }) as const,
+  )
+
+function locate(trace: ClusterTrace, target: NoteTarget, noteStep: number, previous?: Position): Position | undefined {
+  const first = Math.max(noteStep, previous?.step ?? 0)
+  if (target.message !== undefined) return findMessage(trace, target.message.split(' '), first)
+  const later = listChanges(trace).filter(({ step, id }) => step >= first && id > (previous?.change ?? -1))
+  const { change: phrase } = target
+  if (phrase !== undefined) {
+    const match = later.find(({ sentence, isBackground }) => !isBackground && sentence.includes(phrase))
+    return match && { step: match.step, change: match.id }
+  }
+  const action = later.find(({ kind }) => kind === 'command' || kind === 'fault')
+  const hasNoteBefore = (limit: number) =>
+    trace.markers.some(({ kind, step }) => kind === 'note' && step > first && step < limit)
+  const followsDirectly = action?.atMs === trace.getTimeMs(noteStep) && !hasNoteBefore(action.step)
+  return followsDirectly ? { step: action.step, change: action.id } : { step: first }
+}
+
+function findMessage({ steps, actors }: ClusterTrace, words: readonly string[], after: number): Position | undefined {
+  const step = steps.findIndex(({ label, actor, states }, id) => {
+    if (id <= after) return false
+    const own = [...label.split(' '), actors[actor]?.machine, ...states.flatMap((path) => path.split('.'))]
+    return words.every((word) => own.includes(word))
+  })
+  return step < 0 ? undefined : { step, isMessage: true }
+}

@@ -1,0 +1,94 @@
+/** The filter step of a picture of a run, which is the same for every view. */
+
+import { findNearestName } from '#runtime/base/nearest'
+import { DiagramOptionsError } from '#runtime/diagrams/errors'
+import { resolveObjectKey } from '../trace/object-reference.ts'
+import { listRevisionsWithDependents } from '../trace/objects.ts'
+import type { ClusterTrace, TracedActor } from '../trace/trace.ts'
+import { listChanges } from './changes.ts'
+
+export interface RunFilter {
+  /** `deployment/web` or `shop/deployment/web`: keeps the object and what it owns, and what led to their changes. */
+  readonly object?: string | undefined
+  /** Keeps what these actors did or received: components such as `kubelet`, or replicas such as `etcd/cp-1`. */
+  readonly actors?: readonly string[] | undefined
+  /** The range of virtual time, in milliseconds. Default: the whole trace. */
+  readonly fromMs?: number | undefined
+  readonly toMs?: number | undefined
+}
+
+const MAX_SUGGESTIONS = 3
+
+export const isInRange = (atMs: number, { fromMs = 0, toMs = Infinity }: RunFilter): boolean =>
+  fromMs <= atMs && atMs <= toMs
+
+/** The name of a component stands for all its replicas. */
+export const matchesActor = (lane: string, actor: string): boolean => lane === actor || lane.startsWith(`${actor}/`)
+
+/** Adds the components that run in the named programs, such as the controllers of `kube-controller-manager`. */
+export function expandActors(trace: ClusterTrace, actors: RunFilter['actors']): RunFilter['actors'] {
+  const listComponents = (actor: string) =>
+    trace.actors
+      .filter(({ process, component }) => matchesActor(process, actor) && !matchesActor(process, component))
+      .map(({ component, host }) => (actor.includes('/') ? `${component}/${host}` : component))
+  return actors && [...new Set([...actors, ...actors.flatMap(listComponents)])]
+}
+
+/** @throws {DiagramOptionsError} When one of `actors` is neither an actor of the trace nor one of `otherLanes`. */
+export function assertKnownActors(trace: ClusterTrace, actors: readonly string[], otherLanes: readonly string[]): void {
+  const replicas = trace.actors.map(({ component, host }) => (trace.isCluster ? `${component}/${host}` : component))
+  const lanes = [...otherLanes, ...replicas]
+  const unknown = actors.find((actor) => !lanes.some((lane) => matchesActor(lane, actor)))
+  if (unknown === undefined) return
+  const names = [...new Set(lanes.map((lane) => (unknown.includes('/') ? lane : (lane.split('/')[0] ?? ''))))]
+  const containing = names.filter((name) => name.includes(unknown)).slice(0, MAX_SUGGESTIONS)
+  const nearest = containing.join(' or ') || findNearestName(unknown, names)
+  throw new DiagramOptionsError(`the run has no actor "${unknown}"; did you mean ${nearest}?`)
+}
+
+/** Returns the writes to an object and to what it owns, and the steps that led to each since the write before. */
+export function collectCauses(trace: ClusterTrace, key: string): Set<number> {
+  const writes = new Set([...trace.objects.values()].flat().map(({ cause }) => cause))
+  const steps = new Set<number>()
+  for (const { cause: write } of listRevisionsWithDependents(trace, key)) {
+    for (const id of trace.walkCauses(write)) {
+      // An earlier write either has its own chain, or belongs to an unrelated object.
+      if (steps.has(id) || (id !== write && writes.has(id))) break
+      steps.add(id)
+    }
+  }
+  return steps
+}
+
+/**
+ * Applies a filter to a trace, and returns the tests by which a view selects what it shows.
+ *
+ * @throws {UsageError} When `object` matches no object of the trace, or several.
+ * @throws {DiagramOptionsError} When one of `actors` is unknown.
+ */
+export function applyRunFilter(trace: ClusterTrace, filter: RunFilter) {
+  const { object } = filter
+  const actors = expandActors(trace, filter.actors)
+  const key = object === undefined ? undefined : resolveObjectKey(trace, object)
+  const keys = key === undefined ? undefined : new Set(listRevisionsWithDependents(trace, key).map((each) => each.key))
+  const causes = key === undefined ? undefined : collectCauses(trace, key)
+  const changes = actors === undefined ? [] : listChanges(trace)
+  const writers = changes.map(({ component }) => component)
+  if (actors !== undefined) assertKnownActors(trace, actors, writers)
+  const hasActor = ({ component, host }: Partial<TracedActor> = {}): boolean =>
+    actors?.some((actor) => matchesActor(`${component}/${host}`, actor)) ?? true
+  const changedKeys = new Set(changes.filter(hasActor).map((change) => change.key))
+  return {
+    key,
+    hasActor,
+    /** Whether an object is selected and, if actors are, whether one of them changed it. */
+    hasObject: (candidate = ''): boolean =>
+      (keys?.has(candidate) ?? true) && (actors === undefined || changedKeys.has(candidate)),
+    /** Whether a step is in the range, leads to a change of the object, and has an actor at one of its ends. */
+    hasStep(id: number): boolean {
+      const { atMs = 0, actor = -1, sender = -1 } = trace.steps[id] ?? {}
+      const involvesActor = hasActor(trace.actors[actor]) || hasActor(trace.actors[sender])
+      return isInRange(atMs, filter) && (causes?.has(id) ?? true) && involvesActor
+    },
+  }
+}

@@ -1,0 +1,180 @@
+/**
+ * Recognizes the work that lies between two changes: scheduling, CRI calls, hooks, signals, failed probes, back-off and
+ * proxy rules. Sequence diagrams show it. Explanations do not, because it is a means and never a cause.
+ */
+
+import { deepEqual } from '#base/collections/equality'
+import { formatDuration } from '#base/time/duration'
+import { findSchedulingDecision } from '#cluster-core/queries/explain-scheduling'
+import { explainScheduling, type NodeFitExplanation } from '#control-plane/kube-scheduler/explain'
+import type { SchedulerContext } from '#control-plane/kube-scheduler/scheduling-cycle'
+import { formatEndpoint } from '#node/kube-proxy/endpoints'
+import type { NodeNetwork } from '#node/kube-proxy/forward'
+import type { ServicePortInfo } from '#node/kube-proxy/rules'
+import type { containerKillerMachine } from '#node/kubelet/container-killer'
+import { getContainerByName } from '#node/kubelet/pod/runtime-state'
+import { findRestartBackoff, getPostStartHook } from '#node/kubelet/pod/start-container'
+import type { PodWorkerContext } from '#node/kubelet/pod/worker'
+import type { podWorkerMachine } from '#node/kubelet/pod-worker'
+import { getProbeSpec, type ProbeState } from '#node/kubelet/probe/probe-state'
+import type { containerMachine } from '#node/workload/container'
+import type { RecordEventMessage } from '#protocol/cache'
+import type { CriRequest } from '#protocol/cri'
+import type { ContainerKillerInput, ImagePullRequest, ProbeResultUpdate, ProbeWorkerInput } from '#protocol/kubelet'
+import type { core } from '#protocol/objects'
+import { hasEntered } from '#protocol/states'
+import type { ContainerExited, ContainerInput } from '#protocol/workload'
+import type { ActorStepSnapshots, TraceRecord } from '#runtime/actor-system/trace'
+import type { TracedActivity } from '../trace/trace.ts'
+import { findSentEvent, getPodKey } from './actions.ts'
+
+type Activity = Omit<TracedActivity, 'step'>
+
+/** The result for each node has to be computed again, and has to fit in a row. */
+const MAX_EXPLAINED_NODES = 5
+
+/** @param findPodKey Returns the object key of the pod with a UID. */
+export function listActivities(
+  record: TraceRecord,
+  { before, after }: ActorStepSnapshots,
+  findPodKey: (uid: string) => string | undefined,
+): Activity[] {
+  if (after === undefined) return []
+  const { context } = after
+  switch (record.machine) {
+    case 'scheduler':
+      return listScheduling(record, before?.context as SchedulerContext)
+    case 'container':
+      return listSignals(record, findPodKey((context as ContainerInput).podUid))
+    case 'container-killer':
+      return listPreStopHook(record, context as ContainerKillerInput)
+    case 'pod-worker':
+      return [
+        ...listStartActivities(record, context as PodWorkerContext),
+        ...listCriCalls(record, context as PodWorkerContext),
+      ]
+    case 'probe-worker':
+      return listFailedProbe(record, context as ProbeWorkerInput & ProbeState)
+    case 'netfilter':
+      return before === undefined ? [] : listRuleChanges(before.context as NodeNetwork, context as NodeNetwork)
+    default:
+      return []
+  }
+}
+
+function describeNodeFit({ node, filter, total }: NodeFitExplanation): string {
+  const rejection = Object.values(filter).find((status) => status !== 'passed')
+  if (rejection !== undefined) return `${node}: ${rejection.reasons.join(', ')}`
+  return total === undefined ? `${node} fits` : `${node} scores ${total}`
+}
+
+function listScheduling(record: TraceRecord, state: SchedulerContext): Activity[] {
+  const decision = findSchedulingDecision(record, () => state)
+  if (decision === undefined) return []
+  const key = getPodKey(decision.pod)
+  const label = decision.node === undefined ? 'find no node' : 'filter and score nodes'
+  if (state.cache.nodes.size > MAX_EXPLAINED_NODES) return [{ type: 'scheduling', key, label }]
+  const { nodes, best } = explainScheduling(state, decision.pod)
+  // An extender can overrule the plugins.
+  const isDecisive = decision.node === undefined ? !nodes.some(({ fits }) => fits) : best.includes(decision.node)
+  const isExplained =
+    isDecisive && nodes.every(({ fits, filter }) => fits || Object.values(filter).some((status) => status !== 'passed'))
+  return [{ type: 'scheduling', key, label, detail: isExplained ? nodes.map(describeNodeFit).join('; ') : undefined }]
+}
+
+function listSignals(record: TraceRecord, key: string | undefined): Activity[] {
+  if (key === undefined) return []
+  const { type, graceMs } = record.event as { readonly type: string; readonly graceMs?: number }
+  const hasExited = findSentEvent<ContainerExited>(record, 'container.exited') !== undefined
+  const isStop = type === 'container.stop'
+  const isGraceOver = isStop ? graceMs === 0 : type.startsWith('xstate.after.grace period')
+  if (hasExited && isGraceOver)
+    return [{ type: 'signal', key, label: 'SIGKILL', detail: 'the grace period is over', isFailure: true }]
+  return hasEntered<typeof containerMachine>(record, 'stopping') || (isStop && hasExited)
+    ? [{ type: 'signal', key, label: 'SIGTERM' }]
+    : []
+}
+
+/** A command may hold a credential, so only its kind is named. */
+function describeHook({ sleep, httpGet }: core.LifecycleHandler = {}): string {
+  if (sleep !== undefined) return `sleep ${sleep.seconds}s`
+  return httpGet === undefined ? 'exec' : `GET ${httpGet.path ?? '/'}`
+}
+
+const findEvent = (record: TraceRecord) => findSentEvent<RecordEventMessage>(record, 'event.record')
+
+function listPreStopHook(record: TraceRecord, { pod, name }: ContainerKillerInput): Activity[] {
+  const hook = { type: 'hook', key: getPodKey(pod) } as const
+  if (findEvent(record)?.reason === 'FailedPreStopHook')
+    return [{ ...hook, label: 'preStop hook failed', isFailure: true }]
+  if (!hasEntered<typeof containerKillerMachine>(record, 'runningHook')) return []
+  return [{ ...hook, label: `preStop hook: ${describeHook(getContainerByName(pod, name).lifecycle?.preStop)}` }]
+}
+
+function listStartActivities(record: TraceRecord, context: PodWorkerContext): Activity[] {
+  const key = getPodKey(context.pod)
+  const hasStartedHook = hasEntered<typeof podWorkerMachine>(record, 'syncing.startingContainer.runningHook')
+  const events = record.effects.flatMap((effect) =>
+    'event' in effect && effect.event.type === 'event.record' ? (effect.event as RecordEventMessage) : [],
+  )
+  const setbacks = events.flatMap(({ reason, message, involvedObject }): Activity[] => {
+    if (reason === 'FailedPostStartHook')
+      return [{ type: 'hook', key, label: 'postStart hook failed', isFailure: true }]
+    if (reason !== 'BackOff') return []
+    if (message.includes('pulling')) return [{ type: 'back-off', key, label: 'back off before the next pull' }]
+    const container = /\{(.*)\}/.exec(involvedObject.fieldPath ?? '')?.[1] ?? ''
+    const wait = formatDuration(findRestartBackoff(context, container)?.ms ?? 0)
+    return [{ type: 'back-off', key, label: `back off ${wait} before restarting ${container}` }]
+  })
+  if (!hasStartedHook) return setbacks
+  return [...setbacks, { type: 'hook', key, label: `postStart hook: ${describeHook(getPostStartHook(context))}` }]
+}
+
+function listCriCalls(record: TraceRecord, { pod }: PodWorkerContext): Activity[] {
+  const activity = { type: 'cri', key: getPodKey(pod) } as const
+  // The kubelet's image puller makes this call, but only the worker knows the pod.
+  const pull = findSentEvent<ImagePullRequest>(record, 'image.pullRequest')
+  if (pull !== undefined) return [{ ...activity, label: 'PullImage', detail: pull.image }]
+  const call = findSentEvent<CriRequest>(record, 'cri.request')?.call
+  if (call === 'RunPodSandbox') return [{ ...activity, label: call }]
+  // These two calls share a row, so that the creation of a pod fits on one slide.
+  return call === 'StartContainer' ? [{ ...activity, label: 'CreateContainer, StartContainer' }] : []
+}
+
+/** The failures after the threshold change nothing, and are left out. */
+function listFailedProbe(record: TraceRecord, context: ProbeWorkerInput & ProbeState): Activity[] {
+  const [, detail] = /^\w+ probe failed: (.*)/.exec(findEvent(record)?.message ?? '') ?? []
+  if (detail === undefined) return []
+  const { failureThreshold = 3 } = getProbeSpec(context)
+  const isReported = findSentEvent<ProbeResultUpdate>(record, 'probe.result') !== undefined
+  const count = isReported ? failureThreshold : context.consecutiveResults
+  if (count > failureThreshold) return []
+  const label = `${context.kind} probe failed (${count} of ${failureThreshold})`
+  return [{ type: 'probe', key: getPodKey(context.pod), label, detail, isFailure: true }]
+}
+
+const MAX_LISTED_ENDPOINTS = 3
+
+function describeRules({ clusterIP, port, cluster, local, localReadyIps }: ServicePortInfo): string {
+  const isFallback =
+    localReadyIps.length === 0 && local.some(({ ip }) => cluster.some((endpoint) => endpoint.ip === ip))
+  const targets =
+    cluster.length > MAX_LISTED_ENDPOINTS ? `${cluster.length} endpoints` : cluster.map(formatEndpoint).join(', ')
+  return `${clusterIP}:${port} → ${targets || 'no endpoints, so refuse connections'}${isFallback ? ' (terminating, as none is ready)' : ''}`
+}
+
+const listTargets = (ports: readonly ServicePortInfo[] = []): string[] =>
+  ports.flatMap(({ cluster }) => cluster.map(formatEndpoint))
+
+function listRuleChanges(before: NodeNetwork, after: NodeNetwork): Activity[] {
+  const activities: Activity[] = []
+  after.rules.byService.differences(before.rules.byService, (service, ports, previous) => {
+    if (deepEqual(ports, previous)) return
+    const label = ports === undefined ? 'remove rules' : `write rules: ${ports.map(describeRules).join('; ')}`
+    const targets = new Set(listTargets(ports))
+    const removed = ports && listTargets(previous).filter((target) => !targets.has(target))
+    const detail = removed?.length ? `no longer to ${removed.join(', ')}` : undefined
+    activities.push({ type: 'rules', key: `services/${service}`, label, detail })
+  })
+  return activities
+}

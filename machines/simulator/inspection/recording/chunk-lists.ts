@@ -1,0 +1,26 @@
+/** The lists of a trace chunk, while a recorder fills them. */
+import type { TraceChunk } from '../trace/trace.ts'
+
+type ChunkLists = {
+  [K in Exclude<keyof TraceChunk, 'firstStep' | 'seed' | 'epochMs' | 'isCluster'>]: TraceChunk[K][number][]
+}
+
+export const createChunkLists = (): ChunkLists => ({
+  templates: [],
+  steps: [],
+  details: [],
+  actors: [],
+  stops: [],
+  revisions: [],
+  markers: [],
+  actions: [],
+  activities: [],
+  containers: [],
+  requests: [],
+  trafficResults: [],
+  logLines: [],
+  modelSteps: [],
+  topologies: [],
+  statecharts: [],
+  resources: [],
+})

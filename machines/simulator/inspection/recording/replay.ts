@@ -1,0 +1,49 @@
+/** Builds a trace by replaying a finished run, so that tracing does not slow down the original run. */
+
+import { isAssertionError } from '#runtime/actor/contract'
+import { MachineCrashedError } from '#runtime/actor-system/actor-system'
+import { timeOrderedDriver } from '#runtime/actor-system/drivers/time-ordered'
+import { type Recording, replayRecording } from '#runtime/actor-system/replay/record'
+import type { SecretRedactor } from '../redaction/redact.ts'
+import { ClusterTrace } from '../trace/trace.ts'
+import { type RecordedCluster, TraceRecorder } from './recorder.ts'
+
+/** Without the contexts of actors a step is small, so an explanation can look further back than the inspector. */
+const MAX_EXPLAINED_STEPS = 2_000_000
+
+/**
+ * Replays a recording, and returns a trace without the contexts of actors. It is for diagnoses, and is not redacted.
+ *
+ * @param cluster As it was when the recording began.
+ * @param redactor Learns the Secrets of the run. Default: that of `cluster`.
+ * @throws {ReplayDivergedError} When the run departs from the recording, because the user's code is not deterministic.
+ */
+export function traceRecording(
+  cluster: RecordedCluster,
+  recording: Recording,
+  redactor?: SecretRedactor,
+): ClusterTrace {
+  const { system } = cluster
+  const startRecorder = () => new TraceRecorder(cluster, { payloads: false, redactor })
+  const isNearEnd = () => recording.end.count - system.counts.count <= MAX_EXPLAINED_STEPS
+  const isRecordedFailure = (error: unknown) => error instanceof MachineCrashedError || isAssertionError(error)
+  let recorder = isNearEnd() ? startRecorder() : undefined
+  try {
+    replayRecording(system, recording, undefined, () => {
+      if (recorder === undefined && isNearEnd()) recorder = startRecorder()
+      try {
+        return system.now <= recording.end.at && timeOrderedDriver(system)
+      } catch (error) {
+        // The script may have caught the error and gone on.
+        if (isRecordedFailure(error)) return true
+        throw error
+      }
+    })
+  } catch (error) {
+    if (!isRecordedFailure(error)) throw error
+  }
+  recorder ??= startRecorder()
+  recorder.mark('note', 'Run ends')
+  recorder.stop()
+  return new ClusterTrace().append(recorder.takeUnredactedChunk())
+}

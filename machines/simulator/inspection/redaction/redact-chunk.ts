@@ -1,0 +1,35 @@
+import type { TimelineMarker, TraceChunk } from '../trace/trace.ts'
+import { filterMarkerText } from './filter-marker.ts'
+import type { SecretRedactor } from './redact.ts'
+
+/** Redacts the payloads and the free text of a trace. The keys and addresses that link its parts stay intact. */
+export function redactChunk(chunk: TraceChunk, redactor: SecretRedactor): TraceChunk {
+  const redactFields = <T extends object>(items: readonly T[], ...fields: (keyof T)[]): T[] =>
+    items.map((item) => {
+      const copy = { ...item }
+      for (const field of fields) if (item[field] !== undefined) copy[field] = redactor.redactData(item[field])
+      return copy
+    })
+  const redactMarker = (marker: TimelineMarker): TimelineMarker => {
+    const filtered = filterMarkerText(marker, redactor.redactText)
+    const { verdict } = filtered
+    if (verdict?.check === undefined) return filtered
+    return { ...filtered, verdict: { ...verdict, check: redactor.redactData(verdict.check) } }
+  }
+  return {
+    ...chunk,
+    details: chunk.details.map((json) => redactor.redactJson(json)),
+    revisions: redactFields(chunk.revisions, 'redactedFields').map((each) =>
+      each.json ? { ...each, json: redactor.redactJson(each.json) } : each,
+    ),
+    markers: chunk.markers.map(redactMarker),
+    templates: redactFields(chunk.templates, 'label', 'reason'),
+    actions: redactFields(chunk.actions, 'label', 'detail'),
+    activities: redactFields(chunk.activities, 'label', 'detail'),
+    containers: redactFields(chunk.containers, 'destinations'),
+    requests: redactFields(chunk.requests, 'from', 'to', 'label', 'sublabel'),
+    trafficResults: redactFields(chunk.trafficResults, 'target', 'url', 'failure'),
+    logLines: redactFields(chunk.logLines, 'text'),
+    modelSteps: redactFields(chunk.modelSteps, 'event', 'state'),
+  }
+}

@@ -1,0 +1,90 @@
+/** What the inspector shows of a run before the user has selected anything. */
+
+import { isSystemKey } from '../application/ownership.ts'
+import { findOrigin, listChanges } from '../changes/changes.ts'
+import type { Change, Explanation } from '../changes/types.ts'
+import { explainChange } from '../explanations/explain.ts'
+import { explainFailedCheck } from '../explanations/failure.ts'
+import { explainFailedRequest } from '../explanations/request.ts'
+import type { ConflictingOperation } from '../pictures/conflict-diagram.ts'
+import type { ClusterTrace } from '../trace/trace.ts'
+
+const isUserChange = ({ isBackground, key }: Change): boolean => !isBackground && !isSystemKey(key)
+
+/** Returns the step of the failure or, in a run without one, the step at which the most objects had lost readiness. */
+export function findOpeningStep(trace: ClusterTrace): number {
+  const last = trace.steps.length - 1
+  const failure = trace.markers.find(({ kind }) => kind === 'failure')
+  if (failure !== undefined || !trace.isCluster) return failure?.step ?? last
+  const changes = listChanges(trace).filter(isUserChange)
+  const unready = new Set<string>()
+  let worst: { readonly step: number; readonly count: number } | undefined
+  for (const { key, topic, isFailure, step } of changes) {
+    if (topic === 'readiness' && isFailure) unready.add(key)
+    else if (topic === 'readiness' || topic === 'delete' || topic === 'removal') unready.delete(key)
+    if (unready.size > (worst?.count ?? 0)) worst = { step, count: unready.size }
+  }
+  return worst?.step ?? changes.findLast(({ topic }) => topic === 'readiness')?.step ?? last
+}
+
+/**
+ * Explains the failed request or the change at a step or, if there is none, the nearest change among the step's causes.
+ *
+ * @param preferred The id of a change, to choose among several at the step.
+ */
+export function explainStep(trace: ClusterTrace, step: number, preferred?: number): Explanation | undefined {
+  const request = explainFailedRequest(trace, step)
+  if (request !== undefined) return request
+  const own = listChanges(trace).filter((change) => change.step === step)
+  const change =
+    own.find(({ id }) => id === preferred) ??
+    own.find(({ isBackground }) => !isBackground) ??
+    own[0] ??
+    findOrigin(trace, step)
+  return change && explainChange(trace, change)
+}
+
+function explainConflict(trace: ClusterTrace, conflict: readonly ConflictingOperation[]): Explanation {
+  const lines = conflict.map(({ label, server, startMs, isImpossible }) => ({
+    atMs: startMs,
+    step: trace.findStepAt(startMs),
+    text: `${label} at ${server ?? 'an unknown pod'}${isImpossible ? ', which no order explains' : ''}`,
+  }))
+  return { question: 'Which operations conflict?', lines }
+}
+
+/** Explains the failure at its step, and the latest change at any other. */
+export function explainRun(trace: ClusterTrace, step: number): Explanation | undefined {
+  const failure = trace.markers.find((marker) => marker.kind === 'failure' && marker.step === step)
+  if (failure?.verdict?.conflict !== undefined) return explainConflict(trace, failure.verdict.conflict)
+  const check = failure?.verdict?.check
+  const problem = check && explainFailedCheck(trace, check)
+  if (problem !== undefined) return problem
+  const latest = listChanges(trace).findLast((change) => change.step <= step && !change.isBackground)
+  const explanation = latest && explainChange(trace, latest)
+  if (explanation === undefined || check === undefined) return explanation
+  return { ...explanation, question: `No cause of the failure was found. The latest change: ${explanation.question}` }
+}
+
+/**
+ * Returns the key of the object that the summary at a step is about, and the address of the actor that changed it.
+ * Before any change, they are a node and the latest actor.
+ *
+ * @param byMessage Whether the actor is the receiver of the step's message instead.
+ */
+export function findDefaultSelection(
+  trace: ClusterTrace,
+  step: number,
+  byMessage: boolean,
+): { readonly object: string | undefined; readonly actor: string | undefined } {
+  const changes = trace.isCluster ? listChanges(trace) : []
+  const lines = trace.isCluster ? (explainRun(trace, step)?.lines ?? []) : []
+  const explained = lines.flatMap(({ change = -1 }) => changes[change] ?? [])
+  const isCandidate = (change: Change) => change.step <= step && isUserChange(change) && trace.objects.has(change.key)
+  const command = explained.at(-1)?.kind === 'command' ? explained.at(-1) : undefined
+  const target = command && changes.find(({ kind, cause }) => kind === 'write' && cause === command.id)
+  const chosen = target ?? explained.findLast(isCandidate) ?? changes.findLast(isCandidate)
+  const actingStep = byMessage || target ? step : (chosen?.decisionStep ?? step)
+  const { actor = 0 } = trace.steps.findLast((each, id) => id <= actingStep && each.actor >= 0) ?? {}
+  return { object: chosen?.key ?? trace.listObjects('nodes', step)[0]?.key, actor: trace.actors[actor]?.address }
+}

@@ -1,0 +1,65 @@
+/** Finds the object that a question is about. */
+import { findNearestName } from '#base/collections/nearest'
+import { UsageError } from '#runtime/base/options/usage-error'
+import { findObjectKeys, findResourceNames } from './objects.ts'
+import type { ClusterTrace } from './trace.ts'
+
+/**
+ * Resolves `deployment/web`, `shop/deployment/web` or an object key. Of several namespaces, `default` wins.
+ *
+ * @throws {UsageError} When the reference matches no object of the run, or several.
+ */
+export function resolveObjectKey(trace: ClusterTrace, reference: string): string {
+  const keys = findObjectKeys(trace, reference)
+  const key = keys.length === 1 ? keys[0] : keys.find((each) => each.split('/')[1] === 'default')
+  if (key !== undefined) return key
+  if (keys.length > 1) {
+    const choices = keys.map((each) => toReference(trace, each)).join(' or ')
+    throw new UsageError(`${reference} exists in several namespaces; write ${choices}`)
+  }
+  throw new UsageError(describeUnknownObject(trace, reference))
+}
+
+/** Returns the key of an object that a verdict names as `Kind/namespace/name` or `Kind/name`. */
+export function findKeyOfObjectId(trace: ClusterTrace, id: string): string | undefined {
+  const [kind, ...path] = id.split('/')
+  const [namespace, name] = path.length === 1 ? ['', ...path] : path
+  return [...trace.resources.values()]
+    .filter((resource) => resource.kind === kind)
+    .map((resource) => `${resource.name}/${namespace}/${name}`)
+    .find((key) => trace.objects.has(key))
+}
+
+function toReference(trace: ClusterTrace, key: string): string {
+  const [resource = '', namespace, name] = key.split('/')
+  const prefix = namespace === '' || namespace === 'default' ? '' : `${namespace}/`
+  return `${prefix}${trace.resources.get(resource)?.kind.toLowerCase()}/${name}`
+}
+
+function describeUnknownObject(trace: ClusterTrace, reference: string): string {
+  if (trace.objects.size === 0) return `${reference}: the run has no objects; with an external etcd, none are recorded`
+  const [name = '', kind] = reference.split('/').reverse()
+  const addresses = trace.actors
+    .map(({ address }) => address)
+    .filter((address) => address.startsWith(`${reference.split('/')[0]}/`))
+  const keys = [...trace.objects.keys()].filter((key) => !key.startsWith('events/'))
+  const getName = (key: string): string => key.split('/')[2] ?? ''
+  const resources = findResourceNames(trace, kind ?? '')
+  const sameKind = keys.filter((key) => resources.includes(key.split('/')[0] ?? ''))
+  if (sameKind.length === 0 && addresses.length > 0)
+    return `${reference}: the run has no such actor; did you mean ${findNearestName(reference, addresses)}?`
+  // The name of a pod begins with that of its workload.
+  const candidates = [
+    sameKind.filter((key) => getName(key).startsWith(name)),
+    keys.filter((key) => getName(key) === name),
+    sameKind,
+  ].find(({ length }) => length > 0)
+  const nearest = findNearestName(
+    reference,
+    (candidates ?? keys).map((key) => toReference(trace, key)),
+  )
+  const hint = nearest === undefined ? '' : `; did you mean ${nearest}?`
+  if (kind === undefined) return `${reference}: expected kind/name or namespace/kind/name${hint}`
+  const problem = sameKind.length === 0 ? `no object of the kind "${kind}"` : 'no such object'
+  return `${reference}: the run has ${problem}${hint}`
+}

@@ -1,0 +1,461 @@
+/** A recorded run as plain data, and the queries that the inspector and the diagrams make on it. */
+
+import type { ResourceInfo } from '#api/schema/schema'
+import type { CloudLoadBalancerView } from '#cluster-core/queries/cloud-view'
+import type { ConditionReads } from '#cluster-core/queries/read-log'
+import type { Interception } from '#faults/observers'
+import type { FailedConnection, PendingConnection } from '#node/workload/network/types'
+import type { ProgramCrashNote } from '#node/workload/node-process/observation'
+import type { CommandPurpose } from '#protocol/kubectl'
+import type { NoteTarget } from '#runtime/actor-system/actor-system'
+import type { SequenceMessage } from '#runtime/diagrams/sequence'
+import type { Statechart } from '#runtime/diagrams/statechart/model'
+import type { DiagnosticKind, VerdictStatus } from '#runtime/simulation/verdict'
+import type { ConflictingOperation } from '../pictures/conflict-diagram.ts'
+import type { AffectedPart, Outage } from './outages.ts'
+
+/** One incarnation of an actor. Actors and steps are identified by their index in the trace; -1 means none. */
+export interface TracedActor {
+  readonly address: string
+  readonly machine: string
+  readonly host: string
+  /** The address of the process that the actor belongs to. */
+  readonly process: string
+  /** A program such as `kubelet`, or one controller of the controller manager. Without a cluster, the address. */
+  readonly component: string
+  readonly parent: number
+  readonly firstStep: number
+  /** The streams that it had open when the trace began: the address of each server, and the label of the request. */
+  readonly streams?: readonly (readonly [server: string, label: string])[]
+}
+
+/** One delivery to an actor, a fault, or a skip of idle time. */
+export interface TraceStep {
+  /** Virtual time since power-on. */
+  readonly atMs: number
+  readonly actor: number
+  readonly sender: number
+  /** The earlier step that caused this one. */
+  readonly cause: number
+  readonly label: string
+  /** Why it happened at this time, such as `no heartbeat for 50s`, if its machine declares that. */
+  readonly reason?: string | undefined
+  /** The paths of the actor's active states after the step. */
+  readonly states: readonly string[]
+  /** The ids of the statechart transitions that were taken. */
+  readonly transitions: readonly number[]
+  /** Whether the message opens a call or a stream. */
+  readonly isRequest: boolean
+  /** Set if the step ends a request of the actor. It has `failed` if it timed out, was lost or got a server error. */
+  readonly requestOutcome?: 'answered' | 'failed' | undefined
+  /** Whether the step is part of a heartbeat, a health check or Raft replication. */
+  readonly isBackground: boolean
+}
+
+/** Sets the value at a path in an actor's context or, without a value, deletes it. */
+export type ActorContextPatch = readonly [path: readonly string[], value?: unknown]
+
+/** The payloads of a step. Large values are abbreviated, and Secret values are redacted. */
+export interface TraceStepDetails {
+  /** What slows a container's requests from this step on, or null if nothing does any more. */
+  readonly slowdown?: string | null
+  readonly event?: unknown
+  readonly patches?: readonly ActorContextPatch[]
+  /** The timers that were set or, without a due time, cancelled. */
+  readonly timers?: readonly (readonly [key: string, dueMs?: number])[]
+  /** Why the actor sent a write, if neither the write nor its causes show that. */
+  readonly reason?: string
+  /** The name of a sender outside the simulation, if it is known without a User-Agent. */
+  readonly client?: string
+  /** Set when the last failed connection of a container changes; null once it has succeeded. */
+  readonly failedConnection?: FailedConnection | null
+  /** Set when the network client for which a container's main process waits changes; null if there is none. */
+  readonly awaitedClient?: string | null
+  /** Set when a container's network client has received a reply; null unless its request is still open. */
+  readonly pendingConnection?: PendingConnection | null
+  /** Set when a container learns that its Node.js program has crashed. */
+  readonly crash?: ProgramCrashNote
+  /** @internal Set when a command of `kubectl exec` changes the files of a container. */
+  readonly isFileEdit?: true
+}
+
+/** One stored version of an API object. */
+export interface ObjectRevision {
+  /** `resource/namespace/name`; the namespace of a cluster-scoped object is empty. */
+  readonly key: string
+  readonly revision: number
+  /** Whether a restore of etcd has produced this version or removal. */
+  readonly isRestored?: true
+  /** The step at which etcd applied the write. */
+  readonly step: number
+  /** The step at which etcd received the write; -1 if that was before the trace. */
+  readonly cause: number
+  /** The object as JSON; absent for a deletion. */
+  readonly json?: string
+  /** The paths of the changed fields whose old and new values are both redacted, such as `data.password`. */
+  readonly redactedFields?: readonly string[]
+  /** Whether the write returns a workload to an earlier pod template. */
+  readonly restoresTemplate?: true
+}
+
+/** What is known of a failure besides its trace. Objects are given as `Kind/namespace/name` or `Kind/name`. */
+export interface FailedCheck {
+  readonly kind: DiagnosticKind
+  /** The object that the failure names. */
+  readonly object?: string | null | undefined
+  /** The virtual time at which a command gave up on `object`, which it may have deleted or rolled back since. */
+  readonly objectAtMs?: number | undefined
+  readonly reads?: ConditionReads | undefined
+}
+
+export interface TimelineMarker {
+  readonly step: number
+  readonly kind: 'command' | 'fault' | 'event' | 'warning' | 'failure' | 'assumption' | 'note' | 'skip'
+  readonly text: string
+  /** What a command is for. */
+  readonly purpose?: CommandPurpose | undefined
+  /** The step to explain when asked why, if it is not `step`. */
+  readonly cause?: number
+  /** Set where an announced fault starts, or extends to a new container. */
+  readonly faultId?: number
+  /** Set on the last marker of a test's run. */
+  readonly verdict?: {
+    readonly status: VerdictStatus
+    /** Set if the run shows a finding of the manifest check. */
+    readonly severity?: 'error' | 'warning' | 'info' | undefined
+    /** The name of the test. */
+    readonly name: string
+    readonly check?: FailedCheck | undefined
+    /** Set on a failure of `linearizable`. */
+    readonly conflict?: readonly ConflictingOperation[] | undefined
+  }
+  /** Set on the notes of `cluster.note`, but not on those that a recorder adds. */
+  readonly target?: NoteTarget
+  /** What a fault takes out of service or restores. */
+  readonly outage?: Outage
+  /** Set at the end of a fault that is not an outage. */
+  readonly endsFault?: boolean
+  /** The zone whose outage begins. */
+  readonly failedZone?: string
+  /** @internal The announced fault that ends here. */
+  readonly endedFaultId?: number
+  /** @internal */
+  readonly affected?: AffectedPart
+  /** The virtual time at which a skip ends. It begins at the time of its step. */
+  readonly toMs?: number
+}
+
+/** A stretch of virtual time in which no periodic timer ticked, because nothing else happened. */
+export interface TracedSkip {
+  readonly step: number
+  readonly fromMs: number
+  readonly toMs: number
+}
+
+/** A step that matters to a user although it changes no API object. */
+export interface TracedAction {
+  readonly step: number
+  readonly type:
+    | 'start'
+    | 'kill'
+    | 'exit'
+    | 'overload'
+    | 'probe'
+    | 'pull'
+    | 'rejection'
+    | 'call'
+    | 'interception'
+    | 'kubectl'
+  /** The key of the object that it is about, as in {@link ObjectRevision}. Empty for a call of an external system. */
+  readonly key: string
+  readonly container?: string
+  /** The UID of the pod on which a node acted. After a forced deletion, another pod may already have its key. */
+  readonly podUid?: string
+  /** The UID of the controller of an object that could not be created. */
+  readonly ownerUid?: string | undefined
+  readonly label: string
+  /** An error message, or the name of an image. */
+  readonly detail?: string | undefined
+  readonly isFailure?: boolean
+  /** What a rejected or intercepted request was to do, such as `create`, `evict` or `call storage.create`. */
+  readonly verb?: string
+  /** The kind of probe whose result this is. */
+  readonly probe?: 'startup' | 'readiness' | 'liveness'
+  /** Whether a probe that waits in the container's queue of requests has timed out. */
+  readonly isRequestTimeout?: boolean
+  /** The program that a call goes to. */
+  readonly callee?: string
+  /** What a fault did to the request, or to its response. */
+  readonly interception?: TracedInterception
+  /** The fault that made the action fail. */
+  readonly faultId?: number | undefined
+  /** @internal Whether the cloud API rejected a call because of its rate limit. */
+  readonly isThrottled?: boolean
+}
+
+/** Work between two changes, which only sequence diagrams show. */
+export interface TracedActivity
+  extends Pick<TracedAction, 'step' | 'key' | 'podUid' | 'label' | 'detail' | 'isFailure'> {
+  readonly type: 'scheduling' | 'cri' | 'hook' | 'signal' | 'probe' | 'back-off' | 'rules'
+}
+
+/** A request or response between two pods, of which one runs a Node.js program. `from` and `to` are lanes. */
+export type TracedRequest = Pick<SequenceMessage, 'step' | 'from' | 'to' | 'label' | 'sublabel' | 'isFailure'>
+
+/** A request of `cluster.traffic`, at the step that counted its result. */
+export interface TracedTrafficResult {
+  readonly step: number
+  /** The requested host or, in a manifest check, the Service and port. */
+  readonly target: string
+  /** The host, port and path, which tell traffic to one host apart. Absent in a manifest check. */
+  readonly url?: string
+  readonly counter: 'failed' | 'succeeded'
+  readonly durationMs: number
+  /** Set for a failed request in a trace with payloads. */
+  readonly failure?: {
+    /** See `RequestFailure` for these two. */
+    readonly object: string | undefined
+    readonly reason: string
+    /** The full DNS name or the IP address to which the client connected. From outside, `name.namespace` of a Service. */
+    readonly host: string
+    /** The Ingress or HTTPRoute that matched, as `Kind/namespace/name`, and the name of the Service that it chose. */
+    readonly route: { readonly object: string; readonly service: string } | undefined
+    /** The calls from `dependsOn` that led there, each with the key of the calling pod and its `host:port`. */
+    readonly calls: readonly { readonly pod: string; readonly destination: string }[]
+  }
+}
+
+/** A container, at the step that created it. Only a trace with payloads has these. */
+export interface TracedContainer {
+  readonly step: number
+  /** The key of its pod. */
+  readonly pod: string
+  readonly name: string
+  /** The `host:port` of each entry of its `dependsOn`. */
+  readonly destinations: readonly string[]
+}
+
+/** A line that a Node.js program has logged. */
+export interface TracedLogLine {
+  readonly step: number
+  readonly lane: string
+  readonly text: string
+}
+
+export interface TracedInterception {
+  readonly message: 'request' | 'response' | 'watch event'
+  readonly outcome: Interception['outcome']
+  /** The actor that made the request. */
+  readonly client: number
+  /** The revisions that a watch event reports. */
+  readonly revisions?: readonly number[]
+}
+
+/** One step of a model's path. Every view of a model's run reads these entries. */
+export interface TracedModelStep {
+  /** The step of the trace at which the event's action began. The model is in `states` from here to the next entry. */
+  readonly step: number
+  /** The virtual time at which the action began. A timer without an action counts from `reachedAtMs`, if it has that. */
+  readonly startMs: number
+  /** The event with its payload, as text. The first entry of a path has `setup`. */
+  readonly event: string
+  /** The state value that the event leads to, as text. */
+  readonly state: string
+  /** The paths of the model's active states after the event. */
+  readonly states: readonly string[]
+  /** The ids of the transitions that the event took in the model's statechart. */
+  readonly transitions: readonly number[]
+  /** The virtual time from which the state's conditions were true. Absent if it has none, or if they did not hold. */
+  readonly reachedAtMs?: number | undefined
+  readonly status: VerdictStatus
+}
+
+/** The hosts and active faults from a step onwards. */
+export interface TopologySnapshot {
+  readonly step: number
+  readonly hosts: readonly {
+    readonly name: string
+    readonly isUp: boolean
+    readonly isRemoved?: boolean
+    /** The zone, node pool and instance of a worker, as a line of text. */
+    readonly placement?: string
+  }[]
+  readonly loadBalancers?: readonly CloudLoadBalancerView[]
+  readonly partitions: readonly (readonly [from: string, to: string])[]
+  readonly pausedProcesses: readonly string[]
+}
+
+/** The part of a step that repeats often, and is therefore stored once. */
+export type SharedTraceStepFields = Omit<TraceStep, 'atMs' | 'actor' | 'sender' | 'cause'>
+
+/** What a recorder has collected since its previous chunk. Serializable as JSON. */
+export interface TraceChunk {
+  /** The index of the chunk's first step. */
+  readonly firstStep: number
+  readonly seed: number
+  /** The wall-clock time that virtual time 0 stands for. */
+  readonly epochMs: number
+  /** False for an actor system without Kubernetes, which has no objects. */
+  readonly isCluster: boolean
+  readonly templates: readonly SharedTraceStepFields[]
+  readonly steps: readonly (readonly [
+    atMs: number,
+    actor: number,
+    sender: number,
+    stepsSinceCause: number,
+    template: number,
+  ])[]
+  /** The {@link TraceStepDetails} of each step as JSON, parsed only on demand. */
+  readonly details: readonly string[]
+  readonly actors: readonly TracedActor[]
+  readonly stops: readonly (readonly [actor: number, step: number])[]
+  readonly revisions: readonly ObjectRevision[]
+  readonly markers: readonly TimelineMarker[]
+  readonly actions: readonly TracedAction[]
+  readonly activities: readonly TracedActivity[]
+  readonly containers: readonly TracedContainer[]
+  readonly requests: readonly TracedRequest[]
+  readonly trafficResults: readonly TracedTrafficResult[]
+  /** Empty in a trace with payloads, in which the contexts of the containers hold the logs. */
+  readonly logLines: readonly TracedLogLine[]
+  readonly modelSteps: readonly TracedModelStep[]
+  readonly topologies: readonly TopologySnapshot[]
+  readonly statecharts: readonly Statechart[]
+  readonly resources: readonly ResourceInfo[]
+}
+
+/** Returns the index of the last item whose key is at most `limit`, or -1. The keys must be ascending. */
+export function findLastAtMost<T>(items: readonly T[], limit: number, getKey: (item: T) => number): number {
+  let [low, high] = [0, items.length]
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if (getKey(items[middle] as T) <= limit) low = middle + 1
+    else high = middle
+  }
+  return low - 1
+}
+
+/** Returns the last item at or before a step. The items must be ordered by step. */
+export const findAtStep = <T extends { readonly step: number }>(items: readonly T[], step: number): T | undefined =>
+  items[findLastAtMost(items, step, (item) => item.step)]
+
+/** A finished trace, with the data from which a report is written. */
+export interface RecordedTrace extends ClusterTrace {
+  readonly chunk: TraceChunk
+}
+
+/** A run, assembled from chunks and indexed by actor and by object. */
+export class ClusterTrace {
+  seed = 0
+  epochMs = 0
+  isCluster = true
+  readonly steps: TraceStep[] = []
+  readonly actors: (TracedActor & { readonly steps: number[]; stoppedAt: number })[] = []
+  /** The revisions of each object by key, oldest first. */
+  readonly objects = new Map<string, ObjectRevision[]>()
+  readonly markers: TimelineMarker[] = []
+  readonly actions: TracedAction[] = []
+  readonly activities: TracedActivity[] = []
+  readonly containers: TracedContainer[] = []
+  readonly requests: TracedRequest[] = []
+  readonly trafficResults: TracedTrafficResult[] = []
+  readonly logLines: TracedLogLine[] = []
+  readonly modelSteps: TracedModelStep[] = []
+  readonly topologies: TopologySnapshot[] = []
+  readonly statecharts = new Map<string, Statechart>()
+  readonly resources = new Map<string, ResourceInfo>()
+  private readonly templates: SharedTraceStepFields[] = []
+  private readonly details: string[] = []
+
+  /** @throws {RangeError} When the chunk does not continue this trace. */
+  append(chunk: TraceChunk): this {
+    if (chunk.firstStep !== this.steps.length)
+      throw new RangeError(`expected a trace chunk that starts at step ${this.steps.length}, got ${chunk.firstStep}`)
+    this.seed = chunk.seed
+    this.epochMs = chunk.epochMs
+    this.isCluster = chunk.isCluster
+    for (const template of chunk.templates) this.templates.push(template)
+    for (const actor of chunk.actors) this.actors.push({ steps: [], stoppedAt: Infinity, ...actor })
+    for (const [atMs, actor, sender, stepsSinceCause, template] of chunk.steps) {
+      const step = this.steps.length
+      this.actors[actor]?.steps.push(step)
+      const cause = stepsSinceCause > 0 ? step - stepsSinceCause : -1
+      this.steps.push({ atMs, actor, sender, cause, ...(this.templates[template] as SharedTraceStepFields) })
+    }
+    for (const [id, step] of chunk.stops) {
+      const actor = this.actors[id]
+      if (actor !== undefined) actor.stoppedAt = step
+    }
+    for (const revision of chunk.revisions) {
+      if (!this.objects.has(revision.key)) this.objects.set(revision.key, [])
+      this.objects.get(revision.key)?.push(revision)
+    }
+    for (const details of chunk.details) this.details.push(details)
+    for (const marker of chunk.markers) this.markers.push(marker)
+    for (const action of chunk.actions) this.actions.push(action)
+    for (const activity of chunk.activities) this.activities.push(activity)
+    for (const container of chunk.containers) this.containers.push(container)
+    for (const request of chunk.requests) this.requests.push(request)
+    for (const result of chunk.trafficResults) this.trafficResults.push(result)
+    for (const line of chunk.logLines) this.logLines.push(line)
+    for (const modelStep of chunk.modelSteps) this.modelSteps.push(modelStep)
+    for (const topology of chunk.topologies) this.topologies.push(topology)
+    for (const statechart of chunk.statecharts) this.statecharts.set(statechart.id, statechart)
+    for (const resource of chunk.resources) this.resources.set(resource.name, resource)
+    return this
+  }
+
+  getTimeMs(step: number): number {
+    return this.steps[step]?.atMs ?? 0
+  }
+
+  /** Returns the last step at or before a virtual time. */
+  findStepAt(timeMs: number): number {
+    return Math.max(
+      0,
+      findLastAtMost(this.steps, timeMs, ({ atMs }) => atMs),
+    )
+  }
+
+  /** Lists the skips of idle time, in order. */
+  listSkips(): TracedSkip[] {
+    return this.markers.flatMap(({ step, toMs }) =>
+      toMs === undefined ? [] : { step, fromMs: this.getTimeMs(step), toMs },
+    )
+  }
+
+  getDetails(step: number): TraceStepDetails {
+    return JSON.parse(this.details[step] ?? '{}') as TraceStepDetails
+  }
+
+  /** Lists the ids of the actors that are running at a step. */
+  listRunningActors(step: number): number[] {
+    return this.actors.flatMap(({ firstStep, stoppedAt }, id) => (firstStep <= step && step < stoppedAt ? id : []))
+  }
+
+  /** Returns the latest incarnation of an address at a step, or its first one if none has started yet. */
+  findActor(address: string, step: number): number {
+    const latest = this.actors.findLastIndex((actor) => actor.address === address && actor.firstStep <= step)
+    return latest >= 0 ? latest : this.actors.findIndex((actor) => actor.address === address)
+  }
+
+  /** Returns the paths of an actor's active states at a step. */
+  getStates(actor: number, step: number): readonly string[] {
+    const steps = this.actors[actor]?.steps ?? []
+    return this.steps[steps[findLastAtMost(steps, step, Number)] ?? -1]?.states ?? []
+  }
+
+  /** Lists the objects of a resource that exist at a step. */
+  listObjects(resource: string, step: number): ObjectRevision[] {
+    return [...this.objects].flatMap(([key, revisions]) => {
+      if (!key.startsWith(`${resource}/`)) return []
+      const latest = findAtStep(revisions, step)
+      return latest?.json === undefined ? [] : latest
+    })
+  }
+
+  /** Yields a step and then its causes, newest first. */
+  *walkCauses(step: number): Generator<number> {
+    for (let id = step; this.steps[id] !== undefined; id = this.steps[id]?.cause ?? -1) yield id
+  }
+}

@@ -1,0 +1,44 @@
+/** Lets a handle that was made on a system follow the fork of it that is under test. */
+import { reportRead } from '../handles/reads.ts'
+
+/** The handles that were made on one system between two of its forks. It does not keep that system alive. */
+interface Generation<System> {
+  readonly previous: Generation<System> | undefined
+  /** The systems under test that have inherited these handles. Tests can be nested, and the innermost is last. */
+  readonly tested: System[]
+}
+
+export class Lineage<System extends object> {
+  private readonly system: System
+  private latest: Generation<System> | undefined
+  private isLatestShared = true
+
+  /** @param source The lineage of the system that `system` is a fork of. */
+  constructor(system: System, source?: Lineage<System>) {
+    this.system = system
+    this.latest = source?.latest
+    if (source !== undefined) source.isLatestShared = true
+  }
+
+  /** Returns a function that gives the system of a new handle: this one, unless a later fork of it is under test. */
+  createResolver(): () => System {
+    if (this.isLatestShared) this.latest = { previous: this.latest, tested: [] }
+    this.isLatestShared = false
+    const { tested } = this.latest as Generation<System>
+    return () => reportRead(tested.at(-1) ?? this.system)
+  }
+
+  /**
+   * Makes the handles of this system's ancestors follow it.
+   *
+   * @returns A function that ends this.
+   */
+  adoptHandles(): () => void {
+    const adopted: System[][] = []
+    for (let each = this.latest; each !== undefined; each = each.previous) adopted.push(each.tested)
+    for (const tested of adopted) tested.push(this.system)
+    return () => {
+      for (const tested of adopted) tested.splice(tested.lastIndexOf(this.system), 1)
+    }
+  }
+}

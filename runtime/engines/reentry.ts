@@ -1,0 +1,50 @@
+/** Refuses commands from inside a machine. Its closure names one system, although forks and replays run it too. */
+import { currentEventDeliveryMetadata } from '../actor/contract.ts'
+import { isInsideStep } from '../actor/with-delivery.ts'
+import { ActorUsageError } from '../base/options/usage-error.ts'
+
+let lastRefusal: ActorUsageError | undefined
+let isReadOnly = false
+
+/**
+ * @throws {ActorUsageError} While a machine of any actor system is computing a step, and inside `runReadOnly`. Observers
+ *   run after a step.
+ */
+export function assertMayAct(): void {
+  if (isReadOnly) refuse('code that only observes a run gave a command, injected a fault or advanced time')
+  if (!isInsideStep()) return
+  const { self } = currentEventDeliveryMetadata
+  refuse(
+    `${self} gave a command, injected a fault or advanced time inside an action or guard, which a fork or replay would repeat on the wrong cluster. ` +
+      "To call Kubernetes, use invoke: { src: runKubectl, input: 'get pods' }. To reach another actor, use sendTo. Inject faults from the test or from a subscriber.",
+  )
+}
+
+/** Throws a usage error that the user's code cannot swallow inside `rethrowRefusal`. */
+export function refuse(message: string, options?: ErrorOptions): never {
+  lastRefusal = new ActorUsageError(message, options)
+  throw lastRefusal
+}
+
+/** Calls `step`, and throws a refusal even if the user's code has caught or wrapped it. */
+export function rethrowRefusal<T>(step: () => T): T {
+  const earlier = lastRefusal
+  try {
+    const result = step()
+    if (lastRefusal === earlier) return result
+  } catch (error) {
+    if (lastRefusal === earlier) throw error
+  }
+  throw lastRefusal
+}
+
+/** Calls `observe`, which may only read. @throws {ActorUsageError} When it has tried to act or to advance time. */
+export function runReadOnly<T>(observe: () => T): T {
+  const wasReadOnly = isReadOnly
+  isReadOnly = true
+  try {
+    return rethrowRefusal(observe)
+  } finally {
+    isReadOnly = wasReadOnly
+  }
+}

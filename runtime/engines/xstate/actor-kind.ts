@@ -1,0 +1,29 @@
+/** Tells the kinds of XState actor logic apart, without calling the function that a user passed to `fromPromise` etc. */
+import { type AnyActorLogic, type AnyStateMachine, createMachine } from 'xstate'
+import { getAsyncKind } from '../../statechart/xstate-internals.ts'
+
+/** Checks the shape, because the logic may come from another copy of XState 5. */
+export function isActorLogic(logic: unknown): logic is AnyActorLogic {
+  if (typeof logic !== 'object' || logic === null) return false
+  const isXState6Machine = 'root' in logic && !('implementations' in logic)
+  return 'getInitialSnapshot' in logic && 'transition' in logic && !isXState6Machine
+}
+
+export const isMachine = (logic: unknown): logic is AnyStateMachine => isActorLogic(logic) && 'root' in logic
+
+const statusCharts = new Map<string, AnyStateMachine>()
+
+/** Returns the statechart that diagrams show for an actor: its machine, or else a chart of its `status`. */
+export function getStatechart(logic: AnyActorLogic): AnyStateMachine {
+  if (isMachine(logic)) return logic
+  const id = `${getAsyncKind(logic) ?? 'transition'}-actor`
+  const chart =
+    statusCharts.get(id) ??
+    createMachine({
+      id,
+      initial: 'active',
+      states: { active: { on: { done: 'done', error: 'error' } }, done: { type: 'final' }, error: { type: 'final' } },
+    })
+  statusCharts.set(id, chart)
+  return chart
+}

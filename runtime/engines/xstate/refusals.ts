@@ -1,0 +1,89 @@
+/** Refuses code that would not run as in XState, and says what to write in its place. */
+import type { AnyStateMachine } from 'xstate'
+import type { Address } from '../../actor/contract.ts'
+import { type AsyncActorKind, getAsyncKind } from '../../statechart/xstate-internals.ts'
+import { refuse } from '../reentry.ts'
+import type { ActorIdentity } from './snapshot.ts'
+import { listDeclaredActors } from './validate.ts'
+
+/**
+ * Lists every stub that the tree lacks, so that one edit is enough.
+ *
+ * @param rootMachine The machine at the root of the actor's tree.
+ */
+export function refuseMissingStub(actor: ActorIdentity, kind: AsyncActorKind, rootMachine: AnyStateMachine): never {
+  const declared = listDeclaredActors(rootMachine)
+  const name = actor.names.at(-1) as string
+  const isDeclared = declared.some(({ names }) => names.includes(name))
+  const lines = new Map([[name, formatStub(name, kind, !isDeclared)]])
+  for (const { names, logic } of declared) {
+    const otherName = names.at(-1)
+    const otherKind = getAsyncKind(logic)
+    if (otherName === undefined || otherKind === undefined || lines.has(otherName)) continue
+    // An entry of `setup` is declared once more by each invocation, which may have a stub under its id.
+    const invocations = declared.filter((other) => other.names.length > 1 && other.names.at(-1) === otherName)
+    const uses = invocations.length > 0 ? invocations : [{ names }]
+    const isStubbed = uses.every((use) => use.names.some((each) => actor.stubs?.has(each)))
+    if (!isStubbed) lines.set(otherName, formatStub(otherName, otherKind, false))
+  }
+  const hasGeneratedName = /^x:\d+$/.test(name)
+  refuse(
+    [
+      `${actor.root} started the ${kind} actor "${name}", which has no stub. ` +
+        'A simulation never calls such a function, even one from provide. Pass this to spawn, and fill in the answers:',
+      '  stubs: {',
+      ...lines.values(),
+      '  }',
+      ...(hasGeneratedName ? [`The name "${name}" fits only this actor. For one stub, name its logic in setup.`] : []),
+      'With { manual: true }, the test answers through the handle, or never. To run the real code, use loadProgram.',
+    ].join('\n'),
+  )
+}
+
+/** The stub has a delay, because a machine that retries at once would otherwise keep time from advancing. */
+function formatStub(name: string, kind: AsyncActorKind, isDynamic: boolean): string {
+  const answer = kind === 'promise' ? 'output: (input) => undefined' : 'emit: []'
+  return `    ${JSON.stringify(name)}: { after: '100ms', ${answer}${isDynamic ? ', dynamic: true' : ''} },`
+}
+
+export function refuseAsyncAction(self: Address, name: string): never {
+  refuse(
+    `${self} reached the async action "${name}", which cannot run in virtual time. ` +
+      'Name it in setup and replace it with machine.provide({ actions }), or invoke a promise actor with a stub.',
+  )
+}
+
+export function refuseReadAfterSend(self: Address, receiver: Address): never {
+  refuse(
+    `${self} read the snapshot of ${receiver} after sending it an event, which that actor handles only after this step. ` +
+      'Read the snapshot first, or let the receiver answer with an event or through onSnapshot.',
+  )
+}
+
+export function refuseReadOfStoppedActor(self: Address, stopped: Address, field: string): never {
+  refuse(
+    `${self} read "${field}" from the snapshot of ${stopped}, which was stopped and has only a status. ` +
+      'Copy the value into the context before the actor is stopped, or use event.output in onDone.',
+  )
+}
+
+export function refuseOverlappingTimer(self: Address, id: string): never {
+  refuse(
+    `${self} delayed a second event with the id "${id}". XState would deliver both, but here an id has one timer. ` +
+      `To replace the first event, add cancel('${id}') before the second. To keep both, give them different ids or none.`,
+  )
+}
+
+/** A write to a frozen object throws a plain TypeError. These are its words in V8, SpiderMonkey and JavaScriptCore. */
+const FROZEN_WRITE = /read[ -]?only|not extensible|(cannot|unable to) delete property|can't be deleted/i
+
+/** @throws {ActorUsageError} When a machine threw `error` because it tried to change frozen data. */
+export function refuseIfMutation(owner: string, error: unknown): void {
+  if (!(error instanceof TypeError && FROZEN_WRITE.test(error.message))) return
+  refuse(
+    `${owner} mutates the context or other frozen data: ${error.message}. ` +
+      'Forks, searches and the paths of a model share contexts, and replays share input and events. ' +
+      'Return a changed copy from assign, such as [...context.items, item].',
+    { cause: error },
+  )
+}

@@ -1,0 +1,55 @@
+/** The result of `ActorHandle.countEntries`. */
+import type { AnyStateNode } from 'xstate'
+import type { Address } from '../actor/contract.ts'
+import type { ActorSystem } from '../actor-system/actor-system.ts'
+import { type EntryCounts, readEntryCount, startCountingEntries, toEntryKey } from '../actor-system/entry-counts.ts'
+import { formatStatePath } from '../statechart/coverage.ts'
+import { refuseCountInSearch } from './current-check.ts'
+import { reportActorRead, reportOtherRead } from './reads.ts'
+
+/** Counts how often an actor enters a state. It follows a later fork while that is under test. */
+export class EntryCounter {
+  readonly #getSystem: () => ActorSystem
+  readonly #locate: (system: ActorSystem) => Address
+  readonly #node: AnyStateNode
+  /** Whether the entries on other hosts are left out. */
+  readonly #isFixed: boolean
+  /** The counts from before this counter, which other counters have caused. */
+  readonly #earlier: EntryCounts
+
+  /** @internal */
+  constructor(system: ActorSystem, locate: (system: ActorSystem) => Address, node: AnyStateNode, isFixed: boolean) {
+    this.#getSystem = system.lineage.createResolver()
+    this.#locate = locate
+    this.#node = node
+    this.#isFixed = isFixed
+    this.#earlier = startCountingEntries(system.internals, node.machine)
+  }
+
+  /**
+   * The number of entries since the call of `countEntries`. One step can add several.
+   *
+   * @throws {UsageError} In a property of `exploreStateSpace`.
+   */
+  get count(): number {
+    refuseCountInSearch()
+    const system = this.#getSystem()
+    const { internals, idle } = system
+    const address = this.#locate(system)
+    const node = this.#node
+    const key = toEntryKey(internals, address, node, this.#isFixed)
+    const readTotal = () => readEntryCount(internals, key, node)
+    const total = readTotal()
+    const count = total.count - readEntryCount(internals, key, node, this.#earlier).count
+    // If heartbeats alone enter the state, a skip of idle time would hide entries from a condition.
+    if (total.lastAtMs > idle.lastActivityMs) idle.noteTimeRead()
+    const label = `actor ${address}: entries of ${formatStatePath(node)}`
+    reportOtherRead(system, label, () => `${label} = ${count}`)
+    reportActorRead(internals, readTotal)
+    return count
+  }
+
+  toJSON(): { readonly count: number } {
+    return { count: this.count }
+  }
+}

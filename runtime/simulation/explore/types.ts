@@ -1,0 +1,54 @@
+/** The options and the result of `exploreStateSpace`. */
+
+import type { ExplorationTiming } from '../choices.ts'
+import type { SimulationFault } from '../faults.ts'
+import type { Simulation, SimulationStep } from '../simulation.ts'
+import type { Coverage, VerdictFields } from '../verdict.ts'
+
+/**
+ * Conditions by name. While one runs, the simulation and its handles show the state being checked, which it may only
+ * read. Any result other than `true`, or an exception, is a violation.
+ */
+export type ExplorationProperties = Readonly<Record<string, (simulation: Simulation) => boolean>>
+
+export interface ExplorationOptions {
+  /** Must hold in every state. */
+  readonly always?: ExplorationProperties
+  /** Must hold in every state that has no message or timer left. A state from which no run ends is inconclusive. */
+  readonly atEnd?: ExplorationProperties
+  /** The faults to try between any two steps. Default: none. */
+  readonly faults?: readonly SimulationFault[]
+  /** The greatest number of faults in one run, counting recoveries such as `heal`. Default 1. */
+  readonly maxFaults?: number
+  /** The number of states beyond which the search stops as inconclusive. Default 100,000. */
+  readonly limit?: number
+  /**
+   * With `'any'`, the default, the clock stands still: any timer may fire and any connection may deliver next.
+   * `'ordered'` keeps to virtual time and reorders only simultaneous events, so it can fail but never pass.
+   */
+  readonly timing?: ExplorationTiming
+}
+
+/** A violated property, and a shortest path to the violation for `Simulation.replay`. */
+export interface Counterexample {
+  readonly property: string
+  readonly steps: readonly SimulationStep[]
+}
+
+/** What a search covered. It counts as one run, and `faults` is the number of listed faults that it injected. */
+export interface ExplorationCoverage extends Coverage {
+  /** The number of distinct states that were reached. */
+  readonly states: number
+  /** The number of steps that were tried. */
+  readonly steps: number
+  /** The number of states that have no message or timer left. */
+  readonly terminalStates: number
+}
+
+/** A verdict. `'passed'` means that every state was reached, every fault was injected and every property was checked. */
+export interface ExplorationResult extends VerdictFields<ExplorationCoverage> {
+  /** The result as text: the steps of a failure, or why the search is inconclusive. */
+  readonly report: string
+  /** Present if the status is `'failed'`. */
+  readonly counterexample?: Counterexample
+}

@@ -1,0 +1,35 @@
+import { expect, test } from 'vitest'
+import { describeCommandRead } from '#cluster/commands/command-read'
+import type { ObjectReader } from '#cluster-core/queries/object-reader'
+
+const createPod = (spec: object, namespace = 'default') => ({
+  metadata: { namespace },
+  spec: { containers: [{}], ...spec },
+})
+const WITH_SECRET = { volumes: [{ secret: {} }] }
+const withVariables = (...names: string[]) => [{ env: names.map((name) => ({ name })) }]
+
+function isShown(title: string, pods: readonly object[], fields = {}): boolean {
+  const list = (resource: string) => (resource === 'pods' ? pods : [])
+  const reader = { isReadable: true, list, ...fields } as unknown as ObjectReader
+  const result = { exitCode: 0, stdout: 'out', stderr: '', warnings: [] }
+  return describeCommandRead(reader, title, result) === `${title}: exitCode = 0, stdout = "out"`
+}
+
+test.each([
+  ['kubectl exec a', [createPod({ containers: withVariables('MODE') })], true],
+  ['kubectl exec a', [createPod(WITH_SECRET, 'kube-system')], true],
+  ['kubectl exec a', [createPod({}), createPod(WITH_SECRET)], false],
+  ['kubectl logs a', [createPod(WITH_SECRET)], false],
+  ['kubectl get pods', [createPod(WITH_SECRET)], true],
+  ['kubectl exec a', [createPod({ containers: withVariables('MODE', 'PASSWORD') })], false],
+  ['kubectl exec a', [createPod({ initContainers: withVariables('PASSWORD') })], false],
+  ['kubectl exec a -- cat /run/key -n', [], false],
+  ['kubectl get pod a -o jsonpath={..args}', [], false],
+])('whether the output of %s is shown with the pods %j: %s', (title, pods, expected) => {
+  expect(isShown(title, pods)).toBe(expected)
+})
+
+test.each([{ mirror: {} }, { isReadable: false }])('no output is shown if the pods are unknown: %j', (fields) => {
+  expect(isShown('kubectl get pods', [], fields)).toBe(false)
+})

@@ -1,0 +1,122 @@
+import { expect, test } from 'vitest'
+import { SecretRedactor } from '#inspection/redaction/redact'
+import type { ApiObject } from '#protocol/objects'
+
+function redact(value: string, text: string): string {
+  const redactor = new SecretRedactor()
+  redactor.learnObject({
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name: 'a' },
+    stringData: { value },
+  } as ApiObject)
+  return redactor.redactText(text)
+}
+
+test.each(['true', 'false', 'False', 'null', 'undefined', 'false\n', '1', 'default', 'Running'])(
+  'the value %j of a Secret does not hide what the simulator prints itself',
+  (value) => {
+    const text = 'Pod default/a: ready = false (was true), phase = Running, restarts = 1, Ready=False, null, undefined'
+    expect(redact(value, text)).toBe(text)
+  },
+)
+
+test.each(['true-4417', 'falsehood', 'default-4417', 'RunningMan', '4417'])('the value %s is hidden', (value) => {
+  expect(redact(value, `it is ${value}.`)).toBe('it is <redacted>.')
+})
+
+test.each([
+  ['postgres://me:p@ss@db/a@b', 'postgres://me:<redacted>@db/a@b'],
+  ['postgres://me:hunter…', 'postgres://me:<redacted>…'],
+  ['postgres://me:1234@d…', 'postgres://me:<redacted>@d…'],
+  ['eyJhbGci.eyJzdWIi…', '<redacted>…'],
+  ['jdbc:mysql://db/a?user=me&password=abc&ssl=1', 'jdbc:mysql://db/a?user=me&password=<redacted>&ssl=1'],
+  ['http://web:80… http://web:8080?to=me@example.com mysql://db?password=$(A)', undefined],
+  ['redis://:x@cache', 'redis://:<redacted>@cache'],
+  ['postgres://me:$(PASSWORD)@db', undefined],
+  ['postgres://me:$PASSWORD@db', undefined],
+  ['ssh://git@host:22 http://host:80/a@b docker://web:1@sha256:ab', undefined],
+])('only a password is hidden in %s', (text, expected = text) => {
+  expect(redact('', text)).toBe(expected)
+  expect(redact('', expected)).toBe(expected)
+})
+
+test('JSON keeps an identifier, but not free text in a field of the same name', () => {
+  const redactor = new SecretRedactor()
+  for (const value of ['Ready', 'a"b"c']) redactor.addValue(value)
+  expect(redactor.redactData({ type: 'Ready', reason: 'not Ready', text: 'Ready' })).toEqual({
+    type: 'Ready',
+    reason: 'not <redacted>',
+    text: '<redacted>',
+  })
+  expect(redactor.redactData(['a"b"c'])).toEqual(['<redacted>'])
+})
+
+test.each([
+  [{}, '<redacted>'],
+  [{ kind: 'Node' }, 'walrus'],
+  [{ image: 'db' }, 'walrus'],
+])("a list's item with %j that is named after a value is called %s", (fields, name) => {
+  const redactor = new SecretRedactor()
+  redactor.addValue('walrus')
+  const create = (itemName: string) => ({ name: 'walrus', items: [{ ...fields, name: itemName }, { name: 1 }, null] })
+  expect(redactor.redactData(create('walrus'))).toEqual(create(name))
+})
+
+test('a copy knows what its parent knew, and teaches it nothing', () => {
+  const parent = new SecretRedactor()
+  parent.merge({ secrets: ['first'], names: ['second-db'] })
+  const copy = new SecretRedactor(parent)
+  expect(copy.redactText('seco…')).toBe('seco…')
+  copy.addValue('second')
+  expect(copy.redactText('seco…')).toBe('<redacted>…')
+  expect(copy.redactText('first second second-db')).toBe('<redacted> <redacted> second-db')
+  expect(parent.redactText('first second')).toBe('<redacted> second')
+})
+
+test.each([
+  ['a&b<c>', String.raw`a\u0026b\u003cc\u003e`],
+  ['a&bc', String.raw`a\\u0026bc`],
+  [`it's: "a"`, String.raw`it''s: \"a\"`],
+  ['a b!~*', new URLSearchParams({ p: 'a b!~*' }).toString().slice(2)],
+  ['a b!~*', 'a+b%21~%2A'],
+  ['postgres://me:hunter%32@db', 'hunter2'],
+  ['jdbc:mysql://db?password=100%', '100%'],
+  ['{"db":{"user":"walrus","password":"hunter2"}}', 'hunter2'],
+  ['{no json', '{no json'],
+])('the value %s is hidden when it is printed as %s', (value, printed) => {
+  expect(redact(value, `walrus ${printed}`)).toBe('walrus <redacted>')
+})
+
+test.each([
+  ['me:secret!', 'bWU6<redacted>IQ=='],
+  ['bob:secret!', 'Ym9iOn<redacted>CE='],
+  ['anna:secret!', 'YW5uYTp<redacted>Qh'],
+])('a value of six bytes is hidden in the base64 of %s', (text, expected) => {
+  expect(redact('secret', btoa(text))).toBe(expected)
+  expect(redact('secre', btoa(text))).toBe(btoa(text))
+})
+
+test.each([
+  ['Deployment', {}, 'word press mywo…'],
+  ['Pod', { ownerReferences: [{}] }, '<redacted> <redacted> <redacted>…'],
+  ['Service', {}, '<redacted> <redacted> <redacted>…'],
+])('beside a %s with %j, earlier and later values that are parts of its name give %j', (kind, metadata, expected) => {
+  const parent = new SecretRedactor()
+  parent.learnValue('word')
+  parent.learnObject({ kind, metadata: { name: 'mywordpress', ...metadata } } as ApiObject)
+  const redactor = new SecretRedactor(parent)
+  for (const value of ['press', 'mywordpress2']) redactor.learnValue(value)
+  expect(redactor.redactText('word press mywo… mywordpress2')).toBe(`${expected} <redacted>`)
+})
+
+test.each([
+  ['HelmRelease', { values: { token: 'hunter2', user: 'walrus' } }],
+  ['Application', { source: { helm: { values: 'token: hunter2' } } }],
+  ['Application', { source: { helm: { valuesObject: { token: 'hunter2' } } } }],
+  ['Application', { sources: [null, { helm: { parameters: [{ name: 'db.password', value: 'hunter2' }] } }] }],
+])('a credential among the values of a %s with %j is hidden', (kind, spec) => {
+  const redactor = new SecretRedactor()
+  redactor.learnObject({ apiVersion: 'v1', kind, metadata: { name: 'a' }, spec } as ApiObject)
+  expect(redactor.redactText('walrus hunter2')).toBe('walrus <redacted>')
+})
