@@ -64,5 +64,5 @@ export type { AcceptedFinding, AcceptedFindingUse } from '#testing/search/system
 export { type FaultCount, type FaultCoverage, formatFaultCoverage } from '#testing/search/systematic/coverage'
 export { type ExploreFaultsOptions, exploreFaults } from '#testing/search/systematic/explore-faults'
 export type { SystematicFaultKind } from '#testing/search/systematic/writes'
-export type { ConflictingOperation } from './simulator/inspection/pictures/conflict-diagram.ts'
+export type { ConflictingOperation } from './simulator/inspection/trace/trace.ts'
 export type { OperationResponse, ResponseChecks } from './simulator/testing/history/linearizable.ts'

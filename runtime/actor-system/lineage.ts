@@ -1,5 +1,4 @@
 /** Lets a handle that was made on a system follow the fork of it that is under test. */
-import { reportRead } from '../handles/reads.ts'
 
 /** The handles that were made on one system between two of its forks. It does not keep that system alive. */
 interface Generation<System> {
@@ -25,7 +24,7 @@ export class Lineage<System extends object> {
     if (this.isLatestShared) this.latest = { previous: this.latest, tested: [] }
     this.isLatestShared = false
     const { tested } = this.latest as Generation<System>
-    return () => reportRead(tested.at(-1) ?? this.system)
+    return () => tested.at(-1) ?? this.system
   }
 
   /**

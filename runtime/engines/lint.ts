@@ -4,11 +4,11 @@
  */
 import type { AnyStateMachine, AnyStateNode } from 'xstate'
 import { getActionOrGuardName } from '../statechart/coverage.ts'
-import { listAllStateNodes } from '../statechart/nodes.ts'
+import { getOwnTransitions, listAllStateNodes } from '../statechart/nodes.ts'
 import { findReachableStates } from '../statechart/reachable.ts'
 import { formatStateLocation, NotCompilableError } from '../statechart/unsupported.ts'
 import { compileMachine } from './compile/compile.ts'
-import { getOwnTransitions, isDelayTimerAction } from './compile/operations.ts'
+import { isDelayTimerAction } from './compile/operations.ts'
 
 /**
  * Checks a machine for mistakes, and for the conventions of compiled machines.

@@ -5,7 +5,7 @@ import type { ActorSystem } from '../actor-system/actor-system.ts'
 import { type EntryCounts, readEntryCount, startCountingEntries, toEntryKey } from '../actor-system/entry-counts.ts'
 import { formatStatePath } from '../statechart/coverage.ts'
 import { refuseCountInSearch } from './current-check.ts'
-import { reportActorRead, reportOtherRead } from './reads.ts'
+import { createSystemResolver, reportActorRead, reportOtherRead } from './reads.ts'
 
 /** Counts how often an actor enters a state. It follows a later fork while that is under test. */
 export class EntryCounter {
@@ -19,7 +19,7 @@ export class EntryCounter {
 
   /** @internal */
   constructor(system: ActorSystem, locate: (system: ActorSystem) => Address, node: AnyStateNode, isFixed: boolean) {
-    this.#getSystem = system.lineage.createResolver()
+    this.#getSystem = createSystemResolver(system)
     this.#locate = locate
     this.#node = node
     this.#isFixed = isFixed

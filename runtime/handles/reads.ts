@@ -1,5 +1,6 @@
 /** Reports what a test's conditions and its script read. Nothing in the simulation depends on it. */
 
+import type { ActorSystem } from '../actor-system/actor-system.ts'
 import type { ActorSystemState } from '../actor-system/state.ts'
 import { UsageError } from '../base/options/usage-error.ts'
 import type { ActorReads } from './actor-reads.ts'
@@ -104,6 +105,12 @@ export function rejectWaitInCondition(wait: string): void {
 export function reportRead<System extends object>(system: System): System {
   evaluation?.listener.onSystemRead?.(system)
   return system
+}
+
+/** Returns the function with which a new handle finds its system: `system`, or its fork under test. Each call is a read. */
+export function createSystemResolver(system: ActorSystem): () => ActorSystem {
+  const resolve = system.lineage.createResolver()
+  return () => reportRead(resolve())
 }
 
 /** Makes the running condition, if any, run again when an actor starts or ends, or the result of `read` changes. */

@@ -64,5 +64,9 @@ export function listAllStateNodes(root: AnyStateNode): AnyStateNode[] {
   return [root, ...Object.values(root.states).flatMap(listAllStateNodes)]
 }
 
+export function getOwnTransitions(node: AnyStateNode): StateTransition[] {
+  return [...[...node.transitions.values()].flat(), ...(node.always ?? [])] as unknown as StateTransition[]
+}
+
 export const createDoneStateEvent = (node: AnyStateNode): EventObject =>
   Object.freeze({ type: `xstate.done.state.${node.id}`, output: undefined })

@@ -1,6 +1,6 @@
 /** Static reachability analysis of a machine's states, assuming that every guard can be true. */
 import type { AnyStateNode } from 'xstate'
-import { getOwnTransitions } from '../engines/compile/operations.ts'
+import { getOwnTransitions } from './nodes.ts'
 import { resolveHistoryDefaultTransition } from './targets.ts'
 
 /** Returns the states reachable from the initial state, including history states. */

@@ -3,7 +3,7 @@ import { deepEqual } from '#base/collections/equality'
 import type { ApiObject } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { UsageError } from '#runtime/base/options/usage-error'
-import { getEvaluation } from '#runtime/handles/reads'
+import { createSystemResolver, getEvaluation } from '#runtime/handles/reads'
 import type { ResolvedClusterOptions } from '../options/options.ts'
 import type { ObjectReader } from './object-reader.ts'
 import { getObjectCondition } from './views.ts'
@@ -61,7 +61,7 @@ export const registerViewSource = (system: ActorSystem, source: ViewSource): voi
 export function createCheckedView<View extends object>(source: ViewSource, definition: ViewDefinition<View>): View {
   const { system } = source
   const madeIn = getEvaluation()
-  const findTestedSystem = system.lineage.createResolver()
+  const findTestedSystem = createSystemResolver(system)
   const readPresent = (): View => {
     const tested = findTestedSystem()
     return definition.read(tested === system ? source : (sourcesBySystem.get(tested) ?? source))

@@ -1,18 +1,6 @@
 /** Draws the operations of a history that is not linearizable, as bars under the pods that served them. */
 import type { TimelineDiagram, TimelineSection, TimelineTone } from '#runtime/diagrams/timeline/types'
-
-/** A request that a failure of `linearizable` shows. Times are virtual, in milliseconds. */
-export interface ConflictingOperation {
-  /** The event and its response, such as `read → 200 "6"`. */
-  readonly label: string
-  /** The pod, as `namespace/name`, or null if that is unknown. */
-  readonly server: string | null
-  readonly startMs: number
-  /** Null for an unanswered request, which may take effect at any later time. */
-  readonly endMs: number | null
-  /** Whether this is the response that no order explains. */
-  readonly isImpossible: boolean
-}
+import type { ConflictingOperation } from '../trace/trace.ts'
 
 /** The share of the time span that is added on each side. */
 const MARGIN = 0.04

@@ -6,8 +6,7 @@ import type { Change, Explanation } from '../changes/types.ts'
 import { explainChange } from '../explanations/explain.ts'
 import { explainFailedCheck } from '../explanations/failure.ts'
 import { explainFailedRequest } from '../explanations/request.ts'
-import type { ConflictingOperation } from '../pictures/conflict-diagram.ts'
-import type { ClusterTrace } from '../trace/trace.ts'
+import type { ClusterTrace, ConflictingOperation } from '../trace/trace.ts'
 
 const isUserChange = ({ isBackground, key }: Change): boolean => !isBackground && !isSystemKey(key)
 

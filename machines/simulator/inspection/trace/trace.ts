@@ -11,7 +11,6 @@ import type { NoteTarget } from '#runtime/actor-system/actor-system'
 import type { SequenceMessage } from '#runtime/diagrams/sequence'
 import type { Statechart } from '#runtime/diagrams/statechart/model'
 import type { DiagnosticKind, VerdictStatus } from '#runtime/simulation/verdict'
-import type { ConflictingOperation } from '../pictures/conflict-diagram.ts'
 import type { AffectedPart, Outage } from './outages.ts'
 
 /** One incarnation of an actor. Actors and steps are identified by their index in the trace; -1 means none. */
@@ -106,6 +105,19 @@ export interface FailedCheck {
   /** The virtual time at which a command gave up on `object`, which it may have deleted or rolled back since. */
   readonly objectAtMs?: number | undefined
   readonly reads?: ConditionReads | undefined
+}
+
+/** A request that a failure of `linearizable` shows. Times are virtual, in milliseconds. */
+export interface ConflictingOperation {
+  /** The event and its response, such as `read → 200 "6"`. */
+  readonly label: string
+  /** The pod, as `namespace/name`, or null if that is unknown. */
+  readonly server: string | null
+  readonly startMs: number
+  /** Null for an unanswered request, which may take effect at any later time. */
+  readonly endMs: number | null
+  /** Whether this is the response that no order explains. */
+  readonly isImpossible: boolean
 }
 
 export interface TimelineMarker {

@@ -7,7 +7,7 @@ import type { ConditionReads } from '#cluster-core/queries/read-log'
 import { describeFault, type Fault } from '#faults/kinds'
 import type { Explanation } from '#inspection/changes/types'
 import { formatExplanation } from '#inspection/explanations/format'
-import type { ConflictingOperation } from '#inspection/pictures/conflict-diagram'
+import type { ConflictingOperation } from '#inspection/trace/trace'
 import { formatVirtualTime } from '#runtime/base/options/duration'
 import {
   type Coverage as BaseCoverage,

@@ -1,5 +1,6 @@
 /** Selects and describes the few operations that show why a history is not linearizable. */
-import type { ConflictingOperation } from '#inspection/pictures/conflict-diagram'
+
+import type { ConflictingOperation } from '#inspection/trace/trace'
 import type { HistoryEntry } from '#node/workload/network/history'
 import { formatVirtualTime } from '#runtime/base/options/duration'
 import type { LinearizabilityViolation } from '#runtime/simulation/explore/linearizable'
