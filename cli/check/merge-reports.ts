@@ -1,15 +1,14 @@
 /** Joins the reports of environments that were checked in clusters of their own. */
-import { groupBy } from '#base/collections/group-by'
 import { getCauseKey } from '#check/change/compare-with-base'
 import type { CheckStatus } from '#check/types'
+import { groupBy, uniqueBy } from '#runtime/base/collections'
 import type { ReportedCheck } from './types.ts'
 
 const STATUSES_WORST_FIRST: readonly CheckStatus[] = ['error', 'warning', 'untested', 'down', 'passed', 'not-run']
 
 type ListKey = keyof { [Key in keyof ReportedCheck as ReportedCheck[Key] extends readonly unknown[] ? Key : never]: 0 }
 
-const distinct = <T>(items: readonly T[], getKey: (item: T) => string = JSON.stringify): T[] =>
-  groupBy(items, getKey).map(([item]) => item)
+const distinct = <T>(items: readonly T[], getKey: (item: T) => string = JSON.stringify): T[] => uniqueBy(items, getKey)
 
 /** Keeps the status of the first report. What several reports have in common is listed once. */
 export function mergeReports(first: ReportedCheck, others: readonly ReportedCheck[]): ReportedCheck {

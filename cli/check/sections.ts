@@ -1,6 +1,6 @@
 /** The sections of a manifest check's report, besides its table and findings, and which format shows which of them. */
-import { groupBy } from '#base/collections/group-by'
 import type { ManifestCheckReport, Measurement, ObjectChange } from '#check/types'
+import { groupBy } from '#runtime/base/collections'
 import type { Diagnostic } from '#testing/engine/verdict'
 import { createDiagnosticSection, type Section } from '../output/sections.ts'
 import { pluralize } from '../output/terminal.ts'

@@ -1,7 +1,7 @@
 /** Groups the built-in machines for `orrery draw --list` and the statechart reference. */
-import { groupBy } from '#base/collections/group-by'
 import { GENERIC_MACHINES, type GenericMachine, listInstances } from '#cluster/statecharts/generic-machines'
 import { type MachineCatalogEntry, machineCatalog } from '#machines/catalogue'
+import { groupBy } from '#runtime/base/collections'
 
 export interface ComponentMachines {
   readonly component: string

@@ -6,6 +6,7 @@ import { basename, join } from 'node:path'
 import { CommandLineError, type ParsedCommandLine, parseCommandLine } from '#machines/kubectl/command-line'
 import { FLAGS, type Flag, type FlagName, type Flags, formatFlagName } from '#machines/kubectl/flags'
 import type { KubectlCommandLine, KubectlFile } from '#protocol/kubectl'
+import { mapValues } from '#runtime/base/collections'
 import { excludeHidden } from './names.ts'
 import type { PreparedCommand } from './protocol.ts'
 import { createGuardError, requireOwnNamespace } from './refusals.ts'
@@ -115,5 +116,5 @@ function renameFlag(name: FlagName, text: string, namespace: string): string {
 
 function mapFile(file: KubectlFile | undefined, change: (text: string) => string): KubectlFile | undefined {
   if (typeof file === 'string') return change(file)
-  return file && Object.fromEntries(Object.entries(file).map(([name, text]) => [name, change(text)]))
+  return file && mapValues(file, (text) => change(text))
 }

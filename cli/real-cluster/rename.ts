@@ -4,6 +4,7 @@
  */
 import { isUtf8 } from 'node:buffer'
 import { isRecord } from '#base/collections/records'
+import { mapValues } from '#runtime/base/collections'
 
 const NAME_LABEL = 'kubernetes.io/metadata.name'
 /** Helm adopts an existing object only if this annotation names the release's namespace. */
@@ -64,7 +65,7 @@ export function renameInValue(value: unknown, namespace: string, path: readonly 
     if (key === 'values' && value['key'] === NAME_LABEL) return renameInValue(child, namespace, [NAME_LABEL])
     return renameInValue(child, namespace, [...path, key])
   }
-  return Object.fromEntries(Object.entries(value).map(([key, child]) => [key, renameChild(key, child)]))
+  return mapValues(value, (child, key) => renameChild(key, child))
 }
 
 const splitPointer = (pointer: string): string[] =>

@@ -1,10 +1,10 @@
 /** How every command and the vitest integration show a verdict, and the exit code that it leads to. */
 
 import { Document, visit } from 'yaml'
-import { groupBy } from '#base/collections/group-by'
 import { isBuiltInExperiment } from '#cluster/options/check-settings'
 import { describeFault, type Fault } from '#faults/kinds'
 import { formatExplanation } from '#inspection/explanations/format'
+import { groupBy } from '#runtime/base/collections'
 import { formatRoundedDuration, formatVirtualTime } from '#runtime/base/options/duration'
 import {
   type Coverage,

@@ -1,7 +1,7 @@
 /** Renders the reference of the warnings from their table. */
 import { readFileSync } from 'node:fs'
-import { groupBy } from '#base/collections/group-by'
 import { WARNINGS, type WarningDefinition } from '#cluster/options/warnings'
+import { groupBy } from '#runtime/base/collections'
 import { replaceSection } from './section.ts'
 
 export const WARNINGS_PAGE = 'docs/reference/warnings.md'

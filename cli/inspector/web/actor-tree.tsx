@@ -1,8 +1,8 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { groupBy } from '#base/collections/group-by'
 import { shortenAddress } from '#inspection/recording/labels'
 import { findLastWorker } from '#inspection/summaries/component-state'
 import { isPlumbing } from '#machines/components'
+import { groupBy, groupToMap } from '#runtime/base/collections'
 import { usePaging } from './paged.tsx'
 import { type PanelProps, showActor, showMachine } from './state.ts'
 import { Words } from './words.tsx'
@@ -85,11 +85,7 @@ export function ActorTree(props: PanelProps) {
     parent: '',
     name,
   }))
-  const children = new Map<string, typeof actors>()
-  for (const actor of [...hosts, ...(trace.isCluster ? foldPlumbing(actors) : actors)]) {
-    if (!children.has(actor.parent)) children.set(actor.parent, [])
-    children.get(actor.parent)?.push(actor)
-  }
+  const children = groupToMap([...hosts, ...(trace.isCluster ? foldPlumbing(actors) : actors)], ({ parent }) => parent)
   const containsSelection = (parent: string): boolean =>
     (children.get(parent) ?? []).some(({ address }) => address === selection.actor || containsSelection(address))
   const isOpen = (address: string) =>

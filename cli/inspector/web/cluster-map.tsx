@@ -2,7 +2,6 @@
 
 import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
-import { groupBy } from '#base/collections/group-by'
 import { getLoadBalancerAddress } from '#cloud/provider/messages'
 import type { CloudLoadBalancerView } from '#cluster-core/queries/cloud-view'
 import { isSystemKey } from '#inspection/application/ownership'
@@ -18,6 +17,7 @@ import {
   summarizeHosts,
 } from '#inspection/summaries/hosts'
 import { CLOUD_HOST } from '#protocol/cloud'
+import { groupBy } from '#runtime/base/collections'
 import { getVersionColor } from '#runtime/diagrams/versions'
 import { FailureBadge } from './application-map.tsx'
 import { SEVERITY_CLASSES, VersionBadge } from './pod-marks.tsx'

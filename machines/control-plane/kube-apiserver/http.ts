@@ -11,6 +11,7 @@ import type { ApiProfile } from '#api/schema/schema'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ApiRequest, ApiRouteRequest, ApiRouteResponse, Status, Subresource, UserInfo } from '#protocol/api'
 import { VERBS_BY_METHOD } from '#protocol/http-verbs'
+import { mapValues } from '#runtime/base/collections'
 import { authorize, authorizeExternalRequest, authorizePodStream, newForbiddenPath } from './auth/authorization.ts'
 import type { TokenVerifier } from './auth/token-authenticator.ts'
 import { ANONYMOUS_USER, authenticateHttpRequest } from './http/authentication.ts'
@@ -104,7 +105,7 @@ export function routeInClusterRequest(
   const request = {
     method,
     path,
-    headers: Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, String(value)])),
+    headers: mapValues(headers, (value) => String(value)),
     body: new TextEncoder().encode(body),
   }
   const route = routeHttpRequest({ ...server, tokenKey: SIMULATION_SIGNING_KEY }, request, ANONYMOUS_USER)

@@ -1,5 +1,6 @@
 /** Converts a scheduling explanation to the pod annotations that kube-scheduler-simulator writes. */
 
+import { mapValues } from '#runtime/base/collections'
 import type { SchedulingExplanation } from './explain.ts'
 import type { PluginStatus } from './framework/plugin.ts'
 
@@ -50,12 +51,6 @@ function formatFilterResults(
   }
   return results
 }
-
-const mapValues = <A, B>(
-  record: Readonly<Record<string, A>>,
-  transform: (value: A) => B,
-): Readonly<Record<string, B>> =>
-  Object.fromEntries(Object.entries(record).map(([key, value]) => [key, transform(value)]))
 
 /** Collects results by node name, omitting nodes that have none. */
 const collectByNode = (

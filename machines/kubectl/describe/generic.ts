@@ -1,5 +1,6 @@
 /** Describes an object field by field, as kubectl does for custom resources (`printUnstructuredContent`). */
 import { isRecord } from '#base/collections/records'
+import { capitalize } from '#base/encoding/capitalize'
 import { formatGoValue } from '#base/encoding/go-format'
 import type { ApiObject } from '#protocol/objects'
 import { describeMetadata, field, indent, type Lines, sortEntries } from './layout.ts'
@@ -36,7 +37,6 @@ export function describeContent(content: object): Lines {
 function toTitle(key: string): string {
   if (/[^a-z-]/i.test(key)) return key
   const words = key.match(/[A-Z]+(?![a-z])|[A-Z]?[a-z]+|-+/g) ?? []
-  const capitalize = (word: string) =>
-    ACRONYMS.find((each) => each === word.toUpperCase()) ?? word.charAt(0).toUpperCase() + word.slice(1)
-  return words.map(capitalize).join(' ')
+  const formatWord = (word: string) => ACRONYMS.find((each) => each === word.toUpperCase()) ?? capitalize(word)
+  return words.map(formatWord).join(' ')
 }

@@ -7,6 +7,7 @@ import { setup } from 'xstate'
 import { observePodGeneration } from '#api/meta/conditions'
 import { RESIZE_IN_PROGRESS, RESIZE_PENDING } from '#api/scheduling/pod-resize'
 import { type Features, getFeatures, isEnabled } from '#api/versions/features'
+import { capitalize } from '#base/encoding/capitalize'
 import { type PodResizeInput, type PodResizeProtocol, podWorkerActor, type ResizeDecided } from '#protocol/kubelet'
 import { type core, objectKey, type Pod, toObjectReference } from '#protocol/objects'
 import { createActionHelpers, type Effect, initialContext, type ProtocolEvent, send } from '#runtime/actor/contract'
@@ -47,7 +48,7 @@ function recordResizeEvent(
       type: 'event.record',
       involvedObject: toObjectReference(pod),
       kind: error === undefined ? 'Normal' : 'Warning',
-      reason: `Resize${stage.charAt(0).toUpperCase()}${stage.slice(1)}`,
+      reason: `Resize${capitalize(stage)}`,
       message: `Pod resize ${stage}: ${JSON.stringify(summary)}`,
     }),
   ]

@@ -1,7 +1,7 @@
 /** Finds the objects that an input defines more than once. */
 import { CRD_RESOURCE } from '#api/crd/crd'
 import { deepEqual } from '#base/collections/equality'
-import { groupBy } from '#base/collections/group-by'
+import { groupBy } from '#runtime/base/collections'
 import { isHook, listHookEvents } from './hooks.ts'
 import type { LocatedManifest } from './problems.ts'
 import { formatObjectProblem, getManifestId } from './source-position.ts'

@@ -1,8 +1,8 @@
 /** Finds the objects that manifests need but do not define, and builds stand-ins for them. */
 import { POD_SPEC_PATHS } from '#api/assumptions/origin'
-import { groupBy } from '#base/collections/group-by'
 import type { ManifestObject } from '#protocol/kubectl'
 import type { ApiObject, core, PersistentVolume, PersistentVolumeClaim, StatefulSet } from '#protocol/objects'
+import { groupBy } from '#runtime/base/collections'
 import { findGeneratedSecret } from './generated-secrets.ts'
 import { listInstalledManifests } from './hooks.ts'
 import type { LocatedManifest } from './problems.ts'

@@ -1,6 +1,5 @@
 /** Merges the results of independent jobs. The report depends only on the results, not on where they were computed. */
 
-import { groupBy } from '#base/collections/group-by'
 import { findNearestName } from '#base/collections/nearest'
 import { matchesWildcard } from '#base/wildcard'
 import {
@@ -9,6 +8,7 @@ import {
   type ResolvedCheckSettings,
   type Suppression,
 } from '#cluster/options/check-settings'
+import { groupBy } from '#runtime/base/collections'
 import { createDiagnostic, type Diagnostic, judge, type Verdict, type Warning } from '#testing/engine/verdict'
 import {
   type BaseResults,

@@ -1,5 +1,6 @@
 /** Converts a machine to a JSON configuration that XState's `createMachine` accepts. */
 import type { AnyStateNode, AnyTransitionDefinition } from 'xstate'
+import { mapValues } from '../../base/collections.ts'
 import { formatActions, formatGuard, formatInvocation } from './model.ts'
 
 /** Guards, actions and invoked actors become names, to be supplied with `machine.provide`. Context is omitted. */
@@ -35,7 +36,7 @@ export function toMachineConfig(node: AnyStateNode): object {
     after: Object.fromEntries(Object.keys(after).map((delay) => [delay, take(`xstate.after.${delay}.${node.id}`)])),
     on: Object.fromEntries([...remaining.keys()].map((eventType) => [eventType, take(eventType)])),
     always: node.always?.map(toTransitionConfig),
-    states: Object.fromEntries(Object.entries(node.states).map(([key, child]) => [key, toMachineConfig(child)])),
+    states: mapValues(node.states, (child) => toMachineConfig(child)),
   })
 }
 

@@ -2,6 +2,7 @@
  * A linearizability checker: the Wing and Gong search, with Lowe's cache of visited (operation set, state) pairs.
  * Objects are checked separately, because a history is linearizable if each object's history is (Herlihy and Wing).
  */
+import { groupBy } from '../../base/collections.ts'
 
 /** One operation on one object. */
 export interface LinearizabilityHistoryOperation {
@@ -56,13 +57,8 @@ export function findLinearizabilityViolations<S, O extends LinearizabilityHistor
   model: SequentialModel<S, O>,
   limit = 2_000_000,
 ): readonly LinearizabilityViolation<O>[] {
-  const objects = new Map<string, O[]>()
-  for (const operation of operations) {
-    const objectHistory = objects.get(operation.object)
-    if (objectHistory === undefined) objects.set(operation.object, [operation])
-    else objectHistory.push(operation)
-  }
-  return [...objects.values()].flatMap((history) => new Search(history, model).findViolation(limit) ?? [])
+  const histories = groupBy(operations, ({ object }) => object)
+  return histories.flatMap((history) => new Search(history, model).findViolation(limit) ?? [])
 }
 
 /** An invocation or response in the doubly linked list of completed operations that are not yet linearized. */

@@ -5,6 +5,7 @@
  * so it causes no events of its own.
  */
 import type { Address } from '#runtime/actor/contract'
+import { sumBy } from '#runtime/base/collections'
 import { SortedMap } from '#runtime/base/sorted-map'
 import type { CpuSettings } from './types.ts'
 
@@ -98,17 +99,14 @@ export function getLongestDelayMs(queue: RunQueue): number {
   return Math.max(0, ...oldest.map((job) => getDelayMs(queue, job)))
 }
 
-const sum = (queues: readonly RunQueue[], getAmount: (queue: RunQueue) => number): number =>
-  queues.reduce((total, queue) => total + getAmount(queue), 0)
-
 const countJobThreads = ({ isPaused, running }: RunQueue): number => (isPaused ? 0 : running.length)
 const countSteadyThreads = ({ isPaused, steadyMillis }: RunQueue): number =>
   isPaused ? 0 : Math.ceil(steadyMillis / 1_000)
 
 /** Returns the part of a cgroup's CPU to which its steady usage is entitled. All threads have the same weight. */
 function getSteadyFraction(members: readonly RunQueue[]): number {
-  const threads = sum(members, countSteadyThreads)
-  return threads === 0 ? 0 : threads / (threads + sum(members, countJobThreads))
+  const threads = sumBy(members, countSteadyThreads)
+  return threads === 0 ? 0 : threads / (threads + sumBy(members, countJobThreads))
 }
 
 function getSteadyMillisWithinLimit(queue: RunQueue): number {
@@ -124,7 +122,7 @@ export function getSteadyCores({ queues }: NodeCpu, queue: RunQueue): number {
   if (queue.podLimitMillis === 0) return cores
   const members = queues.filter(({ podUid }) => podUid === queue.podUid)
   const allowedMillis = queue.podLimitMillis * getSteadyFraction(members)
-  return cores * Math.min(1, allowedMillis / sum(members, getSteadyMillisWithinLimit))
+  return cores * Math.min(1, allowedMillis / sumBy(members, getSteadyMillisWithinLimit))
 }
 
 /** Lists what is left for jobs of the container's quota and of its pod's in their current periods. */
@@ -139,7 +137,7 @@ function listQuotas(cpu: NodeCpu, queue: RunQueue) {
       const period = cpu.periods[key] ?? NEW_PERIOD
       const quotaMs = Math.max(MIN_QUOTA_MS, (millis * CPU_PERIOD_MS) / 1_000)
       const isMember = ({ containerId, podUid }: RunQueue) => containerId === key || podUid === key
-      const steadyCores = sum(cpu.queues, (each) => (isMember(each) ? getSteadyCores(cpu, each) : 0))
+      const steadyCores = sumBy(cpu.queues, (each) => (isMember(each) ? getSteadyCores(cpu, each) : 0))
       return { key, period, unusedMs: quotaMs - steadyCores * CPU_PERIOD_MS - period.usedMs }
     })
 }
@@ -159,7 +157,7 @@ export function divideCores(cpu: NodeCpu, getDemand: (queue: RunQueue) => number
   const queues = cpu.queues.filter((queue) => getDemand(queue) > 0)
   const granted = new Map<RunQueue, number>()
   let freeCores = cpu.cores
-  let shares = sum(queues, getShares)
+  let shares = sumBy(queues, getShares)
   for (const queue of queues.toSorted((a, b) => getDemand(a) / getShares(a) - getDemand(b) / getShares(b))) {
     const share = Math.min(getDemand(queue), (freeCores * getShares(queue)) / shares)
     granted.set(queue, share)

@@ -1,4 +1,6 @@
 /** Translates cel-js evaluation errors into the messages of cel-go (interpreter, common/types). */
+
+import { capitalize } from '#base/encoding/capitalize'
 import type { CelJsError } from './ast.ts'
 
 const MESSAGES: Readonly<Record<string, string>> = {
@@ -35,4 +37,3 @@ export function formatCelRuntimeError(error: unknown): string {
       return MESSAGES[code] ?? 'no such overload'
   }
 }
-const capitalize = (type: string): string => `${type.charAt(0).toUpperCase()}${type.slice(1)}`

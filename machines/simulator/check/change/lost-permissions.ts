@@ -1,9 +1,9 @@
 /** Describes what a changed role or binding no longer grants. */
 
-import { groupBy } from '#base/collections/group-by'
 import { dropNulls } from '#cluster-core/queries/pod-templates'
 import { findUncoveredRbacRules } from '#control-plane/kube-apiserver/rbac/coverage'
 import type { ApiObject, rbac } from '#protocol/objects'
+import { groupBy } from '#runtime/base/collections'
 
 type RbacObject = ApiObject & {
   readonly rules?: readonly rbac.PolicyRule[]

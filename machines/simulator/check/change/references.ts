@@ -3,7 +3,6 @@
  * fields of custom resources, and the workloads behind Services. See docs/reference/manifest-check.md#references.
  */
 
-import { groupBy } from '#base/collections/group-by'
 import { isRecord } from '#base/collections/records'
 import type { RequestOptions } from '#cluster/traffic/traffic'
 import { asMeasurement } from '#cluster/traffic/traffic'
@@ -24,6 +23,7 @@ import { getNotRenderedReason } from '#manifests/applications'
 import { findCallFailure } from '#node/workload/dependencies/rules'
 import type { ResolvedDependency } from '#node/workload/dependencies/types'
 import type { ApiObject, Service } from '#protocol/objects'
+import { groupBy } from '#runtime/base/collections'
 import type { DeployedApplication } from '../deployed-application.ts'
 import { getClientOptions, tryRequest } from '../observation/connectivity.ts'
 import { type BadReference, describeFailure, listFacts } from '../observation/facts.ts'

@@ -1,10 +1,10 @@
 /** Finds the harm in an experiment: stuck workloads, restarts, downtime and failed requests. Rules find the causes. */
 
-import { groupBy } from '#base/collections/group-by'
 import type { ManifestProperty } from '#cluster/options/check-settings'
 import { findServiceByHost } from '#cluster-core/queries/dependencies'
 import { getId, getTemplatePod, selectsPod } from '#cluster-core/queries/pod-templates'
 import type { Namespace } from '#protocol/objects'
+import { groupBy } from '#runtime/base/collections'
 import { formatRoundedSeconds, getDesiredReplicas } from '../queries/objects.ts'
 import { type FactOf, isInformational, listFacts, STAGES, type TestRequest } from './facts.ts'
 import {

@@ -2,12 +2,12 @@
 
 import { parseImageName } from '#api/meta/image-name'
 import { deepEqual } from '#base/collections/equality'
-import { groupBy } from '#base/collections/group-by'
 import { listConfiguration } from '#cluster-core/queries/configuration'
 import { getId, getPodSpec, getTemplatePod, listContainers } from '#cluster-core/queries/pod-templates'
 import type { Workload } from '#cluster-core/queries/workloads'
 import { listForwardReferences, variableOrder } from '#cluster-core/references/containers'
 import type { ApiObject, Deployment } from '#protocol/objects'
+import { groupBy } from '#runtime/base/collections'
 import { type FactOf, listFacts } from '../observation/facts.ts'
 import type { Observation } from '../observation/observation.ts'
 import { type ClusterView, findStored } from '../queries/objects.ts'

@@ -1,8 +1,8 @@
 /** API calls of containers that RBAC has denied, and bindings to ServiceAccounts that do not exist. */
 import { formatObjectId } from '#api/assumptions/assumption'
-import { groupBy } from '#base/collections/group-by'
 import { getId, getNamespace, getTemplatePod } from '#cluster-core/queries/pod-templates'
 import type { ApiObject, rbac } from '#protocol/objects'
+import { groupBy } from '#runtime/base/collections'
 import type { Observation } from '../observation/observation.ts'
 import type { SuggestedPatch } from '../observation/types.ts'
 import { getTrialJobId } from '../queries/objects.ts'

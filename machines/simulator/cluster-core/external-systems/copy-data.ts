@@ -1,3 +1,4 @@
+import { mapValues } from '#runtime/base/collections'
 import { UsageError } from '#runtime/base/options/usage-error'
 
 /**
@@ -10,8 +11,7 @@ export function copyData<T>(value: T, path: string): T {
   if (value === null || ['undefined', 'string', 'boolean'].includes(typeof value) || Number.isFinite(value))
     return value
   if (Array.isArray(value)) return Array.from(value, (item, i) => copyData(item, `${path}[${i}]`)) as T
-  if (isPlainObject(value))
-    return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, copyData(item, `${path}.${key}`)])) as T
+  if (isPlainObject(value)) return mapValues(value, (item, key) => copyData(item, `${path}.${key}`)) as T
   const found = typeof value === 'number' ? value : `a ${Object(value).constructor?.name}`
   throw new UsageError(`${path} is ${found}; use JSON data: plain objects, arrays, strings, numbers and booleans`)
 }

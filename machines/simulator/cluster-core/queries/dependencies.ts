@@ -1,8 +1,8 @@
 /** Finds the addresses of Services in the settings of a workload. */
 
-import { groupBy } from '#base/collections/group-by'
 import { getSchemePort, parseServiceUrl } from '#base/net/service-url'
 import type { ApiObject, Pod, Service } from '#protocol/objects'
+import { groupBy } from '#runtime/base/collections'
 import { type ConfigurationText, listConfiguration, mentionsPort } from './configuration.ts'
 import { isMisspeltHost } from './misspelt-hosts.ts'
 import { getTemplatePod, selectsPod } from './pod-templates.ts'

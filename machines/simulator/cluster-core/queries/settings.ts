@@ -1,7 +1,6 @@
 /** Resolves the variables, arguments and files that each container receives from the manifests. */
 
 import { POD_SPEC_PATHS } from '#api/assumptions/origin'
-import { groupBy } from '#base/collections/group-by'
 import { hasCredentials, isCredentialName } from '#base/credentials'
 import { decodeBase64 } from '#base/encoding/base64'
 import { getPlaceholderReason } from '#manifests/placeholders'
@@ -9,6 +8,7 @@ import type { LocatedManifest } from '#manifests/problems'
 import { ExpansionLimitError, expandEnvReferences, makeEnvironmentVariables } from '#node/kubelet/pod/environment'
 import { listEnvConfigMapAndSecretKeys, listProjections } from '#node/kubelet/pod/references'
 import type { ApiObject, ConfigMap, core, Pod } from '#protocol/objects'
+import { groupBy } from '#runtime/base/collections'
 import type { ObjectHistory } from './object-history.ts'
 import { dropNulls, getArguments, getId, getPodSpec, getTemplatePod, listContainers } from './pod-templates.ts'
 import type { Workload } from './workloads.ts'

@@ -1,5 +1,6 @@
 /** The table of the rules for references. See docs/decisions/0061-references-are-resolved-against-history.md. */
-import { groupBy } from '#base/collections/group-by'
+
+import { groupBy } from '#runtime/base/collections'
 import type { ObjectHistory } from '../queries/object-history.ts'
 import { getId } from '../queries/pod-templates.ts'
 import { scaleTarget } from './autoscalers.ts'

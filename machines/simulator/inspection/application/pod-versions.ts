@@ -1,9 +1,9 @@
 /** Gives each pod the letter of its template. See docs/reference/inspection.md. */
 import { compareStrings } from '#base/collections/compare'
 import { deepEqual } from '#base/collections/equality'
-import { groupBy } from '#base/collections/group-by'
 import { getController } from '#cluster-core/queries/workloads'
 import type { ApiObject, ReplicaSet } from '#protocol/objects'
+import { groupBy } from '#runtime/base/collections'
 import { formatVersion } from '#runtime/diagrams/versions'
 import { parseRevision } from '../trace/objects.ts'
 import { type ClusterTrace, findAtStep, type ObjectRevision } from '../trace/trace.ts'

@@ -1,8 +1,8 @@
 /** Finds what the ready count of a workload does not show. */
 
-import { groupBy } from '#base/collections/group-by'
 import { describePodState } from '#cluster-core/queries/pod-state'
 import type { ApiObject, Pod } from '#protocol/objects'
+import { groupBy } from '#runtime/base/collections'
 import { getStateNames, ROLLOUT_STATES } from '../lifecycle/states.ts'
 import type { WorkloadWarning } from './types.ts'
 

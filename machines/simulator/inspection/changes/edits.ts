@@ -1,10 +1,10 @@
 /** Names each field that a write has changed, with kubectl's verb if there is one. */
 
 import { type FieldChange, listFieldChanges } from '#base/collections/field-changes'
-import { groupBy } from '#base/collections/group-by'
 import { isRecord } from '#base/collections/records'
 import { hasCredentials, isCredentialName } from '#base/credentials'
 import type { ApiObject, Node } from '#protocol/objects'
+import { groupBy } from '#runtime/base/collections'
 
 /** Stands for the object in a predicate. */
 export const OBJECT = '{object}'

@@ -1,8 +1,8 @@
 /** Derives the architecture diagram from the requests in a trace. */
 
-import { groupBy } from '#base/collections/group-by'
 import { isContainerRuntimeName } from '#protocol/container-runtimes'
 import { EXTERNAL_SYSTEMS_HOST } from '#protocol/external-system'
+import { groupBy } from '#runtime/base/collections'
 import { type StatechartView, type StatechartViewNode, shorten } from '#runtime/diagrams/statechart/view'
 import { formatVersionSuffix } from '../application/pod-versions.ts'
 import { applyRunFilter, type RunFilter } from '../changes/run-filter.ts'

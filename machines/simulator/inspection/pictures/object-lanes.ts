@@ -1,9 +1,9 @@
 /** The states of pods and nodes over time, as lanes of a timeline diagram. */
 
-import { groupBy } from '#base/collections/group-by'
 import { describePodState } from '#cluster-core/queries/pod-state'
 import { isReady } from '#cluster-core/queries/views'
 import type { Node, Pod } from '#protocol/objects'
+import { groupBy } from '#runtime/base/collections'
 import type { TimelineLane, TimelineSegment } from '#runtime/diagrams/timeline/types'
 import { findPodVersion } from '../application/pod-versions.ts'
 import { findWorkloadKey, listControllers } from '../application/workloads.ts'

@@ -1,6 +1,6 @@
 /** Selects what the timeline diagram of a run shows: a model's states, nodes, workloads, requests, commands and faults. */
-import { groupBy } from '#base/collections/group-by'
 import { addLatency, EMPTY_HISTOGRAM, summarizeLatency } from '#node/workload/network/latency'
+import { groupBy } from '#runtime/base/collections'
 import type {
   TimelineDiagram,
   TimelineLane,

@@ -1,7 +1,7 @@
 /** What a trace says about an actor besides its steps. */
-import { groupBy } from '#base/collections/group-by'
 import { isPlumbing } from '#machines/components'
 import type { ActorSystem, ExternalOperation } from '#runtime/actor-system/actor-system'
+import { groupBy } from '#runtime/base/collections'
 import type { TracedActor } from '../trace/trace.ts'
 import { formatMessageLabel } from './labels.ts'
 

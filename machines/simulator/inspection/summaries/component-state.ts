@@ -1,6 +1,6 @@
 /** What the actors of a component are doing at a step of a trace. */
-import { groupBy } from '#base/collections/group-by'
 import { type ComponentPart, findComponentOfActor } from '#machines/components'
+import { groupBy } from '#runtime/base/collections'
 import { isWithinState, listInitialStatePaths } from '#runtime/diagrams/statechart/model'
 import { type ClusterTrace, findLastAtMost, type TraceStep } from '../trace/trace.ts'
 import { getProgram, type HostSummary, summarizeHosts } from './hosts.ts'

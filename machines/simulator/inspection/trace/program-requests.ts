@@ -1,12 +1,12 @@
 /** The requests between pods that a Node.js program sends or serves, without the hops in between. */
 
-import { groupBy } from '#base/collections/group-by'
 import type { ContainerContext } from '#node/workload/container-context'
 import type { CallFault, CallFaultEvent } from '#node/workload/node-process/types'
 import type { InClusterResponse } from '#protocol/in-cluster-request'
 import { OTHER_PROTOCOL_CALL, type Packet, type PacketReply } from '#protocol/packet'
 import type { SocketMessage } from '#protocol/program'
 import type { ActorStepSnapshots, TraceRecord } from '#runtime/actor-system/trace'
+import { groupBy } from '#runtime/base/collections'
 import type { SequenceMessage } from '#runtime/diagrams/sequence'
 import type { ClusterTrace, TracedLogLine, TracedRequest } from './trace.ts'
 

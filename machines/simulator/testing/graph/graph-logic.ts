@@ -9,6 +9,7 @@ import {
 } from 'xstate'
 import { deepEqual } from '#base/collections/equality'
 import { ACTOR_START_EVENT } from '#runtime/actor-system/trace'
+import { mapValues } from '#runtime/base/collections'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { formatStateValue } from '#runtime/statechart/state-value'
 import { getActiveStates, withActiveStates } from '#runtime/statechart/xstate-internals'
@@ -195,6 +196,6 @@ const hideTimersAndActors = (state: AnyStateNode): AnyStateNode =>
           list.map((transition) => ({ ...transition, actions: [] })),
         ]),
       ),
-      states: Object.fromEntries(Object.entries(state.states).map(([key, child]) => [key, hideTimersAndActors(child)])),
+      states: mapValues(state.states, (child) => hideTimersAndActors(child)),
     }),
   )

@@ -1,7 +1,7 @@
 /** Generates the paths of a finite model. */
 import { getAdjacencyMap, getSimplePaths } from '@xstate/graph'
 import type { AnyMachineSnapshot, AnyStateMachine } from 'xstate'
-import { groupBy } from '#base/collections/group-by'
+import { uniqueBy } from '#runtime/base/collections'
 import type { MachineModel } from '../graph/machine-model.ts'
 import { getLastStep, getStateKey, type PathSource, type PlannedPath, type PlannedStep } from './path.ts'
 import { listPendingTimers, listShortestPaths, planTours, type SnapshotGraph, type TourOptions } from './tours.ts'
@@ -67,5 +67,5 @@ function listMissingEndings(
   const endsAtRest = (path: PlannedPath): boolean => listPendingTimers(graph, getLastStep(path)).length === 0
   const endings = new Set(paths.filter(endsAtRest).map(getEnding))
   const missing = shortestPaths.filter((path) => endsAtRest(path) && !endings.has(getEnding(path)))
-  return groupBy(missing, getEnding).map(([shortest]) => shortest)
+  return uniqueBy(missing, getEnding)
 }

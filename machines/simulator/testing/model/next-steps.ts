@@ -1,6 +1,6 @@
 /** The steps from which a user builds a path, by clicks in the inspector or with `--path`. */
 import type { AnyStateMachine } from 'xstate'
-import { groupBy } from '#base/collections/group-by'
+import { groupBy } from '#runtime/base/collections'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
 import {

@@ -1,7 +1,7 @@
 /** The types and helpers that enumerated, random and user-supplied model paths share. */
 
 import type { AnyMachineSnapshot, EventObject } from 'xstate'
-import { groupBy } from '#base/collections/group-by'
+import { uniqueBy } from '#runtime/base/collections'
 import { formatStatePath } from '#runtime/statechart/coverage'
 import { formatStateValue } from '#runtime/statechart/state-value'
 import { getActiveStates } from '#runtime/statechart/xstate-internals'
@@ -56,8 +56,7 @@ export const getLastStep = (path: PlannedPath): PlannedStep => path.at(-1) as Pl
 /** Identifies the state value after a step, without the context. */
 export const getStateKey = ({ state }: PlannedStep): string => listActiveKeys(state).join()
 
-export const removeRepeatedPaths = (paths: readonly PlannedPath[]): PlannedPath[] =>
-  groupBy(paths, getPathKey).map(([first]) => first)
+export const removeRepeatedPaths = (paths: readonly PlannedPath[]): PlannedPath[] => uniqueBy(paths, getPathKey)
 
 export const startsWith = (path: PlannedPath, prefix: PlannedPath): boolean =>
   prefix.every(({ key }, i) => i === 0 || key === path[i]?.key)

@@ -1,8 +1,8 @@
 /** Chooses which fault points the default search tries, and reports how many it has tried. A point is one fault at one site. */
 
-import { groupBy } from '#base/collections/group-by'
 import type { Cluster } from '#cluster/cluster'
 import type { Fault } from '#faults/kinds'
+import { uniqueBy } from '#runtime/base/collections'
 import { createWarning, type PointCoverage, type RunResult, type Warning } from '../engine/verdict.ts'
 import { type FaultSite, listSites } from './systematic/fault-points.ts'
 import { WriteObserver } from './systematic/writes.ts'
@@ -40,7 +40,7 @@ function isSelected(fault: Fault, kinds: readonly string[]): boolean {
  * @param selection The option `faults`.
  */
 export function orderPoints(sites: readonly FaultSite[], selection: string | readonly string[] = 'default'): Fault[] {
-  const distinct = groupBy(sites, ({ key }) => key).map(([first]) => first)
+  const distinct = uniqueBy(sites, ({ key }) => key)
   distinct.sort((a, b) => Number(a.isRead) - Number(b.isRead))
   const takeTurns = (group: readonly FaultSite[]): Fault[] => {
     const points = group.flatMap((site, position) => {

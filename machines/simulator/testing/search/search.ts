@@ -1,8 +1,8 @@
 /** The search driver runs one test many times and shrinks its failures. A strategy chooses the seeds and faults. */
-import { groupBy } from '#base/collections/group-by'
 import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { describeFault, type Fault } from '#faults/kinds'
 import type { Recording } from '#runtime/actor-system/replay/record'
+import { groupBy } from '#runtime/base/collections'
 import { explainFailure, explainVerdict, hasPrograms } from '../engine/explain.ts'
 import { createLocalBatch, type JobBatch } from '../engine/jobs.ts'
 import type { FinishedRun } from '../engine/run.ts'

@@ -2,6 +2,7 @@
 import type { ApiProfile, ResourceInfo } from '#api/schema/schema'
 import { compareKeys } from '#base/collections/compare'
 import type { JsonObject } from '#base/collections/records'
+import { capitalize } from '#base/encoding/capitalize'
 import {
   buildOpenApiPathParameter,
   buildOpenApiQueryParameter,
@@ -18,7 +19,6 @@ import {
   buildOpenApiListOperation,
   buildOpenApiObjectOperations,
   buildOpenApiSubresourceOperations,
-  capitalize,
   type OpenApiResource,
 } from './verbs.ts'
 

@@ -5,6 +5,7 @@
 
 import { compareKeys } from '#base/collections/compare'
 import type { JsonObject } from '#base/collections/records'
+import { mapValues } from '#runtime/base/collections'
 
 /** The parts of an OpenAPI v3 document that the conversion to v2 reads. */
 export interface OpenApiV3Document {
@@ -106,4 +107,4 @@ function convertSchema({ default: _, allOf, oneOf, ...schema }: JsonObject): Jso
 }
 
 const convertProperties = (properties: Readonly<Record<string, JsonObject>>): JsonObject =>
-  Object.fromEntries(Object.entries(properties).map(([name, schema]) => [name, convertSchema(schema)]))
+  mapValues(properties, (schema) => convertSchema(schema))

@@ -4,6 +4,7 @@
  */
 import { type ApiProfile, findResourceByGvr, type ResourceInfo, type SubresourceInfo } from '#api/schema/schema'
 import type { JsonObject } from '#base/collections/records'
+import { capitalize } from '#base/encoding/capitalize'
 import {
   ANY_MEDIA_TYPE,
   DELETE_COLLECTION_QUERY_PARAMETERS,
@@ -21,8 +22,6 @@ import {
   WRITE_QUERY_PARAMETERS,
 } from './operation.ts'
 import { getOpenApiListSchemaName, getOpenApiSchemaName, META_V1_SCHEMA_PREFIX } from './schemas.ts'
-
-export const capitalize = (text: string): string => text.slice(0, 1).toUpperCase() + text.slice(1)
 
 export interface OpenApiResource {
   readonly prefix: string

@@ -5,6 +5,7 @@ import type { Features } from '#api/versions/features'
 import { compareStrings } from '#base/collections/compare'
 import { semanticEqual } from '#base/collections/equality'
 import type { core, Deployment, ReplicaSet } from '#protocol/objects'
+import { sumBy } from '#runtime/base/collections'
 import { getRevisionAnnotation } from './revision.ts'
 
 export const POD_TEMPLATE_HASH_LABEL = 'pod-template-hash'
@@ -32,15 +33,13 @@ export const compareReplicaSetsLargestThenNewest: Comparator = (a, b) =>
 export const compareByRevision: Comparator = (a, b) =>
   getRevisionAnnotation(a) - getRevisionAnnotation(b) || compareOldestFirst(a, b)
 
-const sum = (replicaSets: readonly ReplicaSet[], getCount: (replicaSet: ReplicaSet) => number): number =>
-  replicaSets.reduce((total, replicaSet) => total + getCount(replicaSet), 0)
-export const sumDesiredReplicas = (replicaSets: readonly ReplicaSet[]): number => sum(replicaSets, getSpecReplicas)
+export const sumDesiredReplicas = (replicaSets: readonly ReplicaSet[]): number => sumBy(replicaSets, getSpecReplicas)
 export const sumActualReplicas = (replicaSets: readonly ReplicaSet[]): number =>
-  sum(replicaSets, ({ status }) => status?.replicas ?? 0)
+  sumBy(replicaSets, ({ status }) => status?.replicas ?? 0)
 export const sumReadyReplicas = (replicaSets: readonly ReplicaSet[]): number =>
-  sum(replicaSets, ({ status }) => status?.readyReplicas ?? 0)
+  sumBy(replicaSets, ({ status }) => status?.readyReplicas ?? 0)
 export const sumAvailableReplicas = (replicaSets: readonly ReplicaSet[]): number =>
-  sum(replicaSets, ({ status }) => status?.availableReplicas ?? 0)
+  sumBy(replicaSets, ({ status }) => status?.availableReplicas ?? 0)
 
 /**
  * Returns undefined if a ReplicaSet that has been synced does not report its terminating pods

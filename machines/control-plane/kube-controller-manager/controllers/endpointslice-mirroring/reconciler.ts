@@ -6,6 +6,7 @@ import { semanticEqual } from '#base/collections/equality'
 import { isIpv6, parseIpv4 } from '#base/net/ipv4'
 import { newControllerRef } from '#client/controller/owner-references'
 import type { core, discovery, EndpointSlice, Endpoints } from '#protocol/objects'
+import { groupToMap } from '#runtime/base/collections'
 
 export const MANAGED_BY_LABEL = 'endpointslice.kubernetes.io/managed-by'
 export const MIRRORING_CONTROLLER_NAME = 'endpointslicemirroring-controller.k8s.io'
@@ -41,11 +42,7 @@ interface EndpointGroup {
 /** @param slices The slices that currently mirror `endpoints`. */
 export function planMirroredSlices(endpoints: Endpoints, slices: readonly EndpointSlice[]): MirroredSliceChanges {
   const { desired, invalid, skipped } = groupEndpoints(endpoints)
-  const existing = new Map<string, EndpointSlice[]>()
-  for (const slice of slices) {
-    const key = toGroupKey(slice.ports ?? [], slice.addressType as AddressType)
-    existing.set(key, [...(existing.get(key) ?? []), slice])
-  }
+  const existing = groupToMap(slices, (slice) => toGroupKey(slice.ports ?? [], slice.addressType as AddressType))
   const created: EndpointSlice[] = []
   const updated: EndpointSlice[] = []
   const deleted = [...existing].flatMap(([key, groupSlices]) => (desired.has(key) ? groupSlices.slice(1) : groupSlices))

@@ -1,5 +1,6 @@
 /** A StatefulSet's operations on pods and PVCs, and the Events they emit (`recordPodEvent`, `recordClaimEvent`). */
 
+import { capitalize } from '#base/encoding/capitalize'
 import { buildEvent } from '#client/controller/sync'
 import type { ApiRequest } from '#protocol/api'
 import type { RecordEventMessage } from '#protocol/cache'
@@ -78,7 +79,7 @@ export function buildStatefulPodEvent(
   error?: string,
 ): RecordEventMessage {
   const summary = `${verb} Pod ${pod} in StatefulSet ${set.metadata.name}`
-  const reason = verb[0]?.toUpperCase() + verb.slice(1)
+  const reason = capitalize(verb)
   return error === undefined
     ? buildEvent(set, 'Normal', `Successful${reason}`, `${summary} successful`)
     : buildEvent(set, 'Warning', `Failed${reason}`, `${summary} failed error: ${error}`)

@@ -1,5 +1,6 @@
 /** Finds problems that the final state does not show: extra objects, and Secret values that are generated twice. */
-import { groupBy } from '#base/collections/group-by'
+
+import { groupBy } from '#runtime/base/collections'
 import type { DiagnosticInput, Harm } from '../../engine/verdict.ts'
 import { getId } from '../normalized-state.ts'
 import { decodeText, listSecretEntries } from '../secret-values.ts'

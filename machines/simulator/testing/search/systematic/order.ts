@@ -1,6 +1,6 @@
 /** Orders the runs of a systematic search so that a search that stops early has still tried varied faults. */
-import { groupBy } from '#base/collections/group-by'
 import type { Fault } from '#faults/kinds'
+import { groupBy } from '#runtime/base/collections'
 import type { EarlierFaults, SearchJob } from '../search.ts'
 import { getSystematicKind } from './fault-points.ts'
 

@@ -2,10 +2,10 @@
  * Learns from several runs without faults which names and values differ each time, such as passwords. These are masked,
  * that is, replaced with fixed labels, before final states are compared.
  */
-import { groupBy } from '#base/collections/group-by'
 import { getOwnProperty } from '#base/collections/own-property'
 import { isRecord } from '#base/collections/records'
 import type { ApiObject } from '#protocol/objects'
+import { groupBy } from '#runtime/base/collections'
 import { compareAsJson, getId, parseObject } from '../normalized-state.ts'
 import {
   type GeneratedField,
