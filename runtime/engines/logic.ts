@@ -6,7 +6,7 @@ import type { TakenMicrostep } from '../statechart/taken-microstep.ts'
 import type { CallStack } from './call-stack.ts'
 import { type CompiledMachine, type CompiledSnapshot, compileMachine } from './compile/compile.ts'
 import * as interpreter from './interpreter.ts'
-import type { ActorStubs } from './xstate/stub.ts'
+import type { ActorStubs } from './stub-types.ts'
 
 /** An actor's immutable state: its active states, context and XState status. */
 export interface ActorSnapshot<Context = unknown> {

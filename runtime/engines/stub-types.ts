@@ -74,3 +74,7 @@ type OptionalIfUndefined<Arguments extends [unknown]> = undefined extends Argume
 export type ResolveArguments<M, Name> = [OutputOf<DeclaredActors<M>, Name>] extends [never]
   ? [output?: unknown]
   : OptionalIfUndefined<OutputOf<DeclaredActors<M>, Name>>
+
+/** A stub whose delay is in milliseconds. */
+export type ParsedStub = ActorStub & { readonly after: number }
+export type ActorStubs = ReadonlyMap<string, ParsedStub>

@@ -1,12 +1,8 @@
 /** The actor logic that runs in place of a promise, callback or observable. Its snapshots have the original's shape. */
 import type { AnyActorLogic, AnyActorScope, AnyEventObject, EventObject, Snapshot } from 'xstate'
 import { type AsyncActorKind, sendToParent } from '../../statechart/xstate-internals.ts'
-import type { ActorStub } from '../stub-types.ts'
+import type { ParsedStub } from '../stub-types.ts'
 import { UnsupportedActorError } from './validate.ts'
-
-/** A stub whose delay is in milliseconds. */
-export type ParsedStub = ActorStub & { readonly after: number }
-export type ActorStubs = ReadonlyMap<string, ParsedStub>
 
 /** The topic of the notes that name the stubs in use. */
 export const USED_STUB_TOPIC = 'used-stub'
