@@ -108,3 +108,13 @@ test.each([
   cluster.spawn(createMachine({ id: 'reader', invoke: { src: runKubectl, input: 'get nodes' } }), { host: 'node-1' })
   expect(() => cluster.run('40s')).toThrow(message)
 })
+
+test("a user's fork freezes the contexts of spawned machines, and the simulator's own does not", () => {
+  const cluster = createCluster({ nodes: 0, ready: false })
+  const counter = { current: 0 }
+  cluster.spawn(createMachine({ context: { counter } }))
+  cluster.forkUnfrozen()
+  expect(Object.isFrozen(counter)).toBe(false)
+  cluster.fork()
+  expect(Object.isFrozen(counter)).toBe(true)
+})

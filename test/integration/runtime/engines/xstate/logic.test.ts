@@ -52,3 +52,17 @@ test.each([
   expect(() => createSimulation().spawn(machine)).toThrow(message)
   expect(() => createSimulation().spawn(createMachine({ invoke: { src: machine } }))).toThrow(message)
 })
+
+test("a user's compiled machine has the virtual clock and seeded randomness too", () => {
+  const machine = defineLamp(
+    {},
+    { count: update(() => ({ count: Date.now() - Date.UTC(2026, 0, 1) + Math.random() })) },
+  )
+  const [first, again, other] = [1, 1, 2].map((seed) => {
+    const cluster = createCluster({ nodes: 0, ready: false, machines: [machine], seed })
+    cluster.system.spawn('lamp/workstation', 'lamp', undefined)
+    return cluster.actor('lamp/workstation').getSnapshot().context.count
+  })
+  expect([Math.floor(first), again]).toEqual([0, first])
+  expect(other).not.toBe(first)
+})

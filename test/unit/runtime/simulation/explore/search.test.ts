@@ -365,8 +365,7 @@ describe('a search', () => {
   test.for<[string, AnyStateMachine, ExplorationOptions]>([
     ['there is no property', once, { always: {} }],
     ['no actor received an event', createMachine({}), ANYTHING],
-    ['never answers', createMachine({ invoke: { src: fromPromise(async () => 1) }, after: { 1: {} } }), ANYTHING],
-    ['the async action', createMachine({ after: { 1: { actions: async () => undefined } } }), ANYTHING],
+    ['returned a promise', createMachine({ after: { 1: { actions: () => Promise.resolve() } } }), ANYTHING],
     ['no run ends', blink, { atEnd: ANYTHING.always }],
     ['"resume it/a" was never injected', once, { ...ANYTHING, faults: [{ kind: 'resume', process: 'it/a' }] }],
   ])('is inconclusive when %s', ([reason, machine, options]) => {
