@@ -223,6 +223,12 @@ export const WARNINGS = {
       'A guard of the model reads the clock, which stands still while paths are generated, or randomness, of which one value is tried.',
     cure: 'Use `after` for a deadline, or send the time or the random value in an event.',
   },
+  'timer-order': {
+    group: 'Models',
+    meaning:
+      'Tracking the deadlines of the timers needed too many snapshots, so a path may fire them in an order that their delays rule out.',
+    cure: 'Leave a short, repeating timer out of the model, or exclude impossible orders with `traversal.filterEvents`.',
+  },
   'refused-events': {
     group: 'Models',
     meaning: 'No path sends an event that a guard refuses, so a system that accepts it passes.',

@@ -28,6 +28,7 @@ import { recordSamples, type SampleRun } from './record.ts'
 import { BUILT_IN_SAMPLE_RUNS } from './runs/index.ts'
 import { GRAPH_OPTIONS, type GraphOptions, type ModelGraph, type SearchSettings, searchExhaustively } from './search.ts'
 import { type ModelEvent, type ModelNode, stepMachine, toModelEvent } from './step.ts'
+import { chooseTimerOrder } from './timer-order.ts'
 import { explainUnreachedStates, SearchLog } from './unreached.ts'
 
 /** An event of the machine, or one that XState sends for a timer or an invoked actor. */
@@ -82,6 +83,8 @@ export interface MachineModel<M extends AnyStateMachine> {
   readonly unreachedReasons: Readonly<Record<string, string>>
   /** Whether the graph has every reachable snapshot. Always false for a built-in machine, or with `runs`. */
   readonly complete: boolean
+  /** Why the graph may have snapshots that the delays of its timers rule out. Empty for a built-in machine. */
+  readonly assumptions: readonly string[]
   /** A sentence for each guard that reads the clock or randomness, and so may have outcomes that the graph lacks. */
   readonly warnings: readonly string[]
   /** The first exception for each event type on which the machine threw. Those steps are not in the graph. */
@@ -167,7 +170,7 @@ export function createMachineModel<M extends AnyStateMachine>(
 ): MachineModel<M> {
   const settings = resolveSettings(machine, options)
   assertKnownImplementations(machine)
-  const { graph, complete } = buildModelGraph(settings, options)
+  const { graph, complete, assumptions = [] } = buildModelGraph(settings, options)
   const { logic, options: traversalOptions, root, findNode } = createGraphLogic(machine, graph)
   const replay = (variant: AnyStateMachine, path: ModelPath) => replayPath(variant, root, path, findNode)
   const steps = [root, ...[...graph.values()].flat().map(({ step }) => step)].sort((a, b) => a.depth - b.depth)
@@ -178,6 +181,7 @@ export function createMachineModel<M extends AnyStateMachine>(
     coverage,
     unreachedReasons: explainUnreachedStates(machine, coverage.states.unreached, settings.log),
     complete: complete && settings.errors.size === 0,
+    assumptions,
     warnings: [...settings.log.impureGuards],
     errors: [...settings.errors].map(([event, message]) => ({ event, message })),
     getPathTo: (state) => findPathTo(machine, steps, state),
@@ -230,14 +234,16 @@ export const isEventList = (events: unknown): events is readonly EventObject[] =
 function buildModelGraph<M extends AnyStateMachine>(
   settings: SearchSettings,
   { input, runs, paths = [] }: MachineModelOptions<M>,
-): { graph: ModelGraph; complete: boolean } {
+): { graph: ModelGraph; complete: boolean; assumptions?: readonly string[] } {
   const { machine } = settings
   // `machine.provide` keeps the config, so a variant of a built-in machine gets the same payloads.
   const builtIn = machineCatalog.find((entry) => entry.machine.config === machine.config)
   if (builtIn === undefined && runs === undefined) {
     if (paths.length > 0)
       throw new UsageError(`${machine.id}: "paths" needs a built-in machine or the "runs" option; use "events" instead`)
-    return searchExhaustively(settings, startMachine(machine, input, settings.fromState))
+    const root = startMachine(machine, input, settings.fromState)
+    const { tracksDeadlines, assumptions } = chooseTimerOrder(settings, root)
+    return { ...searchExhaustively({ ...settings, tracksDeadlines }, root), assumptions }
   }
   const unsupported = GRAPH_OPTIONS.find((name) => settings[name] !== undefined)
   if (unsupported !== undefined)

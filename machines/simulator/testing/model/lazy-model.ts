@@ -12,7 +12,7 @@ export type Arbitraries = ReadonlyMap<string, PayloadArbitrary<unknown>>
 /** Computes the edges of a machine on demand. */
 export class LazyModel {
   readonly root: PlannedStep
-  private readonly settings: SearchSettings
+  readonly settings: SearchSettings
   private readonly arbitraries: Arbitraries
   private readonly nodes = new WeakMap<AnyMachineSnapshot, ModelNode>()
 

@@ -4,7 +4,7 @@ import type { AnyMachineSnapshot, AnyStateNode } from 'xstate'
 import { deriveRandom } from '#runtime/actor/contract'
 import { listTransitions } from '#runtime/statechart/coverage'
 import { getActiveStates } from '#runtime/statechart/xstate-internals'
-import { fingerprintNode, type SearchSettings } from '../graph/search.ts'
+import { getNodeKey, type SearchSettings } from '../graph/search.ts'
 import type { ModelNode } from '../graph/step.ts'
 import { type Arbitraries, LazyModel } from './lazy-model.ts'
 import { type EventChoice, getPathKey, type PathSource, type PlannedStep } from './path.ts'
@@ -112,7 +112,7 @@ class RandomWalker {
 
   /** Extends a route by an edge, unless a shorter one leads to the same snapshot. */
   private findRoute(previous: Walk, edge: PlannedStep): Walk {
-    const key = fingerprintNode(this.model.getNode(edge))
+    const key = getNodeKey(this.model.settings, this.model.getNode(edge))
     const known = this.routes.get(key)
     const route = known !== undefined && known.length <= previous.length + 1 ? known : [...previous, edge]
     this.routes.set(key, route)

@@ -1,4 +1,5 @@
 /** Validates a model test and generates its paths. */
+
 import type { AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate'
 import { isWarningOn, parseWarningId, type WarningId } from '#cluster/options/warnings'
 import { builtInMachines } from '#machines/catalogue'
@@ -11,6 +12,7 @@ import { formatValue } from '../graph/identity.ts'
 import { createMachineModel, type MachineModelOptions, resolveSettings, startMachine } from '../graph/machine-model.ts'
 import type { SearchSettings } from '../graph/search.ts'
 import { handlesEventType, isWildcard, listHandledEventTypes, matchesEventType } from '../graph/step.ts'
+import { chooseTimerOrder, DEADLINES_ABANDONED } from '../graph/timer-order.ts'
 import { enumeratePaths } from './enumerated-paths.ts'
 import { followGivenPaths } from './given-paths.ts'
 import { IgnoredEvents } from './ignored-events.ts'
@@ -36,6 +38,7 @@ export interface ModelPlan extends PathSource {
   readonly warnings: readonly Warning[]
 }
 
+type PlannedSource = PathSource & Pick<ModelPlan, 'warnings'>
 type ThrowIfProblem = (problem: string | undefined) => void
 
 /** @throws {UsageError} When the test is invalid. */
@@ -45,8 +48,7 @@ export function planModelTest<M extends AnyStateMachine, S>(input: ModelTest<M, 
   const reject: ThrowIfProblem = (problem) => {
     if (problem !== undefined) throw new UsageError(`${name}: ${problem}`)
   }
-  const settings = resolveSettings(test.machine, toModelOptions(test))
-  const source = planPaths(test, settings, reject)
+  const source = planPaths(test, reject)
   const { paths, takenEvents } = source
   if (paths.length === 0) reject('no path ends in traversal.toState, so nothing would be tested')
   const steps = [...new Set(paths.flat())]
@@ -57,10 +59,10 @@ export function planModelTest<M extends AnyStateMachine, S>(input: ModelTest<M, 
     ...findUntestedEvents(test, steps, takenEvents, coverage),
   ]
   const { gaps, warnings } = classifyUntested(test, untested, coverage)
-  const impure = warnOfItems('impure-guard', 'the paths may miss an outcome of a guard.', [
-    ...settings.log.impureGuards,
-  ])
-  const plan = planIgnoredEvents({ ...source, test, coverage, gaps, warnings: [...impure, ...warnings] }, reject)
+  const plan = planIgnoredEvents(
+    { ...source, test, coverage, gaps, warnings: [...source.warnings, ...warnings] },
+    reject,
+  )
   if (!test.overlap) return plan
   const overlaps = planOverlaps(source).filter(
     (path) => findMissingActionOrCheck(test, path, takenEvents) === undefined,
@@ -115,8 +117,10 @@ function addWildcardEvents(
 
 const OPTIONS_INVALID_FOR_RANDOM_PATHS = ['maxDepth', 'maxStates', 'limit', 'serializeState', 'runs', 'paths']
 
-function planPaths(test: ParsedModelTest, settings: SearchSettings, reject: ThrowIfProblem): PathSource {
-  const { paths, traversal } = test
+function planPaths(test: ParsedModelTest, reject: ThrowIfProblem): PlannedSource {
+  const { machine, paths, traversal } = test
+  const options = toModelOptions(test)
+  const settings = resolveSettings(machine, options)
   const { toState = () => true } = traversal
   for (const [option, value] of Object.entries(traversal)) {
     if (value === undefined) continue
@@ -126,19 +130,23 @@ function planPaths(test: ParsedModelTest, settings: SearchSettings, reject: Thro
       reject(`traversal.${option} does not apply to a list of paths, which takes only "input" and "events"`)
   }
   if (paths === 'random') return planRandomPaths(test, settings, toState, reject)
-  if (Array.isArray(paths)) return followGivenPaths(settings, traversal.input, paths, reject, test.sendIgnoredEvents)
+  if (Array.isArray(paths)) {
+    const given = followGivenPaths(settings, traversal.input, paths, reject, test.sendIgnoredEvents)
+    return { ...given, warnings: warnOfSearch(settings.log.impureGuards, false) }
+  }
   const canFollow = (path: PlannedPath): boolean =>
     traversal.serializeState === undefined || isPathOfMachine(test, settings, path)
-  const model = createFiniteModel(test, toModelOptions(test), reject)
-  for (const guard of model.warnings) settings.log.impureGuards.add(guard)
+  const model = createFiniteModel(test, options, reject)
+  const warnings = warnOfSearch(model.warnings, model.assumptions.includes(DEADLINES_ABANDONED))
   const source = enumeratePaths(model, paths, { toState, canFollow })
-  if (traversal.serializeState === undefined || source.paths.length === 0) return source
+  if (traversal.serializeState === undefined || source.paths.length === 0) return { ...source, warnings }
   // `serializeState` has merged different snapshots, so follow the events again to compute the exact snapshots.
   const events = source.paths.map((path) => path.slice(1).map(({ event }) => event))
   return {
     ...followGivenPaths(settings, traversal.input, events, reject),
     takenEvents: source.takenEvents,
     isBounded: true,
+    warnings,
   }
 }
 
@@ -179,15 +187,29 @@ function planRandomPaths(
   settings: SearchSettings,
   toState: WalkOptions['toState'],
   reject: ThrowIfProblem,
-): PathSource {
+): PlannedSource {
   const { machine, traversal, count = 30, length = 10, seed = 1, payloads = {} } = test
   const arbitraries = new Map(Object.entries(payloads))
   const root = startMachine(machine, traversal.input, test.fromState)
-  const source = generateRandomPaths(settings, root, { count, length, seed, arbitraries, toState })
+  const { assumptions, isUnbounded } = chooseTimerOrder(settings, root)
+  // Deadlines cost a walk nothing. But where they multiply the snapshots, a short walk would not reach the long timer.
+  const hasGivenUp = assumptions.includes(DEADLINES_ABANDONED) && !isUnbounded
+  const source = generateRandomPaths({ ...settings, tracksDeadlines: !hasGivenUp }, root, {
+    count,
+    length,
+    seed,
+    arbitraries,
+    toState,
+  })
   for (const [event, message] of settings.errors)
     reject(describeException(event, message, 'a fast-check arbitrary for it to the "payloads" option'))
-  return source
+  return { ...source, warnings: warnOfSearch(settings.log.impureGuards, hasGivenUp) }
 }
+
+const warnOfSearch = (impureGuards: Iterable<string>, hasGivenUpDeadlines: boolean): Warning[] => [
+  ...warnOfItems('impure-guard', 'the paths may miss an outcome of a guard.', [...impureGuards]),
+  ...warnOfItems('timer-order', 'some paths may be impossible.', hasGivenUpDeadlines ? [DEADLINES_ABANDONED] : []),
+]
 
 const describeException = (event: string, message: string, remedy: string): string =>
   `the machine threw on "${event}": ${message}. If the event needs a payload, add ${remedy}.`

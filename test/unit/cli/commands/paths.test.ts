@@ -114,7 +114,7 @@ test.each([
   ['is shorter and named', `fixed: '.end'`, ['outer.late']],
   ['is equal', `5000: '.end'`, []],
   ['is longer', `5001: '.end'`, []],
-  ['is computed', `computed: '.end'`, []],
+  ['is computed', `computed: '.end'`, ['outer.late']],
   ['has a guard', `1000: { guard: () => true, target: '.end' }`, []],
   ['stays in the state', `1000: { actions: () => {} }, 9000: '.end'`, []],
 ])('a timer below one that %s', async (name, after, unreached) => {
@@ -127,5 +127,5 @@ test.each([
     }, { delays: { fixed: 1000, computed: () => 1000 } })`,
   )
   expect(JSON.parse((await paths(machine, '--json')).out).coverage.states.unreached).toEqual(unreached)
-  expect((await paths(machine)).out).toContain('Assumed: The search does not add up elapsed time')
+  expect((await paths(machine)).out.includes('Assumed: Timers that have a guard')).toBe(name === 'has a guard')
 })

@@ -1,0 +1,51 @@
+/** Decides whether a model tracks the deadlines of its timers. See docs/decisions/0068-models-track-deadlines.md. */
+import { listStateNodes } from '#runtime/statechart/coverage'
+import { getDeadlines, listAfterTimers } from './deadlines.ts'
+import { fingerprintNode, type SearchSettings, searchExhaustively } from './search.ts'
+import type { ModelNode } from './step.ts'
+import { SearchLog } from './unreached.ts'
+
+/** How many times more snapshots the deadlines may cost. Independent periodic timers multiply them almost without end. */
+const MAX_GROWTH = 20
+
+const CONSEQUENCE = 'may fire in an order that their delays rule out.'
+export const DEADLINES_ABANDONED = `The model gave up tracking deadlines, which needed too many snapshots, so timers ${CONSEQUENCE}`
+const MERGED_SNAPSHOTS = `With serializeState, the model tracks no deadlines, so timers ${CONSEQUENCE}`
+const UNTRACKED_TIMERS = `Timers that have a guard, or that are pending in fromState, ${CONSEQUENCE}`
+
+export interface TimerOrder {
+  readonly tracksDeadlines: boolean
+  /** Why the model may have snapshots that no run can reach. */
+  readonly assumptions: readonly string[]
+  /** Whether the machine has more snapshots than the search allows, even without deadlines. */
+  readonly isUnbounded?: boolean
+}
+
+/** Searches without and with deadlines, and chooses them if they rule out a snapshot at a bearable cost. */
+export function chooseTimerOrder(settings: SearchSettings, root: ModelNode): TimerOrder {
+  const untracked = { tracksDeadlines: false, assumptions: [] }
+  if (listStateNodes(settings.machine).flatMap(({ after }) => after).length < 2) return untracked
+  const untimed = runTrial(settings, root)
+  const concurrent = untimed.nodes.filter((node) => listAfterTimers(node).length > 1)
+  if (concurrent.length === 0) return untracked
+  // The timers of one state start together, so the search orders them without deadlines.
+  const competing = concurrent.filter((node) => new Set(listAfterTimers(node).map(({ source }) => source)).size > 1)
+  if (settings.serializeState !== undefined)
+    return { ...untracked, assumptions: competing.length > 0 ? [MERGED_SNAPSHOTS] : [] }
+  const hasUntracked = competing.some((node) => getDeadlines(node).timers.length < listAfterTimers(node).length)
+  const assumptions = hasUntracked ? [UNTRACKED_TIMERS] : []
+  const maxStates = Math.min(settings.maxStates, untimed.nodes.length * MAX_GROWTH)
+  const timed = runTrial({ ...settings, maxStates, tracksDeadlines: true }, root)
+  const possible = new Set(timed.nodes.map(fingerprintNode))
+  if (untimed.nodes.every((node) => possible.has(fingerprintNode(node)))) return { ...untracked, assumptions }
+  const isAffordable = untimed.complete ? timed.complete : !timed.limits.has('maxStates')
+  if (isAffordable) return { tracksDeadlines: true, assumptions }
+  return { ...untracked, assumptions: [DEADLINES_ABANDONED], isUnbounded: !untimed.complete }
+}
+
+/** A trial has its own log, because its steps may not be in the model. */
+function runTrial(settings: SearchSettings, root: ModelNode) {
+  const log = new SearchLog()
+  const { graph, complete } = searchExhaustively({ ...settings, log, errors: new Map() }, root)
+  return { nodes: [...graph.keys()], complete, limits: log.limits }
+}
