@@ -16,13 +16,15 @@ export function freezeContexts(system: ActorSystem, frozen = new WeakSet<object>
 
 /**
  * Freezes data that a test hands to an actor. The recording keeps it, so a later change would alter the past. Binary
- * data cannot be frozen, and is copied.
+ * data cannot be frozen, and is copied. An object with methods, such as a fake, is no data, and is left as it is.
  */
 export function freezePayload<T>(payload: T): T {
   const copy = mapNestedObjects(payload, copyBinaryData)
-  freezeDeeply(copy, new WeakSet())
+  freezeDeeply(copy, new WeakSet(), hasMethods)
   return copy
 }
+
+const hasMethods = (value: object): boolean => Object.values(value).some((field) => typeof field === 'function')
 
 function copyBinaryData(value: object): object | undefined {
   if (value instanceof ArrayBuffer) return value.slice(0)
@@ -32,8 +34,8 @@ function copyBinaryData(value: object): object | undefined {
 }
 
 /** @param frozen The objects to skip. Each visited object is added. */
-export function freezeDeeply(value: unknown, frozen: WeakSet<object>): void {
-  if (typeof value !== 'object' || value === null || frozen.has(value)) return
+export function freezeDeeply(value: unknown, frozen: WeakSet<object>, isExempt?: (value: object) => boolean): void {
+  if (typeof value !== 'object' || value === null || frozen.has(value) || isExempt?.(value)) return
   frozen.add(value)
   const isCollection = value instanceof Map || value instanceof Set
   const mutators = isCollection ? COLLECTION_MUTATORS : value instanceof Date ? DATE_MUTATORS : []
@@ -41,7 +43,7 @@ export function freezeDeeply(value: unknown, frozen: WeakSet<object>): void {
   if (!isPlain && mutators.length === 0) return
   for (const name of mutators) Reflect.defineProperty(value, name, { value: rejectMutation })
   Object.freeze(value)
-  for (const item of isCollection ? value : Object.values(value)) freezeDeeply(item, frozen)
+  for (const item of isCollection ? value : Object.values(value)) freezeDeeply(item, frozen, isExempt)
 }
 
 function rejectMutation(): never {

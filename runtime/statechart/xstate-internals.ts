@@ -119,6 +119,8 @@ export interface ScopeHost<Reference> {
   createChild?(child: AnnouncedChild): void
   findActor?(systemId: string): Reference | undefined
   listActors?(): Record<string, Reference>
+  /** Called for the public methods of the system that are not imitated. */
+  rejectSystemMethod?(name: string): never
   relay?(to: Reference, event: EventObject): void
   schedule?(to: Reference, event: EventObject, delayMs: number, id: string | undefined): void
   cancel?(id: string): void
@@ -146,6 +148,8 @@ export function createActorScope<Reference>(host: ScopeHost<Reference>): AnyActo
   const system = {
     get: (systemId: string) => host.findActor?.(systemId),
     getAll: () => host.listActors?.() ?? {},
+    getSnapshot: () => host.rejectSystemMethod?.('getSnapshot'),
+    inspect: () => host.rejectSystemMethod?.('inspect'),
     scheduler: {
       schedule: (_from: Reference, to: Reference, event: EventObject, delayMs: number, id: string | undefined) =>
         host.schedule?.(to, event, delayMs, id),

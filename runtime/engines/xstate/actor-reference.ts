@@ -56,9 +56,11 @@ export class ActorReference extends ChildReplacement {
   start(): void {
     currentResolver?.startChild(this.actorAddress)
   }
-  /** @throws {Error} Always, as XState does for a child. */
-  stop(): never {
-    throw new Error(`${this.id} cannot be stopped directly. Use stopChild or a final state.`)
+  /** @throws {Error} For a child, as in XState. Only a root is named after its address. */
+  stop(): void {
+    if (this.id !== this.actorAddress)
+      throw new Error(`${this.id} cannot be stopped directly. Use stopChild or a final state.`)
+    this.send({ type: 'xstate.stop' })
   }
   subscribe(): never {
     refuse(`A machine cannot subscribe to ${this.id}: a fork cannot copy the callback. Use onSnapshot.`)

@@ -13,20 +13,26 @@ import { listDeclaredActors } from './validate.ts'
  */
 export function refuseMissingStub(actor: ActorIdentity, kind: AsyncActorKind, rootMachine: AnyStateMachine): never {
   const declared = listDeclaredActors(rootMachine)
-  const name = actor.names.at(-1) as string
+  // One stub serves every actor of a name, unless those are of different kinds.
+  const chooseName = (names: readonly string[]): string | undefined => {
+    const namesakes = declared.filter((other) => other.names.at(-1) === names.at(-1))
+    const kinds = new Set(namesakes.flatMap(({ logic }) => getAsyncKind(logic) ?? []))
+    return kinds.size > 1 ? names[0] : names.at(-1)
+  }
+  const name = chooseName(actor.names) as string
   const isDeclared = declared.some(({ names }) => names.includes(name))
   const lines = new Map([[name, formatStub(name, kind, !isDeclared)]])
   for (const { names, logic } of declared) {
-    const otherName = names.at(-1)
+    const otherName = chooseName(names)
     const otherKind = getAsyncKind(logic)
     if (otherName === undefined || otherKind === undefined || lines.has(otherName)) continue
     // An entry of `setup` is declared once more by each invocation, which may have a stub under its id.
-    const invocations = declared.filter((other) => other.names.length > 1 && other.names.at(-1) === otherName)
-    const uses = invocations.length > 0 ? invocations : [{ names }]
-    const isStubbed = uses.every((use) => use.names.some((each) => actor.stubs?.has(each)))
-    if (!isStubbed) lines.set(otherName, formatStub(otherName, otherKind, false))
+    const isInvoked =
+      names.length === 1 && declared.some((other) => other.names.length > 1 && other.names.at(-1) === otherName)
+    const isStubbed = names.some((each) => actor.stubs?.has(each))
+    if (!isInvoked && !isStubbed) lines.set(otherName, formatStub(otherName, otherKind, false))
   }
-  const hasGeneratedName = /^x:\d+$/.test(name)
+  const isSpawnedByValue = !isDeclared && actor.parent !== undefined
   refuse(
     [
       `${actor.root} started the ${kind} actor "${name}", which has no stub. ` +
@@ -34,7 +40,11 @@ export function refuseMissingStub(actor: ActorIdentity, kind: AsyncActorKind, ro
       '  stubs: {',
       ...lines.values(),
       '  }',
-      ...(hasGeneratedName ? [`The name "${name}" fits only this actor. For one stub, name its logic in setup.`] : []),
+      ...(isSpawnedByValue
+        ? [
+            `If such actors get varying ids, add their logic to setup({ actors }), write spawn('name'), and stub that name.`,
+          ]
+        : []),
       'With { manual: true }, the test answers through the handle, or never. To run the real code, use loadProgram.',
     ].join('\n'),
   )

@@ -118,3 +118,14 @@ test("a user's fork freezes the contexts of spawned machines, and the simulator'
   cluster.fork()
   expect(Object.isFrozen(counter)).toBe(true)
 })
+
+test('a rewind refuses to mutate a literal context a second time', () => {
+  const cluster = createCluster({ nodes: 0, ready: false })
+  const items: number[] = []
+  cluster.spawn(
+    createMachine({ context: { items }, after: { 1: { actions: ({ context }) => context.items.push(1) } } }),
+  )
+  cluster.run(10)
+  expect(() => cluster.rewind('-5ms')).toThrow('mutates the context')
+  expect(items).toEqual([1])
+})

@@ -112,7 +112,7 @@ test('counts the transitions of the printed paths apart from the reachable ones'
 test.each([
   ['is shorter', `4999: '.end'`, ['outer.late']],
   ['is shorter and named', `fixed: '.end'`, ['outer.late']],
-  ['is equal', `5000: '.end'`, []],
+  ['is equal', `5000: '.end'`, ['outer.late']],
   ['is longer', `5001: '.end'`, []],
   ['is computed', `computed: '.end'`, ['outer.late']],
   ['has a guard', `1000: { guard: () => true, target: '.end' }`, []],

@@ -59,3 +59,13 @@ test('a branch that is stopped by an event from its own leaf leaves no actor beh
   simulation.run(1)
   expect(simulation.system.addresses).toEqual([id])
 })
+
+test("a subscriber's event follows the tree's own, and precedes the test's next", () => {
+  const simulation = startAndStep(0)
+  const actor = simulation.actor(process)
+  const subscription = actor.subscribe(() => {
+    subscription.unsubscribe()
+    actor.send({ type: 'seen' })
+  })
+  expect(settle(simulation)).toEqual(['reserved', 'paid', 'seen', 'cancel'])
+})

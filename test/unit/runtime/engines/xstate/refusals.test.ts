@@ -67,6 +67,18 @@ test.each<[string, object]>([
     createMachine({ context: ({ spawn }) => ({ child: spawn(promise, { id: 'inner' }) }) }),
   ],
   ['an actor without a name', createMachine({ context: ({ spawn }) => ({ child: spawn(promise) }) })],
+  [
+    'namesakes of two kinds',
+    setup({
+      actors: {
+        load: promise,
+        child: setup({ actors: { load: fromCallback(() => undefined) } }).createMachine({
+          id: 'child',
+          invoke: { src: 'load' },
+        }),
+      },
+    }).createMachine({ invoke: [{ src: 'load' }, { src: 'child' }] }),
+  ],
   ['a promise at the root', promise],
 ])('pasting cures the refusal of %s', (_, logic) => {
   const machine = logic as AnyStateMachine
@@ -126,6 +138,7 @@ test.each<[string, unknown, unknown?]>([
   ['cannot listen', withChild((child) => child.on('*', () => undefined))],
   ['cannot select', withChild((child) => child.select(String))],
   ['cannot persist', withChild((child) => child.getPersistedSnapshot())],
+  ['called system.getSnapshot', ({ self }: { self: AnyActorRef }) => self.system.getSnapshot()],
   ['runs outside the simulation', sendTo(createActor(printer), go)],
 ])('onError does not catch the refusal "%s"', (message, first, second) => {
   expect(getRefusal(defineTree(first, second))).toContain(message)
@@ -169,4 +182,15 @@ test('a context may be mutated until a fork shares it', () => {
   simulation.fork()
   actor.send(go)
   expect(() => simulation.run(0)).toThrow('mutates the context')
+})
+
+test('a root can stop itself', () => {
+  expect(run(createMachine({ after: { 1: { actions: ({ self }) => self.stop() } } })).status).toBe('stopped')
+})
+
+test('a fake in the input is not frozen', () => {
+  const rows: number[] = []
+  const machine = createMachine({ entry: ({ event }) => event.input.db.save(1) })
+  createSimulation().spawn(machine, { input: { db: { rows, save: (row: number) => rows.push(row) } } })
+  expect(rows).toEqual([1])
 })

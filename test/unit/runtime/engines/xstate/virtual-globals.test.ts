@@ -119,6 +119,11 @@ test.each<[string, object, string]>([
     { actions: ({ self }: Self) => self.send({ type: 'at', at: Date.now() }) },
     'reads Date',
   ],
+  [
+    'an action would send later',
+    { actions: ({ self }: Self) => performance.now() > 5 && self.send({ type: 'late' }) },
+    'reads performance.now',
+  ],
   ['an action reads randomness', { actions: () => Date.now() + Math.random() }, 'reads Math.random'],
   ['an action only reads the clock', { actions: () => Date.now() + performance.now() }, 'PASS'],
 ])('a search in which %s', (_, transition, report) => {
