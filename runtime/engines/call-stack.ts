@@ -24,6 +24,8 @@ export interface CallFrame {
   position: number
   /** Whether XState would have called the actor's subscribers by now. */
   isPublished: boolean
+  /** The `choose` effects that are still to be applied. Each is answered at once, so they follow all other effects. */
+  choices: readonly Effect[]
   /** The events that have arrived while the actor was busy. */
   mailbox: TreeMessage[]
 }

@@ -74,12 +74,12 @@ const normalizeCallStacks = ({ callStacks }: ActorSystemState): readonly unknown
     [...unstarted.values()].map(normalizeFrame),
   ])
 
-function normalizeFrame({ address, effects, position, isPublished, mailbox }: CallFrame): readonly unknown[] {
+function normalizeFrame({ address, effects, position, isPublished, choices, mailbox }: CallFrame): readonly unknown[] {
   // A child that is about to start is described among the actors.
   const remaining = effects
     .slice(position)
     .map((effect) => (startsChild(effect) ? effect.address : new MachineData(effect)))
-  return [address, remaining, isPublished, mailbox.map(({ from, event }) => [from, new MachineData(event)])]
+  return [address, remaining, isPublished, choices, mailbox.map(({ from, event }) => [from, new MachineData(event)])]
 }
 
 /** Returns the recorded history states. */

@@ -1,7 +1,7 @@
 /** The oracle in test/integration compares the order with XState. These tests interrupt a tree that has not settled. */
 import { expect, test } from 'vitest'
-import { assign, createMachine, sendParent, sendTo } from 'xstate'
-import { createSimulation, type Simulation } from '#runtime/index'
+import { assign, createMachine, emit, sendParent, sendTo } from 'xstate'
+import { choose, createSimulation, type Simulation } from '#runtime/index'
 
 const clerk = (type: string) => createMachine({ on: { ask: { actions: sendParent({ type }) } } })
 const order = createMachine({
@@ -68,4 +68,14 @@ test("a subscriber's event follows the tree's own, and precedes the test's next"
     actor.send({ type: 'seen' })
   })
   expect(settle(simulation)).toEqual(['reserved', 'paid', 'seen', 'cancel'])
+})
+
+test('an actor that chooses finishes its sends, and then gets the options before its other events', () => {
+  const toss = emit({ type: 'effects', effects: [choose('coin', ['heads']), choose('die', ['six'])] })
+  const buy = { actions: [toss, sendTo('stock', { type: 'ask' }), sendTo('bank', { type: 'ask' })] }
+  const simulation = createSimulation()
+  const actor = simulation.spawn(createMachine({ ...order.config, on: { ...order.config.on, buy } } as never))
+  for (const type of ['buy', 'cancel']) actor.send({ type })
+  simulation.system.step()
+  for (const each of [simulation.fork(), simulation]) expect(settle(each)).toEqual(['chosen', 'chosen', ...SETTLED])
 })
