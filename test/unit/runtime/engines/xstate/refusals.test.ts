@@ -194,3 +194,16 @@ test('a fake in the input is not frozen', () => {
   createSimulation().spawn(machine, { input: { db: { rows, save: (row: number) => rows.push(row) } } })
   expect(rows).toEqual([1])
 })
+
+test.each<[string, (frozen: Record<string, number>) => unknown]>([
+  ['adding', (frozen) => Object.assign(frozen, { other: 1 })],
+  ['deleting', (frozen) => delete frozen.count],
+])('%s a field of frozen data is refused as a mutation', (_, mutate) => {
+  expect(getRefusal(defineTree(() => mutate(Object.freeze({ count: 1 }))))).toContain('mutates the context')
+})
+
+test('a stub is listed if only one of its two invocations has one', () => {
+  const invoke = [{ src: 'reserve' }, { id: 'card', src: 'charge' }, { id: 'cash', src: 'charge' }] as const
+  const machine = setup({ actors: { reserve: promise, charge: promise } }).createMachine({ invoke })
+  expect(Object.keys(readStubs(getRefusal(machine, { card: {} })))).toEqual(['reserve', 'charge'])
+})
