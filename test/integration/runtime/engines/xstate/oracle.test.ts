@@ -1,6 +1,6 @@
 /** Compares generated trees of actors with XState's own `createActor`, and seeded runs with the exhaustive search. */
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { type AnyActorRef, createActor } from 'xstate'
+import { type AnyActorRef, createActor, type InspectionEvent } from 'xstate'
 import { createSimulation, exploreStateSpace, MachineCrashedError } from '#runtime/index'
 import { ActorTreeGenerator, describeTree } from '#test/support/actor-trees'
 import { IS_SOAK } from '#test/support/soak'
@@ -35,23 +35,50 @@ function observe(
   return seen
 }
 
+/**
+ * Notices when a run in XState depends on the `systemId` of a child that never starts. XState frees that name late or
+ * never, which docs/reference/runtime.md lists as a difference.
+ */
+function watchSystemIds() {
+  const found = new Set<unknown>()
+  const started = new Set<unknown>()
+  const inspect = (inspection: InspectionEvent): void => {
+    const actor = inspection.actorRef as AnyActorRef
+    if (inspection.type === '@xstate.event' && inspection.event.type === 'xstate.init') started.add(actor)
+    if (inspection.type !== '@xstate.actor') return
+    const { system } = actor
+    const { get } = system
+    // A new child collides with the actor that has its name.
+    if (actor.sessionId !== inspection.rootId) return void get(actor.id)
+    system.get = (name) => {
+      found.add(get(name))
+      return get(name)
+    }
+  }
+  return { inspect, hasFoundUnstartedActor: () => [...found].some((actor) => actor && !started.has(actor)) }
+}
+
 test('generated trees settle as under createActor, and a subscriber sees the same trees', () => {
   const seeds = listSeeds(200)
   let crashes = 0
+  let skipped = 0
   for (const seed of seeds) {
     const machine = new ActorTreeGenerator(seed, 12).createMachine(1 + (seed % 2))
-    const real = createActor(machine, { systemId: 'root' })
+    const { inspect, hasFoundUnstartedActor } = watchSystemIds()
+    const real = createActor(machine, { systemId: 'root', inspect })
     real.subscribe({ error: () => undefined })
     const expected = observe(seed, real.start(), (ms) => vi.advanceTimersByTime(ms))
     vi.clearAllTimers()
     const simulation = createSimulation({ seed })
     const simulate = () => observe(seed, simulation.spawn(machine, { systemId: 'root' }), (ms) => simulation.run(ms))
     const { status, error } = real.getSnapshot()
-    if (status === 'error') {
+    if (hasFoundUnstartedActor()) skipped++
+    else if (status === 'error') {
       crashes++
       expect(simulate, `seed ${seed}`).toThrow((error as Error).message)
     } else expect(simulate(), `seed ${seed}`).toEqual(expected)
   }
+  expect(skipped).toBeLessThan(seeds.length / 5)
   expect(crashes).toBeLessThan(seeds.length / 5)
 })
 
