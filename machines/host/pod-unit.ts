@@ -6,8 +6,8 @@ import { setup } from 'xstate'
 import type { HostUnitInput, UnitProcessEvent, UnitProtocol } from '#protocol/host'
 import {
   type CallId,
+  contextFromInput,
   createActionHelpers,
-  initialContext,
   monitor,
   type PeerLostEvent,
   type ProtocolEvent,
@@ -54,7 +54,7 @@ export const podUnitMachine = setup({
 }).createMachine({
   id: 'pod-unit',
   description: "Runs one process for as long as its system pod's container runs.",
-  context: initialContext((input: HostUnitInput) => ({
+  context: contextFromInput((input: HostUnitInput) => ({
     ...input,
     containers: [],
     isDisabled: input.isDisabled ?? false,

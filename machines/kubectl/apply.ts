@@ -14,7 +14,7 @@ import {
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { ApplyFlow, KubectlInput, ManifestObject } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
-import { type CallLostEvent, call, createActionHelpers, type Effects, initialContext } from '#runtime/actor/contract'
+import { type CallLostEvent, call, contextFromInput, createActionHelpers, type Effects } from '#runtime/actor/contract'
 import {
   computeApplyPatch,
   getBuiltInResourceInfo,
@@ -113,7 +113,7 @@ export const kubectlApplyMachine = setup({
 }).createMachine({
   id: 'kubectl-apply',
   description: 'kubectl apply: creates missing objects and patches changed ones.',
-  context: initialContext((input: KubectlInput<ApplyFlow>) => ({
+  context: contextFromInput((input: KubectlInput<ApplyFlow>) => ({
     ...input,
     objects: input.command.objects,
     output: NO_OUTPUT,

@@ -4,7 +4,7 @@ import { getErrorReason, isSuccessResponse, REQUEST_TIMEOUT_MS } from '#client/r
 import type { ApiResponse } from '#protocol/api'
 import type { DrainFlow, KubectlInput } from '#protocol/kubectl'
 import type { Pod } from '#protocol/objects'
-import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/actor/contract'
+import { type CallLostEvent, call, closeChannel, contextFromInput, createActionHelpers } from '#runtime/actor/contract'
 import {
   buildEvictionRequest,
   buildPodListRequest,
@@ -141,7 +141,7 @@ export const kubectlDrainMachine = setup({
   id: 'kubectl-drain',
   description:
     'kubectl drain, once the node is cordoned: evicts its pods one at a time, then waits for their deletion.',
-  context: initialContext((input: KubectlInput<DrainFlow>) => ({
+  context: contextFromInput((input: KubectlInput<DrainFlow>) => ({
     ...input,
     output: NO_OUTPUT,
     plan: undefined,

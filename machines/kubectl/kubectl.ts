@@ -19,9 +19,9 @@ import {
   type CallLostEvent,
   call,
   closeChannel,
+  contextFromInput,
   createActionHelpers,
   type EventDeliveryMetadata,
-  initialContext,
   openStream,
   type StreamEndedEvent,
   spawn,
@@ -126,7 +126,7 @@ export const kubectlMachine = setup({
 }).createMachine({
   id: 'kubectl',
   description: 'A kubectl command line: sends the requests that its verb builds, and runs its flows.',
-  context: initialContext((input: KubectlInput<KubectlCommandLine>, delivery) => ({
+  context: contextFromInput((input: KubectlInput<KubectlCommandLine>, delivery) => ({
     ...input,
     ...computeProgress(input, getFeatures(delivery), { view: 'start', at: delivery.at }),
   })),

@@ -9,8 +9,8 @@ import {
   type CallLostEvent,
   call,
   closeChannel,
+  contextFromInput,
   createActionHelpers,
-  initialContext,
   openStream,
   type StreamEndedEvent,
 } from '#runtime/actor/contract'
@@ -84,7 +84,7 @@ export const kubectlWaitMachine = setup({
 }).createMachine({
   id: 'kubectl-wait',
   description: 'The wait of kubectl wait, rollout status and delete: watches one object until a condition holds.',
-  context: initialContext((input: KubectlInput<WaitFlow>) => ({
+  context: contextFromInput((input: KubectlInput<WaitFlow>) => ({
     ...input,
     output: NO_OUTPUT,
     object: undefined,

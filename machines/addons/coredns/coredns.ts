@@ -11,10 +11,10 @@ import type { CorednsInput, CorednsProtocol } from '#protocol/dns'
 import type { DnsResponse } from '#protocol/network'
 import { offerPacketToNextListener, type Packet, replyToPacket } from '#protocol/packet'
 import {
+  contextFromInput,
   createActionHelpers,
   type Effect,
   type EventDeliveryMetadata,
-  initialContext,
   type ProtocolEvent,
   spawn,
 } from '#runtime/actor/contract'
@@ -79,7 +79,7 @@ export const corednsMachine = setup({
 }).createMachine({
   id: 'coredns',
   description: 'Resolves cluster DNS names.',
-  context: initialContext((input: CorednsInput) => ({
+  context: contextFromInput((input: CorednsInput) => ({
     ...input,
     zone: createEmptyDnsZone(input.domain, input.externalHosts),
     filled: [],

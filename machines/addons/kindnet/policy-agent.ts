@@ -16,9 +16,9 @@ import {
   type PolicyAgentProtocol,
 } from '#protocol/cni'
 import {
+  contextFromInput,
   createActionHelpers,
   getAddressHost,
-  initialContext,
   type MessageLostEvent,
   type ProtocolEvent,
   send,
@@ -94,7 +94,7 @@ export const policyAgentMachine = setup({
 }).createMachine({
   id: 'policy-agent',
   description: 'Enforces NetworkPolicies on all nodes of a cluster with kindnet.',
-  context: initialContext((input: PolicyAgentInput) => ({
+  context: contextFromInput((input: PolicyAgentInput) => ({
     ...input,
     table: { isNodeLocal: true },
     staleNodes: input.nodes,

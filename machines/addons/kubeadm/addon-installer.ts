@@ -9,8 +9,8 @@ import {
   type CallLostEvent,
   call,
   closeChannel,
+  contextFromInput,
   createActionHelpers,
-  initialContext,
   syncDisk,
   writeDisk,
 } from '#runtime/actor/contract'
@@ -43,7 +43,7 @@ export const addonInstallerMachine = setup({
 }).createMachine({
   id: 'addon-installer',
   description: 'Creates the objects of an add-on or of a container profile.',
-  context: initialContext((input: AddonInstallerInput, { disk }) =>
+  context: contextFromInput((input: AddonInstallerInput, { disk }) =>
     disk?.has('installed') ? { ...input, requests: [] } : input,
   ),
   initial: 'checking',

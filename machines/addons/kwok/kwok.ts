@@ -10,10 +10,10 @@ import type { FakeNodeChanged, KwokInput, KwokProtocol } from '#protocol/kwok'
 import type { Node } from '#protocol/objects'
 import {
   type Address,
+  contextFromInput,
   createActionHelpers,
   type Effect,
   type EventDeliveryMetadata,
-  initialContext,
   type ProtocolEvent,
   type Recipient,
   send,
@@ -47,7 +47,7 @@ export const kwokMachine = setup({
 }).createMachine({
   id: 'kwok',
   description: 'Simulates kubelets for the nodes annotated as fake.',
-  context: initialContext((input: KwokInput, { seed }: EventDeliveryMetadata) => ({
+  context: contextFromInput((input: KwokInput, { seed }: EventDeliveryMetadata) => ({
     ...input,
     identity: `${input.host}_${generateUid(seed, 'identity')}`,
     managed: SortedMap.of<true>(),

@@ -24,9 +24,9 @@ import {
   type CallLostEvent,
   call,
   closeChannel,
+  contextFromInput,
   createActionHelpers,
   defineActor,
-  initialContext,
   type ProtocolEvent,
   periodic,
   type Recipient,
@@ -104,7 +104,7 @@ export const kwokNodeMachine = setup({
   meta: { slide: { sidePaths: ['call.lost', 'request timeout'] } },
   description:
     'Marks a fake Node as Ready, then updates its status every ten minutes. The Lease provides the frequent heartbeat.',
-  context: initialContext((input: KwokNodeInput) => ({ retries: 0, ...input })),
+  context: contextFromInput((input: KwokNodeInput) => ({ retries: 0, ...input })),
   entry: 'start lease actor',
   initial: 'waitingForLease',
   states: {

@@ -18,9 +18,9 @@ import {
   type CallLostEvent,
   call,
   closeChannel,
+  contextFromInput,
   createActionHelpers,
   defineActor,
-  initialContext,
   writeDisk,
 } from '#runtime/actor/contract'
 import { LOCAL_PATH_PROVISIONER_NAME } from './local-volume.ts'
@@ -78,7 +78,7 @@ export const defaultStorageClassMachine = setup({
 }).createMachine({
   id: 'default-storage-class',
   description: 'Installs the default StorageClass. Runs once, on the first control plane node.',
-  context: initialContext((input: DefaultStorageClassInput, { disk }) => ({
+  context: contextFromInput((input: DefaultStorageClassInput, { disk }) => ({
     ...input,
     objects: input.objects ?? [STANDARD_STORAGE_CLASS],
     isInstalled: disk?.has('installed') === true,

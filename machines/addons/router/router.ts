@@ -11,10 +11,10 @@ import { EXTERNAL_HOST_IP, respondAsExternalHost } from '#protocol/external-host
 import { forwardPacket, OUTSIDE_CLIENT_HOST, type Packet, type RoutesWritten, replyToPacket } from '#protocol/packet'
 import type { RouterInput, RouterProtocol } from '#protocol/router'
 import {
+  contextFromInput,
   createActionHelpers,
   type Effects,
   getAddressHost,
-  initialContext,
   type ProtocolEvent,
   send,
   spawn,
@@ -82,7 +82,7 @@ export const routerMachine = setup({
 }).createMachine({
   id: 'router',
   description: 'Distributes routes between nodes, and carries traffic to and from the outside.',
-  context: initialContext(({ internalCIDRs, staticRoutes }: RouterInput, { disk }) => ({
+  context: contextFromInput(({ internalCIDRs, staticRoutes }: RouterInput, { disk }) => ({
     internalCIDRs,
     apiserver: disk?.get('apiserver') as ApiServerAddress | undefined,
     routes: (disk?.get('routes') as RouteTable | undefined) ?? SortedMap.of([['static', staticRoutes]]),

@@ -16,8 +16,8 @@ import {
   type CallId,
   type CallLostEvent,
   call,
+  contextFromInput,
   createActionHelpers,
-  initialContext,
   type ProtocolEvent,
   type RequestDelivery,
   type RespondEffect,
@@ -168,7 +168,7 @@ export const cloudApiMachine = setup({
 }).createMachine({
   id: 'cloud-api',
   description: 'Serves the calls of cloud-controller-manager and the CSI driver.',
-  context: initialContext(({ initialInstances, ...input }: CloudApiInput, { disk }) => ({
+  context: contextFromInput(({ initialInstances, ...input }: CloudApiInput, { disk }) => ({
     ...input,
     resources: (disk?.get('resources') as CloudResources | undefined) ?? {
       instances: SortedMap.of(initialInstances.map((instance) => [instance.name, instance])),

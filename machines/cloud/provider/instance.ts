@@ -6,9 +6,9 @@ import { CLOUD_API_ADDRESS, type CloudInstance } from '#protocol/cloud'
 import { type KubectlInput, type KubectlProtocol, toForcedDrain } from '#protocol/kubectl'
 import { kubeletActor } from '#protocol/kubelet'
 import {
+  contextFromInput,
   createActionHelpers,
   defineActor,
-  initialContext,
   type ProtocolEvent,
   send,
   setHostPower,
@@ -69,7 +69,7 @@ export const cloudInstanceMachine = setup({
 }).createMachine({
   id: 'cloud-instance',
   description: 'A virtual machine of the simulated cloud.',
-  context: initialContext((input: CloudInstanceInput) => input),
+  context: contextFromInput((input: CloudInstanceInput) => input),
   initial: 'loading',
   on: { 'instance.delete': '.deleted', 'zone.changed': { actions: 'store zone status' } },
   states: {

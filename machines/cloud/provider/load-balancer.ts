@@ -2,7 +2,7 @@
 import { setup } from 'xstate'
 import { nodeNetworkActor } from '#protocol/cni'
 import { createPacket, type PacketPayload } from '#protocol/packet'
-import { createActionHelpers, initialContext, type ProtocolEvent, periodic, send } from '#runtime/actor/contract'
+import { contextFromInput, createActionHelpers, type ProtocolEvent, periodic, send } from '#runtime/actor/contract'
 import type { CloudLoadBalancerProtocol } from './messages.ts'
 import { balancePacket, type LoadBalancerSpec, type LoadBalancerTarget, recordHealthCheck } from './targets.ts'
 
@@ -92,7 +92,7 @@ export const cloudLoadBalancerMachine = setup({
 }).createMachine({
   id: 'cloud-load-balancer',
   description: 'Forwards the external traffic of one Service to the nodes that pass its health check.',
-  context: initialContext((spec: LoadBalancerSpec) => ({ spec, targets: registerTargets(spec, []), probeCount: 0 })),
+  context: contextFromInput((spec: LoadBalancerSpec) => ({ spec, targets: registerTargets(spec, []), probeCount: 0 })),
   initial: 'checkingHealth',
   on: { packet: { actions: 'forward to a node' }, 'loadBalancer.configured': { actions: 'apply configuration' } },
   states: {

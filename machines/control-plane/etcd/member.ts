@@ -4,7 +4,7 @@
  * `mvcc/` and `lease/`.
  */
 import { declareCauses } from '#protocol/causes'
-import { initialContext } from '#runtime/actor/contract'
+import { contextFromInput } from '#runtime/actor/contract'
 import { createEtcdMemberContext, type EtcdMemberContext } from './context.ts'
 import { checkingBootstrapState, memberJoiningState, memberStartingState } from './states/bootstrap.ts'
 import { leaderTransferState } from './states/leader-transfer.ts'
@@ -20,7 +20,7 @@ import { watchServerState } from './states/watches.ts'
 export const etcdMachine = etcdSetup.createMachine({
   id: 'etcd',
   description: 'One etcd member: a Raft node, its write-ahead log and the multi-version store.',
-  context: initialContext(createEtcdMemberContext),
+  context: contextFromInput(createEtcdMemberContext),
   initial: 'starting',
   states: {
     starting: memberStartingState,

@@ -5,7 +5,7 @@
  */
 
 import { getFeatures } from '#api/versions/features'
-import { initialContext } from '#runtime/actor/contract'
+import { contextFromInput } from '#runtime/actor/contract'
 import { SortedMap } from '#runtime/base/sorted-map'
 import { DEFAULT_APISERVER_FLAGS } from './flags.ts'
 import { toServedApi } from './served-resources.ts'
@@ -16,7 +16,7 @@ import { NO_WATCHERS } from './watch-cache/watchers.ts'
 export const kubeApiserverMachine = kubeApiserverSetup.createMachine({
   id: 'kube-apiserver',
   description: 'Fills the watch cache from etcd, serves watches, and starts an actor for each other request.',
-  context: initialContext(
+  context: contextFromInput(
     ({ customResources, ...input }: ApiserverInput, delivery): ApiserverContext => ({
       flags: DEFAULT_APISERVER_FLAGS,
       policyAgentEndpoint: undefined,

@@ -16,10 +16,10 @@ import type { SocketMessage } from '#protocol/program'
 import {
   type CallLostEvent,
   call,
+  contextFromInput,
   createActionHelpers,
   type Effect,
   getRetransmissionTimeoutMs,
-  initialContext,
   openStream,
   type ProtocolEvent,
   type Recipient,
@@ -172,7 +172,7 @@ export const inClusterRequestMachine = setup({
 }).createMachine({
   id: 'in-cluster-request',
   description: "Carries one HTTP request of a pod's program to the API server, and its response or watch events back.",
-  context: initialContext(
+  context: contextFromInput(
     (input: InClusterRequestInput, { from }) =>
       ({
         ...input,

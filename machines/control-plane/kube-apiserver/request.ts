@@ -4,7 +4,7 @@
  */
 
 import { setup } from 'xstate'
-import { initialContext } from '#runtime/actor/contract'
+import { contextFromInput } from '#runtime/actor/contract'
 import { writeRequestActions } from './request/actions.ts'
 import {
   CRD_PROPAGATION_DELAY_MS,
@@ -32,7 +32,7 @@ export const apiRequestMachine = setup({
 }).createMachine({
   id: 'api-request',
   description: 'Takes one write through authentication, authorization, admission and validation to etcd.',
-  context: initialContext(
+  context: contextFromInput(
     // The fields are listed explicitly because a spread is slower and this runs for every request.
     (input: WriteRequestInput): WriteRequestContext =>
       ({

@@ -7,7 +7,7 @@
  */
 import { getFeatures } from '#api/versions/features'
 import { declareCauses, type QueuedWork } from '#protocol/causes'
-import { initialContext } from '#runtime/actor/contract'
+import { contextFromInput } from '#runtime/actor/contract'
 import { createSchedulerContext, type SchedulerContext, type SchedulerInput } from './scheduling-cycle.ts'
 import { schedulerPreemptingState } from './states/preempting.ts'
 import { schedulerSetup } from './states/setup.ts'
@@ -32,7 +32,7 @@ const SCHEDULING_QUEUE_CAUSES = declareCauses<SchedulerContext>({
 export const schedulerMachine = schedulerSetup.createMachine({
   id: 'scheduler',
   description: 'Takes one pod at a time from its queue through filtering, scoring and, if no node fits, preemption.',
-  context: initialContext((input: SchedulerInput, delivery) =>
+  context: contextFromInput((input: SchedulerInput, delivery) =>
     createSchedulerContext(input, delivery.at, getFeatures(delivery)),
   ),
   type: 'parallel',

@@ -11,8 +11,8 @@ import {
   type CallLostEvent,
   call,
   closeChannel,
+  contextFromInput,
   createActionHelpers,
-  initialContext,
   type ProtocolEvent,
   send,
 } from '#runtime/actor/contract'
@@ -92,7 +92,7 @@ export const containerKillerMachine = setup({
   },
 }).createMachine({
   id: 'container-killer',
-  context: initialContext((input, { at }) => ({ ...input, startedAt: at })),
+  context: contextFromInput((input, { at }) => ({ ...input, startedAt: at })),
   initial: 'starting',
   on: { 'container.killed': { actions: 'record stopped container' } },
   states: {

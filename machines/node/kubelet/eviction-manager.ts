@@ -24,8 +24,8 @@ import {
   type CallLostEvent,
   call,
   closeChannel,
+  contextFromInput,
   createActionHelpers,
-  initialContext,
   type ProtocolEvent,
   periodic,
   send,
@@ -273,7 +273,7 @@ export const evictionManagerMachine = setup({
   id: 'eviction-manager',
   meta: USAGE_CAUSES,
   description: 'Evicts pods when they, or the node, run short of memory or disk.',
-  context: initialContext(({ parts }) => ({
+  context: contextFromInput(({ parts }) => ({
     parts,
     stats: SortedMap.of<PodStats>(),
     hostUsage: NO_MEMORY_OR_DISK_USAGE,

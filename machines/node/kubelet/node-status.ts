@@ -27,9 +27,9 @@ import {
   type CallLostEvent,
   call,
   closeChannel,
+  contextFromInput,
   createActionHelpers,
   defineActor,
-  initialContext,
   type ProtocolEvent,
   periodic,
   setTimer,
@@ -248,7 +248,7 @@ export const nodeStatusMachine = setup({
   id: 'node-status',
   meta: REPORT_CAUSES,
   description: "Reports the node's conditions and capacity.",
-  context: initialContext((input, { at }) => ({
+  context: contextFromInput((input, { at }) => ({
     ...input,
     images: [],
     volumesInUse: undefined,

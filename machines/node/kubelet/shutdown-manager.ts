@@ -4,7 +4,7 @@ import { hostActor } from '#protocol/host'
 import type { PodStopped } from '#protocol/kubelet'
 import type { ShutdownGracePeriods } from '#protocol/node-pressure'
 import type { Pod } from '#protocol/objects'
-import { createActionHelpers, defineActor, type Effect, initialContext, send } from '#runtime/actor/contract'
+import { contextFromInput, createActionHelpers, defineActor, type Effect, send } from '#runtime/actor/contract'
 import { hasCriticalPriority, requestPodKill } from './node/kill-pod.ts'
 
 export interface ShutdownManagerInput extends ShutdownGracePeriods {
@@ -61,7 +61,7 @@ export const shutdownManagerMachine = setup({
 }).createMachine({
   id: 'shutdown-manager',
   description: 'Terminates the pods of a node that is shutting down.',
-  context: initialContext((input: ShutdownManagerInput) => input),
+  context: contextFromInput((input: ShutdownManagerInput) => input),
   initial: 'stoppingRegularPods',
   on: { 'pod.stopped': { actions: 'remove stopped pod' } },
   states: {

@@ -8,7 +8,7 @@
 
 import { declareWait } from '#protocol/causes'
 import type { ContainerInput } from '#protocol/workload'
-import { initialContext } from '#runtime/actor/contract'
+import { contextFromInput } from '#runtime/actor/contract'
 import { createContainerContext } from './container-context.ts'
 import { containerSetup } from './container-setup.ts'
 import { FAULT_CAUSES } from './faults.ts'
@@ -16,7 +16,7 @@ import { FAULT_CAUSES } from './faults.ts'
 export const containerMachine = containerSetup.createMachine({
   id: 'container',
   description: 'The lifecycle of one container and the program that runs in it.',
-  context: initialContext((input: ContainerInput, clock) => createContainerContext(input, clock)),
+  context: contextFromInput((input: ContainerInput, clock) => createContainerContext(input, clock)),
   initial: 'created',
   on: {
     'limits.changed': { actions: ['update resource limits', 'configure CPU queue'] },

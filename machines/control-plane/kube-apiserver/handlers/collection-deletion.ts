@@ -9,8 +9,8 @@ import {
   type CallId,
   type CallLostEvent,
   call,
+  contextFromInput,
   createActionHelpers,
-  initialContext,
   respond,
 } from '#runtime/actor/contract'
 import type { SortedMap } from '#runtime/base/sorted-map'
@@ -77,7 +77,7 @@ export const apiCollectionDeletionMachine = setup({
   },
 }).createMachine({
   id: 'api-collection-deletion',
-  context: initialContext(
+  context: contextFromInput(
     ({ request, client, call: callId, server, servedApi, cache }: DeleteCollectionInput): Context => {
       const resourceInfo = findRequestedResource(servedApi, request)
       const selection =

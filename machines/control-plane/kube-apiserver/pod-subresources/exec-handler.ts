@@ -11,8 +11,8 @@ import {
   type CallId,
   type CallLostEvent,
   call,
+  contextFromInput,
   createActionHelpers,
-  initialContext,
   respond,
 } from '#runtime/actor/contract'
 import { newFailureStatus, withContainerDown, withUnavailableBackend } from '../statuses.ts'
@@ -65,7 +65,7 @@ export const apiCommandRunnerMachine = setup({
   id: 'api-command-runner',
   description:
     'Connects to the kubelet, then sends one exec request to the container runtime and waits without a timeout.',
-  context: initialContext((input: ExecHandlerInput) => input),
+  context: contextFromInput((input: ExecHandlerInput) => input),
   initial: 'dialing',
   states: {
     dialing: {

@@ -16,8 +16,8 @@ import {
   type CallId,
   type CallLostEvent,
   call,
+  contextFromInput,
   createActionHelpers,
-  initialContext,
 } from '#runtime/actor/contract'
 import { READ_REQUEST_LATENCY_MS } from '../latencies.ts'
 import { findServedResource, type ServedApi } from '../served-resources.ts'
@@ -135,7 +135,7 @@ export const apiLogReaderMachine = setup({
   },
 }).createMachine({
   id: 'api-log-reader',
-  context: initialContext(
+  context: contextFromInput(
     (input: PodLogHandlerInput): Context => ({
       pod: undefined,
       location: 'unscheduled',

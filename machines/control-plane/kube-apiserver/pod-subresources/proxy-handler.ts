@@ -11,8 +11,8 @@ import {
   type CallId,
   type CallLostEvent,
   call,
+  contextFromInput,
   createActionHelpers,
-  initialContext,
   respond,
 } from '#runtime/actor/contract'
 import { newFailureStatus, toErrorResponse } from '../statuses.ts'
@@ -70,7 +70,7 @@ export const apiPodRequestMachine = setup({
 }).createMachine({
   id: 'api-pod-request',
   description: 'Proxies one HTTP request to a container or kubelet. Timeouts are left to the client.',
-  context: initialContext((input: PodProxyHandlerInput) => ({
+  context: contextFromInput((input: PodProxyHandlerInput) => ({
     ...input,
     containers: input.location.kubelet === undefined ? [] : [input.location.kubelet],
   })),

@@ -9,9 +9,9 @@ import { LONG_HEARTBEAT_ROUND_MS } from '#protocol/heartbeats'
 import {
   type CallLostEvent,
   call,
+  contextFromInput,
   createActionHelpers,
   defineActor,
-  initialContext,
   periodic,
 } from '#runtime/actor/contract'
 
@@ -81,7 +81,7 @@ export const etcdCompactorMachine = setup({
   },
 }).createMachine({
   id: 'etcd-compactor',
-  context: initialContext(
+  context: contextFromInput(
     ({ etcd }: EtcdCompactorInput): Context => ({ etcd, member: 0, version: 0, revision: 0, previousRevision: 0 }),
   ),
   initial: 'idle',

@@ -8,9 +8,9 @@ import { WEBHOOK_GATEWAY_ADDRESS, type WebhookFunctions, type WebhookHttpRespons
 import {
   type CallLostEvent,
   call,
+  contextFromInput,
   createActionHelpers,
   defineActor,
-  initialContext,
   type Recipient,
   send,
 } from '#runtime/actor/contract'
@@ -97,7 +97,7 @@ export const createWebhookCallMachine = (functions: WebhookFunctions) =>
   }).createMachine({
     id: 'webhook-call',
     description: 'Sends one review to a webhook: a simulated pod, a function or a real HTTPS server.',
-    context: initialContext(({ review, ...input }: WebhookCallInput, { seed, self, at }) => ({
+    context: contextFromInput(({ review, ...input }: WebhookCallInput, { seed, self, at }) => ({
       ...input,
       review: {
         ...review,

@@ -6,9 +6,9 @@ import type { ApiObject } from '#protocol/objects'
 import {
   type CallLostEvent,
   call,
+  contextFromInput,
   createActionHelpers,
   type EventDeliveryMetadata,
-  initialContext,
 } from '#runtime/actor/contract'
 import type { AdmissionAttributes } from '../admission/policies/attributes.ts'
 import type { PodExecOptions } from '../pod-subresources/exec-location.ts'
@@ -101,7 +101,7 @@ export const apiConnectAdmissionMachine = setup({
 }).createMachine({
   id: 'api-connect-admission',
   description: 'Asks the admission webhooks before an exec, attach, port-forward or proxy request is served.',
-  context: initialContext((input: WebhookHandlerInput): Context => ({ ...input, webhookProgress: NO_WEBHOOK_CALLS })),
+  context: contextFromInput((input: WebhookHandlerInput): Context => ({ ...input, webhookProgress: NO_WEBHOOK_CALLS })),
   initial: 'callingWebhooks',
   states: {
     callingWebhooks: {

@@ -5,9 +5,9 @@ import type { ApiObject } from '#protocol/objects'
 import {
   type CallLostEvent,
   call,
+  contextFromInput,
   createActionHelpers,
   endStream,
-  initialContext,
   openStream,
   pushToStream,
   respond,
@@ -110,7 +110,7 @@ export const apiConvertingReadMachine = setup({
 }).createMachine({
   id: 'api-converting-read',
   description: 'Passes stored custom resources through their conversion webhook, keeping watch events in order.',
-  context: initialContext(
+  context: contextFromInput(
     (input: WebhookHandlerInput): Context => ({ ...input, queue: [], webhookProgress: NO_WEBHOOK_CALLS }),
   ),
   entry: 'read stored objects',

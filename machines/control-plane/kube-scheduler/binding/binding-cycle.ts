@@ -4,7 +4,7 @@
  */
 import { setup } from 'xstate'
 import { isSuccessResponse, REQUEST_TIMEOUT_MS } from '#client/requests'
-import { initialContext } from '#runtime/actor/contract'
+import { contextFromInput } from '#runtime/actor/contract'
 import { getExtenderBindError, type SchedulerExtender } from '../extenders/extender.ts'
 import { NO_VOLUME_BINDING_UPDATES } from '../volumes/volume-binder.ts'
 import { bindingCycleActions, getNextVolumeUpdate, getVolumeBindingProgress } from './actions.ts'
@@ -48,7 +48,7 @@ export const bindingCycleMachine = setup({
 }).createMachine({
   id: 'binding-cycle',
   description: 'Binds the volumes of one scheduled pod, and then the pod.',
-  context: initialContext((input: BindingCycleInput, { at }) => ({
+  context: contextFromInput((input: BindingCycleInput, { at }) => ({
     writes: NO_VOLUME_BINDING_UPDATES,
     bindTimeoutMs: BIND_TIMEOUT_MS,
     permits: [],

@@ -8,9 +8,9 @@ import type { Pod } from '#protocol/objects'
 import {
   type CallLostEvent,
   call,
+  contextFromInput,
   createActionHelpers,
   defineActor,
-  initialContext,
   type Recipient,
   send,
 } from '#runtime/actor/contract'
@@ -83,7 +83,7 @@ export const extenderRoundMachine = setup({
   },
 }).createMachine({
   id: 'extender-round',
-  context: initialContext((input: ExtenderCallsInput) => ({ error: undefined, ...input })),
+  context: contextFromInput((input: ExtenderCallsInput) => ({ error: undefined, ...input })),
   initial: 'selectingExtender',
   states: {
     selectingExtender: {

@@ -18,9 +18,9 @@ import type { Pod } from '#protocol/objects'
 import {
   type CallLostEvent,
   call,
+  contextFromInput,
   createActionHelpers,
   defineActor,
-  initialContext,
   type Recipient,
   send,
 } from '#runtime/actor/contract'
@@ -96,7 +96,7 @@ export const evictionMachine = setup({
 }).createMachine({
   id: 'eviction',
   meta: { slide: { sidePaths: ['call.lost', 'request timeout'] } },
-  context: initialContext((input: VictimEvictionInput) => ({ error: undefined, ...input })),
+  context: contextFromInput((input: VictimEvictionInput) => ({ error: undefined, ...input })),
   initial: 'waitingToPatch',
   states: {
     waitingToPatch: {

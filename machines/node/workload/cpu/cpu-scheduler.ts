@@ -9,12 +9,12 @@ import { containerActor } from '#protocol/workload'
 import {
   type ActionResult,
   type Address,
+  contextFromInput,
   createActionHelpers,
   type Effect,
   type EventDeliveryMetadata,
   getAddressHost,
   getMonotonicTime,
-  initialContext,
   monitor,
   type PeerLostEvent,
   type ProtocolEvent,
@@ -187,7 +187,7 @@ export const cpuSchedulerMachine = setup({
   id: 'cpu-scheduler',
   description:
     "Divides a node's cores among the requests and the steady usage of its containers, by their CPU requests and limits.",
-  context: initialContext(
+  context: contextFromInput(
     ({ cores }: CpuSchedulerProtocol['input'], clock): Context => ({
       cores,
       queues: [],

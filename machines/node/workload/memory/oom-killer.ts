@@ -11,11 +11,11 @@ import type { MemoryPeaked, OomKillerProtocol } from '#protocol/node-pressure'
 import type { ContainerCrashRequest } from '#protocol/workload'
 import {
   type ActionResult,
+  contextFromInput,
   createActionHelpers,
   type Effect,
   type EventDeliveryMetadata,
   getAddressHost,
-  initialContext,
   monitor,
   type PeerLostEvent,
   type ProtocolEvent,
@@ -120,7 +120,7 @@ export const oomKillerMachine = setup({
   id: 'oom-killer',
   meta: KILL_CAUSES,
   description: "Kills containers by their OOM score when declared memory usage exceeds the node's capacity.",
-  context: initialContext(
+  context: contextFromInput(
     ({ capacityBytes }: OomKillerProtocol['input']): Context => ({ capacityBytes, consumers: [], killCount: 0 }),
   ),
   entry: 'request host usage',

@@ -12,9 +12,9 @@ import {
   type CallLostEvent,
   call,
   closeChannel,
+  contextFromInput,
   createActionHelpers,
   getAddressHost,
-  initialContext,
   send,
 } from '#runtime/actor/contract'
 import type { SenderFound, SenderPod } from './types.ts'
@@ -106,7 +106,7 @@ export const senderFinderMachine = setup({
 }).createMachine({
   id: 'sender-finder',
   description: 'Finds a running pod of the workload that traffic comes from, after the traffic has lost its pod.',
-  context: initialContext(
+  context: contextFromInput(
     (input: SenderFinderInput, { from }): SenderFinderContext => ({
       ...input,
       owner: from,

@@ -5,11 +5,11 @@
 
 import { setup } from 'xstate'
 import {
+  contextFromInput,
   createActionHelpers,
   deriveRandom,
   type EventDeliveryMetadata,
   housekeeping,
-  initialContext,
   type PeerLostEvent,
   type ProtocolEvent,
   type SendRefusedEvent,
@@ -125,7 +125,7 @@ export const nodeProcessMachine = setup({
 }).createMachine({
   id: 'node-process',
   description: "Runs one process of the user's Node.js program in virtual time, and connects it to the network.",
-  context: initialContext(createContext),
+  context: contextFromInput(createContext),
   initial: 'alive',
   on: {
     packet: { actions: 'serve packet' },

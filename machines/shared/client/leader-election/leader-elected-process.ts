@@ -15,10 +15,10 @@ import {
 import {
   type ActorSpec,
   type Address,
+  contextFromInput,
   createActionHelpers,
   defineActor,
   getAddressHost,
-  initialContext,
   type ProtocolEvent,
   spawn,
   spawnFromSpec,
@@ -74,7 +74,7 @@ export const leadingProcessMachine = setup({
   },
 }).createMachine({
   id: 'leading-process',
-  context: initialContext((input: LeaderElectedProcessInput) => input),
+  context: contextFromInput((input: LeaderElectedProcessInput) => input),
   entry: ['start always-on actors', 'start leader elector'],
   initial: 'standby',
   states: {

@@ -4,7 +4,7 @@
  * its owners.
  */
 import { getFeatures, isEnabled } from '#api/versions/features'
-import { initialContext } from '#runtime/actor/contract'
+import { contextFromInput } from '#runtime/actor/contract'
 import { garbageCollectionAttemptSetup } from './attempt-setup.ts'
 import type { GcAttemptInput } from './messages.ts'
 
@@ -41,7 +41,7 @@ export const garbageAttemptMachine = garbageCollectionAttemptSetup.createMachine
       },
     },
   },
-  context: initialContext((input: GcAttemptInput, delivery) => ({
+  context: contextFromInput((input: GcAttemptInput, delivery) => ({
     ...input,
     release: getFeatures(delivery).release,
     latest: undefined,

@@ -2,7 +2,7 @@
  * Manages one node's health, taints and labels (pkg/controller/nodelifecycle). These are three parallel regions,
  * defined in `states/`, each with its own API requests.
  */
-import { initialContext } from '#runtime/actor/contract'
+import { contextFromInput } from '#runtime/actor/contract'
 import type { NodeHealthInput } from './messages.ts'
 import { nodeHealthRegion } from './states/health.ts'
 import { nodeLabelsRegion } from './states/labels.ts'
@@ -12,7 +12,7 @@ import { nodeTaintsRegion } from './states/taints.ts'
 export const nodeHealthMachine = nodeHealthSetup.createMachine({
   id: 'node-health',
   description: "Tracks one node's health, taints it, and marks its pods as not ready.",
-  context: initialContext((input: NodeHealthInput) => ({
+  context: contextFromInput((input: NodeHealthInput) => ({
     noExecuteAction: 'keep' as const,
     pendingTaintChange: undefined,
     conflicts: 0,

@@ -19,8 +19,8 @@ import {
   type CallLostEvent,
   call,
   closeChannel,
+  contextFromInput,
   createActionHelpers,
-  initialContext,
   type ProtocolEvent,
   send,
 } from '#runtime/actor/contract'
@@ -112,7 +112,7 @@ export const podEvictionMachine = setup({
     },
   },
   description: 'Deletes one pod when it no longer tolerates the NoExecute taints of its node.',
-  context: initialContext((input: PodEvictionInput) => ({
+  context: contextFromInput((input: PodEvictionInput) => ({
     ...input,
     livePod: undefined,
     tries: 0,
