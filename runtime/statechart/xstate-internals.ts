@@ -16,11 +16,16 @@ import type { TakenMicrostep } from './taken-microstep.ts'
 /** Reads `_nodes`. The public `value` names the active states, but resolving it at each step would be slow. */
 export const getActiveStates = (snapshot: AnyMachineSnapshot): AnyStateNode[] => snapshot._nodes
 
-/** Replaces `_nodes` in a copy. The graph packages read that field to find the events that a snapshot accepts. */
-export const withActiveStates = (snapshot: AnyMachineSnapshot, states: AnyStateNode[]): AnyMachineSnapshot => ({
-  ...snapshot,
-  _nodes: states,
-})
+/**
+ * Copies a snapshot so that `__unsafe_getAllOwnEventDescriptors` lists exactly `types`. That function reads `ownEvents`
+ * through `flatMap`. The elements of the list must remain the machine's own, because XState compares them by identity.
+ */
+export function withOwnEvents(snapshot: AnyMachineSnapshot, types: readonly string[]): AnyMachineSnapshot {
+  const states = getActiveStates(snapshot)
+  const flatMap = (read: (state: AnyStateNode) => unknown): unknown[] =>
+    states.map((state): AnyStateNode => Object.create(state, { ownEvents: { value: types } })).flatMap(read)
+  return { ...snapshot, _nodes: Object.defineProperty([...states], 'flatMap', { value: flatMap }) }
+}
 
 interface MicrostepTransitions {
   readonly _transitions: AnyTransitionDefinition[]

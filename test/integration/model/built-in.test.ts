@@ -70,26 +70,61 @@ describe('models of built-in machines', { timeout: 120_000 }, () => {
     expect(new Set(names).size).toBe(names.length)
   })
 
-  it('follows hand-written events, and rejects those that the model lacks', () => {
-    const respond = (code: number) => ({ type: 'api.response', code })
-    const { logic, options, replay } = getModel('leader-elector')
-    const [path] = getPathsFromEvents(logic, [respond(404)], options)
-    expect(JSON.stringify(path?.state)).toMatch(/reaches \S*creating\S*: api.response \(code 404\)/)
-    expect(replay(path as ModelPath).value).toEqual(path?.state.value)
-    expect(createTestModel(logic, options).getPathsFromEvents([respond(404)])[0]?.state).toBe(path?.state)
-    const events = [respond(404), respond(418)]
-    expect(() => getPathsFromEvents(logic, events, options)).toThrow('event 2, api.response (code 418), is not in')
-    expect(() => createTestModel(logic, options).getPathsFromEvents(events)).toThrow('Invalid transition')
-    const extended = createMachineModel(getMachine('leader-elector'), { paths: [events, [respond(404), respond(201)]] })
-    const leads = (code: number) =>
-      getPathsFromEvents(extended.logic, [respond(404), respond(code)], extended.options)[0]?.state.matches('leading')
-    expect([leads(418), leads(201)]).toEqual([false, true])
-    expect(() => createMachineModel(getMachine('leader-elector'), { paths: [[{ type: 'x' }]] })).toThrow('ignores it')
+  it('has a short path to a pair of parallel states', () => {
+    const { logic, options } = getModel('kubelet')
+    const paths = getShortestPaths(logic, options).filter(({ state }) =>
+      state.matches({ node: 'registered', pods: 'serving' }),
+    )
+    expect(Math.min(...paths.map(({ weight }) => weight))).toBe(3)
+  })
+
+  const respond = (code: number) => ({ type: 'api.response', code })
+
+  it.each([
+    [201, true],
+    [418, false],
+  ])('completes a hand-written response with the code %i', (code, leads) => {
+    const model = getModel('leader-elector')
+    const [path] = model.getPathsFromEvents([respond(404), respond(code)])
+    expect(path.state.matches('leading')).toBe(leads)
+    expect(model.replay(path).context).toEqual(path.state.context)
+    expect(model.getCoverage([path]).states.unreached.includes('leading')).toBe(!leads)
+    expect(() => model.getPathsFromEvents([respond(404), { type: 'x' }])).toThrow(/event 2, x, .* ignores it/)
+  })
+
+  it('follows the events of each generated path to the same snapshot', () => {
+    const model = getModel('kubelet')
+    for (const { state, steps } of getShortestPaths(model.logic, model.options)) {
+      const [path] = model.getPathsFromEvents(steps.slice(1).map(({ event }) => event))
+      expect(path.state === state, JSON.stringify(state)).toBe(true)
+    }
+  })
+
+  it('starts with a hand-written input', () => {
+    const model = getModel('kubelet')
+    const [path] = model.getPathsFromEvents([{ type: 'actor.started', input: { node: 'mine' } }])
+    expect([path.state, model.replay(path)].map(({ context }) => context.node.metadata.name)).toEqual(['mine', 'mine'])
+  })
+
+  it.each([respond(404), { type: 'api.response' }, { type: 'x' }])(
+    '@xstate/graph refuses a hand-written %o',
+    (event) => {
+      const { logic, options } = getModel('leader-elector')
+      expect(() => getPathsFromEvents(logic, [event], options)).toThrow('model.getPathsFromEvents')
+      expect(() => createTestModel(logic, options).getPathsFromEvents([event])).toThrow('model.getPathsFromEvents')
+    },
+  )
+
+  it("@xstate/graph follows the model's events, but not in another order", () => {
+    const { logic, options, getPathTo } = getModel('leader-elector')
+    const events = (getPathTo('leading') as ModelPath).steps.slice(1).map(({ event }) => event)
+    const testModel = createTestModel(logic, options)
+    expect(testModel.getPathsFromEvents(events)[0]?.state.matches('leading')).toBe(true)
+    expect(() => testModel.getPathsFromEvents([...events, ...events])).toThrow('Invalid transition')
   })
 
   it.each(['leader-elector', 'kubelet'])('%s asks for the options if a traversal lacks them', (id) => {
-    const { logic, options } = getModel(id)
-    JSON.stringify(getShortestPaths(logic, options)[0]?.state)
+    const { logic } = getModel(id)
     for (const traverse of [getShortestPaths, getSimplePaths, () => createTestModel(logic).getShortestPaths()])
       expect(() => traverse(logic)).toThrow('as in getShortestPaths(model.logic, model.options)')
   })
@@ -134,9 +169,8 @@ describe('models of built-in machines', { timeout: 120_000 }, () => {
   })
 
   it('takes hand-written events without a cast', () => {
-    const events = [{ type: 'api.response', code: 404 }]
-    const { logic, options } = createMachineModel(leaderElectorMachine, { paths: [events] })
-    expect(getPathsFromEvents(logic, events, options)[0]?.state.matches('leading')).toBe(false)
+    const [path] = createMachineModel(leaderElectorMachine).getPathsFromEvents([{ type: 'api.response', code: 404 }])
+    expect(path.state.matches('leading')).toBe(false)
   })
 
   it.each([

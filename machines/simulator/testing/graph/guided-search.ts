@@ -1,13 +1,11 @@
 /**
  * A coverage-guided search for machines whose context is too large to enumerate. It replays recorded histories, keeps
  * the shortest known path to each state and transition, and tries other events at the end of each such path.
+ * It then does the same for pairs of parallel states.
  */
 import type { EventObject } from 'xstate'
-import { deepEqual } from '#base/collections/equality'
-import { ACTOR_START_EVENT } from '#runtime/actor-system/trace'
-import { UsageError } from '#runtime/base/options/usage-error'
 import { listStateNodes } from '#runtime/statechart/coverage'
-import { formatStateValue } from '#runtime/statechart/state-value'
+import { getActiveStates } from '#runtime/statechart/xstate-internals'
 import type { RunSamples } from './record.ts'
 import {
   listEventsWithoutPayload,
@@ -17,15 +15,18 @@ import {
   tryStep,
 } from './search.ts'
 import { listHandledEventTypes, type ModelEvent, type ModelNode, type Stimulus, stepMachine } from './step.ts'
-import { hasFields, summarizeEvent } from './written-events.ts'
 
 const MAX_SAMPLES_PER_TYPE = 8
+/** The number of steps after which the search for pairs of parallel states ends. */
+const MAX_PAIR_STEPS = 2_000
 
 export class GuidedSearch {
   private readonly settings: SearchSettings
   private readonly triesEventsWithoutPayload: boolean
   /** The end of the shortest known path, by state node or transition definition. */
   private readonly shortest = new Map<object, ModelNode>()
+  /** The end of the shortest known path, by pair of states that are active together. */
+  private readonly shortestToPair = new Map<string, ModelNode>()
   private readonly expanded = new WeakSet<ModelNode>()
   /**
    * Recorded events, grouped by kind. Responses are grouped by the kind of their request, and other messages by
@@ -51,25 +52,29 @@ export class GuidedSearch {
   add({ histories, failures }: RunSamples): void {
     for (const [kind, event] of failures) this.failures.set(kind, event)
     for (const history of histories.get(this.settings.machine.config) ?? []) this.replay(history)
-    for (let node = this.findUnexpanded(); node !== undefined; node = this.findUnexpanded()) {
-      this.expanded.add(node)
-      if (!this.canExtend(node)) continue
-      for (const stimulus of this.listStimuli(node)) {
-        const step = tryStep(this.settings, node, stimulus)
-        if (step !== undefined) this.keepIfShorter(step)
-      }
-    }
+    for (const step of this.expand(this.shortest, this.expanded)) this.keepIfShorter(step)
   }
 
   /**
-   * Returns the shortest and the hand-written paths as a tree. Each alternative machine input branches from the root.
-   *
-   * @throws {UsageError} When the machine ignores a hand-written event, or throws on it.
+   * Searches for short paths to pairs of parallel states. Call this after the last run, so that it has all samples and
+   * cannot divert the search for single states.
    */
-  toGraph(writtenPaths: readonly (readonly EventObject[])[]): ModelGraph {
+  searchPairs(): void {
+    for (const node of new Set(this.shortest.values())) this.keepPairsIfShorter(node)
+    let steps = 0
+    for (const step of this.expand(this.shortestToPair, new WeakSet())) {
+      this.keepIfShorter(step)
+      this.keepPairsIfShorter(step)
+      if (++steps === MAX_PAIR_STEPS) return
+    }
+  }
+
+  /** Returns the shortest paths as a tree. Each alternative machine input branches from the root. */
+  toGraph(): ModelGraph {
     const root = this.shortest.get(this.settings.machine.root) as ModelNode
     const graph: ModelGraph = new Map([[root, []]])
-    for (const end of [...this.shortest.values()].sort((a, b) => a.depth - b.depth)) {
+    // Pairs come last, so that they take no room from a state or a transition.
+    for (const end of [...sortByDepth(this.shortest), ...sortByDepth(this.shortestToPair)]) {
       const missing: ModelNode[] = []
       for (let node = end; !graph.has(node); node = node.parent ?? root) missing.push(node)
       if (graph.size + missing.length > this.settings.maxStates) {
@@ -82,56 +87,19 @@ export class GuidedSearch {
           .get(step.parent ?? root)
           ?.push({ step, target: step })
     }
-    for (const events of writtenPaths) events.reduce((node, event) => this.addHandWrittenEdge(graph, node, event), root)
     return graph
   }
 
-  private addHandWrittenEdge(graph: ModelGraph, node: ModelNode, written: EventObject): ModelNode {
-    const edges = graph.get(node) ?? []
-    const known = edges.find(({ step }) => deepEqual(step.stimulus.written, written))
-    if (known !== undefined) return known.target
-    const step = this.applyHandWrittenEvent(
-      node,
-      written,
-      edges.map((edge) => edge.step.stimulus),
-    )
-    edges.push({ step, target: step })
-    graph.set(step, [])
-    return step
-  }
-
-  /**
-   * Applies a hand-written event, taking omitted fields from a matching recorded event, or else one of the same type.
-   */
-  private applyHandWrittenEvent(node: ModelNode, written: EventObject, kept: readonly Stimulus[]): ModelNode {
-    const { machine } = this.settings
-    const samples = [...kept, ...this.listStimuli(node, [written])].filter(({ event }) => event.type === written.type)
-    const recorded = samples.filter(({ event }) => event !== written)
-    const candidates = [
-      ...recorded.filter(({ event }) => hasFields(event, written)),
-      ...samples.map((sample) => ({ ...sample, event: { ...sample.event, ...written } })),
-    ]
-    const isStart = written.type === ACTOR_START_EVENT && node.depth === 0
-    const errors = new Map<string, string>()
-    for (const candidate of candidates) {
-      const stimulus = { ...candidate, written }
-      if (isStart) return { ...stepMachine(machine, undefined, stimulus), depth: 1 }
-      const step = tryStep({ ...this.settings, errors }, node, stimulus)
-      if (step !== undefined && step.transitions.length > 0) return step
+  /** Yields the steps from the end of each path, shortest first, including the paths that are added meanwhile. */
+  private *expand(ends: PathEnds, expanded: WeakSet<ModelNode>): Generator<ModelNode> {
+    for (let node = findUnexpanded(ends, expanded); node !== undefined; node = findUnexpanded(ends, expanded)) {
+      expanded.add(node)
+      if (!this.canExtend(node)) continue
+      for (const stimulus of this.listStimuli(node)) {
+        const step = tryStep(this.settings, node, stimulus)
+        if (step !== undefined) yield step
+      }
     }
-    const event = `event ${node.depth + 1}, ${summarizeEvent(written)}`
-    const handled = [...listHandledEventTypes(node.snapshot)].join(', ')
-    const problem = errors.size > 0 ? `throws: ${errors.get(written.type)}` : `ignores it; it handles ${handled}`
-    throw new UsageError(
-      `${machine.id}: paths: ${event}: in ${formatStateValue(node.snapshot.value)} the machine ${problem}`,
-    )
-  }
-
-  private findUnexpanded(): ModelNode | undefined {
-    let best: ModelNode | undefined
-    for (const node of this.shortest.values())
-      if (node.depth < (best?.depth ?? Infinity) && !this.expanded.has(node)) best = node
-    return best
   }
 
   private canExtend({ depth, snapshot }: ModelNode): boolean {
@@ -144,6 +112,11 @@ export class GuidedSearch {
   private keepIfShorter(node: ModelNode): void {
     for (const goal of [...node.states, ...node.transitions])
       if (node.depth < (this.shortest.get(goal)?.depth ?? Infinity)) this.shortest.set(goal, node)
+  }
+
+  private keepPairsIfShorter(node: ModelNode): void {
+    for (const pair of listStatePairs(node))
+      if (node.depth < (this.shortestToPair.get(pair)?.depth ?? Infinity)) this.shortestToPair.set(pair, node)
   }
 
   private replay([start, ...stimuli]: readonly Stimulus[]): void {
@@ -177,7 +150,8 @@ export class GuidedSearch {
     return [...(this.samples.get(kind)?.values() ?? [])].slice(-MAX_SAMPLES_PER_TYPE)
   }
 
-  private listStimuli(node: ModelNode, userEvents = this.settings.events(node.snapshot)): Stimulus[] {
+  /** Lists the events to try at a node, each with the metadata of its delivery. */
+  listStimuli(node: ModelNode, userEvents = this.settings.events(node.snapshot)): Stimulus[] {
     const {
       snapshot,
       pending,
@@ -211,6 +185,23 @@ export class GuidedSearch {
       : []
     return [...stimuli, ...bareEvents.map((event) => redeliver({ event }))]
   }
+}
+
+type PathEnds = ReadonlyMap<unknown, ModelNode>
+
+const sortByDepth = (ends: PathEnds): ModelNode[] => [...ends.values()].sort((a, b) => a.depth - b.depth)
+
+function findUnexpanded(ends: PathEnds, expanded: WeakSet<ModelNode>): ModelNode | undefined {
+  let best: ModelNode | undefined
+  for (const node of ends.values()) if (node.depth < (best?.depth ?? Infinity) && !expanded.has(node)) best = node
+  return best
+}
+
+/** Returns a key for each pair of active states without children. Two such states are always in parallel regions. */
+function listStatePairs({ snapshot }: ModelNode): string[] {
+  const leaves = getActiveStates(snapshot).filter(({ type }) => type === 'atomic' || type === 'final')
+  const ids = leaves.map(({ id }) => id).sort()
+  return ids.flatMap((first, index) => ids.slice(index + 1).map((second) => `${first} ${second}`))
 }
 
 const getProtocol = ({ type }: EventObject): string | undefined => type.split('.')[0]

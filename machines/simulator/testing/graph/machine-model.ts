@@ -8,7 +8,6 @@ import {
   type InputFrom,
   isMachineSnapshot,
   type SnapshotFrom,
-  type StateMachine,
 } from 'xstate'
 import { assertKnownImplementations } from '#cluster/statecharts/machine-variant'
 import { machineCatalog } from '#machines/catalogue'
@@ -22,14 +21,16 @@ import { explainMachineCaption } from '#runtime/statechart/captions'
 import { formatStatePath, listStateNodes } from '#runtime/statechart/coverage'
 import { getActiveStates } from '#runtime/statechart/xstate-internals'
 import { type ModelCoverage, measureCoverage } from './coverage.ts'
-import { createGraphLogic } from './graph-logic.ts'
+import { mayComeNext } from './deadlines.ts'
+import { createGraphLogic, INIT_EVENT } from './graph-logic.ts'
 import { GuidedSearch } from './guided-search.ts'
 import { recordSamples, type SampleRun } from './record.ts'
 import { BUILT_IN_SAMPLE_RUNS } from './runs/index.ts'
-import { GRAPH_OPTIONS, type GraphOptions, type ModelGraph, type SearchSettings, searchExhaustively } from './search.ts'
-import { type ModelEvent, type ModelNode, stepMachine, toModelEvent } from './step.ts'
+import { GRAPH_OPTIONS, type GraphOptions, listStimuli, type SearchSettings, searchExhaustively } from './search.ts'
+import { type ModelEvent, type ModelNode, stepMachine } from './step.ts'
 import { chooseTimerOrder } from './timer-order.ts'
 import { explainUnreachedStates, SearchLog } from './unreached.ts'
+import { followWrittenEvent, type SampleSource } from './written-events.ts'
 
 /** An event of the machine, or one that XState sends for a timer or an invoked actor. */
 export type SampleEvent<M extends AnyStateMachine> =
@@ -48,11 +49,6 @@ export interface MachineModelOptions<M extends AnyStateMachine>
   readonly events?: readonly SampleEvent<M>[] | ((snapshot: SnapshotFrom<M>) => readonly SampleEvent<M>[])
   /** Cluster runs to record input and events from. For a built-in machine, they add to its default runs. */
   readonly runs?: readonly SampleRun[]
-  /**
-   * Hand-written event sequences for `getPathsFromEvents` to follow. Only for a built-in machine, or with `runs`.
-   * Omitted fields are taken from recorded events.
-   */
-  readonly paths?: readonly (readonly ModelEvent[])[]
   /** The maximum number of events on the path to any snapshot. Default 500. */
   readonly maxDepth?: number
   /** The maximum number of snapshots in the model. Default 2,000. */
@@ -97,6 +93,18 @@ export interface MachineModel<M extends AnyStateMachine> {
    */
   getPathTo(state: string): ModelPath | undefined
   /**
+   * Follows hand-written events from the initial state, even beyond the graph and its limits. Omitted fields are taken
+   * from recorded or sample events. As in `@xstate/graph`, the result is a list of one path, whose first step is
+   * `xstate.init`. The other steps have the completed events.
+   *
+   * @throws {UsageError} When an event takes no transition, or the machine throws on it.
+   * @example
+   * const [path] = model.getPathsFromEvents([{ type: 'api.response', code: 404 }])
+   */
+  getPathsFromEvents(
+    events: readonly (ModelEvent | EventObject)[],
+  ): [{ state: SnapshotFrom<M>; steps: { state: SnapshotFrom<M>; event: EventFromLogic<M> }[]; weight: number }]
+  /**
    * Runs a path on the unmodified machine, or on a variant of it, and returns the last snapshot.
    *
    * @throws {UsageError} When the variant replaces a guard, action or delay that the built-in machine does not have,
@@ -106,42 +114,6 @@ export interface MachineModel<M extends AnyStateMachine> {
   /** Returns the states and transitions that the given paths cover, whereas `coverage` describes the whole graph. */
   getCoverage(paths: readonly ModelPath[]): ModelCoverage
 }
-
-/** The machine `M`, with events whose fields are not checked. */
-type WithUncheckedEvents<M> =
-  M extends StateMachine<
-    infer Context,
-    infer _Event,
-    infer Children,
-    infer Actor,
-    infer Action,
-    infer Guard,
-    infer Delay,
-    infer Value,
-    infer Tag,
-    infer Input,
-    infer Output,
-    infer Emitted,
-    infer Meta,
-    infer Schema
-  >
-    ? StateMachine<
-        Context,
-        ModelEvent,
-        Children,
-        Actor,
-        Action,
-        Guard,
-        Delay,
-        Value,
-        Tag,
-        Input,
-        Output,
-        Emitted,
-        Meta,
-        Schema
-      >
-    : never
 
 /**
  * Makes a machine traversable by `@xstate/graph`, with its real guards and with timers as events. The payloads of a
@@ -154,25 +126,21 @@ type WithUncheckedEvents<M> =
  */
 export function createMachineModel<M extends AnyStateMachine>(
   machine: M,
-  options?: MachineModelOptions<M> & { readonly paths?: never },
-): MachineModel<M>
-/**
- * Makes a machine traversable by `@xstate/graph`, and adds the event sequences in `options.paths` to the model. Those
- * events may omit fields, so the returned machine's event fields are not type-checked.
- */
-export function createMachineModel<M extends AnyStateMachine>(
-  machine: M,
-  options?: MachineModelOptions<M>,
-): MachineModel<WithUncheckedEvents<M>>
-export function createMachineModel<M extends AnyStateMachine>(
-  machine: M,
   options: MachineModelOptions<M> = {},
 ): MachineModel<M> {
   const settings = resolveSettings(machine, options)
   assertKnownImplementations(machine)
-  const { graph, complete, assumptions = [] } = buildModelGraph(settings, options)
-  const { logic, options: traversalOptions, root, findNode } = createGraphLogic(machine, graph)
-  const replay = (variant: AnyStateMachine, path: ModelPath) => replayPath(variant, root, path, findNode)
+  const search = buildModelGraph(settings, options)
+  const { graph, complete, assumptions = [] } = search
+  const { logic, options: traversalOptions, root, findNode, toStep } = createGraphLogic(machine, graph)
+  const listSteps = (end: ModelNode) => [
+    { ...toStep(root), event: { type: INIT_EVENT } },
+    ...listPathNodes(end).map(toStep),
+  ]
+  const toPath = (end: ModelNode | undefined): ModelPath | undefined =>
+    end && { steps: listSteps(end).map(({ event }) => ({ event })) }
+  const findPrefix = (step: object) => toPath(findNode(step))
+  const replay = (variant: AnyStateMachine, path: ModelPath) => replayPath(variant, root, path, findPrefix)
   const steps = [root, ...[...graph.values()].flat().map(({ step }) => step)].sort((a, b) => a.depth - b.depth)
   const coverage = measureCoverage(machine, steps)
   return {
@@ -184,7 +152,16 @@ export function createMachineModel<M extends AnyStateMachine>(
     assumptions,
     warnings: [...settings.log.impureGuards],
     errors: [...settings.errors].map(([event, message]) => ({ event, message })),
-    getPathTo: (state) => findPathTo(machine, steps, state),
+    getPathTo: (state) => toPath(findNodeIn(machine, steps, state)),
+    getPathsFromEvents(events) {
+      if (!isEventList(events))
+        throw new UsageError(
+          'getPathsFromEvents: expected a list of events, such as [{ "type": "api.response", "code": 404 }]',
+        )
+      const end = events.reduce((node, event) => followWrittenEvent(machine, search, node, event), root)
+      const path = { state: toStep(end).state, steps: listSteps(end), weight: events.length }
+      return [path] as ReturnType<MachineModel<M>['getPathsFromEvents']>
+    },
     replay: (path, variant = machine) => replay(variant, path).at(-1)?.snapshot as SnapshotFrom<M>,
     getCoverage: (paths) =>
       measureCoverage(
@@ -194,14 +171,14 @@ export function createMachineModel<M extends AnyStateMachine>(
   }
 }
 
-const MODEL_OPTION_NAMES = ['input', 'events', 'runs', 'paths', 'maxDepth', 'maxStates', ...GRAPH_OPTIONS]
+const MODEL_OPTION_NAMES = ['input', 'events', 'runs', 'maxDepth', 'maxStates', ...GRAPH_OPTIONS]
 
 export function resolveSettings<M extends AnyStateMachine>(
   machine: M,
   options: MachineModelOptions<M>,
 ): SearchSettings {
   if (!isMachine(machine)) throw new UsageError('a model needs an XState 5 machine; pass the result of createMachine')
-  const { input: _input, runs: _runs, paths = [], events = [], maxDepth = 500, maxStates = 2_000, ...others } = options
+  const { input: _input, runs: _runs, events = [], maxDepth = 500, maxStates = 2_000, ...others } = options
   for (const [name, value] of Object.entries(others)) {
     if (!GRAPH_OPTIONS.some((option) => option === name))
       throw new UsageError(`unknown model option "${name}"; choose from ${MODEL_OPTION_NAMES.join(', ')}`)
@@ -212,8 +189,6 @@ export function resolveSettings<M extends AnyStateMachine>(
     throw new UsageError("fromState: expected a snapshot, such as machine.resolveState({ value: 'open', context })")
   for (const [name, value] of Object.entries({ maxDepth, maxStates }))
     if (!Number.isInteger(value) || value < 1) throw new UsageError(`${name}: ${value} is not a whole number from 1 up`)
-  if (!Array.isArray(paths) || !paths.every(isEventList))
-    throw new UsageError('paths: expected lists of events, such as [[{ "type": "api.response", "code": 404 }]]')
   if (typeof events !== 'function' && !isEventList(events))
     throw new UsageError('events: expected a list of events, such as [{ "type": "scale", "replicas": 2 }]')
   const getEvents = (typeof events === 'function' ? events : () => events) as SearchSettings['events']
@@ -233,17 +208,23 @@ export const isEventList = (events: unknown): events is readonly EventObject[] =
 
 function buildModelGraph<M extends AnyStateMachine>(
   settings: SearchSettings,
-  { input, runs, paths = [] }: MachineModelOptions<M>,
-): { graph: ModelGraph; complete: boolean; assumptions?: readonly string[] } {
+  { input, runs }: MachineModelOptions<M>,
+): SampleSource & { readonly complete: boolean; readonly assumptions?: readonly string[] } {
   const { machine } = settings
   // `machine.provide` keeps the config, so a variant of a built-in machine gets the same payloads.
   const builtIn = machineCatalog.find((entry) => entry.machine.config === machine.config)
   if (builtIn === undefined && runs === undefined) {
-    if (paths.length > 0)
-      throw new UsageError(`${machine.id}: "paths" needs a built-in machine or the "runs" option; use "events" instead`)
     const root = startMachine(machine, input, settings.fromState)
     const { tracksDeadlines, assumptions } = chooseTimerOrder(settings, root)
-    return { ...searchExhaustively({ ...settings, tracksDeadlines }, root), assumptions }
+    const ordered = { ...settings, tracksDeadlines }
+    return {
+      ...searchExhaustively(ordered, root),
+      assumptions,
+      listStimuli(node, events) {
+        const stimuli = events?.map((event) => ({ event })) ?? listStimuli(ordered, node)
+        return stimuli.filter((stimulus) => !tracksDeadlines || mayComeNext(node, stimulus))
+      },
+    }
   }
   const unsupported = GRAPH_OPTIONS.find((name) => settings[name] !== undefined)
   if (unsupported !== undefined)
@@ -264,7 +245,8 @@ function buildModelGraph<M extends AnyStateMachine>(
   for (const run of runs ?? []) guided.add(recordSamples(run))
   if (!guided.hasStarted)
     throw new UsageError(`${machine.id}: no run started this machine; pass a run that does in "runs"`)
-  return { graph: guided.toGraph(paths), complete: false }
+  guided.searchPairs()
+  return { graph: guided.toGraph(), complete: false, listStimuli: (node, events) => guided.listStimuli(node, events) }
 }
 
 export function startMachine(machine: AnyStateMachine, input: unknown, fromState?: AnyMachineSnapshot): ModelNode {
@@ -278,24 +260,21 @@ export function startMachine(machine: AnyStateMachine, input: unknown, fromState
   }
 }
 
-function findPathTo(machine: AnyStateMachine, nodes: readonly ModelNode[], name: string): ModelPath | undefined {
+function findNodeIn(machine: AnyStateMachine, nodes: readonly ModelNode[], name: string): ModelNode | undefined {
   const states = listStateNodes(machine).slice(1)
   const state = states.find((candidate) => formatStatePath(candidate) === name)
   if (state === undefined) {
     const advice = explainMachineCaption(machine, name) ?? `choose from ${states.map(formatStatePath).join(', ')}`
     throw new UsageError(`${machine.id} has no state "${name}"; ${advice}`)
   }
-  const node = nodes.find((candidate) => candidate.states.has(state))
-  return node && toPath(node)
+  return nodes.find((candidate) => candidate.states.has(state))
 }
 
-const INIT_EVENT = 'xstate.init'
-
-function toPath(end: ModelNode): ModelPath {
-  const events: EventObject[] = []
-  for (let node: ModelNode | undefined = end; node !== undefined && node.depth > 0; node = node.parent)
-    events.unshift(toModelEvent(node.stimulus))
-  return { steps: [{ type: INIT_EVENT }, ...events].map((event) => ({ event })) }
+/** Lists the nodes on the way to `end`, without the root. */
+function listPathNodes(end: ModelNode): ModelNode[] {
+  const nodes: ModelNode[] = []
+  for (let node: ModelNode | undefined = end; node !== undefined && node.depth > 0; node = node.parent) nodes.push(node)
+  return nodes.reverse()
 }
 
 /** JSON loses the caches and disks in recorded events. Every delivery shows that, because its `disk` is lost too. */
@@ -311,7 +290,7 @@ function replayPath(
   machine: AnyStateMachine,
   root: ModelNode,
   path: ModelPath | undefined,
-  findNode: (step: object) => ModelNode | undefined,
+  findPrefix: (step: object) => ModelPath | undefined,
 ): ModelNode[] {
   assertKnownImplementations(machine)
   if (path?.steps === undefined)
@@ -320,17 +299,15 @@ function replayPath(
     )
   let nodes = [stepMachine(machine, undefined, root.stimulus)]
   for (const step of path.steps) {
-    const node = findNode(step)
+    const prefix = step.event.type === INIT_EVENT ? findPrefix(step) : undefined
     if (step.event.type !== INIT_EVENT) {
-      // A hand-written event may be partial. Its node has the complete recorded event.
-      const isPartial = node?.stimulus.delivery !== undefined && !('$delivery' in step.event)
-      const { $delivery: delivery, ...event } = isPartial ? toModelEvent(node.stimulus) : (step.event as ModelEvent)
+      const { $delivery: delivery, ...event } = step.event as ModelEvent
       if (delivery !== undefined) assertNotSerialized(machine, delivery)
       const isStart = delivery !== undefined && event.type === ACTOR_START_EVENT
       nodes.push(stepMachine(machine, isStart ? undefined : nodes.at(-1), { event, delivery }))
-    } else if (node !== undefined) {
+    } else if (prefix !== undefined) {
       // The path was generated with `fromState`. The way to that snapshot is replayed, but the path does not cover it.
-      const start = replayPath(machine, root, toPath(node), findNode).at(-1) as ModelNode
+      const start = replayPath(machine, root, prefix, findPrefix).at(-1) as ModelNode
       nodes = [{ ...start, transitions: [], states: new Set(getActiveStates(start.snapshot)) }]
     }
   }

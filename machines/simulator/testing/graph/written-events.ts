@@ -1,17 +1,100 @@
-/** Matches partial, hand-written events with recorded events, and formats events for messages. */
-import type { EventObject } from 'xstate'
-import { deepEqual } from '#base/collections/equality'
+/** Completes and follows partial, hand-written events, and formats events for messages. */
+import type { AnyStateMachine, EventObject } from 'xstate'
 import { isRecord, type JsonObject } from '#base/collections/records'
-import { SortedMap } from '#runtime/base/sorted-map'
-import type { ModelEvent } from './step.ts'
+import { ACTOR_START_EVENT } from '#runtime/actor-system/trace'
+import { getErrorMessage } from '#runtime/base/error-message'
+import { UsageError } from '#runtime/base/options/usage-error'
+import { formatStateValue } from '#runtime/statechart/state-value'
+import { fingerprintValue } from './identity.ts'
+import type { ModelGraph } from './search.ts'
+import {
+  handlesEventType,
+  listHandledEventTypes,
+  type ModelEvent,
+  type ModelNode,
+  type Stimulus,
+  stepMachine,
+  toModelEvent,
+} from './step.ts'
 
-const isDataRecord = (value: unknown): value is JsonObject => isRecord(value) && !(value instanceof SortedMap)
+/** A finished search, from which hand-written events take the fields that they omit. */
+export interface SampleSource {
+  readonly graph: ModelGraph
+  /** Lists the events that the search would try at a node. `events` replaces the user's sample events. */
+  listStimuli(node: ModelNode, events?: readonly EventObject[]): Stimulus[]
+}
+
+/**
+ * Applies the first completion of a hand-written event that takes a transition. The step may lie outside the graph.
+ *
+ * @throws {UsageError} When there is no such completion.
+ */
+export function followWrittenEvent(
+  machine: AnyStateMachine,
+  source: SampleSource,
+  node: ModelNode,
+  written: EventObject,
+): ModelNode {
+  const createError = (problem: string): UsageError =>
+    new UsageError(
+      `${machine.id}: getPathsFromEvents cannot follow event ${node.depth + 1}, ${summarizeEvent(written)}, ` +
+        `in ${formatStateValue(node.snapshot.value) || 'the root state'}: ${problem}`,
+    )
+  const known = new Map(source.graph.get(node)?.map(({ step }) => [step.stimulus, step]))
+  const isActive = node.snapshot.status === 'active'
+  const available = [...known.keys(), ...(isActive ? source.listStimuli(node) : [])]
+  let samples = available.filter(({ event }) => event.type === written.type)
+  if (samples.length === 0) {
+    if (!isActive) throw createError('the machine is done')
+    if (written.type.startsWith('xstate.after.')) throw createError('this timer is not running, or another fires first')
+    samples = source.listStimuli(node, [written]).filter(({ event }) => event === written)
+    if (samples.length === 0) throw createError('a timer fires first')
+  }
+  let exception: string | undefined
+  for (const stimulus of listCompletions(samples, written)) {
+    const isStart = node.depth === 0 && stimulus.delivery !== undefined && written.type === ACTOR_START_EVENT
+    try {
+      if (isStart) return known.get(stimulus) ?? { ...stepMachine(machine, undefined, stimulus), depth: 1 }
+      const step = known.get(stimulus) ?? stepMachine(machine, node, stimulus)
+      if (known.has(stimulus) || step.transitions.length > 0) return step
+    } catch (error) {
+      exception ??= getErrorMessage(error)
+    }
+  }
+  if (exception !== undefined) throw createError(`the machine throws: ${exception}`)
+  if (handlesEventType(node.snapshot, written.type)) throw createError('no guard accepts it')
+  const handled = [...listHandledEventTypes(node.snapshot)].join(', ') || 'no event'
+  throw createError(`the machine ignores it; it handles ${handled}`)
+}
+
+/** Lists the samples that equal the event, or else those that have its fields, and then the others with its fields. */
+function listCompletions(samples: readonly Stimulus[], written: EventObject): Stimulus[] {
+  const matching = samples.filter((sample) => hasFields(toModelEvent(sample), written))
+  const equal = matching.filter(({ event }) => hasFields(written, event))
+  if (equal.length > 0) return equal
+  const others = samples.filter((sample) => !matching.includes(sample))
+  const edited = others.map((sample) => {
+    const { $delivery: delivery, ...event } = withFields(toModelEvent(sample), written) as ModelEvent
+    return { ...sample, event, delivery }
+  })
+  return [...matching, ...edited]
+}
+
+const isDataRecord = (value: unknown): value is JsonObject =>
+  isRecord(value) && Object.getPrototypeOf(value) === Object.prototype
 
 /** Whether `actual` has every field of `written`, at any depth. */
-export function hasFields(actual: unknown, written: unknown): boolean {
+function hasFields(actual: unknown, written: unknown): boolean {
   if (actual === written) return true
-  if (!isDataRecord(actual) || !isDataRecord(written)) return deepEqual(actual, written)
+  if (!isDataRecord(actual) || !isDataRecord(written)) return fingerprintValue(actual) === fingerprintValue(written)
   return Object.entries(written).every(([key, value]) => hasFields(actual[key], value))
+}
+
+/** Returns `sample` with every field of `written`, at any depth. */
+function withFields(sample: unknown, written: unknown): unknown {
+  if (!isDataRecord(sample) || !isDataRecord(written)) return written
+  const fields = Object.entries(written).map(([key, value]) => [key, withFields(sample[key], value)])
+  return { ...sample, ...Object.fromEntries(fields) }
 }
 
 const SUMMARY_FIELDS = ['code', 'reason', 'channel', 'key']

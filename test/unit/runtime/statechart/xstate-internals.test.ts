@@ -16,7 +16,7 @@ import {
   sendToParent,
   setParent,
   toMicrostepTransitions,
-  withActiveStates,
+  withOwnEvents,
 } from '#runtime/statechart/xstate-internals'
 import { listFiles, readText } from '#test/support/repository-files'
 
@@ -51,7 +51,7 @@ describe.each([
     const snapshot = createActor(door).getSnapshot()
     expect(getActiveStates(snapshot).map(({ id }) => id)).toEqual(['door', 'door.shut'])
     expect(xstate.__unsafe_getAllOwnEventDescriptors(snapshot)).toEqual(['go'])
-    expect(xstate.__unsafe_getAllOwnEventDescriptors(withActiveStates(snapshot, []))).toEqual([])
+    expect(xstate.__unsafe_getAllOwnEventDescriptors(withOwnEvents(snapshot, ['knock']))).toEqual(['knock'])
   })
 
   test('shows _transitions to an inspector', () => {
