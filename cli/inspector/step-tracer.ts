@@ -9,7 +9,7 @@ import type { RecordedModelStep } from '../runs/types.ts'
 import type { TestOutcome } from './report.ts'
 
 /** Holds the place of a model's step in the trace until its result is known. */
-const PENDING_STEP = { event: '', state: '', states: [], transitions: [], status: 'inconclusive' } as const
+const PENDING_STEP = { event: '', state: '', context: {}, states: [], transitions: [], status: 'inconclusive' } as const
 
 /** Create it before `setup` is called. */
 export class StepTracer {

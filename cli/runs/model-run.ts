@@ -9,6 +9,7 @@ import { formatStateValue } from '#runtime/statechart/state-value'
 import { explainFailure } from '#testing/engine/explain'
 import { type Diagnostic, getDiagnosticKey } from '#testing/engine/verdict'
 import { toCoverageOverlay } from '#testing/graph/coverage'
+import { getChangedContext } from '#testing/model/changed-context'
 import { listTakenTransitions } from '#testing/model/next-steps'
 import {
   formatSnapshot,
@@ -23,7 +24,7 @@ import type { PathOutcome } from '#testing/model/path-run'
 import { judgePathResults, type ModelRunner } from '#testing/model/run-model'
 import type { LoggedStep } from '#testing/model/step-log'
 import type { ModelPlan } from '#testing/model/test-plan'
-import { filterText, redactSecretObject, redactSecrets } from '../output/filter.ts'
+import { filterText, getOutputRedactor, redactSecretObject, redactSecrets } from '../output/filter.ts'
 import { formatPathSource } from './path-source.ts'
 import { type RecordedModelRun, toRecordedFailure } from './recording-setup.ts'
 import { findFailedLine } from './script.ts'
@@ -78,6 +79,7 @@ export function describeModelStep(
     position: previous && logged?.start,
     event: previous ? formatRedactedEvent(step) : 'setup',
     state: formatStateValue(step.state.value) || redactSecrets(formatSnapshot(step.state)),
+    context: getChangedContext(path, path.length - 1, getOutputRedactor()),
     states: listActiveStatePaths(step.state.value),
     transitions: previous ? listTakenTransitions(machine, previous, step) : [],
     reachedAtMs: logged?.reachedAtMs,

@@ -124,6 +124,7 @@ const recordedModelSchema = v.object({
       position: v.optional(v.object({ count: v.number(), steps: v.number(), at: v.number(), operations: v.number() })),
       event: v.string(),
       state: v.string(),
+      context: v.record(v.string(), v.unknown()),
       states: v.array(v.string()),
       transitions: v.array(v.number()),
       reachedAtMs: v.optional(v.number()),

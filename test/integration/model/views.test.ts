@@ -24,7 +24,7 @@ const directory = createTempDirectory()
 let fileCount = 0
 
 const MODELS = `import { createCluster } from 'kube-orrery'
-import { createMachine } from 'xstate'
+import { assign, createMachine } from 'xstate'
 const create = (c, kind, fields) => c.apply({ apiVersion: 'v1', kind, metadata: { name: 'web' }, ...fields })
 const web = {
   machine: createMachine({ id: 'web', initial: 'absent', states: {
@@ -110,6 +110,14 @@ describe('the live inspector', () => {
     expect(other.overlay.coveredStates).toEqual(['absent', 'ready', 'locked'])
     expect(other.trace.objects.has('pods/default/web')).toBe(false)
     expect(JSON.stringify(other)).not.toContain('second-hunter2')
+  })
+
+  test('each step has the fields of the context that it has changed', async () => {
+    const { send } =
+      await open(`{ ...door, machine: createMachine({ ...door.machine.config, context: { id: 7, used: false },
+      states: { shut: { on: { open: 'open' } }, open: { entry: assign({ used: true }), on: { shut: 'shut' } } } }) }`)
+    const { trace } = await send(take('open'), take('shut'))
+    expect(trace.modelSteps.map(({ context }) => context)).toEqual([{ id: 7, used: false }, { used: true }, {}])
   })
 
   test('a click continues the system, and a branch or the end tears it down', async () => {

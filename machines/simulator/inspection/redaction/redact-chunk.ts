@@ -30,6 +30,9 @@ export function redactChunk(chunk: TraceChunk, redactor: SecretRedactor): TraceC
     requests: redactFields(chunk.requests, 'from', 'to', 'label', 'sublabel'),
     trafficResults: redactFields(chunk.trafficResults, 'target', 'url', 'failure'),
     logLines: redactFields(chunk.logLines, 'text'),
-    modelSteps: redactFields(chunk.modelSteps, 'event', 'state'),
+    modelSteps: redactFields(chunk.modelSteps, 'event', 'state').map((each) => ({
+      ...each,
+      context: redactor.redactRecord(each.context),
+    })),
   }
 }

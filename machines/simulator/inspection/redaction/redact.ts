@@ -229,6 +229,17 @@ export class SecretRedactor {
     return isObjectOrContainer ? item : { ...item, name: this.redactText(item['name']) }
   }
 
+  /** Redacts JSON data whose shape the user has chosen. No field is exempt, and keys and numbers are searched too. */
+  redactRecord(record: Readonly<Record<string, unknown>>): Record<string, unknown> {
+    const redact = (value: unknown): unknown => {
+      if (Array.isArray(value)) return value.map(redact)
+      if (isRecord(value)) return this.redactRecord(value)
+      const redacted = this.redactText(String(value))
+      return redacted === String(value) ? value : redacted
+    }
+    return Object.fromEntries(Object.entries(record).map(([key, value]) => [this.redactText(key), redact(value)]))
+  }
+
   /** Redacts the strings in JSON data. */
   redactData<T>(data: T): T {
     if (data === undefined) return data

@@ -273,6 +273,8 @@ export interface TracedModelStep {
   readonly event: string
   /** The state value that the event leads to, as text. */
   readonly state: string
+  /** The top-level fields of the model's context that the event changed, as JSON data. The first entry has all fields. */
+  readonly context: Readonly<Record<string, unknown>>
   /** The paths of the model's active states after the event. */
   readonly states: readonly string[]
   /** The ids of the transitions that the event took in the model's statechart. */

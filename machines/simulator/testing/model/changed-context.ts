@@ -1,0 +1,43 @@
+/** Describes what each step of a path does to the model's context, which says what the conditions expect. */
+import { isRecord } from '#base/collections/records'
+import { isCredentialName } from '#base/credentials'
+import { REDACTED, type SecretRedactor } from '#inspection/redaction/redact'
+import { fingerprintValue } from '../graph/identity.ts'
+import type { PlannedPath } from './path.ts'
+
+/** Top-level fields of a model's context, as redacted JSON data. */
+export type ChangedContext = Readonly<Record<string, unknown>>
+
+/** Returns the fields that the step at `index` has changed or removed. The first step has all fields. */
+export function getChangedContext(path: PlannedPath, index: number, redactor: SecretRedactor): ChangedContext {
+  const before = { ...path[index - 1]?.state.context }
+  const after = { ...path[index]?.state.context }
+  const hasChanged = (key: string): boolean => fingerprintValue(before[key]) !== fingerprintValue(after[key])
+  const keys = Object.keys({ ...before, ...after }).filter((key) => index === 0 || hasChanged(key))
+  return redactor.redactRecord(Object.fromEntries(keys.map((key) => [key, toJsonField(key, after[key], [])])))
+}
+
+/** If the bug is that a credential never reached its Secret, the redactor does not know it, so its name must decide. */
+function toJsonField(key: string, value: unknown, ancestors: readonly object[]): unknown {
+  return typeof value === 'string' && isCredentialName(key) ? REDACTED : toJson(value, ancestors)
+}
+
+/** Unlike `formatValue`, this accepts cycles, and does not enter class instances, which can reach a whole cluster. */
+function toJson(value: unknown, ancestors: readonly object[]): unknown {
+  if (value === undefined || typeof value === 'function') return `<${typeof value}>`
+  if (value === null || typeof value === 'boolean' || Number.isFinite(value)) return value
+  if (typeof value === 'bigint') return `${value}n`
+  if (typeof value !== 'object' || value instanceof RegExp) return String(value)
+  if (value instanceof Date) return value.toJSON()
+  if (ancestors.includes(value)) return '<circular>'
+
+  const parents = [...ancestors, value]
+  if (Array.isArray(value)) return value.map((item) => toJson(item, parents))
+  if (value instanceof Set) return { Set: toJson([...value], parents) }
+  if (value instanceof Map) return { Map: toJson([...value], parents) }
+  const className = Object.getPrototypeOf(value)?.constructor?.name ?? 'Object'
+  if (className !== 'Object') return `<${className}>`
+  const isSecret = isRecord(value) && value['kind'] === 'Secret' && ('data' in value || 'stringData' in value)
+  if (isSecret) return '<Secret>'
+  return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, toJsonField(key, item, parents)]))
+}
