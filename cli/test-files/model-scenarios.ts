@@ -14,8 +14,8 @@ import {
   type Warning,
 } from '#testing/engine/verdict'
 import type { ModelCoverage } from '#testing/graph/coverage'
-import { formatPath } from '#testing/model/path'
 import { forkAfterSetup } from '#testing/model/path-faults'
+import { listPathNames } from '#testing/model/path-names'
 import { findCluster, type PathOutcome } from '#testing/model/path-run'
 import { addPathToDiagnostics, runPath } from '#testing/model/run-path'
 import type { ModelTest } from '#testing/model/test-options'
@@ -49,8 +49,9 @@ export function listPathScenarios<M extends AnyStateMachine, S>(model: ModelTest
     throw new UsageError('overlap needs virtual time, but an operator runs in real time. Remove the option.')
   const cluster = runTaskSync(inspectTask(forkAfterSetup(test, 'operator'), rejectPromise))
   const resultsByPath = new Map<number, readonly RunResult[]>()
+  const names = listPathNames(paths)
   return paths.map((path, i) => ({
-    name: `${test.machine.id}: ${formatPath(path)}`,
+    name: `${test.machine.id}: ${names[i]}`,
     options: cluster.options,
     body: () => undefined,
     warnings: test.warnings,

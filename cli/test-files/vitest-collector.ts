@@ -22,13 +22,7 @@ export async function startVitestCollector(file: string): Promise<VitestCollecto
   const vitest = await import('vitest')
   // This is `collectTests` of @vitest/runner. Vitest 5 bundles that package, and exports the function only here.
   const { collectTests } = await import('vitest/internal/browser')
-  // Vitest 4.1 moved this function to `TestRunner`.
-  const getHooks = vitest.TestRunner?.getSuiteHooks ?? (await import('vitest/suite')).getHooks
-  const isUnderHook = (task: RunnerTask, parent: RunnerTask): boolean => {
-    if (parent.type !== 'suite' || !listCases(parent).includes(task)) return false
-    return Object.values(getHooks(parent)).flat().length > 0 || parent.tasks.some((child) => isUnderHook(task, child))
-  }
-  const hasHooks = (task: RunnerTask): boolean => isUnderHook(task, task.file)
+  const hasHooks = await createHookDetector()
   return new Promise((resolve, reject) => {
     const importFile = () =>
       new Promise<void>((endImport) => {
@@ -41,6 +35,17 @@ export async function startVitestCollector(file: string): Promise<VitestCollecto
     const cases = collectTests([file], { config: VITEST_CONFIG, importFile } as never).then(listCollectedCases)
     cases.catch(reject)
   })
+}
+
+export async function createHookDetector(): Promise<VitestCollector['hasHooks']> {
+  const vitest = await import('vitest')
+  // Vitest 4.1 moved this function to `TestRunner`.
+  const getHooks = vitest.TestRunner?.getSuiteHooks ?? (await import('vitest/suite')).getHooks
+  const isUnderHook = (task: RunnerTask, parent: RunnerTask): boolean => {
+    if (parent.type !== 'suite' || !listCases(parent).includes(task)) return false
+    return Object.values(getHooks(parent)).flat().length > 0 || parent.tasks.some((child) => isUnderHook(task, child))
+  }
+  return (task) => isUnderHook(task, task.file)
 }
 
 function listCollectedCases(files: readonly RunnerTestFile[]): RunnerTask[] {

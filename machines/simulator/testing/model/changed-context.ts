@@ -14,16 +14,24 @@ export function getChangedContext(path: PlannedPath, index: number, redactor: Se
   const after = { ...path[index]?.state.context }
   const hasChanged = (key: string): boolean => fingerprintValue(before[key]) !== fingerprintValue(after[key])
   const keys = Object.keys({ ...before, ...after }).filter((key) => index === 0 || hasChanged(key))
-  return redactor.redactRecord(Object.fromEntries(keys.map((key) => [key, toJsonField(key, after[key], [])])))
+  return redactor.redactRecord(Object.fromEntries(keys.map((key) => [key, toJson(after[key], key, [])])))
 }
 
-/** If the bug is that a credential never reached its Secret, the redactor does not know it, so its name must decide. */
-function toJsonField(key: string, value: unknown, ancestors: readonly object[]): unknown {
-  return typeof value === 'string' && isCredentialName(key) ? REDACTED : toJson(value, ancestors)
+const MAX_VALUE_LENGTH = 200
+
+/** Formats fields as `replicas = 3, image = "web:2"`. A long value is cut off. */
+export function formatChangedContext(context: ChangedContext): string {
+  const fields = Object.entries(context).map(([key, value]) => {
+    const json = JSON.stringify(value)
+    return `${key} = ${json.length > MAX_VALUE_LENGTH ? `${json.slice(0, MAX_VALUE_LENGTH)}…` : json}`
+  })
+  return fields.join(', ')
 }
 
 /** Unlike `formatValue`, this accepts cycles, and does not enter class instances, which can reach a whole cluster. */
-function toJson(value: unknown, ancestors: readonly object[]): unknown {
+function toJson(value: unknown, fieldName: string, ancestors: readonly object[]): unknown {
+  // If the bug is that a credential never reached its Secret, the redactor does not know it, so its name must decide.
+  if (typeof value === 'string' && isCredentialName(fieldName)) return REDACTED
   if (value === undefined || typeof value === 'function') return `<${typeof value}>`
   if (value === null || typeof value === 'boolean' || Number.isFinite(value)) return value
   if (typeof value === 'bigint') return `${value}n`
@@ -32,12 +40,12 @@ function toJson(value: unknown, ancestors: readonly object[]): unknown {
   if (ancestors.includes(value)) return '<circular>'
 
   const parents = [...ancestors, value]
-  if (Array.isArray(value)) return value.map((item) => toJson(item, parents))
-  if (value instanceof Set) return { Set: toJson([...value], parents) }
-  if (value instanceof Map) return { Map: toJson([...value], parents) }
+  if (Array.isArray(value)) return value.map((item) => toJson(item, fieldName, parents))
+  if (value instanceof Set) return { Set: toJson([...value], fieldName, parents) }
+  if (value instanceof Map) return { Map: toJson([...value], fieldName, parents) }
   const className = Object.getPrototypeOf(value)?.constructor?.name ?? 'Object'
   if (className !== 'Object') return `<${className}>`
   const isSecret = isRecord(value) && value['kind'] === 'Secret' && ('data' in value || 'stringData' in value)
   if (isSecret) return '<Secret>'
-  return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, toJsonField(key, item, parents)]))
+  return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, toJson(item, key, parents)]))
 }

@@ -2,13 +2,16 @@
 import type { Cluster } from '#cluster/cluster'
 import { KubectlError } from '#cluster/commands/kubectl-result'
 import { RealClusterError } from '#cluster/real-connection/connection'
+import { getRedactor } from '#inspection/redaction/cluster-redactor'
 import { getErrorMessage } from '#runtime/base/error-message'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { withCheckedMatches } from '#runtime/handles/checked-matches'
+import { formatStateValue } from '#runtime/statechart/state-value'
 import { withoutSoftAssertions } from '../engine/assertions.ts'
 import { isAuthoringError, RunAbandonedError, RunEndedError } from '../engine/errors.ts'
 import { type Awaitable, inspectTask, isPromiseLike, type Task, waitFor, wrapTask } from '../engine/task.ts'
 import { createDiagnostic, type Diagnostic, type RunResult } from '../engine/verdict.ts'
+import { formatChangedContext, getChangedContext } from './changed-context.ts'
 import { ExternalRun } from './external-run.ts'
 import { explainIgnoredEvent } from './ignored-events.ts'
 import {
@@ -234,11 +237,40 @@ function formatStep(step: PlannedStep, index: number, path: PlannedPath): string
   return step.isIgnored ? `${line} (unchanged: ${explainIgnoredEvent(step)})` : line
 }
 
+/** One step of a failing path, as redacted JSON data. */
+export interface ModelFailureStep {
+  /** The event with its payload, as text. The first step has `setup`. */
+  readonly event: string
+  /** The state that the model expects after the event, as text. */
+  readonly state: string
+  /** The top-level fields of the model's context that the event changed. The first step has all fields. */
+  readonly context: Readonly<Record<string, unknown>>
+}
+
+export function listFailureSteps({ path, cluster }: PathOutcome): ModelFailureStep[] {
+  const redactor = getRedactor(cluster)
+  return path.map((step, i) => ({
+    event: i === 0 ? 'setup' : redactor.redactText(formatStepEvent(step)),
+    state: redactor.redactText(formatStepState(step)),
+    context: getChangedContext(path, i, redactor),
+  }))
+}
+
 /** Returns the result of a run, with its steps among the details of each failure and inconclusive result. */
-export function addPathToDiagnostics({ result, path }: Pick<PathOutcome, 'result' | 'path'>): RunResult {
+export function addPathToDiagnostics(outcome: PathOutcome): RunResult {
+  const { result, path } = outcome
+  // Only a failed run keeps its cluster, without which the context could not be redacted.
+  const failureSteps = result.failures.length > 0 ? listFailureSteps(outcome) : []
+  const formatStepWithContext = (step: PlannedStep, i: number): string => {
+    const line = formatStep(step, i, path)
+    const context = formatChangedContext(failureSteps[i]?.context ?? {})
+    // A machine without states has its whole context in place of a state.
+    const hasStates = formatStateValue(step.state.value) !== ''
+    return context !== '' && hasStates ? `${line} with ${context}` : line
+  }
   const add = (each: Diagnostic): Diagnostic => ({
     ...each,
-    details: ['Steps and expected states:', ...path.map(formatStep), ...each.details],
+    details: ['Steps and expected states:', ...path.map(formatStepWithContext), ...each.details],
   })
   return { ...result, failures: result.failures.map(add), inconclusive: result.inconclusive.map(add) }
 }

@@ -2,9 +2,10 @@
 import type { AnyStateMachine } from 'xstate'
 import { getErrorMessage } from '#runtime/base/error-message'
 import { UsageError } from '#runtime/base/options/usage-error'
-import { formatDiagnostics } from '../engine/verdict.ts'
+import { formatDiagnostics, getDiagnosticKey } from '../engine/verdict.ts'
 import { formatModelCoverage } from '../graph/coverage.ts'
-import { formatPath, type PlannedPath } from './path.ts'
+import { formatPath, getPathKey, type PlannedPath } from './path.ts'
+import { listPathNames } from './path-names.ts'
 import { type JudgedPaths, ModelRunner } from './run-model.ts'
 import type { ModelTest } from './test-options.ts'
 import { type ModelPlan, planModelTest } from './test-plan.ts'
@@ -29,8 +30,13 @@ export interface CaseContext {
   readonly onTestFailed?: unknown
 }
 
+export interface JudgedCase extends JudgedPaths {
+  /** The line to print in place of the failure, if another case has reported the same shrunk path. */
+  readonly reference: string | undefined
+}
+
 /** Runs a test case by calling `judge`, and throws unless the verdict is a pass. */
-export type ModelReporter = (judge: () => Promise<JudgedPaths>, context: CaseContext) => Promise<void>
+export type ModelReporter = (judge: () => Promise<JudgedCase>, context: CaseContext) => Promise<void>
 
 /**
  * Registers one test case per path of a model, and a summary case that reports coverage, misspelled names and the
@@ -45,7 +51,8 @@ export type ModelReporter = (judge: () => Promise<JudgedPaths>, context: CaseCon
  */
 export function testModel<M extends AnyStateMachine, S>(options: TestModelOptions<M, S>): void {
   registerModelCases(options, async (judge) => {
-    const { verdict, failed } = await judge()
+    const { verdict, failed, reference } = await judge()
+    if (reference !== undefined) throw createBriefError(reference, formatDiagnostics({ ...verdict, failures: [] }))
     if (!verdict.ok) throw new Error(formatDiagnostics(verdict), { cause: failed?.error })
   })
 }
@@ -61,12 +68,16 @@ export function registerModelCases<M extends AnyStateMachine, S>(
   // A model may keep its handles in variables, so its cases run one after another even in a concurrent suite.
   let previous: Promise<unknown> = Promise.resolve()
   const shortenRepeatedError = createErrorShortener()
+  const referToEarlierCase = createFailureReferrer()
   const register = (name: string, limitMs: number, judge: (isRetry: boolean) => Promise<JudgedPaths>): void => {
     let attempts = 0
-    const judgeInTurn = (): Promise<JudgedPaths> => {
+    const judgeInTurn = (): Promise<JudgedCase> => {
       const judged = previous.then(() => judge(attempts++ > 0))
       previous = judged.catch(() => undefined)
-      return judged.catch((error: unknown) => Promise.reject(shortenRepeatedError(error, name)))
+      return judged.then(
+        (result) => ({ ...result, reference: referToEarlierCase(result, name) }),
+        (error: unknown) => Promise.reject(shortenRepeatedError(error, name)),
+      )
     }
     // vitest requires the context to be destructured.
     const body = ({ task, onTestFailed }: CaseContext = {}): Promise<void> =>
@@ -108,6 +119,27 @@ function createErrorShortener(): (error: unknown, caseName: string) => unknown {
   }
 }
 
+/** Several paths can fail at one step, or shrink to one path. Only the first such case, and its retries, report it. */
+function createFailureReferrer(): (judged: JudgedPaths, caseName: string) => string | undefined {
+  const firstCases = new Map<string, string>()
+  return ({ verdict, failed }, caseName) => {
+    const [failure] = verdict.failures
+    if (failed === undefined || failure === undefined) return undefined
+    const key = `${getPathKey(failed.path)}\n${getDiagnosticKey(failure)}`
+    const firstCase = firstCases.get(key) ?? caseName
+    firstCases.set(key, firstCase)
+    if (firstCase === caseName) return undefined
+    return `The path "${formatPath(failed.path)}" fails. The case "${firstCase}" has the report.`
+  }
+}
+
+/** The error has no stack frames, which a runner would print with an excerpt of this library's code. */
+export function createBriefError(reference: string, remarks: string): Error {
+  const error = new Error(`${reference}\n${remarks}`.trimEnd())
+  error.stack = String(error)
+  return error
+}
+
 const listCasePaths = ({ test, paths }: ModelPlan): readonly PlannedPath[] => (test.paths === 'random' ? [] : paths)
 
 /** Lists the name of each path's case, followed by that of the summary. */
@@ -116,7 +148,7 @@ export function listCaseNames(plan: ModelPlan): string[] {
   const [noun, verb] = paths.length === 1 ? ['path', 'covers'] : ['paths', 'cover']
   const subject = test.paths === 'random' ? `random ${noun} (seed ${test.seed ?? 1})` : noun
   const summary = `${paths.length} ${subject} ${verb} ${formatModelCoverage(coverage)}${isBounded ? ' (bounded)' : ''}`
-  return [...listCasePaths(plan).map(formatPath), summary].map((name) => `${test.machine.id}: ${name}`)
+  return [...listPathNames(listCasePaths(plan)), summary].map((name) => `${test.machine.id}: ${name}`)
 }
 
 export const DEFAULT_STEP_TIMEOUT_MS = 600_000

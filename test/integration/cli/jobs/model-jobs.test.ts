@@ -1,3 +1,4 @@
+import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type AnyStateMachine, createMachine } from 'xstate'
 import { createModelJobs, driveModelJobs } from '#cli/jobs/model-jobs'
@@ -10,6 +11,7 @@ import { createCluster } from '#cluster/create'
 import { defineController } from '#machines/index'
 import { runTaskAsync } from '#testing/engine/task'
 import type { ModelTest } from '#testing/model/test-options'
+import { planModelTest } from '#testing/model/test-plan'
 
 type Overrides = Partial<ModelTest<AnyStateMachine, Cluster>>
 
@@ -86,6 +88,27 @@ test.each<[string, Overrides, string, string]>([
   const distributed = await runJobs(true, () => overrides)
   expect(distributed.jobs).toBe(jobs)
   expect(distributed.verdict).toEqual(alone.verdict)
+})
+
+test.each([0, 2])('random paths stop at the failure of path %i, in one job and in many', async (index) => {
+  const random = {
+    ...MODEL,
+    paths: 'random',
+    count: 40,
+    length: 4,
+    payloads: { wait: fc.record({ n: fc.noBias(fc.nat()) }) },
+  } as const
+  const fatal = planModelTest(random).paths[index]?.findLast(({ event }) => event.type === 'wait')?.event
+  const overrides: Overrides = {
+    ...random,
+    events: { add: addFlag, wait: (_, event) => expect(event).not.toEqual(fatal) },
+    // A later path might create this object.
+    always: { 'no other flag': (c) => !c.exists('configmap', 'flga') },
+  }
+  const { verdict, jobs } = await runJobs(true, () => overrides)
+  expect(jobs).toBe(index === 0 ? 'start' : 'start,run,run,judge')
+  expect(verdict).toMatchObject({ status: 'failed', inconclusive: [], warnings: [], coverage: { paths: index + 1 } })
+  expect(verdict).toEqual((await runJobs(false, () => overrides)).verdict)
 })
 
 test('a small model is one job', async () => {

@@ -14,6 +14,7 @@ import { whyCommand } from '#cli/commands/why'
 import { createCluster } from '#cli/library/index'
 import { loadManifests, loadProgram } from '#cli/library/node'
 import { resetFilter } from '#cli/output/filter'
+import { loadTestFile } from '#cli/test-files/test-file'
 import { LiveSession } from '#cluster/control/live-session'
 import { getRedactor } from '#inspection/redaction/cluster-redactor'
 import { SecretRedactor } from '#inspection/redaction/redact'
@@ -21,6 +22,7 @@ import { createTempDirectory, runCliCommand } from '#test/support/cli'
 import { isHelmInstalled } from '#test/support/helm'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
 import { formatDiagnostics } from '#testing/engine/verdict'
+import { runModel } from '#testing/model/run-model'
 import { runScenario, scenario } from '#testing/scenario/scenario'
 
 const INPUTS = [
@@ -221,6 +223,44 @@ test('without the redactor, every output has a credential, and every credential 
   for (const output of ['check --report', 'replay a chart --report', 'loadManifests'])
     expect(leaks[output], output).toContain('set')
   for (const output of ['run', 'test', 'replay --report', 'live']) expect(leaks[output], output).toEqual(INPUTS)
+})
+
+const model = write(
+  'model.mjs',
+  `import { createCluster } from 'kube-orrery'
+  import { assign, createMachine } from 'xstate'
+  const value = '${toCanary('kubectl')}'
+  const entry = assign({ name: value, type: value, users: { [value]: 1 }, visible: 'expected-7319' })
+  export default {
+    machine: createMachine({ initial: 'a', context: { next: value }, states: { a: { on: { store: 'b' } }, b: { entry } } }),
+    setup: () => createCluster({ nodes: 0 }),
+    events: { store: (c) => c.kubectl(${JSON.stringify(create)}) },
+    states: { a: () => true, b: () => false },
+    within: '1s', stableFor: 0,
+  }`,
+)
+
+test.each([
+  ['hidden', []],
+  ['shown without the redactor', ['kubectl']],
+])("a credential in a model's context is %s", async (_, leaks) => {
+  if (leaks.length > 0) vi.spyOn(SecretRedactor.prototype, 'findSecrets').mockReturnValue([])
+  const run = async (...flags: string[]) => {
+    resetFilter()
+    return (await runCliCommand(testCommand(), model, '--workers=0', ...flags)).out
+  }
+  const { models } = await loadTestFile(model)
+  const { failures } = await runModel(models[0] ?? expect.unreachable())
+  const outputs = {
+    library: JSON.stringify(failures.map(({ details, steps }) => [details, steps])),
+    text: await run(`--report=${model}.html`),
+    report: readFileSync(`${model}.html`, 'utf8'),
+    json: JSON.stringify(JSON.parse(await run('--json'))[0].failures[0].steps),
+  }
+  for (const [name, output] of Object.entries(outputs)) {
+    expect(decode(output).includes('expected-7319'), name).toBe(true)
+    expect(findCanaries(output), name).toEqual(leaks)
+  }
 })
 
 const valuesInline = { env: [{ name: 'TOKEN', value: toCanary('env') }] }

@@ -5,6 +5,7 @@ import { drawStatechart } from '#machines/diagrams'
 import { createMachineModel, type ModelTest, runModel, testModel } from '#machines/testing'
 import { sampleRows } from '#test/support/soak'
 import { followEvents, formatPath } from '#testing/model/path'
+import { ModelRunner } from '#testing/model/run-model'
 import { planModelTest } from '#testing/model/test-plan'
 
 type Event = { type: 'deposit' | 'withdraw'; amount: number } | { type: 'freeze' } | { type: 'thaw' }
@@ -86,6 +87,16 @@ describe('walks', () => {
         { id: 'refused-events' },
       ],
     })
+  })
+
+  it('stop at the first failure, and leave the later ones without a verdict', async () => {
+    const runner = new ModelRunner(planModelTest(createTest(1)))
+    const { coverage, failures } = (await runner.judgeModel()).verdict
+    const statuses = runner.plan.paths.flatMap((path) => runner.findVerdict(path)?.status ?? [])
+    expect(statuses).toEqual([...Array(coverage.paths - 1).fill('passed'), 'failed'])
+    expect(coverage.paths).toBeLessThan(30)
+    expect(failures[0]?.details).toContain('  1. deposit {"amount":1}: open with balance = 1')
+    expect(failures[0]?.steps[0]).toEqual({ event: 'setup', state: 'open', context: { balance: 0 } })
   })
 
   it('are one test case', () => {

@@ -321,3 +321,24 @@ describe('always, without a simulated cluster', () => {
     expect(verdict).toMatchObject({ status, failures: status === 'failed' ? [failure] : [] })
   })
 })
+
+it('reports each shrunk path once, and again when that case is retried', async () => {
+  const bodies: (() => Promise<void>)[] = []
+  const fail = () => expect.unreachable('broken')
+  testModel({
+    test: (_, body) => bodies.push(body),
+    machine: createMachine({ id: 'm', initial: 'on', states: { on: { on: { ok: {}, a: {}, b: {} } } } }),
+    paths: [['ok', 'a'], ['a'], ['b']].map((types) => types.map((type) => ({ type }))),
+    setup: () => ({}),
+    events: { ok() {}, a: fail, b: fail },
+    states: { on: () => true },
+  })
+  const stacks = []
+  for (const i of [0, 1, 2, 0]) stacks.push(await bodies[i]?.().catch(({ stack }) => stack))
+  expect(stacks).toEqual([
+    expect.stringContaining('1. a: on'),
+    'Error: The path "a" fails. The case "m: ok → a" has the report.',
+    expect.stringContaining('1. b: on'),
+    expect.stringContaining('1. a: on'),
+  ])
+})
