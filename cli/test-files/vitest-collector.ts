@@ -22,7 +22,7 @@ export async function startVitestCollector(file: string): Promise<VitestCollecto
   const vitest = await import('vitest')
   // This is `collectTests` of @vitest/runner. Vitest 5 bundles that package, and exports the function only here.
   const { collectTests } = await import('vitest/internal/browser')
-  const hasHooks = await createHookDetector()
+  const hasHooks = await createHookDetector(vitest)
   return new Promise((resolve, reject) => {
     const importFile = () =>
       new Promise<void>((endImport) => {
@@ -37,13 +37,15 @@ export async function startVitestCollector(file: string): Promise<VitestCollecto
   })
 }
 
-export async function createHookDetector(): Promise<VitestCollector['hasHooks']> {
-  const vitest = await import('vitest')
+export async function createHookDetector(vitest: VitestCollector['vitest']): Promise<VitestCollector['hasHooks']> {
   // Vitest 4.1 moved this function to `TestRunner`.
   const getHooks = vitest.TestRunner?.getSuiteHooks ?? (await import('vitest/suite')).getHooks
   const isUnderHook = (task: RunnerTask, parent: RunnerTask): boolean => {
     if (parent.type !== 'suite' || !listCases(parent).includes(task)) return false
-    return Object.values(getHooks(parent)).flat().length > 0 || parent.tasks.some((child) => isUnderHook(task, child))
+    const hooks = getHooks(parent)
+    // Another copy of vitest has collected the suite, so hooks cannot be ruled out.
+    if (hooks === undefined) return true
+    return Object.values(hooks).flat().length > 0 || parent.tasks.some((child) => isUnderHook(task, child))
   }
   return (task) => isUnderHook(task, task.file)
 }

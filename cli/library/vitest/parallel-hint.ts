@@ -20,8 +20,9 @@ const hintedFiles = new WeakSet<RunnerTestFile>()
 export async function suggestParallelRun(file: RunnerTestFile, name: string, durationSeconds: number): Promise<void> {
   if (durationSeconds < MIN_DURATION_SECONDS || availableParallelism() === 1 || hintedFiles.has(file)) return
   hintedFiles.add(file)
+  const hasHooks = await createHookDetector(await import('vitest'))
   // The command neither defines vitest's globals nor runs hooks.
-  if ('describe' in globalThis || listCases(file).some(await createHookDetector())) return
+  if ('describe' in globalThis || listCases(file).some(hasHooks)) return
   const command = formatCommandLine('test', [relative(process.cwd(), file.filepath)], [])
   console.warn(
     filterText(`"${name}" took ${Math.round(durationSeconds)}s on one core. To use all cores, run: ${command}`),

@@ -57,11 +57,11 @@ describe('model tests', () => {
       'door: 3 paths cover 3/3 states, 4/4 transitions',
     ])
     const [tour, passing, , summary] = cases.values()
-    await expect(tour?.()).rejects.toThrow('2. open: open')
-    await expect(passing?.()).resolves.toBeUndefined()
-    await expect(summary?.()).rejects.toThrow(
+    await expect(tour?.()).rejects.toThrow(
       /^FAIL {2}states: the condition for "\*" is not true\n.*\n.*\n.*\n +2\. open: open\n/,
     )
+    await expect(passing?.()).resolves.toBeUndefined()
+    await expect(summary?.()).rejects.toThrow('The path "close → open" fails.')
   })
 
   it.each([
