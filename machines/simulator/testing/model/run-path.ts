@@ -257,20 +257,27 @@ export function listFailureSteps({ path, cluster }: PathOutcome): ModelFailureSt
 }
 
 /** Returns the result of a run, with its steps among the details of each failure and inconclusive result. */
-export function addPathToDiagnostics(outcome: PathOutcome): RunResult {
+export function addPathToDiagnostics(outcome: Pick<PathOutcome, 'result' | 'path' | 'cluster'>): RunResult {
   const { result, path } = outcome
-  // Only a failed run keeps its cluster, without which the context could not be redacted.
-  const failureSteps = result.failures.length > 0 ? listFailureSteps(outcome) : []
-  const formatStepWithContext = (step: PlannedStep, i: number): string => {
+  const add = (each: Diagnostic, lines: readonly string[]): Diagnostic => ({
+    ...each,
+    details: ['Steps and expected states:', ...lines, ...each.details],
+  })
+  return {
+    ...result,
+    failures: result.failures.map((each) => add(each, formatStepsWithContext(outcome))),
+    // Only a failed run keeps its cluster, without which the context could not be redacted.
+    inconclusive: result.inconclusive.map((each) => add(each, path.map(formatStep))),
+  }
+}
+
+function formatStepsWithContext({ path, cluster }: Pick<PathOutcome, 'path' | 'cluster'>): string[] {
+  const redactor = getRedactor(cluster)
+  return path.map((step, i) => {
     const line = formatStep(step, i, path)
-    const context = formatChangedContext(failureSteps[i]?.context ?? {})
+    const context = formatChangedContext(getChangedContext(path, i, redactor))
     // A machine without states has its whole context in place of a state.
     const hasStates = formatStateValue(step.state.value) !== ''
     return context !== '' && hasStates ? `${line} with ${context}` : line
-  }
-  const add = (each: Diagnostic): Diagnostic => ({
-    ...each,
-    details: ['Steps and expected states:', ...path.map(formatStepWithContext), ...each.details],
   })
-  return { ...result, failures: result.failures.map(add), inconclusive: result.inconclusive.map(add) }
 }

@@ -28,7 +28,7 @@ const MODEL = {
     absent: (c: Cluster) => !c.exists('configmap', 'flag'),
     present: (c: Cluster) => c.exists('configmap', 'flag'),
   },
-  within: '1s',
+  within: '1s' as const,
   stableFor: 0,
   lookAhead: 0,
 }
