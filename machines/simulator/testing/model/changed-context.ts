@@ -36,7 +36,6 @@ function toJson(value: unknown, fieldName: string, ancestors: readonly object[])
   if (value === null || typeof value === 'boolean' || Number.isFinite(value)) return value
   if (typeof value === 'bigint') return `${value}n`
   if (typeof value !== 'object' || value instanceof RegExp) return String(value)
-  if (value instanceof Date) return value.toJSON()
   if (ancestors.includes(value)) return '<circular>'
 
   const parents = [...ancestors, value]
@@ -44,6 +43,7 @@ function toJson(value: unknown, fieldName: string, ancestors: readonly object[])
   if (value instanceof Set) return { Set: toJson([...value], fieldName, parents) }
   if (value instanceof Map) return { Map: toJson([...value], fieldName, parents) }
   const className = Object.getPrototypeOf(value)?.constructor?.name ?? 'Object'
+  if (className === 'Date') return JSON.parse(JSON.stringify(value))
   if (className !== 'Object') return `<${className}>`
   const isSecret = isRecord(value) && value['kind'] === 'Secret' && ('data' in value || 'stringData' in value)
   if (isSecret) return '<Secret>'

@@ -30,7 +30,7 @@ test.each<[unknown, unknown]>([
   [new Date(0), '1970-01-01T00:00:00.000Z'],
   [new Map([[1, new Set([2])]]), { Map: [[1, { Set: [2] }]] }],
   [cycle, ['<circular>']],
-  [new (class Client {})(), '<Client>'],
+  [new SecretRedactor(), '<SecretRedactor>'],
   [Object.create(null), {}],
   [{ kind: 'Secret', data: { a: 'b' } }, '<Secret>'],
   [{ kind: 'Secret', stringData: { a: 'b' } }, '<Secret>'],
