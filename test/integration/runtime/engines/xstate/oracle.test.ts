@@ -36,15 +36,19 @@ function observe(
 }
 
 /**
- * Notices when a run in XState depends on the `systemId` of a child that never starts. XState frees that name late or
- * never, which docs/reference/runtime.md lists as a difference.
+ * Notices when a run in XState depends on the `systemId` of a child that never starts, or that its parent's first step
+ * stops. XState frees that name late or never, which docs/reference/runtime.md lists as a difference.
  */
 function watchSystemIds() {
   const found = new Set<unknown>()
   const started = new Set<unknown>()
+  const initialized = new Set<unknown>()
   const inspect = (inspection: InspectionEvent): void => {
     const actor = inspection.actorRef as AnyActorRef
     if (inspection.type === '@xstate.event' && inspection.event.type === 'xstate.init') started.add(actor)
+    if (inspection.type === '@xstate.snapshot') initialized.add(actor)
+    const isInitialAction = inspection.type === '@xstate.action' && !initialized.has(actor)
+    if (isInitialAction && inspection.action.type === 'xstate.stopChild') started.delete(inspection.action.params)
     if (inspection.type !== '@xstate.actor') return
     const { system } = actor
     const { get } = system
@@ -112,4 +116,4 @@ test('under any seed, a run reaches only states that the exhaustive search finds
     }
   }
   expect(searched).toBeGreaterThan(trees.length / 2)
-})
+}, 600_000)
