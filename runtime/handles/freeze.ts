@@ -16,11 +16,11 @@ export function freezeContexts(system: ActorSystem, frozen = new WeakSet<object>
 
 /**
  * Freezes data that a test hands to an actor. The recording keeps it, so a later change would alter the past. Binary
- * data cannot be frozen, and is copied. An object with methods, such as a fake, is no data, and is left as it is.
+ * data cannot be frozen, and is copied. A nested object with methods, such as a fake, is no data, and is left as it is.
  */
 export function freezePayload<T>(payload: T): T {
   const copy = mapNestedObjects(payload, copyBinaryData)
-  freezeDeeply(copy, new WeakSet(), hasMethods)
+  freezeDeeply(copy, new WeakSet(), (value) => value !== copy && hasMethods(value))
   return copy
 }
 

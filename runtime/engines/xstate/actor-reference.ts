@@ -56,10 +56,10 @@ export class ActorReference extends ChildReplacement {
   start(): void {
     currentResolver?.startChild(this.actorAddress)
   }
-  /** @throws {Error} For a child, as in XState. Only a root is named after its address. */
+  /** @throws {Error} For a child, as in XState. */
   stop(): void {
-    if (this.id !== this.actorAddress)
-      throw new Error(`${this.id} cannot be stopped directly. Use stopChild or a final state.`)
+    const isRoot = this.id === this.actorAddress
+    if (!isRoot) throw new Error(`${this.id} cannot be stopped directly. Use stopChild or a final state.`)
     this.send({ type: 'xstate.stop' })
   }
   subscribe(): never {

@@ -226,7 +226,7 @@ export const WARNINGS = {
   'timer-order': {
     group: 'Models',
     meaning:
-      'Tracking the deadlines of the timers needed too many snapshots, so a path may fire them in an order that their delays rule out.',
+      'The model could not track the deadlines of all its timers, so a path may fire them in an order that their delays rule out.',
     cure: 'Leave a short, repeating timer out of the model, or exclude impossible orders with `traversal.filterEvents`.',
   },
   'refused-events': {

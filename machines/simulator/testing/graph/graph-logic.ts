@@ -27,7 +27,7 @@ interface Vertex {
 export function createGraphLogic(machine: AnyStateMachine, graph: ModelGraph) {
   const [root] = [...graph.keys()] as [ModelNode]
   const isRecorded = root.stimulus.delivery !== undefined
-  const { snapshots, vertices, events, eventKeys } = indexGraph(graph, isRecorded)
+  const { snapshots, vertices, events, eventKeys, getSampleKey } = indexGraph(graph, isRecorded)
   const getVertex = (snapshot: AnyMachineSnapshot): Vertex => {
     const vertex = vertices.get(snapshot)
     if (vertex === undefined)
@@ -36,8 +36,12 @@ export function createGraphLogic(machine: AnyStateMachine, graph: ModelGraph) {
       )
     return vertex
   }
-  // What a hand-written event means depends on the state, which `serializeEvent` is not given.
-  const getEventKey = (event: EventObject): string => eventKeys.get(event) ?? rejectForeignEvent(machine, event)
+  const knownKeys = new Set(eventKeys.values())
+  // What a partial event means depends on the state, which `serializeEvent` is not given. An equal copy is unambiguous.
+  const getEventKey = (event: EventObject): string => {
+    const key = eventKeys.get(event) ?? (isRecorded ? '' : getSampleKey(event))
+    return knownKeys.has(key) ? key : rejectForeignEvent(machine, event)
+  }
   const logic: AnyStateMachine = Object.assign(Object.create(machine), {
     root: hideTimersAndActors(machine.root),
     getInitialSnapshot: () => snapshots.get(root),
@@ -93,7 +97,6 @@ function indexGraph(graph: ModelGraph, isRecorded: boolean) {
       const key = isRecorded ? `${event.type} #${eventKeys.size}` : getSampleKey(event)
       events.set(step, event)
       eventKeys.set(event, key)
-      if (!isRecorded) eventKeys.set(step.stimulus.event, key)
       return { key, event, target }
     })
     // `createTestModel` makes up an event for each type that a snapshot lists and `options.events` lacks, and drops the
@@ -108,7 +111,7 @@ function indexGraph(graph: ModelGraph, isRecorded: boolean) {
     const key = `${formatStateValue(snapshot.value)} #${number}`
     vertices.set(snapshot, { key, node, edges: new Map(edges.map((edge) => [edge.key, edge])) })
   }
-  return { snapshots, vertices, events, eventKeys }
+  return { snapshots, vertices, events, eventKeys, getSampleKey }
 }
 
 const MAX_EVENTS_IN_TEST_NAME = 3

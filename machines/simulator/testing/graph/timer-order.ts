@@ -9,7 +9,7 @@ import { SearchLog } from './unreached.ts'
 const MAX_GROWTH = 20
 
 const CONSEQUENCE = 'may fire in an order that their delays rule out.'
-export const DEADLINES_ABANDONED = `The model gave up tracking deadlines, which needed too many snapshots, so timers ${CONSEQUENCE}`
+const DEADLINES_ABANDONED = `The model gave up tracking deadlines, which needed too many snapshots, so timers ${CONSEQUENCE}`
 const MERGED_SNAPSHOTS = `With serializeState, the model tracks no deadlines, so timers ${CONSEQUENCE}`
 const UNTRACKED_TIMERS = `Timers that have a guard, or that are pending in fromState, ${CONSEQUENCE}`
 
@@ -17,11 +17,11 @@ export interface TimerOrder {
   readonly tracksDeadlines: boolean
   /** Why the model may have snapshots that no run can reach. */
   readonly assumptions: readonly string[]
-  /** Whether the machine has more snapshots than the search allows, even without deadlines. */
-  readonly isUnbounded?: boolean
+  /** Whether the model is complete without deadlines, and too large with them. */
+  readonly hasGivenUpFiniteModel?: boolean
 }
 
-/** Searches without and with deadlines, and chooses them if they rule out a snapshot at a bearable cost. */
+/** Searches without and with deadlines, and chooses them if they rule out a step at a bearable cost. */
 export function chooseTimerOrder(settings: SearchSettings, root: ModelNode): TimerOrder {
   const untracked = { tracksDeadlines: false, assumptions: [] }
   if (listStateNodes(settings.machine).flatMap(({ after }) => after).length < 2) return untracked
@@ -36,16 +36,20 @@ export function chooseTimerOrder(settings: SearchSettings, root: ModelNode): Tim
   const assumptions = hasUntracked ? [UNTRACKED_TIMERS] : []
   const maxStates = Math.min(settings.maxStates, untimed.nodes.length * MAX_GROWTH)
   const timed = runTrial({ ...settings, maxStates, tracksDeadlines: true }, root)
-  const possible = new Set(timed.nodes.map(fingerprintNode))
-  if (untimed.nodes.every((node) => possible.has(fingerprintNode(node)))) return { ...untracked, assumptions }
+  if ([...untimed.steps].every((step) => timed.steps.has(step))) return { ...untracked, assumptions }
+  // Deadlines must not make a complete model incomplete. One that `maxDepth` bounds anyway only needs room for them.
   const isAffordable = untimed.complete ? timed.complete : !timed.limits.has('maxStates')
   if (isAffordable) return { tracksDeadlines: true, assumptions }
-  return { ...untracked, assumptions: [DEADLINES_ABANDONED], isUnbounded: !untimed.complete }
+  return { ...untracked, assumptions: [DEADLINES_ABANDONED], hasGivenUpFiniteModel: untimed.complete }
 }
 
 /** A trial has its own log, because its steps may not be in the model. */
 function runTrial(settings: SearchSettings, root: ModelNode) {
   const log = new SearchLog()
   const { graph, complete } = searchExhaustively({ ...settings, log, errors: new Map() }, root)
-  return { nodes: [...graph.keys()], complete, limits: log.limits }
+  const steps = [...graph].flatMap(([node, edges]) => {
+    const source = fingerprintNode(node)
+    return edges.map(({ step }) => `${source} ${step.stimulus.event.type}`)
+  })
+  return { nodes: [...graph.keys()], steps: new Set(steps), complete, limits: log.limits }
 }

@@ -1,8 +1,10 @@
 /** Completes and follows partial, hand-written events, and formats events for messages. */
+
 import type { AnyStateMachine, EventObject } from 'xstate'
 import { isRecord, type JsonObject } from '#base/collections/records'
 import { ACTOR_START_EVENT } from '#runtime/actor-system/trace'
 import { getErrorMessage } from '#runtime/base/error-message'
+import { findSimilarName } from '#runtime/base/nearest'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { formatStateValue } from '#runtime/statechart/state-value'
 import { fingerprintValue } from './identity.ts'
@@ -50,6 +52,8 @@ export function followWrittenEvent(
     samples = source.listStimuli(node, [written]).filter(({ event }) => event === written)
     if (samples.length === 0) throw createError('a timer fires first')
   }
+  const misspelling = findMisspelledField(samples, written)
+  if (misspelling !== undefined) throw createError(misspelling)
   let exception: string | undefined
   for (const stimulus of listCompletions(samples, written)) {
     const isStart = node.depth === 0 && stimulus.delivery !== undefined && written.type === ACTOR_START_EVENT
@@ -65,6 +69,17 @@ export function followWrittenEvent(
   if (handlesEventType(node.snapshot, written.type)) throw createError('no guard accepts it')
   const handled = [...listHandledEventTypes(node.snapshot)].join(', ') || 'no event'
   throw createError(`the machine ignores it; it handles ${handled}`)
+}
+
+/** A misspelled field would count as omitted, and silently take the value of a sample. */
+function findMisspelledField(samples: readonly Stimulus[], written: EventObject): string | undefined {
+  const known = new Set(samples.flatMap((sample) => Object.keys(toModelEvent(sample))))
+  const omitted = new Set([...known].filter((field) => !(field in written)))
+  for (const field of Object.keys(written)) {
+    const nearest = known.has(field) ? undefined : findSimilarName(field, omitted)
+    if (nearest !== undefined) return `no sample has the field "${field}"; did you mean "${nearest}"? If not, give both`
+  }
+  return undefined
 }
 
 /** Lists the samples that equal the event, or else those that have its fields, and then the others with its fields. */

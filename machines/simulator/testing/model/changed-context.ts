@@ -14,7 +14,9 @@ export function getChangedContext(path: PlannedPath, index: number, redactor: Se
   const after = { ...path[index]?.state.context }
   const hasChanged = (key: string): boolean => fingerprintValue(before[key]) !== fingerprintValue(after[key])
   const keys = Object.keys({ ...before, ...after }).filter((key) => index === 0 || hasChanged(key))
-  return redactor.redactRecord(Object.fromEntries(keys.map((key) => [key, toJson(after[key], key, [])])))
+  return redactor.redactRecord(
+    Object.fromEntries(keys.map((key) => [key, toJson(after[key], getFieldName(after, key), [])])),
+  )
 }
 
 const MAX_VALUE_LENGTH = 200
@@ -27,6 +29,10 @@ export function formatChangedContext(context: ChangedContext): string {
   })
   return fields.join(', ')
 }
+
+/** As in a container's `env`, a `value` goes by the `name` beside it. */
+const getFieldName = (record: object, key: string): string =>
+  key === 'value' && 'name' in record && typeof record.name === 'string' ? record.name : key
 
 /** Unlike `formatValue`, this accepts cycles, and does not enter class instances, which can reach a whole cluster. */
 function toJson(value: unknown, fieldName: string, ancestors: readonly object[]): unknown {
@@ -41,11 +47,18 @@ function toJson(value: unknown, fieldName: string, ancestors: readonly object[])
   const parents = [...ancestors, value]
   if (Array.isArray(value)) return value.map((item) => toJson(item, fieldName, parents))
   if (value instanceof Set) return { Set: toJson([...value], fieldName, parents) }
-  if (value instanceof Map) return { Map: toJson([...value], fieldName, parents) }
+  if (value instanceof Map) {
+    const getName = (key: unknown): string => (typeof key === 'string' && isCredentialName(key) ? key : fieldName)
+    return {
+      Map: [...value].map(([key, item]) => [toJson(key, fieldName, parents), toJson(item, getName(key), parents)]),
+    }
+  }
   const className = Object.getPrototypeOf(value)?.constructor?.name ?? 'Object'
   if (className === 'Date') return JSON.parse(JSON.stringify(value))
   if (className !== 'Object') return `<${className}>`
   const isSecret = isRecord(value) && value['kind'] === 'Secret' && ('data' in value || 'stringData' in value)
   if (isSecret) return '<Secret>'
-  return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, toJson(item, key, parents)]))
+  return Object.fromEntries(
+    Object.entries(value).map(([key, item]) => [key, toJson(item, getFieldName(value, key), parents)]),
+  )
 }

@@ -12,7 +12,7 @@ import { formatValue } from '../graph/identity.ts'
 import { createMachineModel, type MachineModelOptions, resolveSettings, startMachine } from '../graph/machine-model.ts'
 import type { SearchSettings } from '../graph/search.ts'
 import { handlesEventType, isWildcard, listHandledEventTypes, matchesEventType } from '../graph/step.ts'
-import { chooseTimerOrder, DEADLINES_ABANDONED } from '../graph/timer-order.ts'
+import { chooseTimerOrder } from '../graph/timer-order.ts'
 import { enumeratePaths } from './enumerated-paths.ts'
 import { followGivenPaths } from './given-paths.ts'
 import { IgnoredEvents } from './ignored-events.ts'
@@ -132,12 +132,12 @@ function planPaths(test: ParsedModelTest, reject: ThrowIfProblem): PlannedSource
   if (paths === 'random') return planRandomPaths(test, settings, toState, reject)
   if (Array.isArray(paths)) {
     const given = followGivenPaths(settings, traversal.input, paths, reject, test.sendIgnoredEvents)
-    return { ...given, warnings: warnOfSearch(settings.log.impureGuards, false) }
+    return { ...given, warnings: warnOfSearch(settings.log.impureGuards, []) }
   }
   const canFollow = (path: PlannedPath): boolean =>
     traversal.serializeState === undefined || isPathOfMachine(test, settings, path)
   const model = createFiniteModel(test, options, reject)
-  const warnings = warnOfSearch(model.warnings, model.assumptions.includes(DEADLINES_ABANDONED))
+  const warnings = warnOfSearch(model.warnings, model.assumptions)
   const source = enumeratePaths(model, paths, { toState, canFollow })
   if (traversal.serializeState === undefined || source.paths.length === 0) return { ...source, warnings }
   // `serializeState` has merged different snapshots, so follow the events again to compute the exact snapshots.
@@ -191,9 +191,8 @@ function planRandomPaths(
   const { machine, traversal, count = 30, length = 10, seed = 1, payloads = {} } = test
   const arbitraries = new Map(Object.entries(payloads))
   const root = startMachine(machine, traversal.input, test.fromState)
-  const { assumptions, isUnbounded } = chooseTimerOrder(settings, root)
+  const { assumptions, hasGivenUpFiniteModel: hasGivenUp } = chooseTimerOrder(settings, root)
   // Deadlines cost a walk nothing. But where they multiply the snapshots, a short walk would not reach the long timer.
-  const hasGivenUp = assumptions.includes(DEADLINES_ABANDONED) && !isUnbounded
   const source = generateRandomPaths({ ...settings, tracksDeadlines: !hasGivenUp }, root, {
     count,
     length,
@@ -203,12 +202,12 @@ function planRandomPaths(
   })
   for (const [event, message] of settings.errors)
     reject(describeException(event, message, 'a fast-check arbitrary for it to the "payloads" option'))
-  return { ...source, warnings: warnOfSearch(settings.log.impureGuards, hasGivenUp) }
+  return { ...source, warnings: warnOfSearch(settings.log.impureGuards, hasGivenUp ? assumptions : []) }
 }
 
-const warnOfSearch = (impureGuards: Iterable<string>, hasGivenUpDeadlines: boolean): Warning[] => [
+const warnOfSearch = (impureGuards: Iterable<string>, timerAssumptions: readonly string[]): Warning[] => [
   ...warnOfItems('impure-guard', 'the paths may miss an outcome of a guard.', [...impureGuards]),
-  ...warnOfItems('timer-order', 'some paths may be impossible.', hasGivenUpDeadlines ? [DEADLINES_ABANDONED] : []),
+  ...warnOfItems('timer-order', 'some paths may be impossible.', timerAssumptions),
 ]
 
 const describeException = (event: string, message: string, remedy: string): string =>

@@ -195,6 +195,12 @@ test('a fake in the input is not frozen', () => {
   expect(rows).toEqual([1])
 })
 
+test('an event with a callback is frozen', () => {
+  const event = { type: 'ask', reply: () => undefined }
+  createSimulation().spawn(createMachine({})).send(event)
+  expect(Object.isFrozen(event)).toBe(true)
+})
+
 test.each<[string, (frozen: Record<string, number>) => unknown]>([
   ['adding', (frozen) => Object.assign(frozen, { other: 1 })],
   ['deleting', (frozen) => delete frozen.count],

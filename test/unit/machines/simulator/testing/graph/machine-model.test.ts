@@ -1,4 +1,4 @@
-import { createTestModel, getShortestPaths } from '@xstate/graph'
+import { createTestModel, getPathsFromEvents, getShortestPaths } from '@xstate/graph'
 import { describe, expect, it, vi } from 'vitest'
 import { assign, createMachine, fromPromise, initialTransition, raise, sendParent, sendTo, transition } from 'xstate'
 import { createMachineModel } from '#machines/testing'
@@ -81,4 +81,13 @@ describe('createMachineModel with ordinary machines', () => {
     })
     expect(() => createMachineModel(counter, { maxDepth: 0 })).toThrow('maxDepth: 0 is not a whole number')
   })
+})
+
+it('an equal copy of an event is accepted, and a misspelled field is not', () => {
+  const machine = createMachine({ initial: 'asking', states: { asking: { on: { answer: 'answered' } }, answered: {} } })
+  const model = createMachineModel(machine, { events: [{ type: 'answer', code: 503 }] })
+  const [path] = getPathsFromEvents(model.logic, [{ type: 'answer', code: 503 }], model.options)
+  expect(path?.state.value).toBe('answered')
+  expect(() => model.getPathsFromEvents([{ type: 'answer', cod: 404 }])).toThrow('did you mean "code"?')
+  expect(model.getPathsFromEvents([{ type: 'answer', language: 'en' }])[0].state.value).toBe('answered')
 })

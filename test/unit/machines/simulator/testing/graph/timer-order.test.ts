@@ -75,3 +75,8 @@ test.each(['transitions', 'random'] as const)('a test with %s paths keeps the or
   expect(ordered.warnings).toEqual([])
   expect(plan(heartbeat)).toMatchObject({ gaps: [], warnings: [{ id: 'timer-order' }] })
 })
+
+test('the longer timer does not fire first, even if an event leads to the same snapshot', () => {
+  const model = createMachineModel(parallel(expiring(5), expiring(9, {}, { end: 'off' })))
+  expect(() => model.getPathsFromEvents([{ type: 'xstate.after.9.(machine).b.on' }])).toThrow('another fires first')
+})

@@ -29,6 +29,11 @@ test.each<[unknown, unknown]>([
   ],
   [new Date(0), '1970-01-01T00:00:00.000Z'],
   [new Map([[1, new Set([2])]]), { Map: [[1, { Set: [2] }]] }],
+  [new Map([['password', 'a']]), { Map: [['password', '<redacted>']] }],
+  [
+    { name: 'DB_PASSWORD', value: 'a' },
+    { name: 'DB_PASSWORD', value: '<redacted>' },
+  ],
   [cycle, ['<circular>']],
   [new SecretRedactor(), '<SecretRedactor>'],
   [Object.create(null), {}],
