@@ -4,7 +4,7 @@
  */
 
 import { getClusterObservers } from '#faults/observers'
-import { type FaultState, listScheduledFaults } from '#faults/schedule'
+import { type FaultState, hasTakenEffect, listScheduledFaults } from '#faults/schedule'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { isEvaluatingCondition } from '#runtime/handles/reads'
 import type { AdvanceOptions } from '../time/clock.ts'
@@ -18,9 +18,6 @@ export interface Limit extends Pick<ResolvedLimit, 'withinMs' | 'isDefault'> {
   /** Whether even a limit that the test has set counts from the end of a generated fault, as that of `eventually` does. */
   readonly isForCondition?: boolean
 }
-
-/** A fault that slows a pod down is counted only when the late response arrives, so having chosen pods is enough. */
-export const hasTakenEffect = ({ injected, pods }: FaultState): boolean => injected > 0 || pods !== undefined
 
 export const listFiredGeneratedFaults = (system: ActorSystem): readonly FaultState[] =>
   listScheduledFaults(system).filter((fault) => fault.owner === 'generated' && hasTakenEffect(fault))

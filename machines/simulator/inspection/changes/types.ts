@@ -1,7 +1,8 @@
 /** What happened in a run, in terms of objects and decisions. `why`, the diagrams and the inspector all read it. */
+
 import type { CommandPurpose } from '#protocol/kubectl'
 import type { AffectedPart, Outage } from '../trace/outages.ts'
-import type { ObjectRevision, TracedAction } from '../trace/trace.ts'
+import type { FaultFact, ObjectRevision, TracedAction } from '../trace/trace.ts'
 import type { WriteDescription, WriteFacts } from './describe-write.ts'
 
 /** One thing that happened: who changed which object, how, and because of what. */
@@ -89,6 +90,8 @@ export interface Explanation {
   readonly question: string
   /** Oldest first. About twelve at most, or more if they follow failed requests. */
   readonly lines: readonly ExplanationLine[]
+  /** The faults in effect, and then the last that has ended. They are facts, and need not be causes. */
+  readonly faults: readonly FaultFact[]
 }
 
 export interface ExplanationLine {

@@ -13,6 +13,7 @@ import { diagnoseWithHistory } from './blockers.ts'
 import { describeBlockedAutoscalers, describeSlowdown } from './capacity.ts'
 import { findCauseBeforeDelay } from './delays.ts'
 import { addEtcdCauses, blameEtcdAlarm, blameStaleCaches, findRestoredVersion } from './etcd.ts'
+import { listFaultsAt } from './faults.ts'
 import { listInputEdits, listPossibleCauses } from './inputs.ts'
 import { findLastRestart, findUnnoticedPowerLoss, listOverloads } from './pods.ts'
 import { findRejectedWrite } from './rejections.ts'
@@ -344,7 +345,7 @@ export function render(snapshot: TraceSnapshot, key: string, diagnosis: Diagnosi
     ...line,
     text: abbreviate(trace, key, line.text, Math.max(MAX_LINE_LENGTH, keptLength + 1)),
   })
-  return { question, lines: lines.map(fit) }
+  return { question, lines: lines.map(fit), faults: listFaultsAt(trace, step) }
 }
 
 /** Shortens the name of the object with this key, for example to `the pod`, and fits a message on one line. */

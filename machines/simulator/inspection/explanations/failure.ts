@@ -7,6 +7,7 @@ import type { Change, Explanation } from '../changes/types.ts'
 import { findKeyOfObjectId } from '../trace/object-reference.ts'
 import type { ClusterTrace, FailedCheck } from '../trace/trace.ts'
 import { explainBlockers, explainChange, explainEtcdProblem, explainObject, explainProblem } from './explain.ts'
+import { listFaultsAt } from './faults.ts'
 import { explainRequests } from './request.ts'
 import { TraceSnapshot } from './trace-snapshot.ts'
 
@@ -63,7 +64,7 @@ function explainWrite(
       label: 'Changed by' as const,
     }
   })
-  return { question, lines }
+  return { question, lines, faults: listFaultsAt(trace, Infinity) }
 }
 
 /** A status is summarized by its ready pods or a condition, which may not be the counter that was read. */

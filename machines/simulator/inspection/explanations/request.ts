@@ -7,6 +7,7 @@ import type { Explanation, ExplanationLine } from '../changes/types.ts'
 import { getActorState } from '../trace/actor-state.ts'
 import type { ClusterTrace } from '../trace/trace.ts'
 import { render } from './explain.ts'
+import { listFaultsAt } from './faults.ts'
 import { findRequestCause, type RequestCause } from './request-causes.ts'
 
 const CLIENT_ERRORS: Readonly<Record<RequestFailure['error'], string>> = {
@@ -46,6 +47,7 @@ export function explainFailedRequest(trace: ClusterTrace, step: number): Explana
       { atMs, step, text: `Failed at ${failure.hop}: ${failure.reason}` },
       { atMs, step, text: `The client saw ${seen}`, isContext: true },
     ],
+    faults: listFaultsAt(trace, step),
   }
 }
 
@@ -82,5 +84,5 @@ export function explainRequests(trace: ClusterTrace, requests: readonly FailedRe
   const subject = `${first.role === 'single' ? 'the request' : 'requests'} to ${first.destination}`
   const hasCause = lines.some(({ isContext }) => !isContext)
   const question = hasCause ? `Why did ${subject} fail?` : `What last changed where ${subject} failed?`
-  return { question, lines: lines.sort((a, b) => a.atMs - b.atMs) }
+  return { question, lines: lines.sort((a, b) => a.atMs - b.atMs), faults: listFaultsAt(trace, Infinity) }
 }

@@ -13,6 +13,7 @@ export const createChunkLists = (): ChunkLists => ({
   stops: [],
   revisions: [],
   markers: [],
+  faults: [],
   actions: [],
   activities: [],
   containers: [],

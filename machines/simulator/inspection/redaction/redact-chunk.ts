@@ -23,6 +23,7 @@ export function redactChunk(chunk: TraceChunk, redactor: SecretRedactor): TraceC
       each.json ? { ...each, json: redactor.redactJson(each.json) } : each,
     ),
     markers: chunk.markers.map(redactMarker),
+    faults: redactFields(chunk.faults, 'period'),
     templates: redactFields(chunk.templates, 'label', 'reason'),
     actions: redactFields(chunk.actions, 'label', 'detail'),
     activities: redactFields(chunk.activities, 'label', 'detail'),

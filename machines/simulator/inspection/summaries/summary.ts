@@ -5,6 +5,7 @@ import { findOrigin, listChanges } from '../changes/changes.ts'
 import type { Change, Explanation } from '../changes/types.ts'
 import { explainChange } from '../explanations/explain.ts'
 import { explainFailedCheck } from '../explanations/failure.ts'
+import { listFaultsAt } from '../explanations/faults.ts'
 import { explainFailedRequest } from '../explanations/request.ts'
 import type { ClusterTrace, ConflictingOperation } from '../trace/trace.ts'
 
@@ -49,7 +50,7 @@ function explainConflict(trace: ClusterTrace, conflict: readonly ConflictingOper
     step: trace.findStepAt(startMs),
     text: `${label} at ${server ?? 'an unknown pod'}${isImpossible ? ', which no order explains' : ''}`,
   }))
-  return { question: 'Which operations conflict?', lines }
+  return { question: 'Which operations conflict?', lines, faults: listFaultsAt(trace, Infinity) }
 }
 
 /** Explains the failure at its step, and the latest change at any other. */

@@ -157,6 +157,29 @@ export interface TimelineMarker {
   readonly toMs?: number
 }
 
+/** A fault, and when it was in effect. Times are virtual, in milliseconds since power-on. */
+export interface FaultPeriod {
+  /** For example `power off node-1 for 5s`. */
+  readonly text: string
+  readonly atMs: number
+  /** Absent while the fault is in effect. It equals `atMs` for an instantaneous fault, such as a crash. */
+  readonly endedAtMs?: number
+}
+
+/** A fault in a trace. */
+export interface FaultFact extends FaultPeriod {
+  /** The step at which the fault started, or 0 if that was before the trace. */
+  readonly step: number
+}
+
+/** What is known of a fault from a step onwards. */
+export interface TracedFault {
+  readonly id: number
+  readonly step: number
+  /** Absent if the fault has ended without any effect. */
+  readonly period?: FaultPeriod
+}
+
 /** A stretch of virtual time in which no periodic timer ticked, because nothing else happened. */
 export interface TracedSkip {
   readonly step: number
@@ -325,6 +348,7 @@ export interface TraceChunk {
   readonly stops: readonly (readonly [actor: number, step: number])[]
   readonly revisions: readonly ObjectRevision[]
   readonly markers: readonly TimelineMarker[]
+  readonly faults: readonly TracedFault[]
   readonly actions: readonly TracedAction[]
   readonly activities: readonly TracedActivity[]
   readonly containers: readonly TracedContainer[]
@@ -368,6 +392,7 @@ export class ClusterTrace {
   /** The revisions of each object by key, oldest first. */
   readonly objects = new Map<string, ObjectRevision[]>()
   readonly markers: TimelineMarker[] = []
+  readonly faults: TracedFault[] = []
   readonly actions: TracedAction[] = []
   readonly activities: TracedActivity[] = []
   readonly containers: TracedContainer[] = []
@@ -406,6 +431,7 @@ export class ClusterTrace {
     }
     for (const details of chunk.details) this.details.push(details)
     for (const marker of chunk.markers) this.markers.push(marker)
+    for (const fault of chunk.faults) this.faults.push(fault)
     for (const action of chunk.actions) this.actions.push(action)
     for (const activity of chunk.activities) this.activities.push(activity)
     for (const container of chunk.containers) this.containers.push(container)

@@ -4,11 +4,10 @@
  * `eventually` is open at its time, it is left out.
  */
 import type { Cluster } from '#cluster/cluster'
-import { hasTakenEffect } from '#cluster/waits/default-limits'
 import { addLabel } from '#cluster-core/queries/read-log'
 import { type Fault, getTrigger } from '#faults/kinds'
 import { getClusterObservers } from '#faults/observers'
-import { type FaultHandle, type FaultState, getStartMs, nameChosenPods } from '#faults/schedule'
+import { type FaultHandle, type FaultState, getStartMs, hasTakenEffect, nameChosenPods } from '#faults/schedule'
 import { formatVirtualTime } from '#runtime/base/options/duration'
 
 /** An action of the script, for which faults are generated. Times are virtual milliseconds since power-on. */
