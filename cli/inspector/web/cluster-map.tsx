@@ -7,10 +7,9 @@ import type { CloudLoadBalancerView } from '#cluster-core/queries/cloud-view'
 import { isSystemKey } from '#inspection/application/ownership'
 import type { Application } from '#inspection/application/types'
 import { listChanges } from '#inspection/changes/changes'
-import { HIDDEN_PROGRAMS } from '#inspection/pictures/architecture'
+import { getProgram, HIDDEN_PROGRAMS } from '#inspection/summaries/processes'
 import { CLIENT_PLACE, type Flow, KUBECTL_PLACE } from '#inspection/pictures/flows'
 import {
-  getProgram,
   type HostSummary,
   type PodSummary,
   type ProcessSummary,
@@ -51,7 +50,7 @@ const isPartOfFlow = (flow: Flow | undefined, id: string): boolean =>
   (flow.key === id || flow.origin?.id === id || flow.legs.some(({ from, to }) => to.id === id || from.id === id))
 
 /** Whether a process has no problem of its own, and no arrow points to it. */
-const isQuiet = ({ host, flow }: HostProps, { address, status }: ProcessSummary): boolean =>
+const isQuiet = ({ host, flow }: HostProps, { address, label: status }: ProcessSummary): boolean =>
   (status === 'running' || !host.isUp) && !isPartOfFlow(flow, address)
 
 /** Returns the attributes of a box that an arrow can point to. */
@@ -252,7 +251,7 @@ function ProcessChips(props: MapProps & { processes: readonly ProcessSummary[]; 
   const active = [flow?.origin, flow?.mainLeg?.to]
   return (
     <div class="chips">
-      {processes.map(({ address, status }) => {
+      {processes.map(({ address, label: status }) => {
         // The box is too narrow for the full name of most controllers.
         const controller = active.find((place) => place?.id === address)?.controller?.replace(/-controller$/, '')
         return (

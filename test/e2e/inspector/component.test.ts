@@ -84,11 +84,11 @@ test('a standby shows the last cycle of its leader, and an API server its last w
   const page = await openPage(context, getUrl(), SMALL_WINDOW)
   const processes = summarizeHosts(trace, trace.findStepAt(faultyMs)).flatMap((host) => host.processes)
   const findScheduler = (wanted: string) =>
-    processes.find(({ address, status }) => address.startsWith('kube-scheduler') && status === wanted)?.address ?? ''
-  await openComponent(page, findScheduler('running'))
-  await expectText(page.locator('main .toolbar b')).toBe(findScheduler('leader'))
+    processes.find(({ address, label }) => address.startsWith('kube-scheduler') && label === wanted)?.address ?? ''
+  await openComponent(page, findScheduler('standby'))
+  await expectText(page.locator('main .toolbar b')).toBe(findScheduler('leading'))
   await expectText(getRegion(page, 'Component').getByRole('status')).toContain(
-    `${findScheduler('running')} is on standby`,
+    `${findScheduler('standby')} is on standby`,
   )
   expect((await page.locator('.taken text').allTextContents()).join(' ')).toBe('next pod several done with this pod')
 

@@ -6,20 +6,10 @@ import { groupBy } from '#runtime/base/collections'
 import { type StatechartView, type StatechartViewNode, shorten } from '#runtime/diagrams/statechart/view'
 import { formatVersionSuffix } from '../application/pod-versions.ts'
 import { applyRunFilter, type RunFilter } from '../changes/run-filter.ts'
+import { HIDDEN_PROGRAMS } from '../summaries/processes.ts'
 import type { ClusterTrace, TracedActor, TraceStep } from '../trace/trace.ts'
 import { listPodLanes } from './object-lanes.ts'
 
-/** Processes that are not Kubernetes components. */
-export const HIDDEN_PROGRAMS = new Set([
-  'host',
-  'pod-sandbox',
-  'addon-installer',
-  'ingress-installer',
-  'placeholder-installer',
-  'gateway-recorder',
-  'kwokctl',
-  'default-storage-class',
-])
 /** The infrastructure around a cluster is drawn only if a run uses it. */
 const INFRASTRUCTURE = new Set(['router', 'storage', 'netfilter', 'log-store'])
 const CONTROL_PLANE = 'Control plane'

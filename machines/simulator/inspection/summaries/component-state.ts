@@ -1,9 +1,10 @@
 /** What the actors of a component are doing at a step of a trace. */
 import { type ComponentPart, findComponentOfActor } from '#machines/components'
 import { groupBy } from '#runtime/base/collections'
-import { isWithinState, listInitialStatePaths } from '#runtime/diagrams/statechart/model'
-import { type ClusterTrace, findLastAtMost, type TraceStep } from '../trace/trace.ts'
-import { getProgram, type HostSummary, summarizeHosts } from './hosts.ts'
+import { listInitialStatePaths } from '#runtime/diagrams/statechart/model'
+import { type ClusterTrace, findAtStep, findLastAtMost, type TraceStep } from '../trace/trace.ts'
+import { getComponentStatus, getLeadership, isCutOff, listUnreachableHosts, nameState } from './component-status.ts'
+import { getProgram } from './processes.ts'
 
 /** Bounds the cost of a seek. An etcd member takes thousands of steps without changing its role. */
 const MAX_RECENT_STEPS = 200
@@ -67,18 +68,17 @@ export interface ProcessState {
 
 /** @param address The address of a component's process, such as `kubelet/node-1`. */
 export function getProcessState(trace: ClusterTrace, address: string, step: number): ProcessState {
-  const [program, hostName = ''] = address.split('/')
-  const hosts = summarizeHosts(trace, step)
-  const replicas = hosts.flatMap(({ processes }) => processes).filter((each) => getProgram(each.address) === program)
-  const status = replicas.find((each) => each.address === address)?.status
-  const { isUp = true, partitionedFrom = [] } = hosts.find(({ name }) => name === hostName) ?? {}
-  const isDown = status === undefined || status === 'down'
+  const [program = '', hostName = ''] = address.split('/')
+  const { label, health } = getComponentStatus(trace, address, step)
+  const { isUp = true } = findAtStep(trace.topologies, step)?.hosts.find(({ name }) => name === hostName) ?? {}
+  const isPaused = health === 'stopped' && label === 'paused'
+  const isDown = health === 'stopped' && !isPaused
 
   const problems: string[] = []
   if (!isUp) problems.push(`${hostName} is powered off.`)
   if (isDown) problems.push('The process is not running.')
-  if (status === 'paused') problems.push('The process is paused.')
-  if (isCutOff(hosts, hostName, partitionedFrom)) problems.push(`${hostName} is partitioned from the control plane.`)
+  if (isPaused) problems.push('The process is paused.')
+  if (isCutOff(trace, hostName, step)) problems.push(`${hostName} is partitioned from the control plane.`)
 
   const actors = new Map<string, number[]>()
   trace.actors.forEach(({ host, process, machine, firstStep }, id) => {
@@ -90,18 +90,8 @@ export function getProcessState(trace: ClusterTrace, address: string, step: numb
   })
 
   const isElected = findComponentOfActor(address)?.process === 'leading-process'
-  const isStandby = isElected && status === 'running' && problems.length === 0
-  const leader = isStandby ? replicas.find((each) => each.status === 'leader')?.address : undefined
-  return { address, problems, isDown, unreachableHosts: partitionedFrom, leader, actors }
-}
-
-/** A partition has two sides. It is a problem for the side that has lost all other API servers, or their load balancer. */
-function isCutOff(hosts: readonly HostSummary[], host: string, unreachable: readonly string[]): boolean {
-  return ['kube-apiserver', 'load-balancer'].some((program) => {
-    const runsProgram = ({ processes }: HostSummary) => processes.some(({ address }) => getProgram(address) === program)
-    const servers = hosts.filter((each) => each.name !== host && runsProgram(each))
-    return servers.length > 0 && servers.every(({ name }) => unreachable.includes(name))
-  })
+  const leader = isElected && health === 'standby' ? getLeadership(trace, program, step).leaders[0] : undefined
+  return { address, problems, isDown, unreachableHosts: listUnreachableHosts(trace, hostName, step), leader, actors }
 }
 
 export interface PartState {
@@ -149,15 +139,6 @@ function hasFailedRequest(trace: ClusterTrace, actor: number, step: number): boo
     if (isFromOutside || requestOutcome === 'answered') return false
   }
   return false
-}
-
-/** Names the outermost active state within `region` that is neither parallel nor a region, as those are always active. */
-function nameState(trace: ClusterTrace, actor: number, step: number, region: string): string {
-  const { states = [] } = trace.statecharts.get(trace.actors[actor]?.machine ?? '') ?? {}
-  const leaf = trace.getStates(actor, step).find((path) => isWithinState(path, region))
-  if (leaf === undefined) return 'inactive'
-  const chain = states.filter(({ path }) => isWithinState(leaf, path) && isWithinState(path, region))
-  return chain.find(({ type }, i) => type !== 'parallel' && chain[i - 1]?.type === 'compound')?.name ?? leaf
 }
 
 function countNames(names: readonly string[]): string {

@@ -1,19 +1,17 @@
 /** Summarizes the hosts of a trace for the inspector's map. */
 
 import { compareStrings } from '#base/collections/compare'
-import type { leaderElectorMachine } from '#client/leader-election/leader-elector'
 import { describePodState, type PodState } from '#cluster-core/queries/pod-state'
-import type { etcdMachine } from '#control-plane/etcd/member'
-import { COMPONENTS } from '#machines/components'
 import type { Pod } from '#protocol/objects'
-import { isInState } from '#protocol/states'
 import { findPodVersion } from '../application/pod-versions.ts'
 import { getObjectTable, parseRevision } from '../trace/objects.ts'
-import type { ClusterTrace } from '../trace/trace.ts'
+import { memoizeByTrace } from '../trace/memoize.ts'
+import { type ClusterTrace, findAtStep } from '../trace/trace.ts'
+import { type ComponentStatus, getComponentStatus, listUnreachableHosts } from './component-status.ts'
+import { listProcesses } from './processes.ts'
 
-export interface ProcessSummary {
+interface ProcessSummary extends ComponentStatus {
   readonly address: string
-  readonly status: 'running' | 'leader' | 'paused' | 'down'
 }
 export interface PodSummary extends PodState {
   readonly key: string
@@ -32,51 +30,35 @@ export interface HostSummary {
   readonly pods: PodSummary[]
 }
 
-/** Programs have this order on every host, whichever started first. The others follow by name. */
-const PROGRAM_ORDER: readonly string[] = [...COMPONENTS.map(({ name }) => name), 'netfilter']
-const TRANSIENT_MACHINES = new Set(['host', 'container', 'pod-sandbox', 'traffic'])
+const getLatestSummary = memoizeByTrace((): { step?: number; hosts: readonly HostSummary[] } => ({ hosts: [] }))
 
-export const getProgram = (address: string): string => address.split('/')[0] ?? ''
-
-function compareProcesses(a: string, b: string): number {
-  const getRank = (address: string) => PROGRAM_ORDER.indexOf(getProgram(address)) + 1 || PROGRAM_ORDER.length + 1
-  return getRank(a) - getRank(b) || Number(a > b) - Number(a < b)
+/** The summary of the step that was asked for last is kept, because several panes need it. */
+export function summarizeHosts(trace: ClusterTrace, step: number): readonly HostSummary[] {
+  const latest = getLatestSummary(trace)
+  if (latest.step !== step) latest.hosts = readHosts(trace, step)
+  latest.step = step
+  return latest.hosts
 }
 
-export function summarizeHosts(trace: ClusterTrace, step: number): HostSummary[] {
-  const {
-    hosts = [],
-    partitions = [],
-    pausedProcesses = [],
-  } = trace.topologies.findLast((topology) => topology.step <= step) ?? {}
+function readHosts(trace: ClusterTrace, step: number): HostSummary[] {
+  const { hosts = [] } = findAtStep(trace.topologies, step) ?? {}
   const nodes = new Map(getObjectTable(trace, 'nodes', step).rows.map(({ cells }) => [cells.Name ?? '', cells.Status]))
   const summaries = new Map<string, HostSummary>()
   for (const name of new Set([...hosts.map((host) => host.name), ...nodes.keys(), ''])) {
     const { isUp = true, isRemoved, placement } = hosts.find((host) => host.name === name) ?? {}
     if (isRemoved && !nodes.has(name)) continue
-    const partitionedFrom = partitions.filter(([from]) => from === name).map(([, to]) => to)
     summaries.set(name, {
       name,
       isUp,
       placement,
       nodeStatus: nodes.get(name),
-      partitionedFrom,
+      partitionedFrom: listUnreachableHosts(trace, name, step),
       processes: [],
       pods: [],
     })
   }
-  const statuses = new Map<string, ProcessSummary['status']>()
-  trace.actors.forEach(({ address, process, machine, firstStep, stoppedAt }, id) => {
-    if (firstStep > step) return
-    const isService = !TRANSIENT_MACHINES.has(machine) && !machine.startsWith('kubectl')
-    if (address === process && isService) statuses.set(process, step < stoppedAt ? 'running' : 'down')
-    const canLead = step < stoppedAt && (machine === 'etcd' || machine === 'leader-elector')
-    if (canLead && trace.getStates(id, step).some(isLeaderState)) statuses.set(process, 'leader')
-  })
-  for (const [address, status] of [...statuses].sort(([a], [b]) => compareProcesses(a, b)))
-    summaries
-      .get(address.split('/')[1] ?? '')
-      ?.processes.push({ address, status: pausedProcesses.includes(address) ? 'paused' : status })
+  for (const { address, host, firstStep } of listProcesses(trace))
+    if (firstStep <= step) summaries.get(host)?.processes.push({ address, ...getComponentStatus(trace, address, step) })
   for (const revision of trace.listObjects('pods', step).sort((a, b) => compareStrings(a.key, b.key))) {
     const { key } = revision
     const pod = parseRevision(revision) as Pod
@@ -87,6 +69,3 @@ export function summarizeHosts(trace: ClusterTrace, step: number): HostSummary[]
     (host) => host.nodeStatus !== undefined || host.processes.length + host.pods.length > 0,
   )
 }
-
-const isLeaderState = (path: string): boolean =>
-  isInState<typeof leaderElectorMachine>(path, 'leading') || isInState<typeof etcdMachine>(path, 'serving.role.leader')

@@ -68,7 +68,7 @@ test('after faults, the trace agrees with the cluster on actors, states, timers 
     summarizeHosts(trace, step)
       .flatMap(({ processes }) => processes)
       .find(({ address }) => address === 'kubelet/node-2')
-  expect([getKubelet(last - 1)?.status, getKubelet(last)?.status]).toEqual(['running', 'down'])
+  expect([getKubelet(last - 1)?.health, getKubelet(last)?.health]).toEqual(['healthy', 'stopped'])
 })
 
 test('a trace contains no Secret value or token, even when a container prints it', () => {

@@ -1,0 +1,188 @@
+/** The state and health of a component at an instant, which the Map, the lanes and exported pictures all show. */
+import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
+import { findMainFlow } from '#runtime/diagrams/statechart/fit'
+import { isWithinState, type Statechart } from '#runtime/diagrams/statechart/model'
+import { type ClusterTrace, findAtStep, type TracedActor } from '../trace/trace.ts'
+import { getProgram, listIncarnations, listReplicas, type TracedProcess } from './processes.ts'
+
+export type ComponentHealth = 'healthy' | 'standby' | 'degraded' | 'stopped'
+
+export interface ComponentStatus {
+  /** The active state in the words of its chart, or else `stopped` or `paused`. */
+  readonly label: string
+  readonly health: ComponentHealth
+  /** The actor whose statechart shows the state; -1 if none has started. */
+  readonly actor: number
+  /** Why the component is degraded, if its state does not show that. */
+  readonly problem?: 'cut off' | 'no etcd'
+}
+
+/** The states in which these machines work or stand by. In any other, they are degraded. */
+const HEALTH_BY_STATE = new Map<string, Readonly<Record<string, ComponentHealth>>>([
+  [
+    'etcd',
+    {
+      'serving.role.leader': 'healthy',
+      'serving.role.follower.withLeader': 'standby',
+      'serving.role.learner.withLeader': 'standby',
+    },
+  ],
+  ['kube-apiserver', { ready: 'healthy' }],
+  ['leading-process', { leading: 'healthy', standby: 'standby' }],
+  ['kubelet', { 'pods.serving': 'healthy' }],
+  ['containerd', { serving: 'healthy' }],
+  ['kube-proxy', { synced: 'healthy', syncing: 'healthy', dirty: 'healthy' }],
+  ['cloud-api', { healthy: 'healthy' }],
+])
+
+/** Names the outermost active state within `region` that is neither parallel nor a region, as those are always active. */
+export function nameState(trace: ClusterTrace, actor: number, step: number, region: string): string {
+  const { states = [] } = trace.statecharts.get(trace.actors[actor]?.machine ?? '') ?? {}
+  const leaf = trace.getStates(actor, step).find((path) => isWithinState(path, region))
+  if (leaf === undefined) return 'inactive'
+  const chain = states.filter(({ path }) => isWithinState(leaf, path) && isWithinState(path, region))
+  return chain.find(({ type }, i) => type !== 'parallel' && chain[i - 1]?.type === 'compound')?.name ?? leaf
+}
+
+/** Maps each state of a main flow to the heading of its box. */
+const getFlowHeadings = memoizeByIdentity((statechart: Statechart) => {
+  const { nodes = [] } = findMainFlow(statechart, '') ?? {}
+  return new Map(nodes.flatMap(({ title, ownedStates = [] }) => ownedStates.map((path) => [path, title] as const)))
+})
+
+/** Describes the active states of an actor, whether or not it still runs. */
+function describeStates(trace: ClusterTrace, actor: number, step: number): ComponentStatus {
+  const { machine = '' } = trace.actors[actor] ?? {}
+  const statechart = trace.statecharts.get(machine)
+  const states = trace.getStates(actor, step)
+  const isIn = (state: string) => states.some((path) => isWithinState(path, state))
+  const heading = statechart && states.map((path) => getFlowHeadings(statechart).get(path)).find(Boolean)
+  const region = machine === 'etcd' && isIn('serving') ? 'serving.role' : ''
+  const label = heading ?? (nameState(trace, actor, step, region) || 'running')
+  const healthByState = HEALTH_BY_STATE.get(machine)
+  if (healthByState === undefined) return { label, health: 'healthy', actor }
+  return { label, health: Object.entries(healthByState).find(([state]) => isIn(state))?.[1] ?? 'degraded', actor }
+}
+
+/** Whether an actor has ended by itself, in a final state. */
+export function hasFinished(trace: ClusterTrace, actor: number, step: number): boolean {
+  const { states = [] } = trace.statecharts.get(trace.actors[actor]?.machine ?? '') ?? {}
+  const active = trace.getStates(actor, step)
+  return states.some(({ type, parent, path }) => type === 'final' && parent === '' && active.includes(path))
+}
+
+/** @param address The address of a process, such as `kubelet/node-1`, or of any other actor. */
+export function getComponentStatus(trace: ClusterTrace, address: string, step: number): ComponentStatus {
+  const actor = listIncarnations(trace, address).findLast((id) => (trace.actors[id]?.firstStep ?? 0) <= step) ?? -1
+  const traced = trace.actors[actor]
+  if (traced === undefined) return { label: 'stopped', health: 'stopped', actor }
+  const status = describeStates(trace, actor, step)
+  if (step >= traced.stoppedAt) {
+    // A service is meant to keep running, but a worker or a spawned actor may have completed its work.
+    const isService = trace.actors[traced.parent]?.machine === 'unit'
+    if (!isService && hasFinished(trace, actor, step)) return { ...status, health: 'standby' }
+    return { label: 'stopped', health: 'stopped', actor }
+  }
+  if (findAtStep(trace.topologies, step)?.pausedProcesses.includes(traced.process))
+    return { label: 'paused', health: 'stopped', actor }
+  const problem = findProblem(trace, traced, step)
+  return problem === undefined ? status : { ...status, health: 'degraded', problem }
+}
+
+function findProblem(trace: ClusterTrace, { machine, host }: TracedActor, step: number): ComponentStatus['problem'] {
+  if (machine === 'kube-apiserver') return reachesEtcd(trace, host, step) ? undefined : 'no etcd'
+  // A runtime needs no other host, and the role of an etcd member shows whether it reaches its peers.
+  if (machine === 'containerd' || machine === 'netfilter' || machine === 'etcd') return undefined
+  return isCutOff(trace, host, step) ? 'cut off' : undefined
+}
+
+export function listUnreachableHosts(trace: ClusterTrace, host: string, step: number): string[] {
+  const { partitions = [] } = findAtStep(trace.topologies, step) ?? {}
+  return partitions.filter(([from]) => from === host).map(([, to]) => to)
+}
+
+/** Whether a process has been installed, on a host that has not been removed since. */
+export function isInstalled(trace: ClusterTrace, { host, firstStep }: TracedProcess, step: number): boolean {
+  const { hosts = [] } = findAtStep(trace.topologies, step) ?? {}
+  return firstStep <= step && !hosts.some(({ name, isRemoved }) => isRemoved && name === host)
+}
+
+const listInstalledReplicas = (trace: ClusterTrace, program: string, step: number): TracedProcess[] =>
+  listReplicas(trace, program).filter((replica) => isInstalled(trace, replica, step))
+
+/** A partition has two sides. It is a problem for the side that has lost all other API servers, or their load balancer. */
+export function isCutOff(trace: ClusterTrace, host: string, step: number): boolean {
+  const unreachable = listUnreachableHosts(trace, host, step)
+  if (unreachable.length === 0) return false
+  return ['kube-apiserver', 'load-balancer'].some((program) => {
+    const servers = listInstalledReplicas(trace, program, step).filter((server) => server.host !== host)
+    return servers.length > 0 && servers.every((server) => unreachable.includes(server.host))
+  })
+}
+
+function reachesEtcd(trace: ClusterTrace, host: string, step: number): boolean {
+  if (getLeadership(trace, 'etcd', step).leaders.length === 0) return false
+  const unreachable = listUnreachableHosts(trace, host, step)
+  return listReplicas(trace, 'etcd').some((member) => {
+    const { health } = getComponentStatus(trace, member.address, step)
+    return !unreachable.includes(member.host) && (health === 'healthy' || health === 'standby')
+  })
+}
+
+/** Whether the replicas of a process's program elect a leader. */
+export const isElected = ({ program, machine }: TracedProcess): boolean =>
+  program === 'etcd' || machine === 'leading-process'
+
+export interface Leadership {
+  /** Such as `cp-2 leads`, `no leader` or `no quorum: 1/3`. */
+  readonly label: string
+  /** The addresses of the replicas that act as the leader. A deposed leader does so until it notices. */
+  readonly leaders: readonly string[]
+}
+
+/** Derives who leads a program, such as `etcd` or `kube-scheduler`, from the states of its replicas. */
+export function getLeadership(trace: ClusterTrace, program: string, step: number): Leadership {
+  const replicas = listInstalledReplicas(trace, program, step).map((replica) => ({
+    ...replica,
+    ...getComponentStatus(trace, replica.address, step),
+  }))
+  const leaders = replicas.filter(
+    ({ health, actor }) => health !== 'stopped' && describeStates(trace, actor, step).health === 'healthy',
+  )
+  if (leaders.length > 0) {
+    const label = `${leaders.map(({ host }) => host).join(' and ')} ${leaders.length === 1 ? 'leads' : 'lead'}`
+    return { label, leaders: leaders.map(({ address }) => address) }
+  }
+  const voters = replicas.filter(({ actor }) => !trace.getStates(actor, step).some(isNonVotingState))
+  const running = voters.filter(({ health }) => health !== 'stopped')
+  const lacksQuorum = program === 'etcd' && voters.length > 0 && 2 * running.length <= voters.length
+  return { label: lacksQuorum ? `no quorum: ${running.length}/${voters.length}` : 'no leader', leaders: [] }
+}
+
+const isNonVotingState = (path: string): boolean =>
+  ['joining', 'serving.role.learner', 'removed'].some((state) => isWithinState(path, state))
+
+/** Lists the steps at which the status of one of the addresses may change, in ascending order. */
+export function listStatusSteps(trace: ClusterTrace, addresses: readonly string[]): number[] {
+  const members = addresses.map(getProgram).includes('kube-apiserver') ? listReplicas(trace, 'etcd') : []
+  const sources = [...addresses, ...members.map(({ address }) => address)]
+  const changes = new Set(trace.topologies.map(({ step }) => step))
+  for (const actor of sources.flatMap((address) => listIncarnations(trace, address))) {
+    const { steps = [], firstStep = 0, stoppedAt = Infinity } = trace.actors[actor] ?? {}
+    // Steps share their arrays of states, so an actor with thousands of steps has only a few to describe.
+    const descriptions = new Map<unknown, string>()
+    let previous = ''
+    for (const step of steps) {
+      const states = trace.steps[step]?.states
+      const description = descriptions.get(states) ?? JSON.stringify(describeStates(trace, actor, step))
+      descriptions.set(states, description)
+      if (description !== previous) changes.add(step)
+      previous = description
+    }
+    changes.add(firstStep).add(stoppedAt)
+  }
+  return [...changes].filter(Number.isFinite).sort((a, b) => a - b)
+}
+
+/** For example `Pre-candidate` or `ready, no etcd`. */
+export const formatStatus = ({ label, problem }: ComponentStatus): string => (problem ? `${label}, ${problem}` : label)

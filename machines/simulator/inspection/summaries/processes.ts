@@ -1,0 +1,80 @@
+/** The processes that a trace has at any time. */
+import { COMPONENTS } from '#machines/components'
+import { groupBy } from '#runtime/base/collections'
+import { memoizeByTrace } from '../trace/memoize.ts'
+import type { ClusterTrace } from '../trace/trace.ts'
+
+export interface TracedProcess {
+  readonly address: string
+  readonly program: string
+  readonly host: string
+  /** The machine of the root actor. Empty for a process that is stopped throughout the trace. */
+  readonly machine: string
+  readonly firstStep: number
+}
+
+/** Programs have this order on every host, whichever started first. The others follow by name. */
+const PROGRAM_ORDER: readonly string[] = [...COMPONENTS.map(({ name }) => name), 'netfilter']
+const TRANSIENT_MACHINES = new Set(['host', 'container', 'pod-sandbox', 'traffic'])
+
+/** The programs that only set up the simulation, and stand for nothing in a real cluster. */
+export const HIDDEN_PROGRAMS = new Set([
+  'host',
+  'pod-sandbox',
+  'addon-installer',
+  'ingress-installer',
+  'placeholder-installer',
+  'gateway-recorder',
+  'kwokctl',
+  'default-storage-class',
+])
+const PLUMBING_PROGRAMS = new Set([...HIDDEN_PROGRAMS, 'netfilter', 'flanneld', 'calico-node', 'load-balancer'])
+
+export const getProgram = (address: string): string => address.split('/')[0] ?? ''
+
+/** Whether pictures leave a process out unless a fault targets it. */
+export const isPlumbingProcess = ({ program, host }: TracedProcess): boolean =>
+  PLUMBING_PROGRAMS.has(program) || host === 'network'
+
+/** Returns the addresses of the processes that a fault stops, pauses, crashes or impairs. */
+export const collectFaultTargets = memoizeByTrace(
+  ({ markers }): ReadonlySet<string> =>
+    new Set(markers.flatMap(({ outage, affected }) => outage?.process ?? affected?.address ?? [])),
+)
+
+const indexActors = memoizeByTrace(({ actors }) => {
+  const groups = groupBy([...actors.keys()], (id) => actors[id]?.address)
+  return new Map(groups.map((ids) => [actors[ids[0]]?.address, ids]))
+})
+
+/** Lists the ids of the actors that have had an address, oldest first. */
+export const listIncarnations = (trace: ClusterTrace, address: string): readonly number[] =>
+  indexActors(trace).get(address) ?? []
+
+const padNumbers = (name: string): string => name.replaceAll(/\d+/g, (digits) => digits.padStart(10, '0'))
+
+/** Orders `node-2` before `node-10`. */
+export const compareNumberedNames = (a: string, b: string): number =>
+  Number(padNumbers(a) > padNumbers(b)) - Number(padNumbers(a) < padNumbers(b))
+
+/** Lists the components, add-ons, users' controllers and spawned actors, by program and then by host. */
+export const listProcesses = memoizeByTrace((trace): readonly TracedProcess[] => {
+  const processes = new Map<string, TracedProcess>()
+  const add = (address: string, host: string, machine: string, step: number) => {
+    const known = processes.get(address)
+    if (known?.machine) return
+    processes.set(address, { address, program: getProgram(address), host, machine, firstStep: known?.firstStep ?? step })
+  }
+  for (const [id, { address, process, machine, host, firstStep }] of trace.actors.entries()) {
+    const isService = !TRANSIENT_MACHINES.has(machine) && !machine.startsWith('kubectl')
+    if (address === process && isService) add(address, host, machine, firstStep)
+    // Only its unit tells of a process that was stopped before the trace began.
+    if (machine === 'unit' && trace.getStates(id, firstStep).includes('stopped'))
+      add(`${address.split('/')[2]}/${host}`, host, '', firstStep)
+  }
+  const getRank = ({ program }: TracedProcess) => PROGRAM_ORDER.indexOf(program) + 1 || PROGRAM_ORDER.length + 1
+  return [...processes.values()].sort((a, b) => getRank(a) - getRank(b) || compareNumberedNames(a.address, b.address))
+})
+
+export const listReplicas = (trace: ClusterTrace, program: string): TracedProcess[] =>
+  listProcesses(trace).filter((process) => process.program === program)
