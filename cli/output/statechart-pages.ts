@@ -1,6 +1,6 @@
 /** Pages that show all views of a statechart, with tables of its states and transitions. */
 import type { AnyStateMachine } from 'xstate'
-import { drawComponent, getComponentMachine } from '#cluster/statecharts/draw-component'
+import { drawComponent, findOriginalMachine, getComponentMachine } from '#cluster/statecharts/draw-component'
 import { createGenericMachine, GENERIC_MACHINES, listInstances } from '#cluster/statecharts/generic-machines'
 import type { MachineCatalogEntry } from '#machines/catalogue'
 import { findComponent } from '#machines/components'
@@ -87,13 +87,14 @@ async function renderMachine(
   const statechart = describeStatechart(machine)
   const linkTo = (path: string) => `#${idPrefix}${encodeURIComponent(path)}`
   const flow = createMainFlowView(statechart, options)
+  const namesAllEvents = findOriginalMachine(machine) === undefined
   const renderRow = (tag: string, cells: string[]) =>
     `<tr>${cells.map((cell) => `<${tag}>${escapeXml(cell)}</${tag}>`).join('')}</tr>`
   return [
     `<h1>${escapeXml(machine.id)}</h1><p>${escapeXml(machine.root.description ?? '')}</p>`,
     ...(preface === undefined ? [] : [`<pre style="white-space:pre-wrap">${escapeXml(preface)}</pre>`]),
     ...(flow ? [`<p>${renderStatechartSvg(await layoutFlow(flow), options)}</p><h2>Statechart</h2>`] : []),
-    ...(await layoutAllStatechartViews(statechart, options)).map(
+    ...(await layoutAllStatechartViews(statechart, { ...options, namesAllEvents })).map(
       (layout) =>
         `<p id="${idPrefix}${escapeXml(layout.focus)}">${renderStatechartSvg(layout, { ...options, linkTo })}</p>`,
     ),

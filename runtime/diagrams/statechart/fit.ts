@@ -39,10 +39,15 @@ const FLOW_STYLES = [
 
 /** Lays out all levels below `focus`, in the style that has to be reduced least to fit into `panel`. */
 async function layoutStatechartToFit(statechart: Statechart, focus: string, panel: Size): Promise<StatechartLayout> {
-  const view = createStatechartView(statechart, { focus })
-  if (view.nodes.length > MAX_NODES) return layoutStatechart(statechart, { focus })
-  return layoutViewToFit(view, panel)
+  const view = createStatechartView(statechart, { focus, namesAllEvents: true })
+  if (view.nodes.length > MAX_NODES) return layoutStatechart(statechart, { focus, namesAllEvents: true })
+  return layoutViewToFit(view, getRoomAboveNotes(view, panel))
 }
+
+const getRoomAboveNotes = ({ notes }: StatechartView, { width, height }: Size): Size => ({
+  width,
+  height: height - notes.length * NOTE_HEIGHT_PX,
+})
 
 const getScale = ({ width, height }: Size, panel: Size) => Math.min(panel.width / width, panel.height / height)
 
@@ -62,7 +67,7 @@ async function layoutViewToFit(
 
 /** Leaves out the details below the headings, and the legend, if only that lets the whole flow be seen. */
 async function layoutFlowToFit(flow: StatechartView, panel: Size): Promise<StatechartLayout> {
-  const room = { width: panel.width, height: panel.height - flow.notes.length * NOTE_HEIGHT_PX }
+  const room = getRoomAboveNotes(flow, panel)
   const detailed = await layoutViewToFit(flow, room, FLOW_STYLES)
   if (getScale(detailed, room) >= MIN_LEGIBLE_SCALE) return detailed
   // A question stays, because the arrows answer it.
@@ -88,10 +93,10 @@ export function findMainFlow(statechart: Statechart, focus: string): StatechartV
 /** Chooses the main flow or, without one, the full chart if that is legible in `panel`, and otherwise the outline. */
 export async function chooseChartForm(statechart: Statechart, focus: string, panel: Size): Promise<ChartForm> {
   if (findMainFlow(statechart, focus)) return 'flow'
-  const view = createStatechartView(statechart, { focus })
+  const view = createStatechartView(statechart, { focus, namesAllEvents: true })
   if (view.edges.length <= MAX_LEGIBLE_EDGES) {
     // Footnotes make the picture larger than its layout.
-    const size = readSvgSize(renderStatechartSvg(await layoutViewToFit(view, panel)))
+    const size = readSvgSize(renderStatechartSvg(await layoutViewToFit(view, getRoomAboveNotes(view, panel))))
     if (getScale(size, panel) >= MIN_LEGIBLE_SCALE) return 'full'
   }
   return 'outline'

@@ -9,7 +9,7 @@ import {
   type StatechartView,
   type StatechartViewEdge,
   type StatechartViewNode,
-  type StatechartViewOptions,
+  type ViewSelection,
 } from './view.ts'
 
 /** The first style that reaches this scale is taken. Its text is 16 px high. */
@@ -99,7 +99,7 @@ function selectParts(view: StatechartView, parts: readonly GraphPart[]): Statech
 }
 
 /** The title of a slide names the focus, so its frame is drawn only if it has arrows or regions. */
-function createSlideView(statechart: Statechart, options: StatechartViewOptions, opened?: readonly string[]) {
+function createSlideView(statechart: Statechart, options: ViewSelection, opened?: readonly string[]) {
   const view = { ...createStatechartView(statechart, { ...options, isComplete: true }, opened), isSlide: true }
   const [frame, ...inner] = view.nodes
   const headings = { title: frame?.state?.slide?.title ?? view.title, subtitle: frame?.state?.description }
@@ -113,7 +113,7 @@ function createSlideView(statechart: Statechart, options: StatechartViewOptions,
 }
 
 /** Returns the view of a slide for a language that has no size. */
-export const createTextSlideView = (statechart: Statechart, options: StatechartViewOptions): StatechartView =>
+export const createTextSlideView = (statechart: Statechart, options: ViewSelection): StatechartView =>
   createSelectedStepsView(statechart, options) ?? createSlideView(statechart, options)
 
 /**
@@ -123,7 +123,7 @@ export const createTextSlideView = (statechart: Statechart, options: StatechartV
  */
 export async function layoutStatechartSlides(
   statechart: Statechart,
-  options: StatechartViewOptions,
+  options: ViewSelection,
   isOverlaid = false,
 ): Promise<StatechartLayout[]> {
   const steps = isOverlaid ? undefined : createSelectedStepsView(statechart, options)
@@ -138,7 +138,7 @@ export async function layoutStatechartSlides(
 
 async function layoutLevels(
   statechart: Statechart,
-  options: StatechartViewOptions,
+  options: ViewSelection,
   repeatedNotes: StatechartView['notes'] = [],
 ): Promise<StatechartLayout[]> {
   const { focus = '', depth = Infinity } = options

@@ -7,6 +7,7 @@ import { drawStatechart } from '#machines/diagrams'
 import { layoutChartForm } from '#runtime/diagrams/statechart/fit'
 import { layoutStatechart } from '#runtime/diagrams/statechart/layout'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
+import { renderStatechartSvg } from '#runtime/diagrams/statechart/render-svg'
 import { createStatechartView } from '#runtime/diagrams/statechart/view'
 import { skipWithoutTools } from '#test/support/prerequisites'
 import { findGeometryDefects } from './geometry.ts'
@@ -188,10 +189,32 @@ test.each([
   expect([...svg.matchAll(/active" data-state="([^"]+)"/g)].map(([, path]) => path)).toEqual(expected)
 })
 
-test('the events that an enclosing state handles are listed only in detail', async () => {
-  const machine = createMachine({ id: 'lamp', initial: 'off', on: { ping: { actions: 'reply' } }, states: { off: {} } })
-  expect(await drawStatechart(machine)).not.toContain('ping')
-  expect(await drawStatechart(machine, { detail: true })).toMatch(/Handled in lamp.*ping/)
+const busyLamp = createMachine({
+  id: 'lamp',
+  initial: 'off',
+  on: { event1: { actions: 'reply' } },
+  states: {
+    off: { on: { event2: 'lit', event3: 'lit', event4: 'lit', event5: 'lit' } },
+    lit: {
+      initial: 'dim',
+      on: { event6: { actions: 'reply' } },
+      states: { dim: { on: { event7: {}, event8: {}, event9: {}, event10: {} } } },
+    },
+  },
+})
+const listEvents = (picture: unknown) => new Set(String(picture).match(/event\d+/g))
+
+test.each([{}, { slide: true }, { format: 'mermaid' }, { format: 'dot' }, { format: 'plantuml' }] as const)(
+  "a user's chart names every event with %j",
+  async (options) => {
+    expect(listEvents(await drawStatechart<boolean>(busyLamp, options)).size).toBe(10)
+  },
+)
+
+test('a panel names every event, and a focus those of the enclosing states', async () => {
+  const layout = await layoutChartForm(describeStatechart(busyLamp), '', 'full', { width: 500, height: 300 }, [])
+  expect(listEvents(renderStatechartSvg(layout)).size).toBe(10)
+  expect(await drawStatechart(busyLamp, { focus: 'lit' })).toContain('Handled in lamp without a state change: event1')
 })
 
 test('active states that would highlight nothing are an error', async () => {

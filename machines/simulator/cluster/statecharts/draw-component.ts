@@ -87,7 +87,7 @@ export function drawStatechart<Slide extends boolean | undefined = undefined>(
 }
 
 /** The result of `provide` shares the configuration of a built-in machine, whereas a user's own may only share the id. */
-const findOriginalMachine = (machine: AnyStateMachine) =>
+export const findOriginalMachine = (machine: AnyStateMachine) =>
   builtInMachines.find(({ config }) => config === machine?.config)
 
 /** Draws exactly the given machine. A built-in one is drawn as it is in the statechart reference. */
