@@ -7,14 +7,9 @@ import type { CloudLoadBalancerView } from '#cluster-core/queries/cloud-view'
 import { isSystemKey } from '#inspection/application/ownership'
 import type { Application } from '#inspection/application/types'
 import { listChanges } from '#inspection/changes/changes'
-import { getProgram, HIDDEN_PROGRAMS } from '#inspection/summaries/processes'
 import { CLIENT_PLACE, type Flow, KUBECTL_PLACE } from '#inspection/pictures/flows'
-import {
-  type HostSummary,
-  type PodSummary,
-  type ProcessSummary,
-  summarizeHosts,
-} from '#inspection/summaries/hosts'
+import { type HostSummary, type PodSummary, type ProcessSummary, summarizeHosts } from '#inspection/summaries/hosts'
+import { getProgram, HIDDEN_PROGRAMS } from '#inspection/summaries/processes'
 import { CLOUD_HOST } from '#protocol/cloud'
 import { groupBy } from '#runtime/base/collections'
 import { getVersionColor } from '#runtime/diagrams/versions'

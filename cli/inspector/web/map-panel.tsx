@@ -18,9 +18,9 @@ import { isDrawnWhole } from '#runtime/diagrams/statechart/outline'
 import { listFocusableStates } from '#runtime/diagrams/statechart/view'
 import { ApplicationMap } from './application-map.tsx'
 import { ClusterMap, SimulationMap } from './cluster-map.tsx'
+import { StatechartView } from './details/statechart-view.tsx'
 import { FlowOverlay } from './flow-overlay.tsx'
 import { findCurrentChange, isByMessage, type PanelProps, showActor } from './state.ts'
-import { StatechartView } from './statechart-view.tsx'
 import { Words } from './words.tsx'
 
 const MAX_LISTED_TRANSITIONS = 4

@@ -1,9 +1,9 @@
-/** The state that the parts of the Model view share. */
+/** The state that the panes share about a model. */
 import { useEffect, useState } from 'preact/hooks'
 import { type ClusterTrace, findLastAtMost } from '#inspection/trace/trace'
 import { getErrorMessage } from '#runtime/base/error-message'
 import type { ModelSummary } from '../../runs/types.ts'
-import type { InspectorSelection, ModelCommand } from '../protocol.ts'
+import type { ModelCommand } from '../protocol.ts'
 import type { TraceSource } from './sources.ts'
 import type { PanelProps } from './state.ts'
 
@@ -64,8 +64,6 @@ export function formatEnteredState({ modelSteps }: ClusterTrace, index: number):
   return entered.join(', ') || state
 }
 
-/** Selects the end of a model's step, where the map shows its result. */
-export function showModelStep(trace: ClusterTrace, index: number): InspectorSelection {
-  const nextStart = trace.modelSteps[index + 1]?.step ?? trace.steps.length
-  return { step: String(nextStart - 1), why: undefined }
-}
+/** Returns the model's whole context after a step. The trace has only the fields that each step has changed. */
+export const getModelContext = ({ modelSteps }: ClusterTrace, index: number): Record<string, unknown> =>
+  Object.fromEntries(modelSteps.slice(0, index + 1).flatMap(({ context }) => Object.entries(context)))

@@ -10,8 +10,8 @@ import { renderStatechartSvg } from './render-svg.ts'
 import { createSelectedStepsView } from './slide.ts'
 import { createStatechartView, listLegendNotes, type StatechartView } from './view.ts'
 
-/** Keeps text at 11 px or more, also after a browser has rounded the size of the chart. */
-export const MIN_LEGIBLE_SCALE = 11.05 / FONT_SIZE_PX
+/** Keeps text at 12 px or more. */
+export const MIN_LEGIBLE_SCALE = 12 / FONT_SIZE_PX
 /** A view with more arrows is not legible in any panel, so its layout is not tried. */
 const MAX_LEGIBLE_EDGES = 24
 /** An outline this small, such as that of two parallel regions, says little without a second level. */

@@ -1,4 +1,4 @@
-import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { useMemo, useState } from 'preact/hooks'
 import { stringify } from 'yaml'
 import { listFieldChanges } from '#base/collections/field-changes'
 import {
@@ -8,21 +8,29 @@ import {
   summarizeObject,
 } from '#inspection/application/ownership'
 import { formatObjectKey, listChanges } from '#inspection/changes/changes'
+import { findDefaultSelection } from '#inspection/summaries/summary'
 import { parseRevision } from '#inspection/trace/objects'
 import { findLastAtMost, type ObjectRevision } from '#inspection/trace/trace'
 import { formatVirtualTime } from '#runtime/base/options/duration'
-import { getStatusClass } from './cluster-map.tsx'
-import { FieldDiff } from './field-diff.tsx'
-import { usePaging } from './paged.tsx'
-import { SEVERITY_CLASSES, VersionBadge } from './pod-marks.tsx'
-import { type PanelProps } from './state.ts'
+import { getStatusClass } from '../cluster-map.tsx'
+import { FieldDiff } from '../field-diff.tsx'
+import { useScrollToCurrent } from '../frame.tsx'
+import { usePaging } from '../paged.tsx'
+import { SEVERITY_CLASSES, VersionBadge } from '../pod-marks.tsx'
+import { type PanelProps } from '../state.ts'
 
 /** The objects by namespace and owner, and the revisions of the selected object. */
-export function ObjectsPanel(props: PanelProps) {
-  const { object } = props.selection
+export function ObjectsPanel(chosen: PanelProps) {
+  const { trace, step, selection } = chosen
+  // The default is kept during playback.
+  const object = useMemo(
+    () => selection.object ?? findDefaultSelection(trace, step, false).object,
+    [trace, selection.object],
+  )
+  const props = { ...chosen, selection: { ...selection, object } }
   const revisions = props.trace.objects.get(object ?? '')
   return (
-    <div class="split">
+    <div class="objects-panel">
       <ObjectTree {...props} />
       <div class="column grow">
         {object !== undefined && revisions !== undefined ? (
@@ -58,10 +66,7 @@ function ObjectTree({ trace, step, selection, select }: PanelProps) {
       .filter((node) => someNode(node, matches))
       .flatMap((node) => [{ node, depth }, ...(isOpen(node) ? flatten(node.children, depth + 1) : [])])
   const [rows, more] = usePaging(flatten(groups, 0), 150)
-  const list = useRef<HTMLDivElement>(null)
-  useLayoutEffect(() => {
-    list.current?.querySelector('[aria-current=true]')?.scrollIntoView({ block: 'nearest' })
-  }, [selection.object])
+  const list = useScrollToCurrent(selection.object)
   return (
     <section class="tree objects" aria-label="Objects">
       <input
@@ -129,10 +134,7 @@ function ObjectHistory(props: PanelProps & { object: string; revisions: readonly
     () => new Map(listChanges(trace).flatMap((change) => (change.key === object ? [[change.revision, change]] : []))),
     [trace, object, revisions.length],
   )
-  const list = useRef<HTMLElement>(null)
-  useLayoutEffect(() => {
-    list.current?.querySelector('[aria-current=true]')?.scrollIntoView({ block: 'nearest' })
-  }, [object, index])
+  const list = useScrollToCurrent(revisions[index])
   return (
     <>
       <div class="toolbar">
@@ -143,7 +145,7 @@ function ObjectHistory(props: PanelProps & { object: string; revisions: readonly
         <button aria-pressed={!showsDiff} onClick={() => setShowsDiff(false)}>
           YAML
         </button>
-        <button onClick={() => select({ view: 'sequence' })}>Show sequence</button>
+        <button onClick={() => select({ view: 'sequence', object })}>Show sequence</button>
       </div>
       <section ref={list} class="scroll short revisions" aria-label="Revisions">
         {revisions

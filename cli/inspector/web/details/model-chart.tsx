@@ -4,9 +4,9 @@ import type { TracedModelStep } from '#inspection/trace/trace'
 import { formatRoundedDuration } from '#runtime/base/options/duration'
 import type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
 import type { Point } from '#runtime/diagrams/svg'
-import type { EnabledModelEvent } from '../../runs/types.ts'
-import { MarkIcon } from './model-paths.tsx'
-import { findModelStepIndex, goBack, hasActors, type ModelProps, type ModelRunner } from './model-state.ts'
+import type { EnabledModelEvent } from '../../../runs/types.ts'
+import { findModelStepIndex, goBack, hasActors, type ModelProps, type ModelRunner } from '../model-state.ts'
+import { MarkIcon } from '../steps/model-paths.tsx'
 import { StatechartView } from './statechart-view.tsx'
 
 interface EventChoice {
@@ -56,16 +56,19 @@ export function ModelChart(props: ModelProps) {
     if (events.length > 1) setChoice({ events, at })
     else if (runner && events[0]) takeEvent(runner, events[0])
   }
+  const heading = (
+    <span class="clip" role="status" title={current?.state}>
+      {isBusy && `${runner.activity}…`}
+      {!isBusy && current && (
+        <>
+          {model.statechart.id}: <span class={current.status === 'failed' ? 'bad' : 'pending'}>{current.state}</span>{' '}
+          <small class="muted">{describeProgress(props, current)}</small>
+        </>
+      )}
+    </span>
+  )
   return (
     <section class="column model-chart" aria-label="Model" aria-busy={isBusy}>
-      <div class="caption" role="status">
-        {isBusy && <span>{runner.activity}…</span>}
-        {!isBusy && current && (
-          <span title={current.state}>
-            <b>{current.state}</b> <span class="muted">{describeProgress(props, current)}</span>
-          </span>
-        )}
-      </div>
       {runner && <NextEvents {...props} runner={runner} index={index} />}
       {runner?.error && (
         <pre class="banner" role="alert">
@@ -74,6 +77,7 @@ export function ModelChart(props: ModelProps) {
       )}
       <StatechartView
         {...props}
+        heading={heading}
         opensAs="full"
         statechart={model.statechart}
         overlay={createOverlay(props, current)}

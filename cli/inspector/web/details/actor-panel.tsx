@@ -1,68 +1,65 @@
 import { useMemo, useState } from 'preact/hooks'
 import { listFieldChanges } from '#base/collections/field-changes'
-import { formatTimerName, toProgramMachineId } from '#inspection/recording/labels'
+import { listLeafStates } from '#inspection/explanations/explain'
+import { formatTimerName, shortenAddress, toProgramMachineId } from '#inspection/recording/labels'
 import { listVisitedStates } from '#inspection/summaries/component-state'
 import { getActorState } from '#inspection/trace/actor-state'
 import { findLastAtMost } from '#inspection/trace/trace'
-import { findComponentOfActor } from '#machines/components'
 import { formatVirtualTime } from '#runtime/base/options/duration'
+import { findMainFlow } from '#runtime/diagrams/statechart/fit'
 import { formatTransitionLabel, isWithinState, listFalseGuards } from '#runtime/diagrams/statechart/model'
 import { listFocusableStates } from '#runtime/diagrams/statechart/view'
-import { ComponentPanel } from './component-panel.tsx'
-import { FieldDiff } from './field-diff.tsx'
-import { usePaging } from './paged.tsx'
-import { type PanelProps, showProcess } from './state.ts'
+import { FieldDiff } from '../field-diff.tsx'
+import { usePaging } from '../paged.tsx'
+import type { PanelProps } from '../state.ts'
 import { StatechartView } from './statechart-view.tsx'
+import type { Subject } from './subject.ts'
 
 const MAX_SHOWN_MESSAGES = 20
 
-/** Shows what is selected: a whole component, a machine without an actor, or one actor. */
-export function ActorView(props: PanelProps) {
-  const { component: address = '', machine } = props.selection
-  const component = findComponentOfActor(address)
-  if (component !== undefined)
-    return <ComponentPanel key={address} {...props} component={component} address={address} />
-  if (machine !== undefined) return <MachinePanel {...props} machine={machine} />
-  return <ActorPanel {...props} />
-}
-
 /** The statechart of a machine that no actor has run. */
-function MachinePanel({ machine, ...props }: PanelProps & { machine: string }) {
+export function MachinePanel({ machine, ...props }: PanelProps & { machine: string }) {
   const statechart = props.trace.statecharts.get(machine)
   if (statechart === undefined) return <p class="empty">No actor of this run has the machine {machine}.</p>
+  const heading = (
+    <>
+      {machine} <span class="badge">no actor</span>
+    </>
+  )
+  return <StatechartView key={machine} {...props} statechart={statechart} heading={heading} />
+}
+
+/** Names an actor and its state, in the words of its main flow if it has one. */
+function ActorHeading({ trace, step, id, states }: PanelProps & { id: number; states: readonly string[] }) {
+  const actor = trace.actors[id]
+  const statechart = trace.statecharts.get(actor?.machine ?? '')
+  const flow = useMemo(() => statechart && findMainFlow(statechart, ''), [statechart])
+  if (actor === undefined) return null
+  const leaves = listLeafStates(states)
+  const box = flow?.nodes.find(({ ownedStates }) => leaves.some((path) => ownedStates?.includes(path)))
+  const formatTime = (at: number) => formatVirtualTime(trace.getTimeMs(at))
+  let state = box?.title ?? leaves[0]?.split('.').at(-1)
+  if (step < actor.firstStep) state = `starts at ${formatTime(actor.firstStep)}`
+  if (step >= actor.stoppedAt) state = `stopped at ${formatTime(actor.stoppedAt)}`
+  // The breadcrumb has the machine and the host.
+  const name = shortenAddress(actor.address).split(`/${actor.host}/`).at(-1)
   return (
     <>
-      <div class="toolbar">
-        <b>{machine}</b>
-        <span class="muted grow">{statechart.states[0]?.description}</span>
-        <span class="badge">no actor</span>
-      </div>
-      <StatechartView key={machine} {...props} statechart={statechart} />
+      <span class="clip" title={actor.address}>
+        {name}:
+      </span>{' '}
+      <span class={step >= actor.stoppedAt ? 'bad' : 'pending'}>{state}</span>
     </>
   )
 }
 
-function ComponentLink({ trace, select, process }: PanelProps & { process: string }) {
-  if (!trace.isCluster || findComponentOfActor(process) === undefined) return null
-  return (
-    <button class="link" title="Show the whole component" onClick={() => select(showProcess(process))}>
-      {process} ›
-    </button>
-  )
-}
-
-/** One actor: its statechart, context, timers and messages at the current step. */
-function ActorPanel(props: PanelProps) {
+/** One actor: its statechart, its context and timers, or its messages. */
+export function ActorPanel({ address, failure, tab, ...props }: PanelProps & Subject & { tab: string }) {
   const { trace, step, selection, select } = props
-  const id = trace.findActor(selection.actor ?? '', step)
+  const id = trace.findActor(address, step)
   const actor = trace.actors[id]
   const statechart = trace.statecharts.get(actor?.machine ?? '')
-  if (actor === undefined || statechart === undefined)
-    return (
-      <p class="empty">
-        {selection.actor && `There is no actor ${selection.actor} at this time. `}Select an actor in the tree.
-      </p>
-    )
+  if (actor === undefined || statechart === undefined) return <p class="empty">This run has no actor {address}.</p>
   const focus =
     listFocusableStates(statechart).findLast(({ path }) => isWithinState(selection.focus ?? '', path))?.path ?? ''
   const isInView = statechart.transitions.map(
@@ -70,50 +67,59 @@ function ActorPanel(props: PanelProps) {
   )
   const hasTransition = (candidate: number) => trace.steps[candidate]?.transitions.some((taken) => isInView[taken])
   const transitionSteps = trace.actors
-    .filter(({ address }) => address === actor.address)
+    .filter((each) => each.address === address)
     .flatMap(({ steps }) => steps.filter((candidate, i) => i === 0 || hasTransition(candidate)))
   const index = findLastAtMost(transitionSteps, step, Number)
   const [previous, next] = [
     transitionSteps[transitionSteps[index] === step ? index - 1 : index],
     transitionSteps[index + 1],
   ]
-  const overlay = {
-    activeStates: step > actor.stoppedAt ? [] : trace.getStates(id, step),
-    takenTransitions: trace.steps[transitionSteps[index] ?? -1]?.transitions ?? [],
-  }
+  const overlay = failure
+    ? { activeStates: [failure.transition.source], takenTransitions: [failure.transition.id] }
+    : {
+        activeStates: step > actor.stoppedAt ? [] : trace.getStates(id, step),
+        takenTransitions: trace.steps[transitionSteps[index] ?? -1]?.transitions ?? [],
+      }
+  const heading = <ActorHeading {...props} id={id} states={overlay.activeStates} />
+  const createStepper = (label: string, symbol: string, target: number | undefined) => (
+    <button
+      aria-label={label}
+      title={label}
+      disabled={target === undefined}
+      onClick={() => select({ step: String(target), suggested: address, follow: undefined })}
+    >
+      {symbol}
+    </button>
+  )
+  const tools = [createStepper('Previous transition', '‹', previous), createStepper('Next transition', '›', next)]
+  if (tab !== 'context' && tab !== 'messages')
+    return (
+      <StatechartView
+        key={statechart.id}
+        {...props}
+        {...{ statechart, overlay, heading, tools }}
+        note={failure && `This is when its sync failed at ${formatVirtualTime(trace.getTimeMs(step))}.`}
+        visitedStates={failure?.visitedStates ?? listVisitedStates(trace, id, step)}
+      />
+    )
   return (
     <>
-      <div class="toolbar">
-        <ComponentLink {...props} process={actor.process} />
-        <b class="wrap grow">{actor.address}</b>
-        {step < actor.firstStep && (
-          <span class="badge">starts at {formatVirtualTime(trace.getTimeMs(actor.firstStep))}</span>
-        )}
-        {step >= actor.stoppedAt && (
-          <span class="badge">stopped at {formatVirtualTime(trace.getTimeMs(actor.stoppedAt))}</span>
-        )}
-        <button disabled={previous === undefined} onClick={() => select({ step: String(previous) })}>
-          Previous transition
-        </button>
-        <button disabled={next === undefined} onClick={() => select({ step: String(next) })}>
-          Next transition
-        </button>
+      <div class="subject-bar">
+        <h3>{heading}</h3>
+        {tools}
       </div>
-      <div class="split">
-        <StatechartView
-          key={statechart.id}
-          {...props}
-          statechart={statechart}
-          overlay={overlay}
-          visitedStates={listVisitedStates(trace, id, step)}
-        />
-        <div class="scroll padded details">
+      {tab === 'context' ? (
+        <div class="scroll padded">
           <h2>State</h2>
           {overlay.activeStates.map((path) => (
-            <button class="link wrap" onClick={() => select({ focus: path })}>
+            <button class="link wrap" onClick={() => select({ focus: path, details: undefined })}>
               {path}
             </button>
           ))}
+          <ActorContext {...props} id={id} />
+        </div>
+      ) : (
+        <div class="scroll padded">
           <h2>
             Last transition{' '}
             {index >= 0 && (
@@ -133,22 +139,17 @@ function ActorPanel(props: PanelProps) {
                 ))}
               </div>
             ))}
-          <ActorDetails {...props} id={id} />
+          <ActorMessages {...props} id={id} />
         </div>
-      </div>
+      )}
     </>
   )
 }
 
-function ActorDetails({ trace, step, select, id }: PanelProps & { id: number }) {
+function ActorContext({ trace, step, id }: PanelProps & { id: number }) {
   const { context, changes, timers } = useMemo(() => getActorState(trace, id, step), [trace, id, step])
   const latest = trace.actors[id]?.steps.findLast((candidate) => candidate <= step) ?? -1
   const isInProgram = trace.actors[id]?.machine.endsWith(toProgramMachineId(''))
-  const messages = []
-  for (let i = step; i >= (trace.actors[id]?.firstStep ?? 0) && messages.length < MAX_SHOWN_MESSAGES; i--) {
-    const message = trace.steps[i]
-    if (message?.actor === id || message?.sender === id) messages.push({ ...message, step: i })
-  }
   return (
     <>
       <h2>Changed by the last event</h2>
@@ -166,6 +167,18 @@ function ActorDetails({ trace, step, select, id }: PanelProps & { id: number }) 
       )}
       <h2 title="Large values are abbreviated, and API objects are shown as references">Context</h2>
       <JsonFields value={context ?? {}} />
+    </>
+  )
+}
+
+function ActorMessages({ trace, step, select, id }: PanelProps & { id: number }) {
+  const messages = []
+  for (let i = step; i >= (trace.actors[id]?.firstStep ?? 0) && messages.length < MAX_SHOWN_MESSAGES; i--) {
+    const message = trace.steps[i]
+    if (message?.actor === id || message?.sender === id) messages.push({ ...message, step: i })
+  }
+  return (
+    <>
       <h2>Messages</h2>
       {messages.map(({ step: message, atMs, label, actor, sender }) => (
         <button key={message} class="row" onClick={() => select({ why: String(message) })}>
@@ -184,7 +197,7 @@ function ActorDetails({ trace, step, select, id }: PanelProps & { id: number }) 
   )
 }
 
-function JsonFields({ value }: { value: object }) {
+export function JsonFields({ value }: { value: object }) {
   const [entries, more] = usePaging(Object.entries(value), 50)
   return (
     <div>

@@ -3,9 +3,10 @@ import { shortenAddress } from '#inspection/recording/labels'
 import { findLastWorker } from '#inspection/summaries/component-state'
 import { isPlumbing } from '#machines/components'
 import { groupBy, groupToMap } from '#runtime/base/collections'
-import { usePaging } from './paged.tsx'
-import { type PanelProps, showActor, showMachine } from './state.ts'
-import { Words } from './words.tsx'
+import { useScrollToCurrent } from '../frame.tsx'
+import { usePaging } from '../paged.tsx'
+import { type PanelProps, showActor, showMachine } from '../state.ts'
+import { Words } from '../words.tsx'
 
 const listActorRows = (trace: PanelProps['trace'], step: number) =>
   trace.listRunningActors(step).flatMap((id) => {
@@ -104,14 +105,14 @@ export function ActorTree(props: PanelProps) {
       )
       .map((actor) => ({ ...actor, name: actor.address, depth: 0 }))
   const [rows, more] = usePaging(terms.length > 0 ? search() : flatten('', 0), 200)
-  const list = useRef<HTMLDivElement>(null)
-  useLayoutEffect(() => {
-    list.current?.querySelector('[aria-current=true]')?.scrollIntoView({ block: 'nearest' })
-  }, [selection.actor])
+  const searchBox = useRef<HTMLInputElement>(null)
+  useLayoutEffect(() => searchBox.current?.focus(), [])
+  const list = useScrollToCurrent(selection.actor)
   return (
     <aside class="tree" aria-label="Actors">
       <MachinePicker {...props} />
       <input
+        ref={searchBox}
         type="search"
         aria-label="Search actors"
         placeholder={`Search ${actors.length} actors  ( / )`}

@@ -21,8 +21,8 @@ import { markLatestPass } from '#runtime/diagrams/statechart/latest-pass'
 import type { StatechartLayout } from '#runtime/diagrams/statechart/layout'
 import { createTextSlideView } from '#runtime/diagrams/statechart/slide-layout'
 import { shorten } from '#runtime/diagrams/statechart/view'
+import { formatSelection, type PanelProps, parseSelection, showActor, showMachine } from '../state.ts'
 import { ChartCanvas, useZoom, ZoomButtons } from './chart-canvas.tsx'
-import { formatSelection, type PanelProps, parseSelection, showActor, showMachine } from './state.ts'
 
 const MAX_NAMED_HOSTS = 5
 const SCROLLBAR_PX = 18
@@ -128,7 +128,6 @@ export function ComponentPanel({
   return (
     <section class={`column grow component ${process.problems.length > 0 ? 'has-problem' : ''}`} aria-label="Component">
       <div class="toolbar">
-        <button onClick={() => select({ view: 'map' })}>‹ Map</button>
         <b>{process.address}</b>
         <span class="grow muted">{component.purpose}</span>
         <ZoomButtons zoom={zoom} />

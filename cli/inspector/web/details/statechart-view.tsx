@@ -1,4 +1,4 @@
-import type { RefObject } from 'preact'
+import type { ComponentChildren, RefObject } from 'preact'
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { type ChartForm, chooseChartForm, findMainFlow, layoutChartForm } from '#runtime/diagrams/statechart/fit'
@@ -12,11 +12,11 @@ import {
 } from '#runtime/diagrams/statechart/model'
 import { listActivePaths, renderStatechartSvg, type StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
 import { listFocusableStates } from '#runtime/diagrams/statechart/view'
-import type { Point } from '#runtime/diagrams/svg'
+import type { Point, Size } from '#runtime/diagrams/svg'
+import type { PanelProps } from '../state.ts'
 import { ChartCanvas, useZoom, ZoomButtons } from './chart-canvas.tsx'
-import type { PanelProps } from './state.ts'
 
-const FORM_BUTTONS = [
+const FORMS = [
   { form: 'flow', label: 'Main flow', hint: 'Show only the main steps' },
   { form: 'outline', label: 'Outline', hint: 'Label only the transitions just taken' },
   { form: 'full', label: 'Full', hint: 'Show nested states and every label' },
@@ -39,21 +39,57 @@ function getOrCompute<T>(cache: Map<string, T>, key: string, compute: () => T): 
   return value
 }
 
+/** A layout is too slow to follow each move of a divider. */
+const RESIZE_DELAY_MS = 150
+
+/** Returns the size to which a canvas can grow. It is only as high as its chart, which leaves the rest to Why. */
+function useRoom(canvas: RefObject<HTMLElement | null>): Size | undefined {
+  const [room, setRoom] = useState<Size>()
+  useEffect(() => {
+    const element = canvas.current as HTMLElement
+    const measure = () =>
+      setRoom({ width: element.offsetWidth, height: Number.parseInt(getComputedStyle(element).maxHeight, 10) })
+    let timer: ReturnType<typeof setTimeout> | undefined
+    const observer = new ResizeObserver(() => {
+      clearTimeout(timer)
+      timer = setTimeout(measure, RESIZE_DELAY_MS)
+    })
+    observer.observe(element.closest('.pane') ?? element)
+    measure()
+    return () => {
+      clearTimeout(timer)
+      observer.disconnect()
+    }
+  }, [])
+  return room
+}
+
+/** Unlike `scrollIntoView`, this never scrolls the page. */
+function scrollToCenter(canvas: Element, element: Element): void {
+  const outer = canvas.getBoundingClientRect()
+  const inner = element.getBoundingClientRect()
+  canvas.scrollBy(
+    inner.x - outer.x + (inner.width - outer.width) / 2,
+    inner.y - outer.y + (inner.height - outer.height) / 2,
+  )
+}
+
 /** @param wanted Default: the form that suits the size of the canvas. */
 function useChart(
   statechart: Statechart,
   focus: string,
   wanted: ChartForm | undefined,
   taken: readonly number[],
-  canvas: RefObject<Element | null>,
+  canvas: RefObject<HTMLElement | null>,
 ): { chart: Chart | undefined; isPending: boolean } {
   const [result, setResult] = useState<Chart & { statechart: Statechart; key: string }>()
-  const key = `${focus} ${wanted} ${wanted === 'full' ? '' : taken}`
+  const panel = useRoom(canvas)
+  const place = `${focus} ${panel?.width} ${panel?.height}`
+  const key = `${place} ${wanted} ${wanted === 'full' ? '' : taken}`
   useEffect(() => {
+    if (panel === undefined) return undefined
     let isCurrent = true
     const { forms, layouts } = getCaches(statechart)
-    const panel = canvas.current?.getBoundingClientRect() ?? new DOMRect()
-    const place = `${focus} ${panel.width} ${panel.height}`
     const layOut = async () => {
       const form = wanted ?? (await getOrCompute(forms, place, () => chooseChartForm(statechart, focus, panel)))
       const labelled = form === 'outline' ? taken : []
@@ -103,6 +139,10 @@ function markEnabledArrows(canvas: Element | null, enabled: readonly number[] = 
 
 interface StatechartViewProps extends Pick<PanelProps, 'selection' | 'select'> {
   readonly statechart: Statechart
+  readonly heading: ComponentChildren
+  readonly tools?: ComponentChildren
+  /** A sentence above a main flow. */
+  readonly note?: string | undefined
   readonly overlay?: StatechartOverlay
   /** The actor's recent states, oldest first, from which a main flow shows the latest pass. */
   readonly visitedStates?: readonly string[]
@@ -126,12 +166,16 @@ export function StatechartView(props: StatechartViewProps) {
   const { canvas } = zoom
   const { chart, isPending } = useChart(statechart, focus, wanted, overlay?.takenTransitions ?? [], canvas)
   const [showTable, setShowTable] = useState(false)
+  const chooseForm = (value: string) => {
+    setShowTable(value === 'table')
+    if (value !== 'table') setChosen(value as ChartForm)
+  }
   const drawn = chart && renderChart(chart, props)
   useLayoutEffect(() => {
     const find = (selector: string) => canvas.current?.querySelector(selector)
     const lastStep = drawn?.lastStep === undefined ? undefined : find(`[data-state="${CSS.escape(drawn.lastStep)}"]`)
     const start = find('.active > .box') ?? lastStep ?? find('.dot')
-    start?.scrollIntoView({ block: 'center', inline: 'center' })
+    if (start && canvas.current) scrollToCenter(canvas.current, start)
   }, [chart?.layout, String(overlay?.activeStates), drawn?.lastStep])
   const handleClick = (event: MouseEvent) => {
     const state = (event.target as Element).closest('a')?.querySelector('[data-state]')
@@ -140,22 +184,32 @@ export function StatechartView(props: StatechartViewProps) {
     if (arrow) props.onArrowClick?.(readTransitions(arrow), { x: event.clientX, y: event.clientY })
   }
   return (
-    <div class="column grow">
-      <div class="toolbar chart-tools">
-        <Breadcrumbs ancestors={ancestors} select={select} />
-        {FORM_BUTTONS.filter(({ form }) => form !== 'flow' || hasFlow).map(({ form, label, hint }) => (
-          <button key={form} aria-pressed={form === chart?.form} title={hint} onClick={() => setChosen(form)}>
-            {label}
-          </button>
-        ))}
-        <button aria-pressed={showTable} onClick={() => setShowTable(!showTable)}>
-          Transitions
-        </button>
+    <>
+      <div class="subject-bar chart-tools">
+        <h3 title={statechart.states[0]?.description}>{props.heading}</h3>
+        {props.tools}
+        <select
+          aria-label="Form of the chart"
+          value={showTable ? 'table' : chart?.form}
+          onChange={(event) => chooseForm(event.currentTarget.value)}
+        >
+          {FORMS.filter(({ form }) => form !== 'flow' || hasFlow).map(({ form, label, hint }) => (
+            <option key={form} value={form} title={hint}>
+              {label}
+            </option>
+          ))}
+          <option value="table">Transitions</option>
+        </select>
         <ZoomButtons zoom={zoom} />
       </div>
+      {focus && <Breadcrumbs ancestors={ancestors} select={select} />}
       {showTable && <TransitionTable statechart={statechart} focus={focus} />}
-      {/* The line is there before the layout measures the canvas, and while there is nothing to remark. */}
-      {showsFlow && overlay && <p class={drawn?.isOutside ? 'flow-remark lit' : 'flow-remark'}>{drawn?.remark}</p>}
+      {/* The line is there while there is nothing to remark, so that the chart does not move. */}
+      {showsFlow && overlay && (
+        <p class={drawn?.isOutside ? 'flow-remark lit' : 'flow-remark'}>
+          {[props.note, drawn?.remark].filter(Boolean).join(' ')}
+        </p>
+      )}
       <ChartCanvas
         label="Statechart"
         svg={drawn?.svg ?? ''}
@@ -164,12 +218,12 @@ export function StatechartView(props: StatechartViewProps) {
         onClick={handleClick}
         onDrawn={() => markEnabledArrows(canvas.current, chart?.form === 'flow' ? [] : props.enabledTransitions)}
       />
-    </div>
+    </>
   )
 }
 
 const Breadcrumbs = ({ ancestors, select }: Pick<PanelProps, 'select'> & { ancestors: readonly StatechartState[] }) => (
-  <nav class="clip" aria-label="Enclosing states">
+  <nav class="subject-bar" aria-label="Enclosing states">
     {ancestors.map(({ path, name }) => (
       <>
         {path && ' › '}
@@ -182,7 +236,7 @@ const Breadcrumbs = ({ ancestors, select }: Pick<PanelProps, 'select'> & { ances
 )
 
 const TransitionTable = ({ statechart, focus }: { statechart: Statechart; focus: string }) => (
-  <div class="scroll">
+  <div class="scroll transitions">
     <table class="wrap">
       <thead>
         <tr>

@@ -4,25 +4,36 @@ import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { listChanges } from '#inspection/changes/changes'
 import type { Explanation } from '#inspection/changes/types'
 import { explainObject } from '#inspection/explanations/explain'
+import { listFaultsAt } from '#inspection/explanations/faults'
 import { explainRun, explainStep } from '#inspection/summaries/summary'
 import type { ClusterTrace } from '#inspection/trace/trace'
 import { formatVirtualTime } from '#runtime/base/options/duration'
-import type { InspectorSelection } from '../protocol.ts'
-import { usePaging } from './paged.tsx'
-import { getTimeColumnStyle, type PanelProps, showActor, showObject } from './state.ts'
-import { Words } from './words.tsx'
+import type { InspectorSelection } from '../../protocol.ts'
+import { reveal } from '../frame.tsx'
+import { usePaging } from '../paged.tsx'
+import { getTimeColumnStyle, type PanelProps, showActor, showObject } from '../state.ts'
+import { Words } from '../words.tsx'
+import type { Subject } from './subject.ts'
 
 type Question =
-  /** `step` fixes the point of the run that is explained, which otherwise follows the time cursor. */
-  | { readonly about: 'run'; readonly step?: number }
+  | { readonly about: 'run' }
   | { readonly about: 'step'; readonly step: number; readonly change: number }
   | { readonly about: 'object'; readonly reference: string }
 
-/** Returns what the Why panel should explain, if anything. The Actor view asks only through its own button. */
-export function findQuestion({ trace, selection: { why, view, object, change } }: PanelProps): Question | undefined {
+type WhyProps = PanelProps & { readonly subject: Subject | undefined }
+
+function findQuestion({
+  trace,
+  step,
+  subject,
+  selection: { why, object, change, actor, component },
+}: WhyProps): Question {
   if (why !== undefined) return { about: 'step', step: Number(why), change: Number(change) }
-  if (view === 'actor') return undefined
-  return object !== undefined && trace.objects.has(object) ? { about: 'object', reference: object } : undefined
+  if (object !== undefined && trace.objects.has(object)) return { about: 'object', reference: object }
+  const isActorSelected = (actor ?? component) !== undefined
+  if (isActorSelected && subject && trace.findActor(subject.address, step) >= 0)
+    return { about: 'object', reference: subject.address }
+  return trace.isCluster ? { about: 'run' } : { about: 'step', step, change: -1 }
 }
 
 function explain(trace: ClusterTrace, question: Question, step: number): Explanation | undefined {
@@ -33,18 +44,13 @@ function explain(trace: ClusterTrace, question: Question, step: number): Explana
     : explainObject(trace, question.reference, step)
 }
 
-interface WhyPanelProps extends PanelProps {
-  readonly question: Question
-  /** Whether the panel scrolls to the root cause, even if that hides what is above it. Default: true. */
-  readonly revealsRootCause?: boolean
-}
-
-export function WhyPanel({ question, revealsRootCause = true, ...props }: WhyPanelProps) {
+export function WhyPanel(props: WhyProps) {
   const { trace, step, selection, select } = props
-  const fixedStep = question.about === 'run' ? question.step : undefined
-  const askedAt = fixedStep ?? Number(selection.askedAt ?? step)
+  const question = findQuestion(props)
+  const askedAt = Number(selection.askedAt ?? step)
   const explanation = useMemo(() => explain(trace, question, askedAt), [trace, JSON.stringify(question), askedAt])
   const { lines = [] } = explanation ?? {}
+  const faults = listFaultsAt(trace, question.about === 'step' ? question.step : askedAt)
   const changes = trace.isCluster ? listChanges(trace) : []
   const links = lines.flatMap(({ change = -1 }) => changes[change] ?? [])
   const result = links.at(-1)
@@ -55,56 +61,82 @@ export function WhyPanel({ question, revealsRootCause = true, ...props }: WhyPan
   const panel = useRef<HTMLElement>(null)
   // Scrolls to the root cause, which is the first fault or else the last thing that blocks progress.
   useLayoutEffect(() => {
-    if (!revealsRootCause) return
     const causes = [...(panel.current?.querySelectorAll('.root-cause') ?? [])]
-    causes.at(hasFault ? 0 : -1)?.parentElement?.scrollIntoView({ block: 'nearest' })
+    const observer = new ResizeObserver(() => reveal(causes.at(hasFault ? 0 : -1)?.parentElement))
+    observer.observe(panel.current as Element)
+    return () => observer.disconnect()
   }, [explanation?.question, lines.length])
   // `askedAt` keeps the explanation unchanged while the user clicks through its steps.
   const visit = (target: number, more?: InspectorSelection) =>
     select({ ...more, step: String(target), askedAt: String(askedAt) })
   return (
-    <section ref={panel} class="why" aria-label="Why" style={getTimeColumnStyle(lines.map(({ atMs }) => atMs))}>
+    <section
+      ref={panel}
+      class="column why"
+      aria-label="Why"
+      style={getTimeColumnStyle([...lines, ...faults].map(({ atMs }) => atMs))}
+    >
       <h3>
         <span class="wrap">
           <Words text={explanation?.question ?? 'Why'} />
         </span>
-        {object && selection.view !== 'objects' && (
+        {object && trace.objects.has(object) && selection.view !== 'objects' && (
           <button class="link" onClick={() => select(showObject(object))}>
             Show object
           </button>
         )}
-        {question.about !== 'run' && selection.view !== 'objects' && (
-          <button class="link" onClick={() => select({ object: undefined })}>
+        {selection.why !== undefined && (
+          <button class="link" onClick={() => select({ why: undefined })}>
             Close
           </button>
         )}
       </h3>
-      {lines.map(({ atMs, step: target, text, isContext, change = -1 }) => {
-        const { kind = '', isFailure } = changes[change] ?? {}
-        const isBlocker = !hasFault && !isContext && (change < 0 || (kind === 'action' && isFailure))
-        return (
-          <button
-            class="row"
-            aria-current={target === step && change >= 0}
-            onClick={() => visit(target, { change: String(change) })}
-          >
-            <time>{formatVirtualTime(atMs)}</time>
-            <span class={`wrap cause ${kind === 'fault' || isBlocker ? 'root-cause' : ''}`}>
-              <Words text={text} />
-            </span>
-          </button>
-        )
-      })}
-      {lastMessage === undefined && lines.length === 0 && (
-        <p class="muted">No object has changed yet. Select a pod or node on the timeline to see how it got there.</p>
-      )}
-      {lastMessage !== undefined && (
-        <Messages
-          {...props}
-          last={lastMessage}
-          isOpenAtFirst={explanation === undefined}
-          onVisit={(target, actor) => visit(target, { ...(actor && showActor(actor)), why: String(lastMessage) })}
-        />
+      <div class="scroll">
+        {lines.map(({ atMs, step: target, text, isContext, change = -1 }) => {
+          const { kind = '', isFailure } = changes[change] ?? {}
+          const isBlocker = !hasFault && !isContext && (change < 0 || (kind === 'action' && isFailure))
+          return (
+            <button
+              class="row"
+              aria-current={target === step && change >= 0}
+              onClick={() => visit(target, { change: String(change) })}
+            >
+              <time>{formatVirtualTime(atMs)}</time>
+              <span class={`wrap cause ${kind === 'fault' || isBlocker ? 'root-cause' : ''}`}>
+                <Words text={text} />
+              </span>
+            </button>
+          )
+        })}
+        {lastMessage === undefined && lines.length === 0 && (
+          <p class="muted">No change leads up to this. Select a component or a pod to see how it got into its state.</p>
+        )}
+        {lastMessage !== undefined && (
+          <Messages
+            {...props}
+            last={lastMessage}
+            isOpenAtFirst={explanation === undefined}
+            onVisit={(target, actor) => visit(target, { ...(actor && showActor(actor)), why: String(lastMessage) })}
+          />
+        )}
+      </div>
+      {faults.length > 0 && (
+        <section class="scroll fault-facts" aria-label="Faults at this time">
+          <h4>Faults</h4>
+          {faults.map(({ text, step: target, atMs, endedAtMs }) => (
+            <button class="row" onClick={() => visit(target)}>
+              <time>{formatVirtualTime(atMs)}</time>
+              <span class="wrap">
+                <Words text={text} />{' '}
+                {endedAtMs === undefined ? (
+                  <span class="bad">in effect</span>
+                ) : (
+                  <span class="muted">ended at {formatVirtualTime(endedAtMs)}</span>
+                )}
+              </span>
+            </button>
+          ))}
+        </section>
       )}
     </section>
   )

@@ -1,18 +1,10 @@
-/** The lists of the Model view: the steps of the current path, and all paths with their verdicts. */
-import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { formatVirtualTime } from '#runtime/base/options/duration'
+/** The paths of a model with their verdicts, and the controls of the current path. */
+import { useState } from 'preact/hooks'
 import { renderStateMark, type StateMark } from '#runtime/diagrams/statechart/marks'
 import type { VerdictStatus } from '#runtime/simulation/verdict'
-import {
-  findModelStepIndex,
-  formatEnteredState,
-  goBack,
-  hasActors,
-  type ModelProps,
-  type ModelRunner,
-  showModelStep,
-} from './model-state.ts'
-import { usePaging } from './paged.tsx'
+import { useScrollToCurrent } from '../frame.tsx'
+import { hasActors, type ModelProps, type ModelRunner } from '../model-state.ts'
+import { usePaging } from '../paged.tsx'
 
 const PATHS_PER_PAGE = 100
 const STATUSES = ['failed', 'inconclusive', 'passed', undefined] as const
@@ -37,63 +29,12 @@ const StatusIcon = ({ status }: { status: VerdictStatus | undefined }) => (
   </span>
 )
 
-/** Returns the ref of a list that keeps its current row in view. */
-function useScrollToCurrent(current: number | undefined) {
-  const list = useRef<HTMLOListElement>(null)
-  useLayoutEffect(() => {
-    list.current?.querySelector('[aria-current=true]')?.scrollIntoView({ block: 'nearest' })
-  }, [current])
-  return list
-}
-
-export function ModelSteps(props: ModelProps) {
-  const { trace, select, model, runner } = props
-  const current = findModelStepIndex(props)
-  return (
-    <section class="column model-steps" aria-label="Current path">
-      <div class="caption">
-        <span>
-          <b>Current path</b>
-        </span>
-        {model.pathSource && <CopyPath key={model.pathSource} source={model.pathSource} />}
-      </div>
-      <ol ref={useScrollToCurrent(current)} class="scroll">
-        {trace.modelSteps.map(({ event, status, startMs }, index) => (
-          <li key={index}>
-            <button class="row" aria-current={index === current} onClick={() => select(showModelStep(trace, index))}>
-              <StatusIcon status={status} />
-              <span class="wrap grow">
-                <b>{event}</b>
-                {hasActors(trace) && <time>{formatVirtualTime(startMs)}</time>}
-                <small>→ {formatEnteredState(trace, index)}</small>
-              </span>
-            </button>
-            {runner && (
-              <button
-                class="go-back"
-                aria-label={`Go back to step ${index}: ${event}`}
-                title="Go back to this step"
-                disabled={index === trace.modelSteps.length - 1}
-                aria-disabled={runner.activity !== undefined}
-                onClick={() => goBack(runner, index)}
-              >
-                ↶
-              </button>
-            )}
-          </li>
-        ))}
-      </ol>
-      {runner && <PathEnd {...props} runner={runner} />}
-    </section>
-  )
-}
-
 const VERDICT_PHRASES = { passed: 'has passed', failed: 'has failed', inconclusive: 'is inconclusive' }
 
-function PathEnd({ model: { pathStatus = 'open' }, trace, runner }: ModelProps & { runner: ModelRunner }) {
-  if (pathStatus !== 'open') return <p class="model-note">The path {VERDICT_PHRASES[pathStatus]}.</p>
+export function PathEnd({ model: { pathStatus = 'open' }, trace, runner }: ModelProps & { runner: ModelRunner }) {
+  if (pathStatus !== 'open') return <p class="pane-note">The path {VERDICT_PHRASES[pathStatus]}.</p>
   return (
-    <p class="model-note">
+    <p class="pane-note">
       <span>{hasActors(trace) ? 'No look-ahead or verdict yet' : 'No verdict yet'}</span>
       <button
         title="End the path as a test does: look ahead for late failures, and give its verdict"
@@ -106,7 +47,7 @@ function PathEnd({ model: { pathStatus = 'open' }, trace, runner }: ModelProps &
   )
 }
 
-function CopyPath({ source }: { source: string }) {
+export function CopyPath({ source }: { source: string }) {
   const [isCopied, setCopied] = useState(false)
   const copy = async () => {
     try {
@@ -118,7 +59,7 @@ function CopyPath({ source }: { source: string }) {
     }
   }
   return (
-    <button title={`paths: ${source}`} aria-live="polite" onClick={copy} onBlur={() => setCopied(false)}>
+    <button class="link" title={`paths: ${source}`} aria-live="polite" onClick={copy} onBlur={() => setCopied(false)}>
       {isCopied ? 'Copied' : 'Copy path'}
     </button>
   )
@@ -126,7 +67,7 @@ function CopyPath({ source }: { source: string }) {
 
 export function ModelPaths({ model: { paths = [], tracedPath, runOfAll, testArgument = 'FILE' }, runner }: ModelProps) {
   const [visible, more] = usePaging(paths, PATHS_PER_PAGE + (tracedPath ?? 0))
-  const list = useScrollToCurrent(tracedPath)
+  const list = useScrollToCurrent<HTMLOListElement>(tracedPath)
   if (paths.length === 0) return null
   const counts = STATUSES.flatMap((status) => {
     const count = paths.filter((path) => path.status === status).length
@@ -135,17 +76,9 @@ export function ModelPaths({ model: { paths = [], tracedPath, runOfAll, testArgu
   const lacksTrace = (index: number) => runner === undefined && index !== tracedPath
   const Row = runner === undefined ? 'div' : 'button'
   return (
-    <section class="column model-paths" aria-label="Paths">
-      <div class="caption">
-        <b>Paths</b>
-        <span class="muted" title={counts.join(', ')}>
-          {counts.map((text, i) => (
-            <>
-              {i > 0 && ', '}
-              <span>{text}</span>
-            </>
-          ))}
-        </span>
+    <section class="column grow model-paths" aria-label="Paths">
+      <div class="toolbar">
+        <span class="muted grow">{counts.join(', ')}</span>
         {runner && (
           <button
             aria-disabled={runner.activity !== undefined}
@@ -177,7 +110,7 @@ export function ModelPaths({ model: { paths = [], tracedPath, runOfAll, testArgu
       </ol>
       {runOfAll && <RunOfAll {...runOfAll} total={paths.length} />}
       {paths.some((_, index) => lacksTrace(index)) && (
-        <p class="model-note">
+        <p class="pane-note">
           <span>
             To see a path that has no trace, run <code>npx orrery inspect {testArgument}</code> and click it there.
           </span>
@@ -195,7 +128,7 @@ function RunOfAll({
 }: NonNullable<ModelProps['model']['runOfAll']> & { total: number }) {
   if (status === undefined)
     return (
-      <p class="model-note" role="status">
+      <p class="pane-note" role="status">
         <span>
           Path {finishedPaths + 1} of {total}
         </span>
@@ -203,7 +136,7 @@ function RunOfAll({
       </p>
     )
   return (
-    <p class="model-note" role="status">
+    <p class="pane-note" role="status">
       <span>{[`The model ${VERDICT_PHRASES[status]}.`, ...remarks].join('\n')}</span>
     </p>
   )

@@ -1,0 +1,119 @@
+/** Chooses the actor whose statechart Details shows. */
+import { useMemo } from 'preact/hooks'
+import { listChanges } from '#inspection/changes/changes'
+import type { Change } from '#inspection/changes/types'
+import { listFaultsAt } from '#inspection/explanations/faults'
+import { getComponentStatus } from '#inspection/summaries/component-status'
+import { findReportedSyncFailure, type SyncFailure } from '#inspection/summaries/failed-sync'
+import { explainRun, findDefaultSelection } from '#inspection/summaries/summary'
+import type { ClusterTrace } from '#inspection/trace/trace'
+import { findComponentOfActor } from '#machines/components'
+import type { FrameProps } from '../frame.tsx'
+import { findCurrentChange, isByMessage, type PanelProps } from '../state.ts'
+
+export interface Subject {
+  readonly address: string
+  /** The step whose states are shown. A component decides on a change some steps before the change takes effect. */
+  readonly step: number
+  /** The failed sync that the current change reports. */
+  readonly failure?: SyncFailure | undefined
+}
+
+const findStatusActor = (trace: ClusterTrace, process: string, step: number): string | undefined =>
+  trace.actors[getComponentStatus(trace, process, step).actor]?.address
+
+const isByComponent = ({ kind, component, host }: Change): boolean =>
+  (kind === 'write' || kind === 'action') && component !== 'kubectl' && host !== ''
+
+/** Returns the actor that decided on a change, or the one that a fault strikes. */
+export function findActorOfChange(trace: ClusterTrace, change: Change): string | undefined {
+  const { outage, affected, step, decisionStep } = change
+  if (isByComponent(change)) return trace.actors[trace.steps[decisionStep]?.actor ?? -1]?.address
+  const onHosts = outage?.hosts.flatMap((host) => [`kube-apiserver/${host}`, `kubelet/${host}`]) ?? []
+  const process = [outage?.process, affected?.address, ...onHosts].find(
+    (address) => address && trace.findActor(address, step) >= 0,
+  )
+  return process && findStatusActor(trace, process, step)
+}
+
+/** Returns the first actor that acts, or is struck by a fault, in a range of steps. */
+export function findFirstActor(trace: ClusterTrace, from: number, to: number): string | undefined {
+  for (const change of trace.isCluster ? listChanges(trace) : []) {
+    if (change.isBackground || change.step < from || change.step >= to) continue
+    const address = findActorOfChange(trace, change)
+    if (address !== undefined) return address
+  }
+  return findExplainedActor(trace, from)
+}
+
+/** A stopped process is in no state, so a replica that suffers from its loss has more to show. */
+function findDegradedReplica(trace: ClusterTrace, { outage }: Change, step: number): string | undefined {
+  const component = findComponentOfActor(outage?.process ?? '')
+  const replica = trace.actors.find(
+    ({ address, machine, host }) =>
+      machine === component?.process &&
+      address === `${component.name}/${host}` &&
+      getComponentStatus(trace, address, step).health === 'degraded',
+  )
+  return replica && findStatusActor(trace, replica.address, step)
+}
+
+/** Returns the first component in Why, after its fault if it has one, or else the target of the latest fault. */
+export function findExplainedActor(trace: ClusterTrace, step: number): string | undefined {
+  if (!trace.isCluster) return findDefaultSelection(trace, step, true).actor
+  const changes = listChanges(trace)
+  const causes = explainRun(trace, step)?.lines.flatMap(({ change = -1 }) => changes[change] ?? []) ?? []
+  const faultIndex = causes.findIndex(({ kind }) => kind === 'fault')
+  const first = causes.slice(faultIndex + 1).find(isByComponent)
+  if (first) return findActorOfChange(trace, first)
+
+  const faultSteps = listFaultsAt(trace, step).map((fact) => fact.step)
+  const fault =
+    causes[faultIndex] ?? changes.findLast((change) => change.kind === 'fault' && faultSteps.includes(change.step))
+  const struck = fault && (findDegradedReplica(trace, fault, step) ?? findActorOfChange(trace, fault))
+  if (struck) return struck
+  const latest = changes.findLast((change) => change.step <= step && !change.isBackground && isByComponent(change))
+  if (latest) return findActorOfChange(trace, latest)
+  return trace.actors.find(({ machine }) => machine === 'scheduler')?.address ?? trace.actors[0]?.address
+}
+
+/** Returns the worker of a pod, the kubelet of a node, or else the actor that changed the object last. */
+function findActorOfObject(trace: ClusterTrace, key: string, step: number): string | undefined {
+  const [resource, namespace, name] = key.split('/')
+  if (resource === 'nodes') return findStatusActor(trace, `kubelet/${name}`, step)
+  const worker =
+    resource === 'pods' &&
+    trace.actors.findLast(
+      ({ machine, address, firstStep }) =>
+        machine === 'pod-worker' && firstStep <= step && `${address}/`.includes(`/${namespace}/${name}/`),
+    )
+  if (worker) return worker.address
+  const latest = listChanges(trace).findLast(
+    (change) => change.key === key && change.step <= step && isByComponent(change),
+  )
+  return latest && findActorOfChange(trace, latest)
+}
+
+function findActing(props: PanelProps): Subject | undefined {
+  const { trace } = props
+  const change = isByMessage(props) ? undefined : findCurrentChange(props)
+  const failure = change && findReportedSyncFailure(trace, change)
+  const step = failure?.step ?? change?.decisionStep ?? props.step
+  const address = trace.actors[trace.steps[step]?.actor ?? -1]?.address ?? (change && findActorOfChange(trace, change))
+  return address === undefined ? undefined : { address, step, failure }
+}
+
+/** Returns undefined for a model, and for a machine without an actor. */
+export function useSubject(props: FrameProps): Subject | undefined {
+  const { trace, step, selection, config } = props
+  const { actor, component, object, machine, suggested, follow } = selection
+  // The step is no dependency, so that playback keeps the subject.
+  const address = useMemo(() => {
+    if (machine !== undefined) return undefined
+    if (component !== undefined) return findStatusActor(trace, component, step) ?? component
+    const chosen = actor ?? (object && findActorOfObject(trace, object, step)) ?? suggested
+    return chosen ?? (config.model ? undefined : findExplainedActor(trace, step))
+  }, [trace, actor, component, object, machine, suggested])
+  const acting = follow === undefined ? undefined : findActing(props)
+  return acting ?? (address === undefined ? undefined : { address, step })
+}

@@ -1,0 +1,54 @@
+import { getVerdictLabel, VERDICT_LABELS } from '#inspection/pictures/verdict-labels'
+import { formatVirtualTime } from '#runtime/base/options/duration'
+import type { FrameProps } from './frame.tsx'
+import { hasActors } from './model-state.ts'
+import { NO_TARGET } from './state.ts'
+
+function findVerdict({ trace, config: { check, model, source } }: FrameProps) {
+  if (check) return { label: VERDICT_LABELS[check.status], text: check.summary }
+  const marker = trace.markers.findLast(({ verdict }) => verdict !== undefined)
+  if (marker?.verdict === undefined) return undefined
+  const { status, name } = marker.verdict
+  // A live model has run one path, and a verdict would seem to judge all of them. It only says what was not checked.
+  if (model && source === 'live' && status !== 'inconclusive') return undefined
+  return {
+    label: getVerdictLabel(marker),
+    text: status === 'passed' ? name : `${name} · ${marker.text.split('\n')[0]}`,
+  }
+}
+
+/** The verdict of the run, or else its title. */
+export function Header(props: FrameProps) {
+  const { trace, config, select } = props
+  const verdict = findVerdict(props)
+  const failure = trace.markers.find(({ kind }) => kind === 'failure')
+  return (
+    <header>
+      <h1>kube-orrery</h1>
+      {verdict ? (
+        <span
+          class="verdict clip"
+          role={verdict.label === 'PASS' ? 'status' : 'alert'}
+          title={`${config.title}: ${verdict.text}`}
+        >
+          <strong data-status={verdict.label}>{verdict.label}</strong> {verdict.text}
+        </span>
+      ) : (
+        <span class="clip">{config.title}</span>
+      )}
+      {failure && hasActors(trace) && (
+        <button
+          title="Go to the failure"
+          onClick={() => select({ ...NO_TARGET, suggested: undefined, step: String(failure.step) })}
+        >
+          at {formatVirtualTime(trace.getTimeMs(failure.step))}
+        </button>
+      )}
+      <small>
+        {hasActors(trace) && `seed ${trace.seed} · `}
+        {config.source}
+      </small>
+      <button popovertarget="licenses">Licences</button>
+    </header>
+  )
+}

@@ -1,0 +1,77 @@
+/** What Steps lists: the chapters of a story, the events of a model, or else the calls, commands and faults of a run. */
+import { listSummaryMarkers } from '#inspection/pictures/timeline-diagram'
+import { collectCommandFailures, formatFailedCommand } from '#inspection/trace/command-failures'
+import type { ClusterTrace, TimelineMarker } from '#inspection/trace/trace'
+import type { ScriptStep } from '../../../runs/types.ts'
+import type { InspectorPageConfig } from '../../protocol.ts'
+
+const LISTED_MARKERS = new Set<TimelineMarker['kind']>(['command', 'fault', 'note'])
+
+export interface Entry {
+  readonly kind: TimelineMarker['kind'] | ScriptStep['kind'] | 'chapter' | 'model'
+  readonly text: string
+  /** The step at which the entry begins. */
+  readonly step: number
+  /** The step that shows its result, if that is a later one. */
+  readonly resultStep?: number | undefined
+  readonly call?: ScriptStep
+  /** The error output of a command. */
+  readonly error?: string | undefined
+  /** Whether the failure of the run is shown below this entry. */
+  readonly hasFailure?: boolean
+}
+
+function listMarkerEntries(trace: ClusterTrace): Entry[] {
+  const errors = collectCommandFailures(trace)
+  const markers = listSummaryMarkers(trace).filter(({ kind, verdict }) => LISTED_MARKERS.has(kind) && !verdict)
+  return markers.map(({ kind, step, text }) => {
+    const [line = ''] = text.split('\n')
+    const error = kind === 'command' ? errors.get(step) : undefined
+    if (error === undefined) return { kind, step, text: line }
+    const end = trace.markers.find(
+      (marker) => marker.kind === 'warning' && marker.step >= step && marker.text.replaceAll('\n', ' ').endsWith(error),
+    )
+    return { kind, step, text: line.replace(formatFailedCommand(''), ''), error, resultStep: end?.step }
+  })
+}
+
+/** Lists the scenario's calls, and what else was done to the cluster, such as generated faults. */
+function listCalls(trace: ClusterTrace, script: readonly ScriptStep[]): Entry[] {
+  const others = new Set(listMarkerEntries(trace))
+  let previousStep = 0
+  const calls = script.map((call): Entry => {
+    const isWithinCall = ({ kind, step }: Entry) =>
+      kind === call.kind && trace.getTimeMs(step) >= call.startMs && trace.getTimeMs(step) <= call.endMs
+    const marked = [...others].find(isWithinCall)
+    if (marked !== undefined) others.delete(marked)
+    // Several steps have the same time, and a call must not appear to come after its successor.
+    const firstStepAtStart = Math.min(trace.findStepAt(call.startMs - 1e-6) + 1, trace.findStepAt(call.startMs))
+    previousStep = Math.max(previousStep, marked?.step ?? firstStepAtStart)
+    return { ...marked, step: previousStep, kind: call.kind, text: call.source, call }
+  })
+  return [...calls, ...others].sort((a, b) => a.step - b.step)
+}
+
+export function listEntries(trace: ClusterTrace, { story, model, script = [] }: InspectorPageConfig): Entry[] {
+  if (story) return story.map((line) => ({ ...line, kind: 'chapter' }))
+  if (model && trace.modelSteps.length > 0)
+    return trace.modelSteps.map(({ step, event }, index, all) => ({
+      kind: 'model',
+      text: event,
+      step,
+      resultStep: (all[index + 1]?.step ?? trace.steps.length) - 1,
+      hasFailure: model.failure !== undefined && index === all.length - 1,
+    }))
+
+  const entries = listCalls(trace, script)
+  const end = findFailureMarker(trace)
+  if (end === undefined) return entries
+  const last = entries.at(-1)
+  if (last?.call?.hasFailed) return entries.with(-1, { ...last, resultStep: end.step, hasFailure: true })
+  const text = end.verdict?.status === 'inconclusive' ? 'The run is inconclusive' : 'The run fails'
+  const failure: Entry = { kind: 'failure', text, step: end.step, hasFailure: true }
+  return [...entries, failure].sort((a, b) => a.step - b.step)
+}
+
+export const findFailureMarker = ({ markers }: ClusterTrace): TimelineMarker | undefined =>
+  markers.find(({ kind, verdict }) => kind === 'failure' || verdict?.status === 'inconclusive')

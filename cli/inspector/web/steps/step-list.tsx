@@ -1,0 +1,149 @@
+import { useMemo, useState } from 'preact/hooks'
+import { listChanges } from '#inspection/changes/changes'
+import { findLastAtMost } from '#inspection/trace/trace'
+import { formatRoundedDuration } from '#runtime/base/options/duration'
+import { findActorOfChange, findExplainedActor, findFirstActor } from '../details/subject.ts'
+import { type FrameProps, useScrollToCurrent } from '../frame.tsx'
+import { formatEnteredState, getModelContext, goBack, hasActors } from '../model-state.ts'
+import { usePaging } from '../paged.tsx'
+import type { PanelProps } from '../state.ts'
+import { Words } from '../words.tsx'
+import { type Entry, listEntries } from './entries.ts'
+import { Failure, SourceLocation } from './failure.tsx'
+
+const VISIBLE_ENTRIES = 200
+const CHANGES_PER_PAGE = 50
+
+export function StepList(props: FrameProps) {
+  const { trace, step, select, config, runner } = props
+  const entries = useMemo(() => listEntries(trace, config), [trace, trace.steps.length, config.model])
+  // Several entries can begin at one step.
+  const [clicked, setClicked] = useState<{ index: number; step: number }>()
+  const current = clicked?.step === step ? clicked.index : findLastAtMost(entries, step, (entry) => entry.step)
+  const getEnd = (index: number) => entries[index + 1]?.step ?? trace.steps.length
+  const suggestActor = (entry: Entry) => {
+    if (entry.kind === 'model') return undefined
+    const isResult = entry.hasFailure || entry.error !== undefined || entry.kind === 'chapter'
+    if (isResult) return findExplainedActor(trace, entry.resultStep ?? entry.step)
+    // What a command or fault sets off happens during the waits that follow it.
+    const next = entries.find(({ kind, step: start }) => start > entry.step && (kind === 'command' || kind === 'fault'))
+    return findFirstActor(trace, entry.step, next?.step ?? Infinity)
+  }
+  const open = (entry: Entry, index: number) => {
+    const target = entry.resultStep ?? entry.step
+    setClicked({ index, step: target })
+    select({ step: String(target), why: undefined, suggested: suggestActor(entry) })
+  }
+  return (
+    <ol ref={useScrollToCurrent<HTMLOListElement>(current)} class="scroll steps">
+      {entries.length === 0 && <li class="empty">Commands and faults appear here.</li>}
+      {entries.map(
+        (entry, index) =>
+          Math.abs(index - current) <= VISIBLE_ENTRIES / 2 && (
+            <li key={index}>
+              <button class="entry" aria-current={index === current} onClick={() => open(entry, index)}>
+                <EntryLabel {...props} entry={entry} index={index} />
+              </button>
+              {entry.kind === 'model' && runner && index < entries.length - 1 && (
+                <button
+                  class="go-back"
+                  aria-label={`Go back to step ${index + 1}: ${entry.text}`}
+                  title="Go back to this step"
+                  aria-disabled={runner.activity !== undefined}
+                  onClick={() => goBack(runner, index)}
+                >
+                  ↶
+                </button>
+              )}
+              {entry.hasFailure && <Failure {...props} shownLine={entry.call} />}
+              {entry.error && !entry.hasFailure && (
+                <p class="step-error">
+                  <b>{entry.error}</b>
+                </p>
+              )}
+              {index === current && trace.isCluster && <Changes {...props} from={entry.step} to={getEnd(index)} />}
+            </li>
+          ),
+      )}
+    </ol>
+  )
+}
+
+function EntryLabel({ trace, entry, index }: PanelProps & { entry: Entry; index: number }) {
+  const { kind, text, call } = entry
+  const modelStep = kind === 'model' ? trace.modelSteps[index] : undefined
+  const hasFailed = entry.hasFailure || entry.error !== undefined || call?.hasFailed
+  const status = modelStep?.status ?? (hasFailed ? 'failed' : undefined)
+  const startMs = (call ?? modelStep)?.startMs ?? trace.getTimeMs(entry.step)
+  const before = modelStep ? getModelContext(trace, index - 1) : {}
+  return (
+    <>
+      <i class="number" data-kind={kind} data-status={status} title={status ?? kind}>
+        {index + 1}
+      </i>
+      <span class="wrap grow">
+        {hasActors(trace) && <time>{formatRoundedDuration(startMs - (startMs % 1_000))}</time>}
+        {modelStep ? (
+          <b class="entry-text">{text}</b>
+        ) : (
+          <span class="entry-text">
+            <Words text={text} />
+          </span>
+        )}
+        {call && (
+          <>
+            {' '}
+            <SourceLocation {...call} />
+          </>
+        )}
+        {call?.kind === 'wait' && <span class="muted"> · {formatRoundedDuration(call.endMs - call.startMs)}</span>}
+        {modelStep && (
+          <span class="clamp">
+            → {formatEnteredState(trace, index)}
+            {Object.entries(modelStep.context).map(([name, value]) => (
+              <span class="muted">
+                {' '}
+                · {name}: {name in before && `${JSON.stringify(before[name])} → `}
+                {JSON.stringify(value)}
+              </span>
+            ))}
+          </span>
+        )}
+      </span>
+    </>
+  )
+}
+
+/** The changes from one entry to the next. */
+function Changes({ trace, step, select, from, to }: PanelProps & { from: number; to: number }) {
+  const [isOpen, setOpen] = useState(false)
+  const changes = useMemo(
+    () => listChanges(trace).filter((change) => !change.isBackground && change.step >= from && change.step < to),
+    [trace, from, to],
+  )
+  const [visible, more] = usePaging(isOpen ? changes : [], CHANGES_PER_PAGE)
+  if (changes.length < 2) return null
+  return (
+    <details class="changes" onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>{changes.length} changes</summary>
+      {visible.map((change) => (
+        <button
+          key={change.id}
+          class="row wrap"
+          aria-current={change.step === step}
+          onClick={() =>
+            select({
+              step: String(change.step),
+              change: String(change.id),
+              why: undefined,
+              suggested: findActorOfChange(trace, change),
+            })
+          }
+        >
+          {change.sentence}
+        </button>
+      ))}
+      {more}
+    </details>
+  )
+}
