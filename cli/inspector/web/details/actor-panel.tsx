@@ -1,12 +1,11 @@
 import { useMemo, useState } from 'preact/hooks'
 import { listFieldChanges } from '#base/collections/field-changes'
-import { listLeafStates } from '#inspection/explanations/explain'
 import { formatTimerName, shortenAddress, toProgramMachineId } from '#inspection/recording/labels'
 import { listVisitedStates } from '#inspection/summaries/component-state'
+import { formatStatus, getComponentStatus } from '#inspection/summaries/component-status'
 import { getActorState } from '#inspection/trace/actor-state'
 import { findLastAtMost } from '#inspection/trace/trace'
 import { formatVirtualTime } from '#runtime/base/options/duration'
-import { findMainFlow } from '#runtime/diagrams/statechart/fit'
 import { formatTransitionLabel, isWithinState, listFalseGuards } from '#runtime/diagrams/statechart/model'
 import { listFocusableStates } from '#runtime/diagrams/statechart/view'
 import { FieldDiff } from '../field-diff.tsx'
@@ -29,16 +28,14 @@ export function MachinePanel({ machine, ...props }: PanelProps & { machine: stri
   return <StatechartView key={machine} {...props} statechart={statechart} heading={heading} />
 }
 
-/** Names an actor and its state, in the words of its main flow if it has one. */
-function ActorHeading({ trace, step, id, states }: PanelProps & { id: number; states: readonly string[] }) {
+const HEALTH_CLASSES = { healthy: 'command', standby: 'muted', degraded: 'pending', stopped: 'bad' }
+
+function ActorHeading({ trace, step, id }: PanelProps & { id: number }) {
   const actor = trace.actors[id]
-  const statechart = trace.statecharts.get(actor?.machine ?? '')
-  const flow = useMemo(() => statechart && findMainFlow(statechart, ''), [statechart])
   if (actor === undefined) return null
-  const leaves = listLeafStates(states)
-  const box = flow?.nodes.find(({ ownedStates }) => leaves.some((path) => ownedStates?.includes(path)))
+  const status = getComponentStatus(trace, actor.address, step)
   const formatTime = (at: number) => formatVirtualTime(trace.getTimeMs(at))
-  let state = box?.title ?? leaves[0]?.split('.').at(-1)
+  let state = formatStatus(status)
   if (step < actor.firstStep) state = `starts at ${formatTime(actor.firstStep)}`
   if (step >= actor.stoppedAt) state = `stopped at ${formatTime(actor.stoppedAt)}`
   // The breadcrumb has the machine and the host.
@@ -48,7 +45,7 @@ function ActorHeading({ trace, step, id, states }: PanelProps & { id: number; st
       <span class="clip" title={actor.address}>
         {name}:
       </span>{' '}
-      <span class={step >= actor.stoppedAt ? 'bad' : 'pending'}>{state}</span>
+      <span class={HEALTH_CLASSES[status.health]}>{state}</span>
     </>
   )
 }
@@ -80,7 +77,7 @@ export function ActorPanel({ address, failure, tab, ...props }: PanelProps & Sub
         activeStates: step > actor.stoppedAt ? [] : trace.getStates(id, step),
         takenTransitions: trace.steps[transitionSteps[index] ?? -1]?.transitions ?? [],
       }
-  const heading = <ActorHeading {...props} id={id} states={overlay.activeStates} />
+  const heading = <ActorHeading {...props} id={id} />
   const createStepper = (label: string, symbol: string, target: number | undefined) => (
     <button
       aria-label={label}

@@ -27,7 +27,7 @@ interface Props extends PanelProps {
 function findTarget({ selection, process }: Props, { usage }: FaultKind): string | undefined {
   const [resource, namespace, name] = selection.object?.split('/') ?? []
   if (resource === 'nodes') return /^[<[](node|host|from)\b/.test(usage) ? name : undefined
-  if (resource === 'pods') return /^\S*\bpods\b/.test(usage) ? `pod/${name} namespace=${namespace}` : undefined
+  if (resource === 'pods') return /^\S*\bpods\b/.test(usage) ? `${namespace}/pod/${name}` : undefined
   return /^[<[]process\b/.test(usage) ? process : undefined
 }
 

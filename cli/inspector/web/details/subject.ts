@@ -5,9 +5,9 @@ import type { Change } from '#inspection/changes/types'
 import { listFaultsAt } from '#inspection/explanations/faults'
 import { getComponentStatus } from '#inspection/summaries/component-status'
 import { findReportedSyncFailure, type SyncFailure } from '#inspection/summaries/failed-sync'
+import { getProgram, listReplicas } from '#inspection/summaries/processes'
 import { explainRun, findDefaultSelection } from '#inspection/summaries/summary'
 import type { ClusterTrace } from '#inspection/trace/trace'
-import { findComponentOfActor } from '#machines/components'
 import type { FrameProps } from '../frame.tsx'
 import { findCurrentChange, isByMessage, type PanelProps } from '../state.ts'
 
@@ -19,9 +19,6 @@ export interface Subject {
   readonly failure?: SyncFailure | undefined
 }
 
-const findStatusActor = (trace: ClusterTrace, process: string, step: number): string | undefined =>
-  trace.actors[getComponentStatus(trace, process, step).actor]?.address
-
 const isByComponent = ({ kind, component, host }: Change): boolean =>
   (kind === 'write' || kind === 'action') && component !== 'kubectl' && host !== ''
 
@@ -30,10 +27,9 @@ export function findActorOfChange(trace: ClusterTrace, change: Change): string |
   const { outage, affected, step, decisionStep } = change
   if (isByComponent(change)) return trace.actors[trace.steps[decisionStep]?.actor ?? -1]?.address
   const onHosts = outage?.hosts.flatMap((host) => [`kube-apiserver/${host}`, `kubelet/${host}`]) ?? []
-  const process = [outage?.process, affected?.address, ...onHosts].find(
+  return [outage?.process, affected?.address, ...onHosts].find(
     (address) => address && trace.findActor(address, step) >= 0,
   )
-  return process && findStatusActor(trace, process, step)
 }
 
 /** Returns the first actor that acts, or is struck by a fault, in a range of steps. */
@@ -48,14 +44,8 @@ export function findFirstActor(trace: ClusterTrace, from: number, to: number): s
 
 /** A stopped process is in no state, so a replica that suffers from its loss has more to show. */
 function findDegradedReplica(trace: ClusterTrace, { outage }: Change, step: number): string | undefined {
-  const component = findComponentOfActor(outage?.process ?? '')
-  const replica = trace.actors.find(
-    ({ address, machine, host }) =>
-      machine === component?.process &&
-      address === `${component.name}/${host}` &&
-      getComponentStatus(trace, address, step).health === 'degraded',
-  )
-  return replica && findStatusActor(trace, replica.address, step)
+  const replicas = listReplicas(trace, getProgram(outage?.process ?? ''))
+  return replicas.find(({ address }) => getComponentStatus(trace, address, step).health === 'degraded')?.address
 }
 
 /** Returns the first component in Why, after its fault if it has one, or else the target of the latest fault. */
@@ -80,7 +70,7 @@ export function findExplainedActor(trace: ClusterTrace, step: number): string | 
 /** Returns the worker of a pod, the kubelet of a node, or else the actor that changed the object last. */
 function findActorOfObject(trace: ClusterTrace, key: string, step: number): string | undefined {
   const [resource, namespace, name] = key.split('/')
-  if (resource === 'nodes') return findStatusActor(trace, `kubelet/${name}`, step)
+  if (resource === 'nodes') return `kubelet/${name}`
   const worker =
     resource === 'pods' &&
     trace.actors.findLast(
@@ -110,7 +100,7 @@ export function useSubject(props: FrameProps): Subject | undefined {
   // The step is no dependency, so that playback keeps the subject.
   const address = useMemo(() => {
     if (machine !== undefined) return undefined
-    if (component !== undefined) return findStatusActor(trace, component, step) ?? component
+    if (component !== undefined) return component
     const chosen = actor ?? (object && findActorOfObject(trace, object, step)) ?? suggested
     return chosen ?? (config.model ? undefined : findExplainedActor(trace, step))
   }, [trace, actor, component, object, machine, suggested])
