@@ -117,7 +117,8 @@ function formatPathFailure(
   const explained = cluster ? explainFailure(cluster, unexplained) : unexplained
   // The page draws the steps and the chart. As text, they would push the cause out of view, so it gets the run's own details.
   const { details } = result.failures.find((each) => getDiagnosticKey(each) === getDiagnosticKey(failure)) ?? failure
-  return formatFailure(plan.test.machine.id, { ...explained, details, faults })
+  // The page lists the recent faults from its trace too.
+  return formatFailure(plan.test.machine.id, { ...explained, details, faults, recentFaults: [] })
 }
 
 function summarizePath(runner: ModelRunner, path: PlannedPath, takenKeys: ReadonlySet<string>): ModelPathSummary {

@@ -3,7 +3,7 @@
 import { Document, visit } from 'yaml'
 import { isBuiltInExperiment } from '#cluster/options/check-settings'
 import { describeFault, type Fault } from '#faults/kinds'
-import { formatExplanation } from '#inspection/explanations/format'
+import { formatCauses, formatFaults } from '#inspection/explanations/format'
 import { groupBy } from '#runtime/base/collections'
 import { formatRoundedDuration, formatVirtualTime } from '#runtime/base/options/duration'
 import {
@@ -82,7 +82,7 @@ export function formatRealCluster({ realCluster }: Pick<Verdict, 'realCluster'>)
 
 const indent = (text: string): string => text.trimEnd().replace(/^(?=.)/gm, '  ')
 
-/** Formats a failure: its message, time and explanation, and the minimal set of faults that reproduces it. */
+/** Formats a failure: its message, time, explanation and recent faults, and the minimal set of faults that reproduces it. */
 export function formatFailure(
   name: string,
   failure: Diagnostic & Partial<Counterexample>,
@@ -93,7 +93,8 @@ export function formatFailure(
   return [
     `${colorize('red', 'FAIL')}  ${name} (${origin}, at ${formatVirtualTime(atMs)})`,
     ...toRecordedFailure(name, failure).messages.map(indent),
-    ...(explanation === undefined ? [] : formatExplanation(explanation).split('\n').map(indent)),
+    ...(explanation === undefined ? [] : formatCauses(explanation).split('\n').map(indent)),
+    ...formatFaults(failure.recentFaults ?? [], faults.map(describeFault)).map(indent),
     ...programActivity.map(indent),
     ...(kind === 'internal' ? [indent(INTERNAL_ERROR_ADVICE)] : []),
     ...formatHowFailureWasFound(failure),

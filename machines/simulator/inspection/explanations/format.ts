@@ -1,4 +1,5 @@
 /** Explanations as text. */
+import type { FaultPeriod } from '../trace/trace.ts'
 import { addLabel } from '#cluster-core/queries/read-log'
 import { formatVirtualTime } from '#runtime/base/options/duration'
 import type { Explanation } from '../changes/types.ts'
@@ -7,12 +8,30 @@ const MIN_TIME_WIDTH = '59m59.999s'.length
 
 /**
  * Formats an explanation: the question, and then each line with its virtual time. For a failed condition, it gives the
- * write that changed what the condition read, and then the causes of that write, oldest first.
+ * write that changed what the condition read, and then the causes of that write, oldest first. The faults in
+ * effect follow, with the last that has ended.
  *
  * @example
  * console.log(formatExplanation(cluster.why('deployment/web')))
  */
-export function formatExplanation({ question, lines }: Explanation): string {
+export function formatExplanation(explanation: Explanation): string {
+  return [formatCauses(explanation), ...formatFaults(explanation.faults)].join('\n')
+}
+
+/** @param shown The descriptions of the faults that the report lists elsewhere. */
+export function formatFaults(faults: readonly FaultPeriod[], shown: readonly string[] = []): string[] {
+  const lines = faults.filter(({ text }) => !shown.includes(text)).map((fault) => `${fault.text} (${formatPeriod(fault)})`)
+  return addLabel('Faults', lines)
+}
+
+function formatPeriod({ atMs, endedAtMs }: FaultPeriod): string {
+  const start = formatVirtualTime(atMs)
+  if (endedAtMs === undefined) return `in effect since ${start}`
+  return endedAtMs === atMs ? `at ${start}` : `from ${start}, ended at ${formatVirtualTime(endedAtMs)}`
+}
+
+/** Formats an explanation without its faults, for a failure, which lists those at its own time. */
+export function formatCauses({ question, lines }: Explanation): string {
   const select = (label: string): string[] => lines.filter((line) => line.label === label).map(({ text }) => text)
   const [write] = select('Changed by')
   if (write === undefined) {

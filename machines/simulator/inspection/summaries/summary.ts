@@ -41,7 +41,7 @@ export function explainStep(trace: ClusterTrace, step: number, preferred?: numbe
     own.find(({ isBackground }) => !isBackground) ??
     own[0] ??
     findOrigin(trace, step)
-  return change && explainChange(trace, change)
+  return explainUnlessRoot(trace, change, step)
 }
 
 function explainConflict(trace: ClusterTrace, conflict: readonly ConflictingOperation[]): Explanation {
@@ -53,17 +53,26 @@ function explainConflict(trace: ClusterTrace, conflict: readonly ConflictingOper
   return { question: 'Which operations conflict?', lines, faults: listFaultsAt(trace, Infinity) }
 }
 
-/** Explains the failure at its step, and the latest change at any other. */
+/** Explains the failure at its step, and the latest change at any other. Returns undefined if no cause is known. */
 export function explainRun(trace: ClusterTrace, step: number): Explanation | undefined {
   const failure = trace.markers.find((marker) => marker.kind === 'failure' && marker.step === step)
   if (failure?.verdict?.conflict !== undefined) return explainConflict(trace, failure.verdict.conflict)
   const check = failure?.verdict?.check
-  const problem = check && explainFailedCheck(trace, check)
-  if (problem !== undefined) return problem
-  const latest = listChanges(trace).findLast((change) => change.step <= step && !change.isBackground)
-  const explanation = latest && explainChange(trace, latest)
-  if (explanation === undefined || check === undefined) return explanation
-  return { ...explanation, question: `No cause of the failure was found. The latest change: ${explanation.question}` }
+  if (check === undefined) return explainUnlessRoot(trace, findLatestChange(trace, step), step)
+  const explanation = explainFailedCheck(trace, check)
+  return explanation && { ...explanation, faults: listFaultsAt(trace, step) }
+}
+
+const findLatestChange = (trace: ClusterTrace, step: number): Change | undefined =>
+  listChanges(trace).findLast((change) => change.step <= step && !change.isBackground)
+
+/** Returns undefined for a command or fault without a cause, because the answer would only repeat the question. */
+function explainUnlessRoot(trace: ClusterTrace, change: Change | undefined, step: number): Explanation | undefined {
+  if (change === undefined) return undefined
+  const explanation = explainChange(trace, change)
+  const isIntervention = change.kind === 'command' || change.kind === 'fault'
+  if (isIntervention && explanation.lines.every((line) => line.change === change.id)) return undefined
+  return { ...explanation, faults: listFaultsAt(trace, step) }
 }
 
 /**
@@ -81,7 +90,8 @@ export function findDefaultSelection(
   const lines = trace.isCluster ? (explainRun(trace, step)?.lines ?? []) : []
   const explained = lines.flatMap(({ change = -1 }) => changes[change] ?? [])
   const isCandidate = (change: Change) => change.step <= step && isUserChange(change) && trace.objects.has(change.key)
-  const command = explained.at(-1)?.kind === 'command' ? explained.at(-1) : undefined
+  const latest = trace.isCluster ? (explained.at(-1) ?? findLatestChange(trace, step)) : undefined
+  const command = latest?.kind === 'command' ? latest : undefined
   const target = command && changes.find(({ kind, cause }) => kind === 'write' && cause === command.id)
   const chosen = target ?? explained.findLast(isCandidate) ?? changes.findLast(isCandidate)
   const actingStep = byMessage || target ? step : (chosen?.decisionStep ?? step)

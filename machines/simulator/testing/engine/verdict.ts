@@ -6,8 +6,8 @@ import { mergeSimulatorAssumptions } from '#cluster-core/queries/assumptions'
 import type { ConditionReads } from '#cluster-core/queries/read-log'
 import { describeFault, type Fault } from '#faults/kinds'
 import type { Explanation } from '#inspection/changes/types'
-import { formatExplanation } from '#inspection/explanations/format'
-import type { ConflictingOperation } from '#inspection/trace/trace'
+import { formatCauses, formatFaults } from '#inspection/explanations/format'
+import type { ConflictingOperation, FaultPeriod } from '#inspection/trace/trace'
 import { formatVirtualTime } from '#runtime/base/options/duration'
 import {
   type Coverage as BaseCoverage,
@@ -87,6 +87,8 @@ export interface Diagnostic extends DiagnosticFields {
   readonly harms?: readonly Harm[]
   /** How the object reached its state. Set only for the first failure of a test, if that concerns an object. */
   readonly explanation?: Explanation | undefined
+  /** The faults in effect at the failure, and then the last that has ended. They need not be its causes. */
+  readonly recentFaults?: readonly FaultPeriod[]
   /** The calls and log lines of the user's programs around the faults and before the failure, as lines of text. */
   readonly programActivity?: readonly string[]
 }
@@ -445,13 +447,14 @@ export const formatDiagnostics = ({ failures, inconclusive, warnings }: Verdict)
 
 /** Formats a diagnostic with its details, its explanation and any faults that are needed to reproduce it. */
 function formatDiagnostic(label: string, diagnostic: Diagnostic & { readonly faults?: readonly Fault[] }): string {
-  const { details, explanation, programActivity = [], faults = [] } = diagnostic
-  const why = explanation === undefined ? [] : formatExplanation(explanation).split('\n')
+  const { details, explanation, programActivity = [], recentFaults = [], faults = [] } = diagnostic
+  const why = explanation === undefined ? [] : formatCauses(explanation).split('\n')
   return [
     `${label}  ${formatMessage(diagnostic)}`,
     ...details,
     ...faults.map((fault) => `Fault: ${describeFault(fault)}`),
     ...why,
+    ...formatFaults(recentFaults, faults.map(describeFault)),
     ...programActivity,
   ].join('\n  ')
 }
