@@ -1,7 +1,9 @@
 /** Describes the run of a model's path as data, from which the inspector and the pictures show it without its code. */
+
 import { stripVTControlCharacters } from 'node:util'
 import type { AnyStateMachine } from 'xstate'
 import { isRecord } from '#base/collections/records'
+import { describeFault } from '#faults/kinds'
 import { isExplainable } from '#inspection/explanations/failure'
 import type { ApiObject } from '#protocol/objects'
 import { describeStatechart, listActiveStatePaths } from '#runtime/diagrams/statechart/model'
@@ -118,7 +120,8 @@ function formatPathFailure(
   // The page draws the steps and the chart. As text, they would push the cause out of view, so it gets the run's own details.
   const { details } = result.failures.find((each) => getDiagnosticKey(each) === getDiagnosticKey(failure)) ?? failure
   // The page lists the recent faults from its trace too.
-  return formatFailure(plan.test.machine.id, { ...explained, details, faults, recentFaults: [] })
+  const earlier = faults.filter((fault) => !explained.recentFaults?.some(({ text }) => text === describeFault(fault)))
+  return formatFailure(plan.test.machine.id, { ...explained, details, faults: earlier, recentFaults: [] })
 }
 
 function summarizePath(runner: ModelRunner, path: PlannedPath, takenKeys: ReadonlySet<string>): ModelPathSummary {

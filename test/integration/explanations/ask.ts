@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import { formatExplanation } from '#inspection/explanations/format'
+import { formatCauses } from '#inspection/explanations/format'
 import { QUESTIONS } from './questions.ts'
 
 const booted = new Map<number, Cluster>()
@@ -18,7 +18,7 @@ export function testQuestions(seed: number): void {
   test.each(Object.entries(QUESTIONS))('%s', (_, { script, question, lines, never }) => {
     const cluster = forkCluster(seed)
     const explanation = cluster.why(script(cluster))
-    const text = formatExplanation(explanation)
+    const text = formatCauses(explanation)
     const positions = lines.map((line) => explanation.lines.findIndex((each) => line.test(each.text)))
     const times = explanation.lines.map(({ atMs }) => atMs)
     expect(explanation.question).toMatch(question)

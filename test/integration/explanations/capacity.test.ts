@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { loadProgram } from '#cli/library/node'
-import { formatExplanation } from '#inspection/explanations/format'
+import { formatCauses } from '#inspection/explanations/format'
 import { type Cluster, createCluster } from '#machines/index'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
@@ -34,7 +34,7 @@ spec:
   return cluster
 }
 
-const why = (cluster: Cluster, target: string): string => formatExplanation(cluster.why(target))
+const why = (cluster: Cluster, target: string): string => formatCauses(cluster.why(target))
 function report(cluster: Cluster, body: ScenarioBody): string {
   const result = runScenario(scenario('test', {}, body), { cluster: cluster.fork() })
   expect(result.failures).not.toEqual([])

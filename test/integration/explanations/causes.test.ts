@@ -3,14 +3,14 @@ import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { Fault } from '#faults/kinds'
 import { listChanges } from '#inspection/changes/changes'
-import { formatExplanation } from '#inspection/explanations/format'
+import { formatCauses } from '#inspection/explanations/format'
 import { sampleRows } from '#test/support/soak'
 import { forkCluster } from './ask.ts'
 import { checkGeneratedCase } from './generated-causes.ts'
 import { web } from './questions.ts'
 
 const POD = '{ apiVersion: v1, kind: Pod, metadata: { name: p }, spec: { containers: [{ name: p, image: nginx }] } }'
-const ask = (cluster: Cluster, target: string): string => formatExplanation(cluster.why(target))
+const ask = (cluster: Cluster, target: string): string => formatCauses(cluster.why(target))
 
 test.each(sampleRows([1, 2, 3, 4, 7, 8, 9, 10, 15], 2))(
   'generated case %i names a necessary cause, whatever else fails',

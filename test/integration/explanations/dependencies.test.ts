@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { diagnose } from '#cluster-core/diagnosis/diagnose'
 import { createLiveReader } from '#cluster-core/diagnosis/live-reader'
 import { explainObject } from '#inspection/explanations/explain'
-import { formatExplanation } from '#inspection/explanations/format'
+import { formatCauses } from '#inspection/explanations/format'
 import { TraceSnapshot } from '#inspection/explanations/trace-snapshot'
 import type { ApiObject } from '#protocol/objects'
 import { forkCluster } from './ask.ts'
@@ -66,13 +66,13 @@ test.each([
     const blockers = diagnose(reader, reader.get('deployments.apps', name, 'default') as ApiObject)
     expect(blockers.map(({ reason }) => reason).join(' ')).toMatch(new RegExp(`${ending}$`))
   }
-  expect(formatExplanation(explainObject(trace, `deployment/${name}`))).toMatch(history)
+  expect(formatCauses(explainObject(trace, `deployment/${name}`))).toMatch(history)
 })
 
 test.each(SCRIPTS.map(([script, isBlocker], i) => ({ script, isBlocker, i })))(
   'whether the connection holds up `$script` is $isBlocker',
   ({ isBlocker, i }) => {
-    const text = formatExplanation(explainObject(trace, `pod/script-${i}`))
+    const text = formatCauses(explainObject(trace, `pod/script-${i}`))
     expect(text.includes('the last connection'), text).toBe(isBlocker)
   },
 )
@@ -92,9 +92,7 @@ test('a connection that hangs is explained by its fault, live and in the trace',
   const blockers = diagnose(reader, reader.get('deployments.apps', 'cut', 'default') as ApiObject)
   expect(blockers.at(-1)?.message).toMatch(/still waits for its connection to db:80 \(Service default\/db\)/)
   const hangingTrace = hanging.history.trace()
-  const [cut, stale] = ['cut', 'stale'].map((name) =>
-    formatExplanation(explainObject(hangingTrace, `deployment/${name}`)),
-  )
+  const [cut, stale] = ['cut', 'stale'].map((name) => formatCauses(explainObject(hangingTrace, `deployment/${name}`)))
   expect(cut).toMatch(/partitioned[^]*node-2 is unreachable/)
   expect(cut).not.toContain('kube-proxy')
   expect(stale).toMatch(/kube-proxy on node-1 was stopped[^]*no rule for the Service IP/)
@@ -102,13 +100,11 @@ test('a connection that hangs is explained by its fault, live and in the trace',
 })
 
 test('a Service points out a targetPort that its pods do not declare', () => {
-  expect(formatExplanation(explainObject(trace, 'service/cache'))).toMatch(
-    /targetPort 81, but its pods declare only 80/,
-  )
+  expect(formatCauses(explainObject(trace, 'service/cache'))).toMatch(/targetPort 81, but its pods declare only 80/)
 })
 
 test('a pod that has succeeded is not a ready pod of its Service', () => {
-  expect(formatExplanation(explainObject(trace, 'service/done'))).toMatch(/none of the pods .* is ready$/)
+  expect(formatCauses(explainObject(trace, 'service/done'))).toMatch(/none of the pods .* is ready$/)
 })
 
 test('a test pod with the labels of its Service does not hide the scale-down', () => {
@@ -120,7 +116,7 @@ test('a test pod with the labels of its Service does not hide the scale-down', (
   own.apply(`{ apiVersion: v1, kind: Pod, metadata: { name: check, labels: { app: db } },
     spec: { restartPolicy: Never, containers: [{ name: c, image: curlimages/curl, command: [sh, -c, 'curl -s db | grep ok'] }] } }`)
   own.run('15s')
-  expect(formatExplanation(explainObject(own.history.trace(), 'pod/check'))).toMatch(
+  expect(formatCauses(explainObject(own.history.trace(), 'pod/check'))).toMatch(
     /kubectl scale[^]*Service default\/db selects, is scaled to 0$/,
   )
 })
@@ -130,7 +126,7 @@ test('an OOM kill names the memory limit', () => {
   own.apply(`{ apiVersion: v1, kind: Pod, metadata: { name: big, annotations: { orrery.dev/behaviour: 'memory: 1Gi' } },
     spec: { containers: [{ name: c, image: example/big, resources: { limits: { memory: 64Mi } } }] } }`)
   own.run('15s')
-  expect(formatExplanation(explainObject(own.history.trace(), 'pod/big'))).toContain(
+  expect(formatCauses(explainObject(own.history.trace(), 'pod/big'))).toContain(
     'OOMKilled (2 times): its memory limit is 64Mi',
   )
 })

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { formatExplanation } from '#inspection/explanations/format'
+import { formatCauses } from '#inspection/explanations/format'
 import type { Duration } from '#runtime/base/options/duration'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario, scenario } from '#testing/scenario/scenario'
@@ -176,7 +176,7 @@ function play(steps: readonly string[]) {
 }
 
 test.each(Object.entries(STORIES))('an explanation names %s', (_, steps) => {
-  const text = formatExplanation(play(steps).why('deployment/web'))
+  const text = formatCauses(play(steps).why('deployment/web'))
   const commands = steps.filter((step) => !/^[\n\d]/.test(step))
   const marked = commands.map((step) => {
     const command = step.replace(/^[+?]/, '')
@@ -197,20 +197,20 @@ test.each([
     patch('cronjob rep', { spec: { failedJobsHistoryLimit: 2 } }),
     '70s',
   ])
-  const text = formatExplanation(cluster.why(`job/${cluster.get('jobs', 'default')[0]?.metadata.name}`))
+  const text = formatCauses(cluster.why(`job/${cluster.get('jobs', 'default')[0]?.metadata.name}`))
   expect(text).toContain(`kubectl ${command}`)
 })
 
 test('harmless rollouts do not displace a later one that fails slowly', () => {
   const harmless = ['A', 'B', 'C'].flatMap((name) => [`set env deploy/web ${name}=1`, '30s'])
   const steps = failingLater('rm /tmp/ok').flatMap((step) => (step === BREAK ? [...harmless, step] : step))
-  expect(formatExplanation(play([...steps, RESTART, '170s']).why('deployment/web'))).toContain('env[FAIL]')
+  expect(formatCauses(play([...steps, RESTART, '170s']).why('deployment/web'))).toContain('env[FAIL]')
 })
 
 test('harmless rollouts do not displace an earlier one that fails slowly', () => {
   const harmless = ['A', 'B', 'C', 'D'].flatMap((name) => [`set env deploy/web ${name}=1`, '30s'])
   const cluster = play([...failingLater('rm /tmp/ok'), ...harmless, '140s'])
-  expect(formatExplanation(cluster.why('deployment/web'))).toContain('env[FAIL]')
+  expect(formatCauses(cluster.why('deployment/web'))).toContain('env[FAIL]')
 })
 
 test('an edit of a Secret is listed after that of another key', () => {
@@ -223,13 +223,13 @@ test('an edit of a Secret is listed after that of another key', () => {
     RESTART,
     '30s',
   ])
-  expect(formatExplanation(cluster.why('deployment/web')).match(/kubectl patch secret/g)).toHaveLength(2)
+  expect(formatCauses(cluster.why('deployment/web')).match(/kubectl patch secret/g)).toHaveLength(2)
 })
 
 test('failed pulls are counted as kubectl counts them', () => {
   const cluster = play(['run web --image=missing', '1m'])
   expect(cluster.kubectl('describe pod web')).toMatch(/x3 .*Failed to pull/)
-  expect(formatExplanation(cluster.why('pod/web'))).toContain('could not pull an image for the pod (3 times)')
+  expect(formatCauses(cluster.why('pod/web'))).toContain('could not pull an image for the pod (3 times)')
 })
 
 test.each(['view', 'object'])('the write shows the counter that was read from the %s', (source) => {

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { TrafficOptions } from '#cluster/traffic/traffic'
-import { formatExplanation } from '#inspection/explanations/format'
+import { formatCauses } from '#inspection/explanations/format'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
 import { web } from './questions.ts'
@@ -46,7 +46,7 @@ function report(body: ScenarioBody) {
   const { explanation, reads } = verdict.failures[0] ?? {}
   return {
     verdict,
-    text: explanation ? formatExplanation(explanation) : '',
+    text: explanation ? formatCauses(explanation) : '',
     object: reads?.requests?.[0]?.failure.object,
   }
 }

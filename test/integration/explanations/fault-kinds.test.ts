@@ -1,16 +1,22 @@
 /** Each kind of fault harms an object, and the explanation of that object must name the fault. */
+
 import { expect, test } from 'vitest'
 import { memoize } from '#base/collections/memoize'
 import { describeUnsupportedHost } from '#cli/programs/node-versions'
+import { formatFailure } from '#cli/runs/verdict'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { describeFault, FAULT_KINDS, type Fault, getFaultDefinition } from '#faults/kinds'
+import { type FaultOwner, type FaultState, nameChosenPods } from '#faults/schedule'
 import { listChanges } from '#inspection/changes/changes'
 import { explainObject } from '#inspection/explanations/explain'
-import { formatExplanation } from '#inspection/explanations/format'
+import { listFaultsAt } from '#inspection/explanations/faults'
+import { formatCauses } from '#inspection/explanations/format'
 import { recordTrace } from '#inspection/recording/recorder'
 import { defineController } from '#machines/index'
 import { loadSource } from '#test/support/program-instance'
+import { explainFailure } from '#testing/engine/explain'
+import { createDiagnostic } from '#testing/engine/verdict'
 import { web } from './questions.ts'
 
 interface Case {
@@ -215,17 +221,19 @@ const UNLINKED: readonly Case[] = [
   { fault: { kind: 'stale-client-restart', user: 'operator', duration: '1s' } },
 ]
 
-function record({ fault, prepare, act, seconds = 5, topology = 'plain' }: Case) {
-  const cluster = boot(topology).fork()
+const fork = ({ topology = 'plain' }: Case): Cluster => boot(topology).fork()
+
+function record(each: Case, cluster = fork(each), owner: FaultOwner = 'script') {
+  const { fault, prepare, act, seconds = 5 } = each
   prepare?.(cluster)
   return recordTrace(cluster, () => {
-    cluster.faults.inject(fault)
+    cluster.faults.inject(fault, { owner })
     act?.(cluster)
     cluster.run(1_000 * seconds)
   })
 }
 
-const explain = (each: Case): string => formatExplanation(explainObject(record(each), each.target ?? 'deployment/web'))
+const explain = (each: Case): string => formatCauses(explainObject(record(each), each.target ?? 'deployment/web'))
 const getLine = ({ fault, line }: Case): string => line ?? describeFault(fault)
 const byForm = (cases: readonly Case[]) => cases.map((each) => [getForm(each.fault), each] as const)
 
@@ -243,6 +251,24 @@ test.each(byForm(UNLINKED))('the changes of a trace include the fault %s', (_, e
   const sentences = listChanges(record({ ...each, seconds: 0.1 })).map(({ sentence }) => sentence)
   expect(sentences).toContainEqual(expect.stringContaining(`fault: ${getLine(each)}`))
 })
+
+for (const owner of ['script', 'generated'] as const)
+  test.for(byForm([...CASES, ...UNLINKED]))(
+    `a failure and an unrelated question list the ${owner} fault %s`,
+    ([form, each], { skip }) => {
+      skip(form === 'reset in pods' && !runsPrograms, 'this host cannot run programs')
+      const cluster = fork(each)
+      const trace = record({ ...each, seconds: 0.5 }, cluster, owner)
+      const text = describeFault(nameChosenPods(cluster.faults.list()[0] as FaultState))
+      const diagnostic = createDiagnostic({ kind: 'assertion', property: '', message: '', atMs: cluster.system.now })
+      const failure = explainFailure(cluster, { ...diagnostic, programActivity: [] })
+      expect(formatFailure('test', failure).filter((line) => line.includes(text))).toHaveLength(1)
+      expect(explainObject(trace, 'namespace/default').faults.map(({ step, ...period }) => period)).toEqual(
+        failure.recentFaults,
+      )
+      expect(listFaultsAt(trace, 0)).toEqual([])
+    },
+  )
 
 test.each<Fault>([
   { kind: 'drop-watch', resource: 'deployments', duration: '1s' },
@@ -313,7 +339,7 @@ test.each<[string, Case]>([
 ])('why does not blame %s', (_, each) => {
   const trace = record(each)
   expect(listChanges(trace).map(({ sentence }) => sentence)).toContainEqual(expect.stringContaining(getLine(each)))
-  const text = formatExplanation(explainObject(trace, each.target ?? 'deployment/web'))
+  const text = formatCauses(explainObject(trace, each.target ?? 'deployment/web'))
   expect(text, text).not.toContain(getLine(each))
   expect(text, text).not.toContain('erased disk')
 })

@@ -5,7 +5,7 @@ import { isReady } from '#cluster-core/queries/views'
 import { describeFault, type Fault } from '#faults/kinds'
 import { listChanges } from '#inspection/changes/changes'
 import { explainObject } from '#inspection/explanations/explain'
-import { formatExplanation } from '#inspection/explanations/format'
+import { formatCauses } from '#inspection/explanations/format'
 import { TraceRecorder } from '#inspection/recording/recorder'
 import { ClusterTrace } from '#inspection/trace/trace'
 import type { Pod } from '#protocol/objects'
@@ -267,7 +267,7 @@ function runAndAsk(effect: Effect, initial: Cluster, faults: readonly TimedFault
   const explanation = explainObject(trace, effect.getTarget(initial))
   const changes = explanation.lines.flatMap(({ change = -1 }) => listChanges(trace)[change] ?? [])
   const named = faults.filter((timed) => changes.some(({ step }) => faultsByStep.get(step) === timed))
-  return { named, text: formatExplanation(explanation) }
+  return { named, text: formatCauses(explanation) }
 }
 
 export interface CauseVerdict {

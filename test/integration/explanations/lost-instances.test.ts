@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { explainObject } from '#inspection/explanations/explain'
-import { formatExplanation } from '#inspection/explanations/format'
+import { formatCauses } from '#inspection/explanations/format'
 import { type Cluster, createCluster } from '#machines/index'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario, scenario } from '#testing/scenario/scenario'
@@ -14,7 +14,7 @@ function deploy(cloud: 'aws' | 'gcp' | 'azure'): Cluster {
   return cluster
 }
 
-const why = (cluster: Cluster, target: string): string => formatExplanation(cluster.why(target))
+const why = (cluster: Cluster, target: string): string => formatCauses(cluster.why(target))
 
 test.each([
   ['gcp', 'deleteInstance', 'node-2', 'the instance of node-2 was deleted'],
@@ -31,7 +31,7 @@ test.each([
   cluster.run('7m')
   const trace = cluster.history.trace()
   const explain = (object: string, seconds: number): string =>
-    formatExplanation(explainObject(trace, object, trace.findStepAt(faultAtMs + 1_000 * seconds)))
+    formatCauses(explainObject(trace, object, trace.findStepAt(faultAtMs + 1_000 * seconds)))
   for (const seconds of [35, 70, 125, 420]) {
     for (const object of ['node/node-2', `pod/${pod?.metadata.name}`, 'deployment/web'])
       expect(explain(object, seconds), `${object} after ${seconds}s`).toContain(cause)

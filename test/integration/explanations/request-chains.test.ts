@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import { formatExplanation } from '#inspection/explanations/format'
+import { formatCauses } from '#inspection/explanations/format'
 import { explainStep } from '#inspection/summaries/summary'
 import { ClusterTrace } from '#inspection/trace/trace'
 import { recordTrace } from '#machines/diagrams'
@@ -38,7 +38,7 @@ base.waitForReady({ stableFor: '2s' })
 function formatCause(verdict: Verdict): string {
   expect(verdict.status, formatDiagnostics(verdict)).toBe('failed')
   const explanation = verdict.failures[0]?.explanation
-  return explanation === undefined ? '' : formatExplanation(explanation)
+  return explanation === undefined ? '' : formatCauses(explanation)
 }
 const explain = (body: ScenarioBody): string =>
   formatCause(runScenario(scenario('test', {}, body), { cluster: base.fork() }))

@@ -7,7 +7,7 @@ import { defineExternalSystem } from '#cluster-core/external-systems/define-exte
 import type { Fault } from '#faults/kinds'
 import { listChanges } from '#inspection/changes/changes'
 import { explainChange, explainObject } from '#inspection/explanations/explain'
-import { formatExplanation } from '#inspection/explanations/format'
+import { formatCauses } from '#inspection/explanations/format'
 import { recordTrace, TraceRecorder } from '#inspection/recording/recorder'
 import { explainRun, findOpeningStep } from '#inspection/summaries/summary'
 import { ClusterTrace } from '#inspection/trace/trace'
@@ -93,7 +93,7 @@ describe('the target of a question', () => {
     ['web', 'expected kind/name or namespace/kind/name; did you mean deployment/web?'],
   ])('%s is rejected', (target, message) => expect(() => explainObject(trace, target)).toThrow(message))
   test('may never have changed', () => {
-    expect(formatExplanation(explainObject(trace, 'ns/default'))).toMatch(/has not changed since$/)
+    expect(formatCauses(explainObject(trace, 'ns/default'))).toMatch(/has not changed since$/)
   })
 })
 
@@ -170,7 +170,7 @@ test('a control plane that has failed over is not blamed', () => {
     '{ apiVersion: v1, kind: Pod, metadata: { name: big }, spec: { nodeSelector: { a: b }, containers: [{ name: c, image: c }] } }',
   )
   cluster.run('61s')
-  expect(formatExplanation(cluster.why('pod/big'))).not.toContain('was stopped')
+  expect(formatCauses(cluster.why('pod/big'))).not.toContain('was stopped')
 })
 
 describe('reports', () => {
@@ -219,9 +219,7 @@ describe('reports', () => {
       cluster: { nodes: 2, zones: 1 },
     })
     const explanation = findings.find(({ cause }) => cause === 'single-replica')?.explanation
-    expect(explanation && formatExplanation(explanation)).toMatch(
-      /drop to 0\/1 ready\?\n.*kubectl drain[^]*evicted Pod/,
-    )
+    expect(explanation && formatCauses(explanation)).toMatch(/drop to 0\/1 ready\?\n.*kubectl drain[^]*evicted Pod/)
   })
 })
 

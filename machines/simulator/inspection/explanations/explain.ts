@@ -8,7 +8,8 @@ import { findOrigin, formatObjectKey, listChanges } from '../changes/changes.ts'
 import type { Change, Explanation, ExplanationLine } from '../changes/types.ts'
 import { resolveObjectKey } from '../trace/object-reference.ts'
 import { parseRevision } from '../trace/objects.ts'
-import { type ClusterTrace, findLastAtMost } from '../trace/trace.ts'
+import { getStateLabel } from '../trace/state-names.ts'
+import { type ClusterTrace, findAtStep, findLastAtMost } from '../trace/trace.ts'
 import { diagnoseWithHistory } from './blockers.ts'
 import { describeBlockedAutoscalers, describeSlowdown } from './capacity.ts'
 import { findCauseBeforeDelay } from './delays.ts'
@@ -161,17 +162,22 @@ function findResult(snapshot: TraceSnapshot, key: string): Change | undefined {
 
 const isFinalPhase = (phase: string | undefined): boolean => phase === 'Succeeded' || phase === 'Failed'
 
-/** Returns the step at which an actor last changed its state, or else its first step. */
+/** Returns the step at which an actor entered the state that its label names, or else its first step. */
 export function findLastTransition(trace: ClusterTrace, actor: number, step = Infinity): number {
   const steps = trace.actors[actor]?.steps ?? []
-  const getStates = (i: number) => trace.steps[steps[i] ?? -1]?.states.join()
+  // Steps share their arrays of states, so an actor with thousands of steps has only a few to name.
+  const labels = new Map<unknown, string>()
+  const getLabel = (i: number): string => {
+    const id = steps[i] ?? -1
+    const states = trace.steps[id]?.states
+    const label = labels.get(states) ?? getStateLabel(trace, actor, id)
+    labels.set(states, label)
+    return label
+  }
   let index = Math.max(0, findLastAtMost(steps, step, Number))
-  while (index > 0 && getStates(index) === getStates(index - 1)) index--
+  while (index > 0 && getLabel(index) === getLabel(index - 1)) index--
   return steps[index] ?? -1
 }
-
-export const listLeafStates = (paths: readonly string[]): string[] =>
-  paths.filter((path) => !paths.some((other) => other.startsWith(`${path}.`)))
 
 function diagnoseActor(snapshot: TraceSnapshot, actor: number): Diagnosis {
   const { trace } = snapshot
@@ -181,14 +187,16 @@ function diagnoseActor(snapshot: TraceSnapshot, actor: number): Diagnosis {
     const changes = outages.length > 0 ? outages : [findOrigin(trace, stoppedAt)]
     return { question: `Why is ${address} not running?`, changes, notes: [`${address} has stopped`] }
   }
+  if (findAtStep(trace.topologies, snapshot.step)?.pausedProcesses.includes(process))
+    return { question: `Why is ${address} paused?`, changes: outages, notes: [] }
   const step = findLastTransition(trace, actor, snapshot.step)
-  const { states = [], label } = trace.steps[step] ?? {}
-  const state = listLeafStates(states).join(', ')
+  const { label } = trace.steps[step] ?? {}
+  const state = getStateLabel(trace, actor, step)
   const changes = [...outages, findOrigin(trace, step)]
   return {
-    question: `Why is ${address} in the state ${state}?`,
+    question: `Why is ${address} in the state "${state}"?`,
     changes,
-    notes: [`its last transition was on: ${label}`],
+    notes: [`it has been in this state since ${formatVirtualTime(trace.getTimeMs(step))} (${label})`],
   }
 }
 

@@ -1,8 +1,9 @@
 /** Explanations as text. */
-import type { FaultPeriod } from '../trace/trace.ts'
+
 import { addLabel } from '#cluster-core/queries/read-log'
 import { formatVirtualTime } from '#runtime/base/options/duration'
 import type { Explanation } from '../changes/types.ts'
+import type { FaultPeriod } from '../trace/trace.ts'
 
 const MIN_TIME_WIDTH = '59m59.999s'.length
 
@@ -20,7 +21,9 @@ export function formatExplanation(explanation: Explanation): string {
 
 /** @param shown The descriptions of the faults that the report lists elsewhere. */
 export function formatFaults(faults: readonly FaultPeriod[], shown: readonly string[] = []): string[] {
-  const lines = faults.filter(({ text }) => !shown.includes(text)).map((fault) => `${fault.text} (${formatPeriod(fault)})`)
+  const lines = faults
+    .filter(({ text }) => !shown.includes(text))
+    .map((fault) => `${fault.text} (${formatPeriod(fault)})`)
   return addLabel('Faults', lines)
 }
 

@@ -2,7 +2,7 @@
 import { findOrigin, listChanges } from '../changes/changes.ts'
 import type { Change } from '../changes/types.ts'
 import type { ClusterTrace } from '../trace/trace.ts'
-import { explainObject, findLastTransition, listLeafStates } from './explain.ts'
+import { explainObject, findLastTransition } from './explain.ts'
 
 /** One delivery, or a fault. */
 export interface CausalMessage {
@@ -65,3 +65,6 @@ function toMessage(trace: ClusterTrace, step: number): CausalMessage {
     entered: after.filter((state) => !before.includes(state)),
   }
 }
+
+const listLeafStates = (paths: readonly string[]): string[] =>
+  paths.filter((path) => !paths.some((other) => other.startsWith(`${path}.`)))

@@ -1,9 +1,11 @@
 /** What the actors of a component are doing at a step of a trace. */
+
 import { type ComponentPart, findComponentOfActor } from '#machines/components'
 import { groupBy } from '#runtime/base/collections'
 import { listInitialStatePaths } from '#runtime/diagrams/statechart/model'
+import { nameState } from '../trace/state-names.ts'
 import { type ClusterTrace, findAtStep, findLastAtMost, type TraceStep } from '../trace/trace.ts'
-import { getComponentStatus, getLeadership, isCutOff, listUnreachableHosts, nameState } from './component-status.ts'
+import { getComponentStatus, getLeadership, isCutOff, listUnreachableHosts } from './component-status.ts'
 import { getProgram } from './processes.ts'
 
 /** Bounds the cost of a seek. An etcd member takes thousands of steps without changing its role. */

@@ -1,7 +1,7 @@
 /** The state and health of a component at an instant, which the Map, the lanes and exported pictures all show. */
-import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
-import { findMainFlow } from '#runtime/diagrams/statechart/fit'
-import { isWithinState, type Statechart } from '#runtime/diagrams/statechart/model'
+
+import { isWithinState } from '#runtime/diagrams/statechart/model'
+import { getStateLabel } from '../trace/state-names.ts'
 import { type ClusterTrace, findAtStep, type TracedActor } from '../trace/trace.ts'
 import { getProgram, listIncarnations, listReplicas, type TracedProcess } from './processes.ts'
 
@@ -35,30 +35,12 @@ const HEALTH_BY_STATE = new Map<string, Readonly<Record<string, ComponentHealth>
   ['cloud-api', { healthy: 'healthy' }],
 ])
 
-/** Names the outermost active state within `region` that is neither parallel nor a region, as those are always active. */
-export function nameState(trace: ClusterTrace, actor: number, step: number, region: string): string {
-  const { states = [] } = trace.statecharts.get(trace.actors[actor]?.machine ?? '') ?? {}
-  const leaf = trace.getStates(actor, step).find((path) => isWithinState(path, region))
-  if (leaf === undefined) return 'inactive'
-  const chain = states.filter(({ path }) => isWithinState(leaf, path) && isWithinState(path, region))
-  return chain.find(({ type }, i) => type !== 'parallel' && chain[i - 1]?.type === 'compound')?.name ?? leaf
-}
-
-/** Maps each state of a main flow to the heading of its box. */
-const getFlowHeadings = memoizeByIdentity((statechart: Statechart) => {
-  const { nodes = [] } = findMainFlow(statechart, '') ?? {}
-  return new Map(nodes.flatMap(({ title, ownedStates = [] }) => ownedStates.map((path) => [path, title] as const)))
-})
-
 /** Describes the active states of an actor, whether or not it still runs. */
 function describeStates(trace: ClusterTrace, actor: number, step: number): ComponentStatus {
   const { machine = '' } = trace.actors[actor] ?? {}
-  const statechart = trace.statecharts.get(machine)
   const states = trace.getStates(actor, step)
   const isIn = (state: string) => states.some((path) => isWithinState(path, state))
-  const heading = statechart && states.map((path) => getFlowHeadings(statechart).get(path)).find(Boolean)
-  const region = machine === 'etcd' && isIn('serving') ? 'serving.role' : ''
-  const label = heading ?? (nameState(trace, actor, step, region) || 'running')
+  const label = getStateLabel(trace, actor, step)
   const healthByState = HEALTH_BY_STATE.get(machine)
   if (healthByState === undefined) return { label, health: 'healthy', actor }
   return { label, health: Object.entries(healthByState).find(([state]) => isIn(state))?.[1] ?? 'degraded', actor }
