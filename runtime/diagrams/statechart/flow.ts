@@ -1,7 +1,9 @@
 /** Lays out a main flow for a document, where a slide's heading and fixed size are missing. */
 import { MAX_FIGURE_SIZE } from '../slides.ts'
+import { markAllPasses } from './latest-pass.ts'
 import { layoutStatechartView, SPACIOUS, type StatechartLayout } from './layout.ts'
 import type { Statechart } from './model.ts'
+import { hasTestResults, listActivePaths, type StatechartSvgOptions } from './render-svg.ts'
 import { createSelectedStepsView } from './slide.ts'
 import type { StatechartView, StatechartViewNode, StatechartViewOptions } from './view.ts'
 
@@ -31,12 +33,20 @@ export function frameFlow(view: StatechartView): StatechartView {
   return { ...view, nodes: [frame, ...steps] }
 }
 
-/** Returns the framed main flow, unless there is none or an option needs the real states. */
-export function createMainFlowView(
-  statechart: Statechart,
-  options: StatechartViewOptions & { readonly overlay?: unknown } = {},
-): StatechartView | undefined {
-  if (options.overlay !== undefined) return undefined
+export type FlowOptions = StatechartViewOptions & Pick<StatechartSvgOptions, 'overlay'>
+
+/** Returns the main flow with the run of the overlay, unless there is no flow or an option needs the real states. */
+export function createOverlaidStepsView(statechart: Statechart, options: FlowOptions): StatechartView | undefined {
+  const { overlay } = options
+  if (overlay === undefined) return createSelectedStepsView(statechart, options)
+  // Any other overlay names single transitions or states, which a main flow may leave out.
+  if (overlay.visitedStates === undefined || hasTestResults(overlay)) return undefined
   const steps = createSelectedStepsView(statechart, options)
+  return steps && markAllPasses(steps, statechart, overlay.visitedStates, listActivePaths(overlay))
+}
+
+/** Returns the framed main flow, unless there is none or an option needs the real states. */
+export function createMainFlowView(statechart: Statechart, options: FlowOptions = {}): StatechartView | undefined {
+  const steps = createOverlaidStepsView(statechart, options)
   return steps && frameFlow(steps)
 }

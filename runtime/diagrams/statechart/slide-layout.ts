@@ -1,5 +1,6 @@
 /** Fits a statechart on slides: whole, without its side paths, collapsed, or split. */
 import { fitsOnSlide, getSlideScale, splitIntoSlidesAsync } from '../slides.ts'
+import { createOverlaidStepsView, type FlowOptions } from './flow.ts'
 import { layoutStatechartView, SPACIOUS, type StatechartLayout } from './layout.ts'
 import { isWithinState, type Statechart } from './model.ts'
 import { createSelectedStepsView, omitSidePaths } from './slide.ts'
@@ -118,19 +119,17 @@ export const createTextSlideView = (statechart: Statechart, options: ViewSelecti
 
 /**
  * Lays out the slides of a statechart. A state that has to be collapsed gets slides of its own.
- *
- * @param isOverlaid Whether a run is shown, which needs the real transitions and may have taken side paths.
+ * An overlay keeps the side paths, because a run may have taken them.
  */
 export async function layoutStatechartSlides(
   statechart: Statechart,
-  options: ViewSelection,
-  isOverlaid = false,
+  options: ViewSelection & FlowOptions,
 ): Promise<StatechartLayout[]> {
-  const steps = isOverlaid ? undefined : createSelectedStepsView(statechart, options)
+  const steps = createOverlaidStepsView(statechart, options)
   if (steps !== undefined) return layoutViewSlides(steps, STEP_STYLES)
   const focus = resolveFocusState(statechart, options.focus).path
   const { main, note } = omitSidePaths(statechart, focus)
-  if (isOverlaid || note.length === 0) return layoutLevels(statechart, { ...options, focus })
+  if (options.overlay !== undefined || note.length === 0) return layoutLevels(statechart, { ...options, focus })
   const whole = await layoutLargest(createSlideView(statechart, options))
   if (fitsOnSlide(whole)) return [whole]
   return layoutLevels(main, { ...options, focus }, note)

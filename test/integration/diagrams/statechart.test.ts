@@ -98,8 +98,23 @@ test.each([false, true])('active, covered and failed differ in more than colour 
       .find((line) => line.includes(`data-state="${state}"`))
       ?.match(/(?<=mark-)\w+/g)
   expect(Object.keys(states).map(listMarks)).toEqual([['covered'], ['active', 'covered'], ['failed'], null])
-  expect(svg.match(/\w+(?=" data-transitions)/g)).toEqual(['covered', 'failed', 'uncovered'])
+  expect(svg.match(/\w+(?=" data-transitions)/g)).toEqual(['covered', 'failed', 'partial'])
   expect(svg).toContain('.uncovered>.line{stroke-dasharray')
+})
+
+test.each([
+  ['uncovered', [], []],
+  ['partial', ['b.first'], [0]],
+  ['covered', ['b.first', 'b.second.inner'], [0, 1]],
+])('a collapsed box and a merged arrow are both %s', async (result, coveredStates, coveredTransitions) => {
+  const inner = { first: {}, second: { initial: 'inner', states: { inner: {} } }, last: { type: 'history' } } as const
+  const states = { a: { on: { one: 'b', other: 'b' } }, b: { initial: 'first', states: inner } }
+  const overlay = { coveredStates, coveredTransitions }
+  const svg = await drawStatechart(createMachine({ initial: 'a', states }), { overlay, depth: 1 })
+  expect(svg).toContain(` ${result}" data-state="b"`)
+  expect(svg).toContain(`"${result}" data-transitions="0 1"`)
+  expect(svg.split('mark mark-partial').length - 1).toBe(result === 'partial' ? 2 : 0)
+  expect(svg.includes('partly covered')).toBe(result === 'partial')
 })
 
 test('a chart that is fitted to a panel takes the shape of that panel', async () => {

@@ -79,7 +79,9 @@ function listScheduling(record: TraceRecord, state: SchedulerContext): Activity[
   const isDecisive = decision.node === undefined ? !nodes.some(({ fits }) => fits) : best.includes(decision.node)
   const isExplained =
     isDecisive && nodes.every(({ fits, filter }) => fits || Object.values(filter).some((status) => status !== 'passed'))
-  return [{ type: 'scheduling', key, label, detail: isExplained ? nodes.map(describeNodeFit).join('; ') : undefined }]
+  // The chosen node comes first, because a long row loses its end.
+  const ordered = nodes.toSorted((a, b) => Number(b.node === decision.node) - Number(a.node === decision.node))
+  return [{ type: 'scheduling', key, label, detail: isExplained ? ordered.map(describeNodeFit).join('; ') : undefined }]
 }
 
 function listSignals(record: TraceRecord, key: string | undefined): Activity[] {

@@ -1,6 +1,7 @@
 /** Short labels for messages, commands and faults. */
 
 import type { EventObject } from 'xstate'
+import { WORKLOAD_LOAD_ANNOTATION } from '#addons/metrics-server/load'
 import { formatCloudCommand } from '#cloud/provider/messages'
 import { getAnnouncement } from '#faults/announcement'
 import type { ApiRequest, ApiResponse, WatchEvents } from '#protocol/api'
@@ -85,8 +86,22 @@ export function findHelmStart(record: TraceRecord): { text: string; purpose: Com
 
 const MAX_NAMED_OBJECTS = 3
 
+/** Names the command by which `cluster.load` sets or removes its annotation, or returns undefined for any other. */
+function formatLoadCommand(line: string): string | undefined {
+  const [, verb, object, annotation = '', ...flags] = line.split(' ')
+  const scope = flags.filter((flag) => flag !== '--overwrite').join(' ')
+  if (verb !== 'annotate' || !/^((-n |--namespace[ =])\S+)?$/.test(scope)) return undefined
+  const target = `${object} ${scope}`.trim()
+  if (annotation === `${WORKLOAD_LOAD_ANNOTATION}-`) return `load ${target}: none`
+  const prefix = `${WORKLOAD_LOAD_ANNOTATION}=`
+  return annotation.startsWith(prefix) ? `load ${target}: ${annotation.slice(prefix.length)}` : undefined
+}
+
 export function formatKubectlCommand(command: KubectlCommand): string {
-  if (command.command === 'line') return redactCommandLine(command)
+  if (command.command === 'line') {
+    const line = redactCommandLine(command)
+    return formatLoadCommand(line) ?? line
+  }
   if (command.command === 'apply' && command.objects.length > MAX_NAMED_OBJECTS)
     return `kubectl apply (${command.objects.length} objects)`
   const operands =

@@ -2,7 +2,7 @@
 
 import { type ComponentPart, findComponentOfActor } from '#machines/components'
 import { groupBy } from '#runtime/base/collections'
-import { listInitialStatePaths } from '#runtime/diagrams/statechart/model'
+import { listInitialStatePaths, type Statechart } from '#runtime/diagrams/statechart/model'
 import { nameState } from '../trace/state-names.ts'
 import { type ClusterTrace, findAtStep, findLastAtMost, type TraceStep } from '../trace/trace.ts'
 import { getComponentStatus, getLeadership, isCutOff, listUnreachableHosts } from './component-status.ts'
@@ -23,20 +23,23 @@ function listRecentSteps(trace: ClusterTrace, actor: number, step: number): Trac
 /** Lists the paths of the innermost states that an actor has recently been in, also transient ones, oldest first. */
 export function listVisitedStates(trace: ClusterTrace, actor: number, step: number): string[] {
   const statechart = trace.statecharts.get(trace.actors[actor]?.machine ?? '')
+  return listStatesOfSteps(statechart, listRecentSteps(trace, actor, step).toReversed())
+}
+
+/** Lists the paths of the innermost states that an actor's steps lead through, also transient ones. */
+export function listStatesOfSteps(statechart: Statechart | undefined, steps: readonly TraceStep[]): string[] {
   if (statechart === undefined) return []
   const parents = new Set(statechart.states.map(({ parent }) => parent))
-  return listRecentSteps(trace, actor, step)
-    .toReversed()
-    .flatMap(({ states, transitions }) => {
-      const passed = transitions
-        .flatMap((id) => statechart.transitions[id] ?? [])
-        .flatMap(({ source, targets }) => [
-          // An enclosing state does not tell which of its children was active.
-          ...(parents.has(source) ? [] : [source]),
-          ...targets.flatMap((target) => listInitialStatePaths(statechart, target)),
-        ])
-      return [...passed, ...states]
-    })
+  return steps.flatMap(({ states, transitions }) => {
+    const passed = transitions
+      .flatMap((id) => statechart.transitions[id] ?? [])
+      .flatMap(({ source, targets }) => [
+        // An enclosing state does not tell which of its children was active.
+        ...(parents.has(source) ? [] : [source]),
+        ...targets.flatMap((target) => listInitialStatePaths(statechart, target)),
+      ])
+    return [...passed, ...states]
+  })
 }
 
 /**
