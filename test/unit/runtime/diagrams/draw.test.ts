@@ -63,7 +63,8 @@ test.each([
   [{ overlay: { failedTransitions: [0, 2] } }, 'push;'],
   [{ overlay: { takenTransitions: [0, 2] }, slide: true }, 'push; ram'],
 ])('a merged arrow with %j fades %j', async (options, text) => {
-  const faded = String(await drawStatechart(door, options)).match(/<g class="untaken".*?<\/g>/g) ?? []
+  // Only an overview shortens a list of events.
+  const faded = String(await drawStatechart(door, options, true)).match(/<g class="untaken".*?<\/g>/g) ?? []
   expect(faded.join(' ').replaceAll(/<.*?>/g, '')).toBe(text)
 })
 
