@@ -9,6 +9,7 @@ const TONES: Readonly<Record<TimelineTone, { readonly fill: string; readonly leg
   waiting: { fill: '#c3cad5', legend: 'waiting' },
   starting: { fill: '#f6cd61', legend: 'starting or impaired' },
   healthy: { fill: '#6fcf97', legend: 'ready' },
+  standby: { fill: '#cfe6d8', legend: 'standing by' },
   failed: { fill: '#f4796b', legend: 'failing' },
   ending: { fill: '#c5a8e8', legend: 'terminating or cordoned' },
   completed: { fill: '#a5d8d8', legend: 'completed' },

@@ -3,6 +3,7 @@
 /** What a colour says about a state. `median` and `tail` are the percentiles of a latency. */
 export type TimelineTone =
   | 'healthy'
+  | 'standby'
   | 'starting'
   | 'waiting'
   | 'failed'
@@ -34,6 +35,8 @@ export interface TimelineLane {
   readonly detail?: string | undefined
   /** Identifies the lane to the caller; the SVG has it as `data-object`. */
   readonly object?: string | undefined
+  /** The address of the actor whose states the lane shows. */
+  readonly actor?: string | undefined
   readonly segments: readonly TimelineSegment[]
 }
 

@@ -12,11 +12,11 @@ import { findDefaultSelection } from '#inspection/summaries/summary'
 import { parseRevision } from '#inspection/trace/objects'
 import { findLastAtMost, type ObjectRevision } from '#inspection/trace/trace'
 import { formatVirtualTime } from '#runtime/base/options/duration'
-import { getStatusClass } from '../cluster-map.tsx'
+import { getStatusClass } from './map/cluster-map.tsx'
 import { FieldDiff } from '../field-diff.tsx'
 import { useScrollToCurrent } from '../frame.tsx'
 import { usePaging } from '../paged.tsx'
-import { SEVERITY_CLASSES, VersionBadge } from '../pod-marks.tsx'
+import { SEVERITY_CLASSES, VersionBadge } from './map/pod-marks.tsx'
 import { type PanelProps } from '../state.ts'
 
 /** The objects by namespace and owner, and the revisions of the selected object. */

@@ -1,5 +1,5 @@
 import { type FrameProps, Pane } from '../frame.tsx'
-import { SystemMap, useFlow } from '../map-panel.tsx'
+import { SystemMap, useFlow } from './map/map-panel.tsx'
 import { hasActors } from '../model-state.ts'
 import type { PanelProps } from '../state.ts'
 import { ManifestPanel } from './manifest-panel.tsx'

@@ -6,7 +6,7 @@ import { formatVirtualTime } from '#runtime/base/options/duration'
 import { type FrameProps, Pane, useScrollToCurrent } from '../frame.tsx'
 import { hasActors } from '../model-state.ts'
 import { getTimeColumnStyle, type PanelProps } from '../state.ts'
-import { TimelineView, TraceTimeline } from '../timeline-view.tsx'
+import { TimelineView, TraceTimeline } from './timeline-view.tsx'
 import { Playback } from './playback.tsx'
 import { Terminal } from './terminal.tsx'
 

@@ -89,7 +89,7 @@ export function listNodeLanes(trace: ClusterTrace): TimelineLane[] {
  *
  * @param states The state from each step onwards; undefined while the object does not exist.
  */
-function toSegments(
+export function toSegments(
   trace: ClusterTrace,
   states: readonly (readonly [step: number, state: LaneState | undefined])[],
 ): TimelineSegment[] {

@@ -1,4 +1,4 @@
-/** Selects what the timeline diagram of a run shows: a model's states, nodes, workloads, requests, commands and faults. */
+/** Selects what the timeline diagram of a run shows: a model's states, components, nodes, workloads, requests, commands and faults. */
 import { addLatency, EMPTY_HISTOGRAM, summarizeLatency } from '#node/workload/network/latency'
 import { groupBy } from '#runtime/base/collections'
 import type {
@@ -19,6 +19,7 @@ import type { Change } from '../changes/types.ts'
 import { collectCommandFailures, formatFailedCommand } from '../trace/command-failures.ts'
 import { getPartitionKey, isRecovery } from '../trace/outages.ts'
 import type { ClusterTrace, TimelineMarker, TracedTrafficResult } from '../trace/trace.ts'
+import { listComponentLanes, listProcessLanes } from './component-lanes.ts'
 import { plotConflict } from './conflict-diagram.ts'
 import { listNodeLanes, listPodLanes, type PodLane } from './object-lanes.ts'
 import { getVerdictLabel } from './verdict-labels.ts'
@@ -34,6 +35,7 @@ export const TRAFFIC_TITLES = [REQUESTS_TITLE, LATENCY_TITLE]
 /** Faster responses show only the jitter of the network. */
 const MIN_PLOTTED_LATENCY_MS = 10
 /** Beyond these numbers, things are counted in a plot instead of getting a lane or section each. */
+const MAX_COMPONENT_LANES = 30
 const MAX_NODE_LANES = 10
 const MAX_POD_LANES = 40
 const MAX_WORKLOADS = 12
@@ -52,13 +54,14 @@ export function selectTimeline(
 ): TimelineDiagram {
   const { fromMs = 0, toMs = Infinity } = filter
   const startMs = Math.max(fromMs, trace.getTimeMs(0))
-  const { nodes: allNodes, pods: allPods } = selectLanes(trace, filter)
+  const { components: allComponents, nodes: allNodes, pods: allPods } = selectLanes(trace, filter)
   const results = listRequestResults(trace)
-  const endMs = Math.min(toMs, findEndMs(trace, [...allNodes, ...allPods], results))
+  const endMs = Math.min(toMs, findEndMs(trace, [...allComponents, ...allNodes, ...allPods], results))
   const clip = <Lane extends TimelineLane>(lanes: readonly Lane[]): Lane[] =>
     lanes
       .map((lane) => ({ ...lane, segments: clipSegments(lane.segments, startMs, endMs) }))
       .filter(({ segments }) => segments.length > 0)
+  const components = clip(allComponents)
   const nodes = clip(allNodes)
   const pods = clip(allPods)
   const model = clip([createModelLane(trace)])
@@ -68,7 +71,7 @@ export function selectTimeline(
   const conflict = isInteractive ? undefined : selectConflict(trace)
   const operations = (conflict?.sections ?? []).map((section) => ({ ...section, lanes: clip(section.lanes) }))
   const changesMs = [
-    ...[...operations.flatMap(({ lanes }) => lanes), ...model, ...nodes, ...pods].flatMap(({ segments }) =>
+    ...[...operations.flatMap(({ lanes }) => lanes), ...model, ...components, ...nodes, ...pods].flatMap(({ segments }) =>
       segments.flatMap((segment) => [segment.startMs, segment.endMs]),
     ),
     ...requests.flatMap(listOutageBoundsMs),
@@ -77,6 +80,9 @@ export function selectTimeline(
   const sections = [
     ...operations,
     { title: 'Model', plots: [], lanes: model },
+    components.length > MAX_COMPONENT_LANES
+      ? summarizeLanes('Components', 'components', components, [...ALL_TONES, 'standby'])
+      : { title: 'Components', plots: [], lanes: components },
     nodes.length > MAX_NODE_LANES
       ? summarizeLanes('Nodes', 'nodes', nodes)
       : { title: 'Nodes', plots: [], lanes: nodes },
@@ -100,7 +106,7 @@ export function selectConflict(trace: ClusterTrace): TimelineDiagram | undefined
 }
 
 /** Each state of a model is awaited from the start of its event until its conditions are true. */
-function createModelLane({ modelSteps }: ClusterTrace): TimelineLane {
+export function createModelLane({ modelSteps }: ClusterTrace): TimelineLane {
   const segments = modelSteps.flatMap(({ step, startMs, reachedAtMs, state, status }, i): TimelineSegment[] => {
     const endMs = modelSteps[i + 1]?.startMs ?? Infinity
     const label = status === 'passed' ? state : `${state}: ${status}`
@@ -113,7 +119,7 @@ function createModelLane({ modelSteps }: ClusterTrace): TimelineLane {
 
 /** The selected pods come with their nodes, and a node that is the selected object comes with its pods. */
 function selectLanes(trace: ClusterTrace, filter: TimelineFilter) {
-  const { key, hasObject } = applyRunFilter(trace, filter)
+  const { key, hasObject, hasActor } = applyRunFilter(trace, filter)
   const pods = listPodLanes(trace).filter(({ object, namespace, detail: node, isAddon }) => {
     const isOnNode = key === `nodes//${node}`
     const isHidden = isAddon && (key === undefined || isOnNode)
@@ -123,7 +129,9 @@ function selectLanes(trace: ClusterTrace, filter: TimelineFilter) {
   const nodes = listNodeLanes(trace).filter(
     ({ object, label }) => hasObject(object) || pods.some(({ detail }) => detail === label),
   )
-  return { nodes, pods }
+  if (filter.actors === undefined) return { components: key === undefined ? listComponentLanes(trace) : [], nodes, pods }
+  const processes = new Set(trace.actors.filter(hasActor).map(({ process }) => process))
+  return { components: listProcessLanes(trace, processes), nodes, pods }
 }
 
 /** Returns the end of the time axis. It extends a little past a failure, so that the final states are legible. */
@@ -240,7 +248,7 @@ function createWorkloadSections(pods: readonly PodLane[]): TimelineSection[] {
 }
 
 /** Puts the successive pods of one name in one lane. If their versions differ, each segment states its own. */
-function joinLives(lives: readonly [PodLane, ...PodLane[]]): TimelineLane {
+export function joinLives(lives: readonly [PodLane, ...PodLane[]]): TimelineLane {
   const [{ label, object }] = lives
   const nodes = lives.flatMap(({ detail }) => detail ?? []).filter((node, i, all) => node !== all[i - 1])
   const lane = { label, object, detail: nodes.join(' → ') }
@@ -253,9 +261,9 @@ function joinLives(lives: readonly [PodLane, ...PodLane[]]): TimelineLane {
 const prefixWithVersion = (segment: TimelineSegment): TimelineSegment =>
   segment.version === undefined ? segment : { ...segment, label: `${segment.version}: ${segment.label}` }
 
-const summarizeLanes = (title: string, noun: string, lanes: readonly TimelineLane[]): TimelineSection => ({
+const summarizeLanes = (title: string, noun: string, lanes: readonly TimelineLane[], tones = ALL_TONES): TimelineSection => ({
   title,
-  plots: [countLanes(`${lanes.length} ${noun}, by state`, lanes, ALL_TONES)],
+  plots: [countLanes(`${lanes.length} ${noun}, by state`, lanes, tones)],
   lanes: lanes.filter(hasFailed).slice(0, MAX_EXAMPLE_LANES),
 })
 

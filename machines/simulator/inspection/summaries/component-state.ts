@@ -1,8 +1,8 @@
 /** What the actors of a component are doing at a step of a trace. */
-
-import { type ComponentPart, findComponentOfActor } from '#machines/components'
+import { type ComponentPart, findComponentOfActor, isPlumbing } from '#machines/components'
 import { groupBy } from '#runtime/base/collections'
 import { listInitialStatePaths, type Statechart } from '#runtime/diagrams/statechart/model'
+import { memoizeByTrace } from '../trace/memoize.ts'
 import { nameState } from '../trace/state-names.ts'
 import { type ClusterTrace, findAtStep, findLastAtMost, type TraceStep } from '../trace/trace.ts'
 import { getComponentStatus, getLeadership, isCutOff, listUnreachableHosts } from './component-status.ts'
@@ -144,6 +144,19 @@ function hasFailedRequest(trace: ClusterTrace, actor: number, step: number): boo
     if (isFromOutside || requestOutcome === 'answered') return false
   }
   return false
+}
+
+/** Maps each process to those of its actors that ever have a failed request. */
+const indexFailedClients = memoizeByTrace(({ steps, actors }) => {
+  const clients = new Set(steps.filter(({ requestOutcome }) => requestOutcome === 'failed').map(({ actor }) => actor))
+  const parts = [...clients].filter((id) => !isPlumbing(actors[id]?.machine ?? ''))
+  return new Map(groupBy(parts, (id) => actors[id]?.process).map((ids) => [actors[ids[0]]?.process, ids]))
+})
+
+/** Whether the latest request of any running part of a process has failed. */
+export function hasFailingRequests(trace: ClusterTrace, address: string, step: number): boolean {
+  const clients = indexFailedClients(trace).get(address) ?? []
+  return clients.some((id) => step < (trace.actors[id]?.stoppedAt ?? 0) && hasFailedRequest(trace, id, step))
 }
 
 function countNames(names: readonly string[]): string {

@@ -3,7 +3,7 @@
 import { isWithinState } from '#runtime/diagrams/statechart/model'
 import { getStateLabel } from '../trace/state-names.ts'
 import { type ClusterTrace, findAtStep, type TracedActor } from '../trace/trace.ts'
-import { getProgram, listIncarnations, listReplicas, type TracedProcess } from './processes.ts'
+import { getProgram, listIncarnations, listReplicas, skipOpeningSteps, type TracedProcess } from './processes.ts'
 
 export type ComponentHealth = 'healthy' | 'standby' | 'degraded' | 'stopped'
 
@@ -54,7 +54,8 @@ export function hasFinished(trace: ClusterTrace, actor: number, step: number): b
 }
 
 /** @param address The address of a process, such as `kubelet/node-1`, or of any other actor. */
-export function getComponentStatus(trace: ClusterTrace, address: string, step: number): ComponentStatus {
+export function getComponentStatus(trace: ClusterTrace, address: string, atStep: number): ComponentStatus {
+  const step = skipOpeningSteps(trace, atStep)
   const actor = listIncarnations(trace, address).findLast((id) => (trace.actors[id]?.firstStep ?? 0) <= step) ?? -1
   const traced = trace.actors[actor]
   if (traced === undefined) return { label: 'stopped', health: 'stopped', actor }
@@ -84,9 +85,9 @@ export function listUnreachableHosts(trace: ClusterTrace, host: string, step: nu
 }
 
 /** Whether a process has been installed, on a host that has not been removed since. */
-export function isInstalled(trace: ClusterTrace, { host, firstStep }: TracedProcess, step: number): boolean {
+export function isInstalled(trace: ClusterTrace, { host, firstStep }: Pick<TracedProcess, 'host' | 'firstStep'>, step: number): boolean {
   const { hosts = [] } = findAtStep(trace.topologies, step) ?? {}
-  return firstStep <= step && !hosts.some(({ name, isRemoved }) => isRemoved && name === host)
+  return firstStep <= skipOpeningSteps(trace, step) && !hosts.some(({ name, isRemoved }) => isRemoved && name === host)
 }
 
 const listInstalledReplicas = (trace: ClusterTrace, program: string, step: number): TracedProcess[] =>
@@ -123,7 +124,8 @@ export interface Leadership {
 }
 
 /** Derives who leads a program, such as `etcd` or `kube-scheduler`, from the states of its replicas. */
-export function getLeadership(trace: ClusterTrace, program: string, step: number): Leadership {
+export function getLeadership(trace: ClusterTrace, program: string, atStep: number): Leadership {
+  const step = skipOpeningSteps(trace, atStep)
   const replicas = listInstalledReplicas(trace, program, step).map((replica) => ({
     ...replica,
     ...getComponentStatus(trace, replica.address, step),

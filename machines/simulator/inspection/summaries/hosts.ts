@@ -8,7 +8,7 @@ import { getObjectTable, parseRevision } from '../trace/objects.ts'
 import { memoizeByTrace } from '../trace/memoize.ts'
 import { type ClusterTrace, findAtStep } from '../trace/trace.ts'
 import { type ComponentStatus, getComponentStatus, listUnreachableHosts } from './component-status.ts'
-import { listProcesses } from './processes.ts'
+import { listProcesses, skipOpeningSteps } from './processes.ts'
 
 interface ProcessSummary extends ComponentStatus {
   readonly address: string
@@ -58,7 +58,7 @@ function readHosts(trace: ClusterTrace, step: number): HostSummary[] {
     })
   }
   for (const { address, host, firstStep } of listProcesses(trace))
-    if (firstStep <= step) summaries.get(host)?.processes.push({ address, ...getComponentStatus(trace, address, step) })
+    if (firstStep <= skipOpeningSteps(trace, step)) summaries.get(host)?.processes.push({ address, ...getComponentStatus(trace, address, step) })
   for (const revision of trace.listObjects('pods', step).sort((a, b) => compareStrings(a.key, b.key))) {
     const { key } = revision
     const pod = parseRevision(revision) as Pod

@@ -30,6 +30,16 @@ export const HIDDEN_PROGRAMS = new Set([
 ])
 const PLUMBING_PROGRAMS = new Set([...HIDDEN_PROGRAMS, 'netfilter', 'flanneld', 'calico-node', 'load-balancer'])
 
+/** The components that every node runs, with either runtime. */
+export const NODE_PROGRAMS: readonly string[] = ['kubelet', 'containerd', 'kube-proxy'].flatMap((machine) =>
+  COMPONENTS.filter(({ process }) => process === machine).map(({ name }) => name),
+)
+
+const countOpeningSteps = memoizeByTrace(({ steps }) => steps.findIndex(({ label }) => label !== 'already running'))
+
+/** The first steps of a trace list the running actors one by one. Only the last of them has the whole system. */
+export const skipOpeningSteps = (trace: ClusterTrace, step: number): number => Math.max(step, countOpeningSteps(trace) - 1)
+
 export const getProgram = (address: string): string => address.split('/')[0] ?? ''
 
 /** Whether pictures leave a process out unless a fault targets it. */
@@ -69,7 +79,7 @@ export const listProcesses = memoizeByTrace((trace): readonly TracedProcess[] =>
     const isService = !TRANSIENT_MACHINES.has(machine) && !machine.startsWith('kubectl')
     if (address === process && isService) add(address, host, machine, firstStep)
     // Only its unit tells of a process that was stopped before the trace began.
-    if (machine === 'unit' && trace.getStates(id, firstStep).includes('stopped'))
+    if (machine === 'unit' && trace.getStates(id, firstStep).includes('inactive'))
       add(`${address.split('/')[2]}/${host}`, host, '', firstStep)
   }
   const getRank = ({ program }: TracedProcess) => PROGRAM_ORDER.indexOf(program) + 1 || PROGRAM_ORDER.length + 1

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { ApplicationEdge } from '#inspection/application/types'
-import { layoutApplication } from '../../../../cli/inspector/web/application-layout.ts'
+import { layoutApplication } from '../../../../cli/inspector/web/stage/map/application-layout.ts'
 
 /** The room in a window of 1280 × 800 pixels. */
 const ROOM = { width: 916, height: 320 }

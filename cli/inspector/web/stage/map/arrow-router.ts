@@ -4,7 +4,7 @@ import type { Box, Point, Size } from '#runtime/diagrams/svg'
 const CELL_PX = 4
 const CORNER_PX = 7
 /** The costs of a route. All are finite, so that every arrow has a route, even through a box. */
-const COSTS = { step: 2, bend: 24, nearBox: 2, besideBox: 5, box: 60, nearArrow: 24, coveredArrow: 600 }
+const COSTS = { step: 2, bend: 24, nearBox: 2, besideBox: 5, box: 60, nearArrow: 24 }
 const DIRECTIONS = [
   [1, 0],
   [0, 1],
@@ -20,21 +20,16 @@ const inflate = ({ x, y, width, height }: Box, xPx: number, yPx = xPx): Box => (
 })
 const contains = (box: Box, { x, y }: Point): boolean =>
   x >= box.x && x <= box.x + box.width && y >= box.y && y <= box.y + box.height
-const overlaps = (a: Box, b: Box): boolean =>
-  a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height
 const clamp = (value: number, min: number, max: number): number => Math.max(min, Math.min(max, value))
 
-export const getCentre = ({ x, y, width, height }: Box): Point => ({ x: x + width / 2, y: y + height / 2 })
+const getCentre = ({ x, y, width, height }: Box): Point => ({ x: x + width / 2, y: y + height / 2 })
 
 export class ArrowRouter {
-  private readonly size: Size
   private readonly columns: number
   private readonly rows: number
   private readonly costs: Uint16Array
-  private readonly arrowCells = new Set<number>()
 
   constructor(size: Size, obstacles: readonly Box[]) {
-    this.size = size
     this.columns = Math.floor(size.width / CELL_PX)
     this.rows = Math.floor(size.height / CELL_PX)
     this.costs = new Uint16Array(this.columns * this.rows)
@@ -62,39 +57,10 @@ export class ArrowRouter {
     return [clip(from, points[start + 1] as Point), ...points.slice(start + 1, end), clip(to, points[end - 1] as Point)]
   }
 
-  /** Makes later routes and labels keep their distance from a route. */
+  /** Makes later routes keep their distance from a route. */
   reserve(points: readonly Point[]): void {
     const cells = new Set(points.flatMap((point) => this.listCells(inflate({ ...point, width: 0, height: 0 }, 5))))
     for (const cell of cells) this.costs[cell] = (this.costs[cell] ?? 0) + COSTS.nearArrow
-    for (const point of points) this.arrowCells.add(this.toCell(point))
-  }
-
-  /**
-   * Finds the place for a label that covers the least and is close to one of `anchors`, preferring the middle one.
-   *
-   * @param acting The boxes that the label must leave uncovered, if any place does.
-   */
-  placeLabel({ width, height }: Size, anchors: readonly Point[], acting: readonly Box[]): Box {
-    const offsets = [-1, 0, 1].flatMap((x) => [-1, -2, -3, 0, 1, 2, 3].map((y) => ({ x, y })))
-    const stride = Math.ceil(anchors.length / 24)
-    const candidates = anchors.flatMap((anchor, i) =>
-      (i % stride === 0 ? offsets : []).map((offset) => {
-        const x = clamp(anchor.x + offset.x * (width / 2 + 7) - width / 2, 2, this.size.width - width - 2)
-        const y = clamp(anchor.y + offset.y * (height / 2 + 7) - height / 2, 2, this.size.height - height - 2)
-        const box = { x, y, width, height }
-        const covered = this.listCells(box).reduce((sum, cell) => sum + this.getCoveringCost(cell), 0)
-        const gapPx = Math.hypot(anchor.x - clamp(anchor.x, x, x + width), anchor.y - clamp(anchor.y, y, y + height))
-        return { box, cost: covered + 80 * gapPx + 6 * Math.abs(i - anchors.length / 2) }
-      }),
-    )
-    const clear = candidates.filter(({ box }) => !acting.some((other) => overlaps(inflate(box, 2), other)))
-    const best = (clear.length > 0 ? clear : candidates).reduce((a, b) => (b.cost < a.cost ? b : a))
-    this.addCost(inflate(best.box, 2), 4 * COSTS.box)
-    return best.box
-  }
-
-  private getCoveringCost(cell: number): number {
-    return this.arrowCells.has(cell) ? COSTS.coveredArrow : (this.costs[cell] ?? 0)
   }
 
   /** A* over cells and directions. Costs are small integers, so the queue is an array of buckets. */

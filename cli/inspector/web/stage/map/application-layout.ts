@@ -43,7 +43,7 @@ export async function layoutApplication(
   edges: readonly ApplicationEdge[],
   room: Size,
 ): Promise<ApplicationLayout> {
-  // A graph that is too tall takes room from the cluster before it scrolls, but one that is too wide is cut off at once.
+  // A graph that is too tall scrolls with the Map, which is easier than scrolling sideways.
   const getOverflow = ({ width, height }: Size): number =>
     4 * Math.max(0, width - room.width) + Math.max(0, height - room.height)
   let best = await layoutVariant(boxes, edges, {})

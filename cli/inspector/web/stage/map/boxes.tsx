@@ -1,0 +1,127 @@
+/** The boxes of the Map. Pods are shown as the API reports them. */
+import { getLoadBalancerAddress } from '#cloud/provider/messages'
+import type { Application } from '#inspection/application/types'
+import type { Flow } from '#inspection/pictures/flows'
+import { hasFailingRequests } from '#inspection/summaries/component-state'
+import { formatStatus, getComponentStatus, isInstalled } from '#inspection/summaries/component-status'
+import type { PodSummary } from '#inspection/summaries/hosts'
+import type { TracedProcess } from '#inspection/summaries/processes'
+import { findAtStep } from '#inspection/trace/trace'
+import { type PanelProps, showActor, showProcess } from '../../state.ts'
+import { SEVERITY_CLASSES, VersionBadge } from './pod-marks.tsx'
+
+export type MapProps = PanelProps & { readonly flow: Flow | undefined; readonly application: Application }
+
+/** Beyond this number, the pods of a row are only counted. It is the kubelet's default limit. */
+const MAX_PODS_PER_ROW = 110
+const POD_SUFFIX_LENGTH = 5
+
+const isPartOfFlow = (flow: Flow | undefined, id: string): boolean =>
+  flow !== undefined && (flow.key === id || flow.legs.some(({ from, to }) => to.id === id || from.id === id))
+
+/** Returns the attributes of a box that an arrow can point to. */
+export function getArrowTargetAttributes(flow: Flow | undefined, id: string, className: string) {
+  if (flow?.origin?.id === id) return { 'data-place': id, class: `${className} origin` }
+  return { 'data-place': id, class: isPartOfFlow(flow, id) ? `${className} reached` : className }
+}
+
+type ComponentBoxProps = MapProps & {
+  readonly process: Pick<TracedProcess, 'address' | 'program' | 'host' | 'firstStep'>
+}
+
+/** The box keeps its room while its process does not exist. */
+export function ComponentBox({ process, trace, step, flow, selection, select }: ComponentBoxProps) {
+  const { address, program } = process
+  const status = getComponentStatus(trace, address, step)
+  const isFailing = status.health !== 'stopped' && !status.problem && hasFailingRequests(trace, address, step)
+  const selected = selection.component ?? selection.actor
+  const owner = selected && trace.isCluster ? trace.actors[trace.findActor(selected, step)]?.process : undefined
+  const description = `${address}: ${formatStatus(status)}${isFailing ? ', a request failed' : ''}`
+  return (
+    <button
+      {...getArrowTargetAttributes(flow, address, isInstalled(trace, process, step) ? 'chip' : 'chip absent')}
+      data-program={program}
+      data-health={status.health}
+      title={description}
+      aria-label={description}
+      aria-current={address === (owner ?? selected)}
+      onClick={() => select(showProcess(address))}
+    >
+      <b>{program.replace(/^kube-(?!proxy)/, '')}</b>{' '}
+      <span class="chip-state">
+        <span>{status.problem ?? status.label}</span>
+        {isFailing && <i class="pending">⚠</i>}
+      </span>
+    </button>
+  )
+}
+
+export function LoadBalancerBox({ service, trace, step, flow, select }: MapProps & { service: string }) {
+  const view = findAtStep(trace.topologies, step)?.loadBalancers?.find((each) => each.service === service)
+  const actor = getLoadBalancerAddress(service)
+  const targets = Object.entries(view?.nodes ?? {})
+  const healthy = targets.filter(([, health]) => health === 'healthy')
+  return (
+    <button
+      {...getArrowTargetAttributes(flow, actor, view ? 'chip' : 'chip absent')}
+      data-health={healthy.length < Math.max(1, targets.length) ? 'degraded' : 'healthy'}
+      title={[view?.address, ...targets.map(([node, health]) => `${node}: ${health}`)].join('\n')}
+      onClick={() => select(showActor(actor))}
+    >
+      <b>load balancer {service.replace('default/', '')}</b>{' '}
+      <span class="chip-state">
+        {healthy.length}/{targets.length} healthy
+      </span>
+    </button>
+  )
+}
+
+type PodsProps = MapProps & {
+  readonly pods: readonly PodSummary[]
+  /** The number of pods to leave room for. */
+  readonly slotCount: number
+  readonly showsNames: boolean
+}
+
+export function Pods({ pods, slotCount, showsNames, flow, selection, select }: PodsProps) {
+  const limit = Math.min(slotCount, MAX_PODS_PER_ROW)
+  const isHealthy = ({ severity }: PodSummary) => Number(SEVERITY_CLASSES[severity] === 'good')
+  const shown = pods.length > limit ? pods.toSorted((a, b) => isHealthy(a) - isHealthy(b)).slice(0, limit) : pods
+  return (
+    <div class={showsNames ? 'pods named' : 'pods dots'}>
+      {shown.map((pod) => (
+        <button
+          key={pod.key}
+          {...getArrowTargetAttributes(flow, pod.key, `pod ${SEVERITY_CLASSES[pod.severity]}`)}
+          title={`${pod.key}: ${pod.label}`}
+          aria-label={showsNames ? undefined : `${pod.key}: ${pod.label}`}
+          aria-current={pod.key === selection.object}
+          onClick={() => select({ object: pod.key })}
+        >
+          {showsNames ? <PodLine pod={pod} /> : getDotSymbol(pod)}
+        </button>
+      ))}
+      {Array.from({ length: limit - shown.length }, () => (
+        <span class="pod-slot" />
+      ))}
+      {pods.length > limit && <span class="muted">+{pods.length - limit}</span>}
+    </div>
+  )
+}
+
+const getDotSymbol = ({ severity, version = '' }: PodSummary): string => (severity === 'failed' ? '!' : version)
+
+/** A long name is shortened in the middle, because replicas differ only in their ends. */
+function PodLine({ pod: { key, version, label } }: { pod: PodSummary }) {
+  const name = key.split('/')[2] ?? ''
+  return (
+    <>
+      {version && <VersionBadge version={version} />}
+      <span class="name">
+        <span>{name.slice(0, -POD_SUFFIX_LENGTH)}</span>
+        {name.slice(-POD_SUFFIX_LENGTH)}
+      </span>{' '}
+      <small>{label}</small>
+    </>
+  )
+}

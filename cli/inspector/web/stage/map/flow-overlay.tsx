@@ -1,0 +1,71 @@
+/** Draws the arrows of a change or message over the map, between the elements with `data-place` attributes. */
+
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+import type { Flow, FlowLeg, Place } from '#inspection/pictures/flows'
+import { type Box, type Point, renderArrow } from '#runtime/diagrams/svg'
+import { ArrowRouter, listCorners } from './arrow-router.ts'
+
+const ARROW_OBSTACLE_SELECTOR = '.chip, .pod, .host-name, h2, :is(.leaders, .column-names, .map-heading) > span'
+
+interface Arrow {
+  readonly leg: FlowLeg
+  readonly points: readonly Point[]
+}
+
+function routeArrows(map: HTMLElement, flow: Flow): Arrow[] {
+  if (flow.legs.length === 0) return []
+  const frame = map.getBoundingClientRect()
+  const measure = (element: Element): Box => {
+    const { x, y, width, height } = element.getBoundingClientRect()
+    return { x: x - frame.x, y: y - frame.y, width, height }
+  }
+  const listVisible = (selector: string) => [...map.querySelectorAll(selector)].filter((item) => !item.matches('.absent'))
+  const locate = ({ id, host }: Place): Box | undefined =>
+    [id, `host/${host}`].flatMap((place) => listVisible(`[data-place="${CSS.escape(place)}"]`)).map(measure)[0]
+  const router = new ArrowRouter(frame, listVisible(ARROW_OBSTACLE_SELECTOR).map(measure))
+  const arrows: Arrow[] = []
+  // Requests are routed before watch events, so that they get the most direct arrows.
+  for (const leg of flow.legs.toSorted((a, b) => Number(a.kind === 'watch') - Number(b.kind === 'watch'))) {
+    const siblings = arrows.filter((other) => other.leg.from.id === leg.from.id && other.leg.kind === leg.kind)
+    const [from, to] = [locate(leg.from), locate(leg.to)]
+    const points =
+      from && to
+        ? router.route(
+            from,
+            to,
+            siblings.flatMap((sibling) => sibling.points),
+          )
+        : []
+    router.reserve(points)
+    if (points.length > 1) arrows.push({ leg, points })
+  }
+  return arrows
+}
+
+/** @param step The cursor, with which the pods of a row may change places. */
+export function FlowOverlay({ flow, step }: { flow: Flow; step: number }) {
+  const overlay = useRef<SVGSVGElement>(null)
+  const [arrows, setArrows] = useState<readonly Arrow[]>([])
+  useLayoutEffect(() => {
+    const map = overlay.current?.parentElement as HTMLElement
+    // An observer also reports the first size, once the layout is done.
+    const observer = new ResizeObserver(() => setArrows(routeArrows(map, flow)))
+    observer.observe(map)
+    return () => observer.disconnect()
+  }, [flow, step])
+  const phases = Math.max(2, ...flow.legs.map(({ phase }) => phase)) + 1
+  return (
+    <svg ref={overlay} class={flow.isFailure ? 'flow failed' : 'flow'} style={{ '--phases': phases }} aria-hidden="true">
+      {arrows.map(({ leg, points }) => {
+        const corners = listCorners(points)
+        const path = corners.map(({ x, y }) => `${x} ${y}`).join('L')
+        return (
+          <g class={`leg ${leg.kind}`} data-leg={`${leg.from.id} ${leg.to.id}`} style={{ '--phase': leg.phase }}>
+            <g dangerouslySetInnerHTML={{ __html: renderArrow(corners) }} />
+            <circle r="4" style={{ offsetPath: `path('M${path}')` }} />
+          </g>
+        )
+      })}
+    </svg>
+  )
+}

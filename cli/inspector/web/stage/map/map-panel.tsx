@@ -1,0 +1,54 @@
+/** The Map: a caption with the current change or message, the hosts with its arrows, and the application. */
+import { useMemo } from 'preact/hooks'
+import { summarizeApplication } from '#inspection/application/application'
+import { getChangeFlow, getMessageFlow } from '#inspection/pictures/flows'
+import { formatVirtualTime } from '#runtime/base/options/duration'
+import { findCurrentChange, isByMessage, type PanelProps } from '../../state.ts'
+import { Words } from '../../words.tsx'
+import { ApplicationMap } from './application-map.tsx'
+import { ClusterMap, SimulationMap } from './cluster-map.tsx'
+import { FlowOverlay } from './flow-overlay.tsx'
+import { Notices } from './notices.tsx'
+
+/** Returns the change at the time cursor, and the arrows that show it or the current message. */
+export function useFlow(props: PanelProps) {
+  const { trace, step } = props
+  const change = isByMessage(props) ? undefined : findCurrentChange(props)
+  const message = isByMessage(props) ? step : undefined
+  // The arrows of a recent change are recomputed, because a live cluster may still be reacting to it.
+  const isRecent = change !== undefined && trace.getTimeMs(trace.steps.length - 1) - change.atMs < 1_000
+  const flow = useMemo(
+    () => (message === undefined ? change && getChangeFlow(trace, change) : getMessageFlow(trace, message)),
+    [trace, change, message, isRecent && trace.steps.length],
+  )
+  return { change, flow }
+}
+
+export function SystemMap({ change, flow, ...props }: PanelProps & ReturnType<typeof useFlow>) {
+  const { trace, step, select } = props
+  const application = useMemo(() => summarizeApplication(trace, step), [trace, step])
+  const Hosts = trace.isCluster ? ClusterMap : SimulationMap
+  return (
+    <section class="map-panel" aria-label="Map">
+      <div class="map-caption">
+        {flow && <time>{formatVirtualTime(flow.atMs)}</time>}
+        <span class={flow?.isFailure ? 'bad' : ''} title={flow?.sentence}>
+          <Words text={flow?.sentence ?? 'Nothing has changed yet.'} />
+        </span>
+        {change && (
+          <button class="link" onClick={() => select({ why: String(change.step), change: String(change.id) })}>
+            Why?
+          </button>
+        )}
+      </div>
+<div class="map-viewport" tabIndex={0}>
+<div class="map">
+<Hosts {...props} application={application} flow={flow} />
+{flow && <FlowOverlay key={`${flow.step} ${change?.id}`} flow={flow} step={step} />}
+</div>
+<ApplicationMap {...props} application={application} />
+<Notices {...props} application={application} flow={flow} />
+</div>
+</section>
+)
+}

@@ -1,0 +1,61 @@
+/** The time axis above the lanes: the numbers of Steps, and times where there is room between them. */
+import { formatRoundedDuration } from '#runtime/base/options/duration'
+import { measureText } from '#runtime/diagrams/text'
+import { chooseTicks } from '#runtime/diagrams/timeline/render-svg'
+import type { TimeScale } from '#runtime/diagrams/timeline/scale'
+import type { PanelProps } from '../state.ts'
+import type { Entry } from '../steps/entries.ts'
+
+const NUMBER_WIDTH_PX = 19
+const LABEL_GAP_PX = 8
+
+interface AxisProps extends Pick<PanelProps, 'trace'> {
+  readonly entries: readonly Entry[]
+  readonly scale: TimeScale
+  readonly widthPx: number
+}
+
+const hasFailed = ({ hasFailure, error }: Entry): boolean => hasFailure === true || error !== undefined
+const rankEntry = (entry: Entry): number => 2 * Number(hasFailed(entry)) + Number(entry.kind === 'fault')
+
+export function Axis({ trace, entries, scale, widthPx }: AxisProps) {
+  const taken: { x: number; width: number }[] = []
+  const claim = (x: number, width: number): boolean => {
+    const isFree = taken.every((other) => Math.abs(other.x - x) >= (other.width + width) / 2)
+    if (isFree) taken.push({ x, width })
+    return isFree
+  }
+  // Where numbers would overlap, failures and faults are kept.
+  const numbers = entries
+    .map((entry, index) => ({ entry, index, x: scale.toX(trace.getTimeMs(entry.step)) }))
+    .sort((a, b) => rankEntry(b.entry) - rankEntry(a.entry))
+    .filter(({ x }) => claim(x, NUMBER_WIDTH_PX))
+  const gaps = scale.spans
+    .filter(({ isShortened }) => isShortened)
+    .map(({ startMs, endMs, left, right }) => ({
+      label: `⋯ ${formatRoundedDuration(endMs - startMs)} ⋯`,
+      labelX: (left + right) / 2,
+    }))
+  const labels = [...gaps, ...chooseTicks(scale, widthPx)].filter(({ label, labelX }) =>
+    claim(labelX, measureText(label) + LABEL_GAP_PX),
+  )
+  return (
+    <>
+      {numbers.map(({ entry, index, x }) => (
+        <i
+          class="number"
+          data-kind={entry.kind}
+          data-status={hasFailed(entry) ? 'failed' : undefined}
+          data-seek={entry.resultStep ?? entry.step}
+          title={entry.text}
+          style={{ left: `${x}px` }}
+        >
+          {index + 1}
+        </i>
+      ))}
+      {labels.map(({ label, labelX }) => (
+        <span style={{ left: `${labelX}px` }}>{label}</span>
+      ))}
+    </>
+  )
+}

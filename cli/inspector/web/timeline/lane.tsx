@@ -1,0 +1,78 @@
+import { useState } from 'preact/hooks'
+import { formatVirtualTime } from '#runtime/base/options/duration'
+import { measureText } from '#runtime/diagrams/text'
+import type { TimeScale } from '#runtime/diagrams/timeline/scale'
+import type { TimelineSegment } from '#runtime/diagrams/timeline/types'
+import { VersionBadge } from '../stage/map/pod-marks.tsx'
+import { type PanelProps, showProcess } from '../state.ts'
+import type { LaneRow } from './rows.ts'
+
+const LABEL_PADDING_PX = 6
+
+interface LaneProps extends Pick<PanelProps, 'select'> {
+  readonly row: LaneRow
+  readonly scale: TimeScale
+  /** The address of the selected actor, and the key of the selected object. */
+  readonly selected: readonly string[]
+}
+
+/** Returns the label or, in a narrow segment, its first part, such as `2/3` of `2/3 ready`. */
+function fitLabel(label: string, widthPx: number): string | undefined {
+  const candidates = [label, label.replace(/(?<=\d) ready$|[,:].*/, '')]
+  return candidates.find((text) => measureText(text) + LABEL_PADDING_PX <= widthPx)
+}
+
+/** An actor may change its state thousands of times. Of the segments that share their pixels and tone, one is enough. */
+function placeSegments(segments: readonly TimelineSegment[], scale: TimeScale) {
+  const placed = segments.map((segment) => {
+    const left = Math.round(scale.toX(segment.startMs))
+    return { ...segment, left, width: Math.round(scale.toX(segment.endMs)) - left }
+  })
+  return [...new Map(placed.map((each) => [`${each.left} ${each.width} ${each.tone}`, each])).values()]
+}
+
+/** A lane, followed by those of its pods if it is unfolded. The selected pod shows even if it is not. */
+export function Lane(props: LaneProps) {
+  const { row, scale, selected, select } = props
+  const { label, detail, version, actor, object, segments, pods = [] } = row
+  const [isOpen, setOpen] = useState(false)
+  const id = actor ?? object
+  return (
+    <>
+      <div class="lane-row" data-lane={id ?? label} aria-current={selected.includes(id ?? '')}>
+        <div class="lane-name">
+          {pods.length > 0 && (
+            <button class="lane-fold" aria-label={`Pods of ${label}`} aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+              {isOpen ? '▾' : '▸'}
+            </button>
+          )}
+          <button
+            class="clip"
+            title={id}
+            disabled={id === undefined}
+            onClick={() => select(actor === undefined ? { object } : showProcess(actor))}
+          >
+            {version && <VersionBadge version={version} />} {label} <span class="muted">{detail}</span>
+          </button>
+        </div>
+        {placeSegments(segments, scale).map(({ label: state, tone, startMs, left, width }) => (
+          <span
+            class="segment"
+            data-tone={tone}
+            title={`${state}, from ${formatVirtualTime(startMs)}`}
+            style={{ left: `${left}px`, width: `${width}px` }}
+          >
+            {fitLabel(state, width)}
+          </span>
+        ))}
+      </div>
+      <div class="pod-lanes">
+        {pods
+          .filter((pod) => isOpen || selected.includes(pod.object ?? ''))
+          .map((pod) => (
+            <Lane key={pod.object} {...props} row={pod} />
+          ))}
+      </div>
+    </>
+  )
+}

@@ -1,0 +1,54 @@
+/** Chooses the rows of the Timeline pane. */
+import { createActorLane, listComponentLanes } from '#inspection/pictures/component-lanes'
+import { listNodeLanes } from '#inspection/pictures/object-lanes'
+import { createModelLane, selectTimeline, TRAFFIC_TITLES } from '#inspection/pictures/timeline-diagram'
+import { listWorkloadLanes } from '#inspection/pictures/workload-lanes'
+import { listProcesses } from '#inspection/summaries/processes'
+import type { ClusterTrace } from '#inspection/trace/trace'
+import type { TimelineLane } from '#runtime/diagrams/timeline/types'
+
+export interface LaneRow extends TimelineLane {
+  /** The lanes that the row unfolds into. */
+  readonly pods?: readonly TimelineLane[]
+}
+
+const hasFailure = ({ segments, pods = [] }: LaneRow): boolean =>
+  segments.some(({ tone }) => tone === 'failed') || pods.some(hasFailure)
+
+/** Returns what does not depend on the selection. */
+export function readTimeline(trace: ClusterTrace) {
+  const diagram = selectTimeline(trace, {}, { isInteractive: true })
+  const components = trace.isCluster
+    ? listComponentLanes(trace)
+    : listProcesses(trace).map(({ address }) => createActorLane(trace, address))
+  const plots = diagram.sections
+    .filter(({ title }) => TRAFFIC_TITLES.includes(title))
+    .flatMap(({ title, plots: each }) => each.map((plot) => ({ title, plot })))
+  return {
+    diagram,
+    model: { ...createModelLane(trace), label: 'Model' },
+    components,
+    nodes: listNodeLanes(trace),
+    workloads: listWorkloadLanes(trace).sort((a, b) => Number(hasFailure(b)) - Number(hasFailure(a))),
+    plots,
+  }
+}
+
+/** Lists the lanes that every selection has, and those of the selected actor and object. */
+export function listRows(
+  trace: ClusterTrace,
+  { model, components, nodes, workloads }: ReturnType<typeof readTimeline>,
+  actor: string | undefined,
+  object: string | undefined,
+): LaneRow[] {
+  const isSelected = (lane: TimelineLane) => object !== undefined && lane.object === object
+  const needsLane = actor !== undefined && !components.some((lane) => lane.actor === actor)
+  const rows: LaneRow[] = [
+    model,
+    ...components,
+    ...(needsLane ? [createActorLane(trace, actor)] : []),
+    ...nodes.filter((lane) => isSelected(lane) || hasFailure(lane) || lane.segments.length > 1),
+    ...workloads.filter((lane) => !lane.isAddon || isSelected(lane) || lane.pods.some(isSelected)),
+  ]
+  return rows.filter(({ segments }) => segments.length > 0)
+}

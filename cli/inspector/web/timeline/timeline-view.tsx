@@ -1,0 +1,138 @@
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { selectConflict } from '#inspection/pictures/timeline-diagram'
+import { formatVirtualTime } from '#runtime/base/options/duration'
+import { createTimelineScale, renderPlotSvg, renderTimelineSvg } from '#runtime/diagrams/timeline/render-svg'
+import type { TimelineDiagram } from '#runtime/diagrams/timeline/types'
+import type { FrameProps } from '../frame.tsx'
+import { listEntries } from '../steps/entries.ts'
+import { Axis } from './axis.tsx'
+import { Lane } from './lane.tsx'
+import { listRows, readTimeline } from './rows.ts'
+
+const MIN_WIDTH_PX = 460
+
+function useWidth() {
+  const container = useRef<HTMLDivElement>(null)
+  const [widthPx, setWidthPx] = useState(MIN_WIDTH_PX)
+  useLayoutEffect(() => {
+    const element = container.current as HTMLDivElement
+    const observer = new ResizeObserver(() => setWidthPx(Math.max(MIN_WIDTH_PX, element.clientWidth)))
+    observer.observe(element)
+    return () => observer.disconnect()
+  }, [])
+  return { container, widthPx }
+}
+
+const readAttribute = ({ target }: Event, name: string): string | undefined =>
+  (target as Element).closest(`[${name}]`)?.getAttribute(name) ?? undefined
+
+/** A timeline with an axis of its own, as wide as its container. */
+export function TimelineView({ diagram, onStep }: { diagram: TimelineDiagram; onStep?: (step: string) => void }) {
+  const { container, widthPx } = useWidth()
+  const svg = useMemo(() => renderTimelineSvg(diagram, { widthPx }), [diagram, widthPx])
+  const handleClick = (event: Event) => {
+    const step = readAttribute(event, 'data-step')
+    if (step !== undefined) onStep?.(step)
+  }
+  return (
+    <div ref={container} class="timeline">
+      {diagram.sections.length === 0 && <p class="empty">This run has no nodes or pods to show.</p>}
+      {diagram.sections.length > 0 && <div onClick={handleClick} dangerouslySetInnerHTML={{ __html: svg }} />}
+    </div>
+  )
+}
+
+export function TraceTimeline(props: FrameProps) {
+  const { trace, select } = props
+  const conflict = useMemo(() => selectConflict(trace), [trace, trace.steps.length])
+  return (
+    <>
+      {conflict && <TimelineView diagram={conflict} onStep={(step) => select({ step })} />}
+      <Scrubber {...props} />
+    </>
+  )
+}
+
+/** The lanes of the trace. Dragging over them moves the cursor, which is an overlay and so needs no redraw. */
+function Scrubber({ trace, step, selection, select, config }: FrameProps) {
+  const { container, widthPx } = useWidth()
+  const last = trace.steps.length - 1
+  const actor = selection.component ?? selection.actor
+  const { object } = selection
+  const timeline = useMemo(() => readTimeline(trace), [trace, last])
+  const scale = useMemo(() => createTimelineScale(timeline.diagram, widthPx), [timeline, widthPx])
+  const rows = useMemo(() => listRows(trace, timeline, actor, object), [timeline, actor, object])
+  const axis = useMemo(() => <Axis {...{ trace, scale, widthPx }} entries={listEntries(trace, config)} />, [scale])
+  const lanes = useMemo(() => {
+    const selected = [actor, object].filter((id) => id !== undefined)
+    return rows.map((row) => <Lane key={row.actor ?? row.object ?? row.label} {...{ row, scale, selected, select }} />)
+  }, [rows, scale])
+  const plots = useMemo(
+    () => timeline.plots.map(({ title, plot }) => renderPlotSvg(timeline.diagram, plot, title, widthPx)).join(''),
+    [scale],
+  )
+  useLayoutEffect(() => {
+    for (const link of container.current?.querySelectorAll(':not([data-link]) + [data-link]') ?? [])
+      link.setAttribute('tabindex', '0')
+  }, [plots])
+
+  const seek = (target: number | string) => select({ step: String(target), why: undefined })
+  const findStep = ({ clientX }: PointerEvent): number => {
+    const x = clientX - (container.current?.getBoundingClientRect().x ?? 0)
+    return x >= scale.toX(Infinity) ? last : trace.findStepAt(scale.toMs(x))
+  }
+  const openRequest = (event: Event) => {
+    const link = readAttribute(event, 'data-link')
+    if (link !== undefined) select({ step: link, object: undefined, why: link })
+  }
+  const startDrag = (event: PointerEvent) => {
+    if (event.button !== 0 || (event.target as Element).closest('.lane-name, [data-link]')) return
+    const entryStep = readAttribute(event, 'data-seek')
+    if (entryStep === undefined) container.current?.setPointerCapture(event.pointerId)
+    seek(entryStep ?? findStep(event))
+  }
+  // The left and right arrows are shortcuts of the whole page. Up and down go to where any lane changes.
+  const seekWithKey = (event: KeyboardEvent) => {
+    const changes = rows.flatMap(({ segments }) => segments.map((segment) => segment.step)).sort((a, b) => a - b)
+    const targets: Record<string, number> = {
+      Home: 0,
+      End: last,
+      ArrowUp: changes.find((change) => change > step) ?? last,
+      ArrowDown: changes.findLast((change) => change < step) ?? 0,
+    }
+    const target = targets[event.key]
+    if (target === undefined) return
+    event.preventDefault()
+    seek(target)
+  }
+  return (
+    <div
+      ref={container}
+      class="trace-lanes"
+      onPointerDown={startDrag}
+      onPointerMove={(event) => event.currentTarget.hasPointerCapture(event.pointerId) && seek(findStep(event))}
+    >
+      <div
+        class="lane-axis"
+        role="slider"
+        tabIndex={0}
+        aria-label="Position"
+        aria-valuemin={0}
+        aria-valuemax={last}
+        aria-valuenow={step}
+        aria-valuetext={formatVirtualTime(trace.getTimeMs(step))}
+        onKeyDown={seekWithKey}
+      >
+        {axis}
+      </div>
+      {lanes}
+      <div
+        class="timeline"
+        onClick={openRequest}
+        onKeyDown={(event) => event.key === 'Enter' && openRequest(event)}
+        dangerouslySetInnerHTML={{ __html: plots }}
+      />
+      <div class="playhead" style={{ left: `${scale.toX(trace.getTimeMs(step))}px` }} />
+    </div>
+  )
+}
