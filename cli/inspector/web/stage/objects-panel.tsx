@@ -12,12 +12,12 @@ import { findDefaultSelection } from '#inspection/summaries/summary'
 import { parseRevision } from '#inspection/trace/objects'
 import { findLastAtMost, type ObjectRevision } from '#inspection/trace/trace'
 import { formatVirtualTime } from '#runtime/base/options/duration'
-import { getStatusClass } from './map/cluster-map.tsx'
 import { FieldDiff } from '../field-diff.tsx'
 import { useScrollToCurrent } from '../frame.tsx'
 import { usePaging } from '../paged.tsx'
-import { SEVERITY_CLASSES, VersionBadge } from './map/pod-marks.tsx'
 import { type PanelProps } from '../state.ts'
+import { getStatusClass } from './map/cluster-map.tsx'
+import { SEVERITY_CLASSES, VersionBadge } from './map/pod-marks.tsx'
 
 /** The objects by namespace and owner, and the revisions of the selected object. */
 export function ObjectsPanel(chosen: PanelProps) {

@@ -1,8 +1,8 @@
 import { type FrameProps, Pane } from '../frame.tsx'
-import { SystemMap, useFlow } from './map/map-panel.tsx'
 import { hasActors } from '../model-state.ts'
 import type { PanelProps } from '../state.ts'
 import { ManifestPanel } from './manifest-panel.tsx'
+import { SystemMap, useFlow } from './map/map-panel.tsx'
 import { ObjectsPanel } from './objects-panel.tsx'
 import { SequencePanel } from './sequence-panel.tsx'
 

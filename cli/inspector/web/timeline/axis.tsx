@@ -7,6 +7,7 @@ import type { PanelProps } from '../state.ts'
 import type { Entry } from '../steps/entries.ts'
 
 const NUMBER_WIDTH_PX = 19
+const MAX_SHIFT_PX = 14
 const LABEL_GAP_PX = 8
 
 interface AxisProps extends Pick<PanelProps, 'trace'> {
@@ -25,9 +26,14 @@ export function Axis({ trace, entries, scale, widthPx }: AxisProps) {
     if (isFree) taken.push({ x, width })
     return isFree
   }
-  // Where numbers would overlap, failures and faults are kept.
+  let previousX = 0
+  // A number may move aside for its predecessor. Where that is not enough, failures and faults are kept.
   const numbers = entries
-    .map((entry, index) => ({ entry, index, x: scale.toX(trace.getTimeMs(entry.step)) }))
+    .map((entry, index) => {
+      const exactX = Math.round(scale.toX(trace.getTimeMs(entry.step)))
+      previousX = Math.max(exactX, Math.min(previousX + NUMBER_WIDTH_PX, exactX + MAX_SHIFT_PX))
+      return { entry, index, x: previousX }
+    })
     .sort((a, b) => rankEntry(b.entry) - rankEntry(a.entry))
     .filter(({ x }) => claim(x, NUMBER_WIDTH_PX))
   const gaps = scale.spans

@@ -42,7 +42,12 @@ export function Lane(props: LaneProps) {
       <div class="lane-row" data-lane={id ?? label} aria-current={selected.includes(id ?? '')}>
         <div class="lane-name">
           {pods.length > 0 && (
-            <button class="lane-fold" aria-label={`Pods of ${label}`} aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+            <button
+              class="lane-fold"
+              aria-label={`Pods of ${label}`}
+              aria-expanded={isOpen}
+              onClick={() => setOpen(!isOpen)}
+            >
               {isOpen ? '▾' : '▸'}
             </button>
           )}

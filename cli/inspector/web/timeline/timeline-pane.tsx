@@ -6,9 +6,9 @@ import { formatVirtualTime } from '#runtime/base/options/duration'
 import { type FrameProps, Pane, useScrollToCurrent } from '../frame.tsx'
 import { hasActors } from '../model-state.ts'
 import { getTimeColumnStyle, type PanelProps } from '../state.ts'
-import { TimelineView, TraceTimeline } from './timeline-view.tsx'
 import { Playback } from './playback.tsx'
 import { Terminal } from './terminal.tsx'
+import { TimelineView, TraceTimeline } from './timeline-view.tsx'
 
 const VISIBLE_EVENTS = 200
 

@@ -39,7 +39,9 @@ export function createActorLane(trace: ClusterTrace, address: string): TimelineL
   const states = listStatusSteps(trace, [address]).map((step) => {
     if (first === undefined || !isInstalled(trace, first, step)) return [step, undefined] as const
     const status = getComponentStatus(trace, address, step)
-    return [step, { label: formatStatus(status), tone: TONES[status.health] }] as const
+    // The state of a worker is about its object, such as an unreachable node, so it must not be coloured as good.
+    const isNeutral = process === undefined && status.health === 'healthy'
+    return [step, { label: formatStatus(status), tone: isNeutral ? 'waiting' : TONES[status.health] }] as const
   })
   const [label = '', ...rest] = shortenAddress(address).split('/')
   return { label, detail: rest.at(-1), actor: address, segments: toSegments(trace, states) }
@@ -69,7 +71,8 @@ function hasNotableStop(trace: ClusterTrace, process: TracedProcess): boolean {
   if (machine === '' || trace.topologies[0]?.pausedProcesses.includes(address)) return true
   return listIncarnations(trace, address).some((actor) => {
     const { stoppedAt = Infinity } = trace.actors[actor] ?? {}
-    if (stoppedAt === Infinity || !isInstalled(trace, process, stoppedAt)) return false
+    if (stoppedAt === Infinity) return hasFinished(trace, actor, Infinity)
+    if (!isInstalled(trace, process, stoppedAt)) return false
     // A replica exits when it loses its Lease, which the lane of the leadership shows.
     if (machine === 'leading-process' && hasFinished(trace, actor, stoppedAt))
       return listReplicas(trace, program).length === 1

@@ -71,8 +71,8 @@ export function selectTimeline(
   const conflict = isInteractive ? undefined : selectConflict(trace)
   const operations = (conflict?.sections ?? []).map((section) => ({ ...section, lanes: clip(section.lanes) }))
   const changesMs = [
-    ...[...operations.flatMap(({ lanes }) => lanes), ...model, ...components, ...nodes, ...pods].flatMap(({ segments }) =>
-      segments.flatMap((segment) => [segment.startMs, segment.endMs]),
+    ...[...operations.flatMap(({ lanes }) => lanes), ...model, ...components, ...nodes, ...pods].flatMap(
+      ({ segments }) => segments.flatMap((segment) => [segment.startMs, segment.endMs]),
     ),
     ...requests.flatMap(listOutageBoundsMs),
     ...marks.map(({ atMs }) => atMs),
@@ -129,7 +129,8 @@ function selectLanes(trace: ClusterTrace, filter: TimelineFilter) {
   const nodes = listNodeLanes(trace).filter(
     ({ object, label }) => hasObject(object) || pods.some(({ detail }) => detail === label),
   )
-  if (filter.actors === undefined) return { components: key === undefined ? listComponentLanes(trace) : [], nodes, pods }
+  if (filter.actors === undefined)
+    return { components: key === undefined ? listComponentLanes(trace) : [], nodes, pods }
   const processes = new Set(trace.actors.filter(hasActor).map(({ process }) => process))
   return { components: listProcessLanes(trace, processes), nodes, pods }
 }
@@ -261,7 +262,12 @@ export function joinLives(lives: readonly [PodLane, ...PodLane[]]): TimelineLane
 const prefixWithVersion = (segment: TimelineSegment): TimelineSegment =>
   segment.version === undefined ? segment : { ...segment, label: `${segment.version}: ${segment.label}` }
 
-const summarizeLanes = (title: string, noun: string, lanes: readonly TimelineLane[], tones = ALL_TONES): TimelineSection => ({
+const summarizeLanes = (
+  title: string,
+  noun: string,
+  lanes: readonly TimelineLane[],
+  tones = ALL_TONES,
+): TimelineSection => ({
   title,
   plots: [countLanes(`${lanes.length} ${noun}, by state`, lanes, tones)],
   lanes: lanes.filter(hasFailed).slice(0, MAX_EXAMPLE_LANES),

@@ -30,7 +30,8 @@ function listStatusSegments(trace: ClusterTrace, key: string): TimelineSegment[]
 }
 
 export function listWorkloadLanes(trace: ClusterTrace): WorkloadLane[] {
-  const findKey = ({ object = '', segments }: TimelineLane) => findWorkloadKey(trace, object, segments.at(-1)?.step ?? 0)
+  const findKey = ({ object = '', segments }: TimelineLane) =>
+    findWorkloadKey(trace, object, segments.at(-1)?.step ?? 0)
   return groupBy(listPodLanes(trace), findKey).map((lives) => {
     const [first] = lives
     const { isAddon, namespace } = first

@@ -60,12 +60,10 @@ export function getComponentStatus(trace: ClusterTrace, address: string, atStep:
   const traced = trace.actors[actor]
   if (traced === undefined) return { label: 'stopped', health: 'stopped', actor }
   const status = describeStates(trace, actor, step)
-  if (step >= traced.stoppedAt) {
-    // A service is meant to keep running, but a worker or a spawned actor may have completed its work.
-    const isService = trace.actors[traced.parent]?.machine === 'unit'
-    if (!isService && hasFinished(trace, actor, step)) return { ...status, health: 'standby' }
-    return { label: 'stopped', health: 'stopped', actor }
-  }
+  // A service is meant to keep running, but a worker or a spawned actor may have completed its work.
+  const isService = HEALTH_BY_STATE.has(traced.machine) || trace.actors[traced.parent]?.machine === 'unit'
+  if (!isService && hasFinished(trace, actor, step)) return { ...status, health: 'standby' }
+  if (step >= traced.stoppedAt) return { label: 'stopped', health: 'stopped', actor }
   if (findAtStep(trace.topologies, step)?.pausedProcesses.includes(traced.process))
     return { label: 'paused', health: 'stopped', actor }
   const problem = findProblem(trace, traced, step)
@@ -85,7 +83,11 @@ export function listUnreachableHosts(trace: ClusterTrace, host: string, step: nu
 }
 
 /** Whether a process has been installed, on a host that has not been removed since. */
-export function isInstalled(trace: ClusterTrace, { host, firstStep }: Pick<TracedProcess, 'host' | 'firstStep'>, step: number): boolean {
+export function isInstalled(
+  trace: ClusterTrace,
+  { host, firstStep }: Pick<TracedProcess, 'host' | 'firstStep'>,
+  step: number,
+): boolean {
   const { hosts = [] } = findAtStep(trace.topologies, step) ?? {}
   return firstStep <= skipOpeningSteps(trace, step) && !hosts.some(({ name, isRemoved }) => isRemoved && name === host)
 }

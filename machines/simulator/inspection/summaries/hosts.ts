@@ -4,8 +4,8 @@ import { compareStrings } from '#base/collections/compare'
 import { describePodState, type PodState } from '#cluster-core/queries/pod-state'
 import type { Pod } from '#protocol/objects'
 import { findPodVersion } from '../application/pod-versions.ts'
-import { getObjectTable, parseRevision } from '../trace/objects.ts'
 import { memoizeByTrace } from '../trace/memoize.ts'
+import { getObjectTable, parseRevision } from '../trace/objects.ts'
 import { type ClusterTrace, findAtStep } from '../trace/trace.ts'
 import { type ComponentStatus, getComponentStatus, listUnreachableHosts } from './component-status.ts'
 import { listProcesses, skipOpeningSteps } from './processes.ts'
@@ -58,7 +58,8 @@ function readHosts(trace: ClusterTrace, step: number): HostSummary[] {
     })
   }
   for (const { address, host, firstStep } of listProcesses(trace))
-    if (firstStep <= skipOpeningSteps(trace, step)) summaries.get(host)?.processes.push({ address, ...getComponentStatus(trace, address, step) })
+    if (firstStep <= skipOpeningSteps(trace, step))
+      summaries.get(host)?.processes.push({ address, ...getComponentStatus(trace, address, step) })
   for (const revision of trace.listObjects('pods', step).sort((a, b) => compareStrings(a.key, b.key))) {
     const { key } = revision
     const pod = parseRevision(revision) as Pod

@@ -28,7 +28,16 @@ export const HIDDEN_PROGRAMS = new Set([
   'kwokctl',
   'default-storage-class',
 ])
-const PLUMBING_PROGRAMS = new Set([...HIDDEN_PROGRAMS, 'netfilter', 'flanneld', 'calico-node', 'load-balancer'])
+const PLUMBING_PROGRAMS = new Set([
+  ...HIDDEN_PROGRAMS,
+  'netfilter',
+  'flanneld',
+  'calico-node',
+  'load-balancer',
+  'coredns',
+  'log-agent',
+  'log-store',
+])
 
 /** The components that every node runs, with either runtime. */
 export const NODE_PROGRAMS: readonly string[] = ['kubelet', 'containerd', 'kube-proxy'].flatMap((machine) =>
@@ -38,7 +47,8 @@ export const NODE_PROGRAMS: readonly string[] = ['kubelet', 'containerd', 'kube-
 const countOpeningSteps = memoizeByTrace(({ steps }) => steps.findIndex(({ label }) => label !== 'already running'))
 
 /** The first steps of a trace list the running actors one by one. Only the last of them has the whole system. */
-export const skipOpeningSteps = (trace: ClusterTrace, step: number): number => Math.max(step, countOpeningSteps(trace) - 1)
+export const skipOpeningSteps = (trace: ClusterTrace, step: number): number =>
+  Math.max(step, countOpeningSteps(trace) - 1)
 
 export const getProgram = (address: string): string => address.split('/')[0] ?? ''
 
@@ -73,7 +83,13 @@ export const listProcesses = memoizeByTrace((trace): readonly TracedProcess[] =>
   const add = (address: string, host: string, machine: string, step: number) => {
     const known = processes.get(address)
     if (known?.machine) return
-    processes.set(address, { address, program: getProgram(address), host, machine, firstStep: known?.firstStep ?? step })
+    processes.set(address, {
+      address,
+      program: getProgram(address),
+      host,
+      machine,
+      firstStep: known?.firstStep ?? step,
+    })
   }
   for (const [id, { address, process, machine, host, firstStep }] of trace.actors.entries()) {
     const isService = !TRANSIENT_MACHINES.has(machine) && !machine.startsWith('kubectl')

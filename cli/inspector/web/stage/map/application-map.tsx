@@ -2,9 +2,9 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { Application, ApplicationNode } from '#inspection/application/types'
 import { type Point, renderArrow, type Size } from '#runtime/diagrams/svg'
-import { type ApplicationLayout, getEdgeId, layoutApplication } from './application-layout.ts'
 import { usePaging } from '../../paged.tsx'
 import type { PanelProps } from '../../state.ts'
+import { type ApplicationLayout, getEdgeId, layoutApplication } from './application-layout.ts'
 
 type ApplicationProps = PanelProps & { readonly application: Application }
 
@@ -33,13 +33,13 @@ export function ApplicationMap(props: ApplicationProps) {
         {edges.some(({ kind }) => kind === 'call') && <span>── calls</span>}
         {edges.some(({ kind }) => kind === 'route') && <span>···· routes to</span>}
       </div>
-        <div class="application-boxes">
-          {edges.length > 0 && <Graph {...props} nodes={nodes.filter(({ key }) => connected.has(key))} />}
-          {unconnected.map((node) => (
-            <NodeBox key={node.key} {...props} node={node} />
-          ))}
-          {more}
-        </div>
+      <div class="application-boxes">
+        {edges.length > 0 && <Graph {...props} nodes={nodes.filter(({ key }) => connected.has(key))} />}
+        {unconnected.map((node) => (
+          <NodeBox key={node.key} {...props} node={node} />
+        ))}
+        {more}
+      </div>
     </section>
   )
 }
@@ -113,8 +113,8 @@ function NodeBox({
     >
       <button disabled={!trace.objects.has(key)} onClick={() => select({ object: key })}>
         <b>{showsNamespace ? `${namespace}/${name}` : name}</b>{' '}
-<span class={health && HEALTH_CLASSES[health]}>{status}</span>
-{kind !== 'Deployment' && <small class="muted">{kind}</small>}
+        <span class={health && HEALTH_CLASSES[health]}>{status}</span>
+        {kind !== 'Deployment' && <small class="muted">{kind}</small>}
         {warnings.map((warning) => (
           <small class={HEALTH_CLASSES[warning.health]}>{warning.text}</small>
         ))}

@@ -49,7 +49,8 @@ export function ClusterMap(props: MapProps) {
     reservedPx: showsPlumbing ? -Infinity : applicationPx,
     content: plan.hosts.map(({ podCount, extras }) => `${podCount} ${extras.length}`).join(),
   })
-  const listPods = (host: string) => (summaries.get(host)?.pods ?? []).filter(({ key }) => showsPlumbing || !isSystemKey(key))
+  const listPods = (host: string) =>
+    (summaries.get(host)?.pods ?? []).filter(({ key }) => showsPlumbing || !isSystemKey(key))
   const renderRow = (host: HostPlan) => (
     <HostRow
       key={host.name}
@@ -59,7 +60,12 @@ export function ClusterMap(props: MapProps) {
       loadBalancers={host.name === CLOUD_HOST ? plan.loadBalancers : []}
     >
       {host.podCount > 0 && (
-        <Pods {...props} pods={listPods(host.name)} slotCount={host.podCount} showsNames={density === 'names'} />
+        <Pods
+          {...props}
+          pods={listPods(host.name)}
+          slotCount={host.podCount}
+          showsNames={density === 'names' || density === 'columns'}
+        />
       )}
     </HostRow>
   )
@@ -75,10 +81,14 @@ export function ClusterMap(props: MapProps) {
       {listHosts('control-plane').map(renderRow)}
       {listHosts('control-plane').length > 1 && <Leaders {...props} />}
       <NodesHeading {...props} />
-      {density === 'dots' && (
+      {(density === 'columns' || density === 'dots') && (
         <div class="column-names" data-role="node">
           <span />
-          {nodes.find(({ columns }) => columns.length > 0)?.columns.map(({ program }) => <span>{program}</span>)}
+          {nodes
+            .find(({ columns }) => columns.length > 0)
+            ?.columns.map(({ program }) => (
+              <span>{program}</span>
+            ))}
           <span>{formatCount(nodes.flatMap(({ name }) => listPods(name)).length, 'pod', 'pods')}</span>
         </div>
       )}
@@ -95,7 +105,7 @@ function FoldedCounts({ trace, step, processCount }: MapProps & { processCount: 
   const failing = pods.filter(({ severity }) => severity === 'failed')
   return (
     <>
-      Show {formatCount(processCount, 'more process', 'more processes')}
+      Show {formatCount(processCount, 'process', 'processes')}
       {pods.length > 0 && `, ${formatCount(pods.length, 'system pod', 'system pods')}`}
       {failing.length > 0 && <span class="bad"> ({failing.length} failing)</span>}
     </>
@@ -206,7 +216,7 @@ function HostRow(props: HostRowProps) {
         onClick={() => select({ object: key })}
       >
         <b>{name}</b> <small class={tone === 'good' ? 'muted' : tone}>{text}</small>
-        {placement && <small class="muted placement">{placement.split(' · ')[0]}</small>}
+        {role === 'node' && placement && <small class="muted placement">{placement.split(' · ')[0]}</small>}
       </button>
       {columns.map((process) => (
         <ComponentBox key={process.address} {...props} process={process} />

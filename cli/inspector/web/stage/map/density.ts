@@ -2,8 +2,11 @@
 import type { RefObject } from 'preact'
 import { useLayoutEffect, useState } from 'preact/hooks'
 
-/** With `dots`, pods lose their names. With `tiles`, components do too, and several nodes share a line. */
-export type Density = 'names' | 'dots' | 'tiles'
+/**
+ * With `columns`, components are named once above the rows. With `dots`, pods also lose their names. With `tiles`,
+ * components show only their health, and several nodes share a line.
+ */
+type Density = 'names' | 'columns' | 'dots' | 'tiles'
 
 /** No screen has room for more rows than this, so they are not even tried. */
 const MAX_ROWS = 40
@@ -35,7 +38,8 @@ export function useDensity(rows: RefObject<HTMLElement | null>, { nodeCount, res
   const density = chosen?.key === key ? chosen.density : first
   useLayoutEffect(() => {
     if ((rows.current?.offsetHeight ?? 0) + reservedPx <= getViewport().offsetHeight) return
-    if (density === 'names') setChosen({ key, density: 'dots' })
+    if (density === 'names') setChosen({ key, density: 'columns' })
+    if (density === 'columns') setChosen({ key, density: 'dots' })
     if (density === 'dots' && nodeCount > MAX_SCROLLED_ROWS) setChosen({ key, density: 'tiles' })
   }, [key, density])
   return density

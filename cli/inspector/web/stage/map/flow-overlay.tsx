@@ -19,7 +19,8 @@ function routeArrows(map: HTMLElement, flow: Flow): Arrow[] {
     const { x, y, width, height } = element.getBoundingClientRect()
     return { x: x - frame.x, y: y - frame.y, width, height }
   }
-  const listVisible = (selector: string) => [...map.querySelectorAll(selector)].filter((item) => !item.matches('.absent'))
+  const listVisible = (selector: string) =>
+    [...map.querySelectorAll(selector)].filter((item) => !item.matches('.absent'))
   const locate = ({ id, host }: Place): Box | undefined =>
     [id, `host/${host}`].flatMap((place) => listVisible(`[data-place="${CSS.escape(place)}"]`)).map(measure)[0]
   const router = new ArrowRouter(frame, listVisible(ARROW_OBSTACLE_SELECTOR).map(measure))
@@ -55,7 +56,12 @@ export function FlowOverlay({ flow, step }: { flow: Flow; step: number }) {
   }, [flow, step])
   const phases = Math.max(2, ...flow.legs.map(({ phase }) => phase)) + 1
   return (
-    <svg ref={overlay} class={flow.isFailure ? 'flow failed' : 'flow'} style={{ '--phases': phases }} aria-hidden="true">
+    <svg
+      ref={overlay}
+      class={flow.isFailure ? 'flow failed' : 'flow'}
+      style={{ '--phases': phases }}
+      aria-hidden="true"
+    >
       {arrows.map(({ leg, points }) => {
         const corners = listCorners(points)
         const path = corners.map(({ x, y }) => `${x} ${y}`).join('L')

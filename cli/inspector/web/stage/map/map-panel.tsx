@@ -41,14 +41,14 @@ export function SystemMap({ change, flow, ...props }: PanelProps & ReturnType<ty
           </button>
         )}
       </div>
-<div class="map-viewport" tabIndex={0}>
-<div class="map">
-<Hosts {...props} application={application} flow={flow} />
-{flow && <FlowOverlay key={`${flow.step} ${change?.id}`} flow={flow} step={step} />}
-</div>
-<ApplicationMap {...props} application={application} />
-<Notices {...props} application={application} flow={flow} />
-</div>
-</section>
-)
+      <div class="map-viewport" tabIndex={0}>
+        <div class="map">
+          <Hosts {...props} application={application} flow={flow} />
+          {flow && <FlowOverlay key={`${flow.step} ${change?.id}`} flow={flow} step={step} />}
+        </div>
+        <ApplicationMap {...props} application={application} />
+        <Notices {...props} application={application} flow={flow} />
+      </div>
+    </section>
+  )
 }
