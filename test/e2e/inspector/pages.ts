@@ -60,7 +60,7 @@ export const listMapDefects = (page: Page) =>
         return !touches(end, box(document.querySelector('[data-place="' + place + '"]')))
       })
     })
-    const overflowing = all('html, .map-panel .scroll, .application-boxes').filter((element) => element.scrollWidth > element.clientWidth)
+    const overflowing = all('html, .map-viewport, .application-boxes').filter((element) => element.scrollWidth > element.clientWidth)
     const tooTall = all('html').filter((element) => element.scrollHeight > element.clientHeight)
     // A chart that is too large to be legible scrolls, but only then, and keeps its active state in sight.
     const badCharts = all('.canvas:has(svg)').filter((canvas) => {
@@ -70,10 +70,9 @@ export const listMapDefects = (page: Page) =>
       return textPx < 11 || (scrolls && textPx > 11.1) || !touches({ x: x + width / 2, y: y + height / 2 }, box(canvas))
     })
     const tooSmall = all('.map-panel *').filter(
-      (element) => element.textContent && parseFloat(getComputedStyle(element).fontSize) < 11)
+      (element) => element.textContent && parseFloat(getComputedStyle(element).fontSize) < 12)
     const overlap = (a, b) => a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom
-    const covered = all('[data-place]:is(.origin, .reached), .app-box').filter((element) =>
-      all(element.dataset.place ? '.flow-label' : '.app-box').some((other) =>
-        other !== element && getComputedStyle(other).visibility === 'visible' && overlap(box(element), box(other))))
+    const covered = all('.app-box').filter((element) =>
+      all('.app-box').some((other) => other !== element && overlap(box(element), box(other))))
     ;[...tooSmall, ...covered, ...detached, ...overflowing, ...tooTall, ...badCharts].map((element) => element.outerHTML.slice(0, 80))
   }`)

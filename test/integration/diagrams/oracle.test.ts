@@ -1,10 +1,33 @@
 import { expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
+import { checkComponentStates } from '#test/support/picture-oracle/component-states'
 import { findWrongPictures } from '#test/support/picture-oracle/rules'
 import { STORIES } from '#test/support/picture-oracle/stories'
+import type { Story } from '#test/support/picture-oracle/types'
 
 const booted = createCluster({ nodes: 2, metricsServer: true })
 
 test.each(Object.entries(STORIES))('every picture agrees with the story %s', async (_name, story) => {
   expect(await findWrongPictures(booted.fork(), story)).toEqual([])
+})
+
+test('every picture agrees with the outages of a control plane', async () => {
+  const story: Story = (cluster) => {
+    const { faults } = cluster
+    for (const inject of [
+      () => faults.pause('kube-scheduler/cp-3'),
+      () => faults.stop('etcd/cp-2'),
+      () => faults.powerOff('cp-1'),
+      () => faults.crash('kubelet/node-1'),
+      () => faults.powerOn('cp-1'),
+      () => faults.start('etcd/cp-2'),
+      () => faults.partition('cp-3', '*'),
+    ]) {
+      cluster.run('1s')
+      inject()
+      cluster.run('8s')
+    }
+  }
+  const cluster = createCluster({ nodes: 1, controlPlanes: 3, cloud: 'gcp' })
+  expect(await findWrongPictures(cluster, story, [checkComponentStates])).toEqual([])
 })

@@ -34,7 +34,8 @@ test('a timeline', () => {
   expect(listPods(drawTimeline(trace))).toEqual(['early', 'late'])
   expect(listPods(drawTimeline(trace, { object: 'pod/late' }))).toEqual(['late'])
   expect(listPods(drawTimeline(trace, { object: 'node/node-1' }))).toEqual(['early', 'late'])
-  expect(() => drawTimeline(trace, { actors: ['deployment-controller'] })).toThrow('matches no node or pod')
+  expect(drawTimeline(trace, { actors: ['deployment-controller'] })).toContain('>kube-controller-manager<')
+  expect(() => drawTimeline(trace, { object: 'namespace/default' })).toThrow('matches no component, node or pod')
   expect(() => drawTimeline(trace, { actors: ['kublet'] })).toThrow('did you mean kubelet?')
 })
 

@@ -1,12 +1,19 @@
 import type { Cluster } from '#cluster/cluster'
 import { recordTrace } from '#inspection/recording/recorder'
+import { checkComponentStates } from './component-states.ts'
 import { checkMainFlows } from './main-flows.ts'
 import { checkPodStates } from './pod-states.ts'
 import { checkPodVersions } from './pod-versions.ts'
 import type { PictureRule, Story } from './types.ts'
 import { checkWrites } from './writes.ts'
 
-const RULES: readonly PictureRule[] = [checkPodStates, checkPodVersions, checkWrites, checkMainFlows]
+const RULES: readonly PictureRule[] = [
+  checkPodStates,
+  checkPodVersions,
+  checkWrites,
+  checkMainFlows,
+  checkComponentStates,
+]
 
 /** Runs a story, and returns where its pictures disagree with the run. */
 export async function findWrongPictures(cluster: Cluster, story: Story, rules = RULES): Promise<string[]> {

@@ -112,7 +112,7 @@ function findUnnamedFields(trace: ClusterTrace, rows: readonly SequenceMessage[]
 
   const flow = getChangeFlow(trace, change)
   const row = rows.findLast(({ step, from }) => step <= change.step && from === change.component)
-  const labels = { 'the sequence': row?.label ?? '', "the map's arrow": flow.label }
+  const labels = { 'the sequence': row?.label ?? '' }
   const texts = Object.entries(labels).filter(([, label]) => !/ and \d+ more$/.test(label))
   texts.push(["the map's caption", flow.sentence])
 

@@ -1,12 +1,9 @@
 import { type FrameProps, Pane } from '../frame.tsx'
 import { hasActors } from '../model-state.ts'
-import type { PanelProps } from '../state.ts'
 import { ManifestPanel } from './manifest-panel.tsx'
-import { SystemMap, useFlow } from './map/map-panel.tsx'
+import { SystemMap } from './map/map-panel.tsx'
 import { ObjectsPanel } from './objects-panel.tsx'
 import { SequencePanel } from './sequence-panel.tsx'
-
-const MapTab = (props: PanelProps) => <SystemMap {...props} {...useFlow(props)} />
 
 /** The first tab is the default. */
 function listTabs({ trace, live }: FrameProps): string[] {
@@ -24,7 +21,7 @@ export function StagePane(props: FrameProps) {
     <Pane name="Stage" tabs={tabs} tab={tab} onTab={(view) => select({ view })}>
       {isObjectUnknown && tab !== 'objects' && <p class="banner">This run has no object {selection.object}.</p>}
       {tabs.length === 0 && <p class="empty">This run has no cluster or simulation to show.</p>}
-      {tab === 'map' && <MapTab {...props} />}
+      {tab === 'map' && <SystemMap {...props} />}
       {tab === 'sequence' && <SequencePanel {...props} />}
       {tab === 'objects' && <ObjectsPanel {...props} />}
       {live && <ManifestPanel {...props} source={live.source} isOpen={tab === 'manifests'} />}

@@ -18,8 +18,6 @@ export interface Place {
   /** The address of a process, the key of a pod, or the name of a client such as `kubectl`. */
   readonly id: string
   readonly host: string
-  /** The controller within the process, if it has several. */
-  readonly controller?: string
 }
 
 export interface FlowLeg {
@@ -28,7 +26,6 @@ export interface FlowLeg {
   readonly kind: 'request' | 'watch'
   /** Legs with the same phase are travelled at the same time. The first is 0. */
   readonly phase: number
-  readonly label?: string
 }
 
 export interface Flow {
@@ -38,11 +35,7 @@ export interface Flow {
   /** Where it starts. Absent for a fault without a single target. */
   readonly origin: Place | undefined
   readonly legs: readonly FlowLeg[]
-  /** The leg that carries the label. Without one, the label is at the origin. */
-  readonly mainLeg: FlowLeg | undefined
-  readonly label: string
-  /** The object, such as `Pod web-1`, and its key. Both may be empty. */
-  readonly sublabel: string
+  /** The key of the object, or an empty string. */
   readonly key: string
   readonly sentence: string
   /** Whether it is a fault or has failed. Neither holds for a recovery, or for a write that reports a problem. */
@@ -56,10 +49,7 @@ const MAX_WATCHERS = 6
 /** How far after a write its reactions are looked for. kube-proxy may wait a second before it starts a sync. */
 const REACTION_WINDOW = { ms: 1_100, steps: 5_000 }
 /** Messages with which a watcher acts outside the API. They are not changes, so they are drawn with their cause. */
-const SIDE_EFFECT_LABELS = new Map([
-  ['rules.written', 'write rules'],
-  ['cloud.request', 'cloud API call'],
-])
+const SIDE_EFFECTS = new Set(['rules.written', 'cloud.request'])
 
 function locateActor(trace: ClusterTrace, id: number | undefined, step: number): Place | undefined {
   const actor = trace.actors[id ?? -1]
@@ -70,7 +60,7 @@ function locateActor(trace: ClusterTrace, id: number | undefined, step: number):
   if (component === 'traffic') return { id: CLIENT_PLACE, host }
   if (component === 'container') return { id: findPodKey(trace, process, step) ?? process, host }
   if (machine === 'pod-sandbox') return { id: `${component}/${host}`, host }
-  return { id: process, host, ...(!process.startsWith(`${component}/`) && { controller: component }) }
+  return { id: process, host }
 }
 
 export function findPodKey(trace: ClusterTrace, container: string, step: number): string | undefined {
@@ -91,7 +81,7 @@ function connect(stops: readonly (Place | undefined)[], kind: FlowLeg['kind'] = 
 
 /** Returns the flow of a change. That of a write continues to the watchers that react to it. */
 export function getChangeFlow(trace: ClusterTrace, change: Change): Flow {
-  const { decisionStep, atMs, key, label, objectName, sentence, reason, kind, isFailure = false } = change
+  const { decisionStep, atMs, key, sentence, reason, kind, isFailure = false } = change
   const stops = listStops(trace, change)
   const requests = connect(stops)
   const store = kind === 'write' ? requests.at(-1) : undefined
@@ -101,9 +91,6 @@ export function getChangeFlow(trace: ClusterTrace, change: Change): Flow {
     atMs,
     origin: stops[0],
     legs,
-    mainLeg: legs[0],
-    label: kind === 'fault' || kind === 'command' ? sentence : label,
-    sublabel: objectName.replace(' default/', ' '),
     key,
     sentence: reason === undefined ? sentence : `${sentence}: ${reason}`,
     isFailure: kind === 'fault' ? !isRecovery(change) : isFailure && kind !== 'write',
@@ -176,26 +163,21 @@ function listWatchLegs(trace: ClusterTrace, write: Change, store: FlowLeg): Flow
     .filter(({ topic }) => topic !== 'start' && topic !== 'exit')
     .map(({ decisionStep }) => ({ decisionStep, effect: undefined }))
   const sideEffects = listStepsAfter(trace, write.step)
-    .filter((id) => SIDE_EFFECT_LABELS.has(trace.steps[id]?.label ?? '') && findOrigin(trace, id) === write)
+    .filter((id) => SIDE_EFFECTS.has(trace.steps[id]?.label ?? '') && findOrigin(trace, id) === write)
     .map((id) => ({ decisionStep: trace.steps[id]?.cause ?? -1, effect: id }))
   const legs = new Map<string, FlowLeg>()
-  const watchers = new Map<string, Set<string>>()
+  const watchers = new Set<string>()
   for (const { decisionStep, effect } of [...reactions, ...sideEffects]) {
     const watcher = locateReceiver(trace, decisionStep)
     if (watcher === undefined || (watchers.size === MAX_WATCHERS && !watchers.has(watcher.id))) continue
-    const controllers = watchers.get(watcher.id) ?? new Set()
-    watchers.set(watcher.id, watcher.controller ? controllers.add(watcher.controller) : controllers)
+    watchers.add(watcher.id)
     const server = locateWatchServer(trace, decisionStep, write.step) ?? store.from
-    const label = controllers.size === 0 ? 'watch' : `watch: ${[...controllers].join(',\n')}`
     const member =
       server.id === store.from.id ? undefined : locateWatchedMember(trace, server, decisionStep, write.step)
     const added: FlowLeg[] = [
       ...connect([member, server], 'watch', store.phase + 1),
-      ...connect([server, watcher], 'watch', store.phase + 1).map((leg) => ({ ...leg, label })),
-      ...connect([watcher, locateReceiver(trace, effect ?? -1)], 'request', store.phase + 2).map((leg) => ({
-        ...leg,
-        label: SIDE_EFFECT_LABELS.get(trace.steps[effect ?? -1]?.label ?? '') ?? '',
-      })),
+      ...connect([server, watcher], 'watch', store.phase + 1),
+      ...connect([watcher, locateReceiver(trace, effect ?? -1)], 'request', store.phase + 2),
     ]
     for (const leg of added) legs.set(`${leg.from.id} ${leg.to.id}`, leg)
   }
@@ -229,19 +211,16 @@ export function getMessageFlow(trace: ClusterTrace, step: number): Flow {
   const [from, to] = [sender, actor].map((id) => formatActor(trace, id, step))
   const marker = actor < 0 ? trace.markers.findLast((candidate) => candidate.step === step) : undefined
   const route = from === undefined || from === to ? to : `${from} → ${to}`
+  const isSetback = marker?.kind === 'failure' || (marker?.kind === 'fault' && !isRecovery(marker))
   const description = trace.isCluster ? describeEvent(trace.getDetails(step).event as DescribedEvent) : {}
   return {
     step,
     atMs,
     origin: stops.find((stop) => stop !== undefined) ?? locateFault(trace, step),
     legs: sender === actor ? listSentLegs(trace, step) : legs,
-    mainLeg: legs.at(-1),
-    label,
-    sublabel: '',
     key: '',
     sentence: route === undefined ? (marker?.text.split('\n')[0] ?? label) : `${route}: ${description.label ?? label}`,
-    isFailure: marker?.kind === 'failure' || (marker?.kind === 'fault' && !isRecovery(marker)),
-    ...description,
+    isFailure: description.isFailure ?? isSetback,
   }
 }
 
@@ -257,12 +236,7 @@ function listSentLegs(trace: ClusterTrace, step: number): FlowLeg[] {
   return listStepsAfter(trace, step)
     .filter((id) => trace.steps[id]?.cause === step)
     .slice(0, MAX_WATCHERS)
-    .flatMap((id) =>
-      connect([locateReceiver(trace, step), locateReceiver(trace, id)], 'request', 1).map((leg) => ({
-        ...leg,
-        label: trace.steps[id]?.label ?? '',
-      })),
-    )
+    .flatMap((id) => connect([locateReceiver(trace, step), locateReceiver(trace, id)], 'request', 1))
 }
 
 function listPacketHops(trace: ClusterTrace, step: number): number[] {
@@ -274,17 +248,17 @@ function listPacketHops(trace: ClusterTrace, step: number): number[] {
 type DescribedEvent = Partial<Packet> | Partial<PacketReply> | Partial<CloudRequest> | undefined
 
 /** Describes the events whose type alone says little. */
-function describeEvent(event: DescribedEvent): Partial<Flow> {
-  if (event?.type === 'cloud.request') return { label: event.call ?? event.type, sublabel: event.target ?? '' }
+function describeEvent(event: DescribedEvent): { readonly label?: string; readonly isFailure?: true } {
+  if (event?.type === 'cloud.request') return { label: `${event.call ?? event.type} ${event.target ?? ''}`.trim() }
   if (event?.type === 'packet') {
     const { protocol, sourceIp, destinationIp, port, payload } = event
     const label = payload?.kind === 'dns' ? `DNS ${payload.name}` : `${protocol} to ${destinationIp}:${port}`
-    return { label, sublabel: `from ${sourceIp}` }
+    return { label: `${label} from ${sourceIp}` }
   }
   const outcome = event?.type === 'packet.reply' ? event.outcome : undefined
   if (outcome === undefined) return {}
   if (outcome.kind === 'dns') return { label: 'DNS response' }
   if (outcome.kind === 'pending') return { label: 'in transit' }
-  if (outcome.kind !== 'response') return { label: outcome.kind, sublabel: outcome.reason, isFailure: true }
+  if (outcome.kind !== 'response') return { label: `${outcome.kind}: ${outcome.reason}`, isFailure: true }
   return { label: outcome.status === undefined ? 'response' : `HTTP ${outcome.status}` }
 }

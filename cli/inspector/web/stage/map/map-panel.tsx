@@ -11,7 +11,7 @@ import { FlowOverlay } from './flow-overlay.tsx'
 import { Notices } from './notices.tsx'
 
 /** Returns the change at the time cursor, and the arrows that show it or the current message. */
-export function useFlow(props: PanelProps) {
+function useFlow(props: PanelProps) {
   const { trace, step } = props
   const change = isByMessage(props) ? undefined : findCurrentChange(props)
   const message = isByMessage(props) ? step : undefined
@@ -24,7 +24,8 @@ export function useFlow(props: PanelProps) {
   return { change, flow }
 }
 
-export function SystemMap({ change, flow, ...props }: PanelProps & ReturnType<typeof useFlow>) {
+export function SystemMap(props: PanelProps) {
+  const { change, flow } = useFlow(props)
   const { trace, step, select } = props
   const application = useMemo(() => summarizeApplication(trace, step), [trace, step])
   const Hosts = trace.isCluster ? ClusterMap : SimulationMap

@@ -19,13 +19,11 @@ function traceDeployment(controlPlanes: number) {
 test('a write goes through the API server to etcd, and on to the watchers that react', () => {
   const flows = traceDeployment(1)
   const listLegs = (matches: (change: Change) => boolean) =>
-    flows
-      .find(({ change }) => matches(change))
-      ?.flow.legs.map(({ phase, from, to, label = '' }) => `${phase} ${from.id} ${to.id} ${label}`.trim())
+    flows.find(({ change }) => matches(change))?.flow.legs.map(({ phase, from, to }) => `${phase} ${from.id} ${to.id}`)
   expect(listLegs(({ key }) => key.startsWith('replicasets.apps/'))).toEqual([
     '0 kube-controller-manager/cp-1 kube-apiserver/cp-1',
     '1 kube-apiserver/cp-1 etcd/cp-1',
-    '2 kube-apiserver/cp-1 kube-controller-manager/cp-1 watch: replicaset-controller',
+    '2 kube-apiserver/cp-1 kube-controller-manager/cp-1',
   ])
   expect(listLegs(({ topic }) => topic === 'start')).toEqual([
     '0 kubelet/node-1 containerd/node-1',
@@ -52,7 +50,7 @@ test('an intercepted request starts at its client', () => {
     cluster.run('1s')
   })
   const interception = listChanges(trace).find(({ topic }) => topic === 'interception') as Change
-  expect(getChangeFlow(trace, interception).origin).toMatchObject({ controller: 'replicaset-controller' })
+  expect(getChangeFlow(trace, interception).origin).toMatchObject({ id: 'kube-controller-manager/cp-1' })
 })
 
 test('a fault is marked as a failure, and its end is not', () => {

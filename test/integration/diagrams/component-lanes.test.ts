@@ -1,0 +1,72 @@
+import { expect, test } from 'vitest'
+import { createMachine } from 'xstate'
+import { defineController } from '#cluster/controller-runtime/define-controller'
+import { createCluster } from '#cluster/create'
+import { getComponentStatus } from '#inspection/summaries/component-status'
+import type { ClusterTrace } from '#inspection/trace/trace'
+import { drawTimeline, recordTrace } from '#machines/diagrams'
+import type { TimelineDiagram } from '#runtime/diagrams/timeline/types'
+
+function readLanes(trace: ClusterTrace, actors?: readonly string[]): Record<string, string[]> {
+  const { sections } = JSON.parse(drawTimeline(trace, { actors, format: 'json' })) as TimelineDiagram
+  const { lanes = [] } = sections.find(({ title }) => title === 'Components') ?? {}
+  return Object.fromEntries(lanes.map((lane) => [lane.actor ?? lane.label, lane.segments.map(({ label }) => label)]))
+}
+
+test('a lost quorum shows in the lanes, even if a member was stopped before the trace', () => {
+  const cluster = createCluster({ nodes: 1, controlPlanes: 3 })
+  cluster.faults.stop('etcd/cp-2')
+  cluster.run('10s')
+  const trace = recordTrace(cluster, () => {
+    cluster.run('1s')
+    cluster.faults.stop('etcd/cp-1')
+    cluster.run('20s')
+  })
+  const lanes = readLanes(trace)
+  expect(lanes.etcd).toEqual([expect.stringMatching(/^cp-[13] leads$/), 'no quorum: 1/3'])
+  expect(lanes['etcd/cp-2']).toEqual(['stopped'])
+  expect(lanes['etcd/cp-3']?.at(-1)).toBe('Pre-candidate')
+  expect(lanes['kube-scheduler']?.at(-1)).toBe('no leader')
+  expect(Object.keys(readLanes(trace, ['etcd']))).toEqual(['etcd', 'etcd/cp-1', 'etcd/cp-2', 'etcd/cp-3'])
+  expect(readLanes(trace, ['kube-apiserver/cp-3'])).toEqual({ 'kube-apiserver/cp-3': ['ready', 'ready, no etcd'] })
+})
+
+test("the cloud controller manager, a user's controller and a spawned actor get a lane when they stop", () => {
+  const controller = defineController({ for: { group: 'example.com', kind: 'Database' }, reconcile() {} })
+  const cluster = createCluster({ nodes: 1, cloud: 'gcp', controllers: [controller] })
+  const process = cluster.system.addresses.find((address) => /^database[^/]*\/[^/]+$/.test(address)) ?? ''
+  const states = { copying: { after: { 2000: 'copied' } }, copied: { type: 'final' } } as const
+  const trace = recordTrace(cluster, () => {
+    cluster.spawn(createMachine({ id: 'backup', initial: 'copying', states }), { host: 'cp-1' })
+    cluster.spawn(createMachine({ id: 'mirror', initial: 'copying', states }), { host: 'node-1' })
+    cluster.run('1s')
+    cluster.faults.stop('cloud-controller-manager/cp-1')
+    cluster.faults.stop(process)
+    cluster.faults.powerOff('node-1')
+    cluster.run('5s')
+  })
+  expect(readLanes(trace)).toEqual({
+    'cloud-controller-manager/cp-1': ['leading', 'stopped'],
+    [process]: ['running', 'stopped'],
+    'kubelet/node-1': ['registered', 'stopped'],
+    'backup/cp-1': ['copying', 'copied'],
+    'mirror/node-1': ['copying', 'stopped'],
+  })
+})
+
+test('a host that comes or goes is no outage, and only one side of a partition is cut off', () => {
+  const cluster = createCluster({ nodes: 1 })
+  const trace = recordTrace(cluster, () => {
+    cluster.addNode()
+    cluster.run('15s')
+    cluster.removeNode('node-1')
+    cluster.faults.partition('node-2', '*')
+    cluster.run('1s')
+  })
+  expect(readLanes(trace)).toEqual({})
+  const lanes = readLanes(trace, ['kubelet'])
+  expect(lanes['kubelet/node-1']).toEqual(['registered'])
+  expect(lanes['kubelet/node-2']?.[0]).toBe('connectingToRuntime')
+  expect(lanes['kubelet/node-2']?.at(-1)).toBe('registered, cut off')
+  expect(getComponentStatus(trace, 'kube-scheduler/cp-1', trace.steps.length - 1).health).toBe('healthy')
+})
