@@ -21,20 +21,21 @@ import { CHROMIUM } from '../support/chromium.ts'
 
 const RUNS = 3
 const VIEWS = {
-  summary: '.timeline svg',
-  map: '.view-map > *',
-  'actor&actor=etcd/cp-1': '.canvas svg',
-  'actor&component=kube-apiserver/cp-1': '[data-machine=api-request]',
-  'actor&component=kube-controller-manager/cp-1': '[data-machine=deployment-controller]',
+  map: '.map',
+  'map&actor=etcd/cp-1': '[data-actor="etcd/cp-1"] .canvas svg',
+  'map&details=picture&component=kube-apiserver/cp-1': '[data-machine=api-request]',
+  'map&details=picture&component=kube-controller-manager/cp-1': '[data-machine=deployment-controller]',
   objects: '.objects .row',
   sequence: '.sequence svg',
 }
 
-/** Moves the scrubber, and resolves with the time until the next frame has been painted. */
+/** Moves the cursor, and resolves with the time until the next frame has been painted. */
 const createSeekScript = (fraction: number): string => `new Promise((resolve) => {
-  const [slider, start] = [document.querySelector('[type=range]'), performance.now()]
-  slider.value = ${fraction} * slider.max
-  slider.dispatchEvent(new Event('input'))
+  const start = performance.now()
+  const selection = new URLSearchParams(location.hash.slice(1))
+  selection.set('step', Math.round(${fraction} * document.querySelector('[role=slider]').ariaValueMax))
+  history.replaceState(null, '', '#' + selection)
+  dispatchEvent(new Event('hashchange'))
   requestAnimationFrame(() => setTimeout(() => resolve(performance.now() - start)))
 })`
 
@@ -52,9 +53,7 @@ async function measureReport(...command: string[]) {
     await page.goto(pathToFileURL(report).href)
     loads.push(
       Number(
-        await (
-          await page.waitForFunction(`document.querySelector('.timeline svg, .canvas svg') && performance.now()`)
-        ).jsonValue(),
+        await (await page.waitForFunction(`document.querySelector('.canvas svg') && performance.now()`)).jsonValue(),
       ),
     )
     const first = seeks.length

@@ -3,15 +3,15 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { demoCommand } from '#cli/commands/demo'
 import { createSampleManifest } from '#cli/inspector/sample-manifest'
 import { writeReport } from '#cli/library/node'
 import { createCluster } from '#cluster/create'
 import { recordTrace } from '#inspection/recording/recorder'
 import { summarizeHosts } from '#inspection/summaries/hosts'
 import type { RecordedTrace } from '#inspection/trace/trace'
-import { createTempDirectory, runCliCommand } from '#test/support/cli'
+import { createTempDirectory } from '#test/support/cli'
 import {
+  chooseForm,
   click,
   closeBrowser,
   expectText,
@@ -20,6 +20,7 @@ import {
   measureSmallestText,
   openPage,
   poll,
+  readSubject,
 } from './pages.ts'
 
 const SMALL_WINDOW = { viewport: { width: 1_280, height: 720 } }
@@ -50,10 +51,10 @@ const getUrl = (step = trace.findStepAt(faultyMs)) => `${pathToFileURL(report).h
 const getBox = (page: Page, machine: string) => page.locator(`[data-machine=${machine}]`)
 
 async function openComponent(page: Page, address: string): Promise<void> {
-  await click(page, 'Map')
   await page.locator(`[data-place="${address}"]`).click()
+  await page.getByTitle('Show the whole component').click()
   await getRegion(page, 'Component').waitFor()
-  expect(await measureSmallestText(page), address).toBeGreaterThanOrEqual(11)
+  expect(await measureSmallestText(page), address).toBeGreaterThanOrEqual(12)
 }
 
 test('a click on each component shows its work, and a box opens its actor', async (context) => {
@@ -71,7 +72,7 @@ test('a click on each component shows its work, and a box opens its actor', asyn
     expect(await page.locator('.troubled, .has-problem').count(), address).toBe(0)
   }
   await getBox(page, 'deployment-controller').click()
-  await expectText(page.locator('main .toolbar b')).toMatch(/^deployment-controller\/cp-\d\/default\/web$/)
+  await poll(() => readSubject(page)).toMatch(/^deployment-controller\/cp-\d\/default\/web$/)
   await page.getByTitle('Show the whole component').click()
   await poll(() => page.url()).toContain('component=')
   await page.reload()
@@ -99,7 +100,7 @@ test('a standby shows the last cycle of its leader, and an API server its last w
   await expectText(getBox(page, 'api-request')).toMatch(/\(\w+ (?!leases).*\), which ended at/)
   await expectText(page.locator('.canvas .active')).toContain('Respond')
   await getBox(page, 'api-request').click()
-  await expectText(page.locator('main .badge')).toContain('stopped at')
+  await expectText(page.locator('.subject h3')).toContain('stopped at')
 })
 
 test('a partitioned kubelet and a stopped process are red, until they recover', async (context) => {
@@ -125,11 +126,11 @@ test('a machine that has not run still has its flow and its statechart', async (
   await openComponent(page, 'kubelet/node-1')
   await expectText(getBox(page, 'pod-worker')).toMatch(/none.*Admit/)
   await getBox(page, 'probe-worker').click()
-  await expectText(page.locator('main')).toMatch(/^probe-worker.*no actor/)
+  await expectText(page.locator('.subject h3')).toMatch(/^probe-worker.*no actor/)
 })
 
 test('the tree folds the plumbing, which a search still finds', async (context) => {
-  const page = await openPage(context, `${getUrl()}&view=actor&actor=node-lease/node-1`)
+  const page = await openPage(context, `${getUrl()}&details=actors&actor=node-lease/node-1`)
   const reflector = page.getByTitle('reflector/node-1/kubelet/pods', { exact: true })
   const branch = page.getByRole('button', { name: /^plumbing \(\d+\)$/ })
   await branch.click()
@@ -140,8 +141,8 @@ test('the tree folds the plumbing, which a search still finds', async (context) 
   await reflector.waitFor()
 })
 
-test('a chart opens in a form whose text has at least 11 px, and only Fit makes it smaller', async (context) => {
-  const page = await openPage(context, `${getUrl()}&view=actor`, SMALL_WINDOW)
+test('a chart opens in a form whose text has at least 12 px, and only Fit makes it smaller', async (context) => {
+  const page = await openPage(context, getUrl(), SMALL_WINDOW)
   for (const [machine, form] of [
     ['leading-process', 'Full'],
     ['binding-cycle', 'Main flow'],
@@ -149,31 +150,15 @@ test('a chart opens in a form whose text has at least 11 px, and only Fit makes 
     ['deployment', 'Main flow'],
     ['scheduler', 'Main flow'],
   ] as const) {
+    await click(page, 'Actors')
     await page.getByLabel('Machine', { exact: true }).selectOption(machine)
-    await expectText(page.getByLabel('Enclosing states')).toBe(machine)
-    expect(await measureSmallestText(page), machine).toBeGreaterThanOrEqual(11)
-    await expectText(page.locator('.chart-tools [aria-pressed=true]')).toBe(form)
+    expect(await measureSmallestText(page), machine).toBeGreaterThanOrEqual(12)
+    await expectText(page.locator('.chart-tools option:checked')).toBe(form)
   }
-  await click(page, 'Full')
+  await chooseForm(page, 'Full')
   await expectText(page.locator('.canvas')).toContain('preFiltering')
-  expect(await measureSmallestText(page)).toBeGreaterThanOrEqual(11)
+  expect(await measureSmallestText(page)).toBeGreaterThanOrEqual(12)
   await poll(() => listMapDefects(page)).toEqual([])
   await click(page, 'Fit')
-  await poll(() => measureSmallestText(page)).toBeLessThan(11)
-})
-
-test("the demo's report opens on the map, with its story and a statechart in sight", async (context) => {
-  const file = join(directory, 'demo.html')
-  await runCliCommand(demoCommand(), '--no-open', '--report', file)
-  const page = await openPage(context, pathToFileURL(file).href, SMALL_WINDOW)
-  await expectText(page.locator('header [aria-current=true]')).toBe('Map')
-  await getRegion(page, 'Active statechart').locator('.active > .box').first().waitFor()
-  await poll(() => listMapDefects(page)).toEqual([])
-  const story = getRegion(page, 'Story')
-  await story.getByText('node-2 loses power').click()
-  await expectText(getRegion(page, 'node-2')).toContain('powered offReady')
-  await expectText(page.locator('.pod:has([title="Pod template A"])').first()).toContain('Aapi-')
-  await expectText(page.locator('.pod:has([title="Pod template B"])').first()).toContain('Bapi-')
-  await click(page, 'Objects')
-  await expectText(story.locator('[aria-current=true]')).toContain('node-2 loses power')
+  await poll(() => measureSmallestText(page)).toBeLessThan(12)
 })

@@ -1,4 +1,5 @@
 /** Drives each panel of the inspector in Chromium, from each of its three data sources. */
+
 import { readFileSync, writeFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { join } from 'node:path'
@@ -14,6 +15,7 @@ import { startInspectorServer } from '#cli/inspector/server'
 import { recordWalkthroughs } from '#cli/inspector/walkthroughs'
 import { writeReport } from '#cli/library/node'
 import { LiveClock } from '#cli/serve/live-clock'
+import { listFaultKindHelp } from '#cluster/control/fault-commands'
 import { createCluster } from '#cluster/create'
 import { recordTrace } from '#inspection/recording/recorder'
 import { builtInMachines as machines } from '#machines/catalogue'
@@ -22,6 +24,7 @@ import { createTempDirectory, runCliCommand } from '#test/support/cli'
 import { IS_SOAK } from '#test/support/soak'
 import { listNotes } from './notes.ts'
 import {
+  chooseForm,
   click,
   closeBrowser,
   enterCommand,
@@ -31,7 +34,9 @@ import {
   measureSmallestText,
   openPage,
   poll,
+  readStep,
 } from './pages.ts'
+import { LAPTOP, listBoxes } from './screen.ts'
 
 const directory = createTempDirectory()
 const report = join(directory, 'report.html')
@@ -81,20 +86,15 @@ test('the served inspector and the playground have one notice for each library t
 test('a report opens at the failure, and the map follows the timeline', async (context) => {
   const page = await openPage(context, reportUrl)
   await expectText(page.getByRole('alert')).toContain(`FAIL outage ${MARKUP}`)
-  await expectText(getRegion(page, 'Steps').locator('[aria-current=true]')).toContain('stays available')
-  await expectText(getRegion(page, 'Steps')).toMatch(/cluster\.faults\.powerOff\('node-2'\)outage\.mjs:5/)
+  await expectText(getRegion(page, 'Failure')).toContain('stays available')
+  await expectText(getRegion(page, 'Steps')).toContain("cluster.faults.powerOff('node-2') outage.mjs:5")
   await expectText(getRegion(page, 'Why')).toContain('node-2 lost power')
-  await click(page, 'Map')
-  await expectText(getRegion(page, 'cp-1')).toMatch(/kube-scheduler leader.*etcd leader/)
-  await expectText(getRegion(page, 'node-2')).toContain('powered offNotReady')
+  await expectText(getRegion(page, 'cp-1')).toMatch(/scheduler leading.*etcd Leader/)
+  await expectText(getRegion(page, 'node-2')).toContain('off, NotReady')
   await page.keyboard.press('[')
-  await expectText(getRegion(page, 'node-2')).toContain('powered offReady')
+  await expectText(getRegion(page, 'node-2')).toContain('off, Ready')
   await page.keyboard.press('ArrowLeft')
-  await expectText(getRegion(page, 'node-2')).not.toContain('powered off')
-  await page.getByRole('slider').press('ArrowUp')
-  await expectText(getRegion(page, 'node-2')).toContain('powered off')
-  await page.getByRole('slider').press('ArrowDown')
-  await expectText(getRegion(page, 'node-2')).not.toContain('powered off')
+  await expectText(getRegion(page, 'node-2')).not.toContain('off')
   await page.getByRole('slider').press('Home')
   await expectText(page.locator('.map')).not.toContain('web-')
   await page.getByLabel('Speed').selectOption('60')
@@ -103,48 +103,47 @@ test('a report opens at the failure, and the map follows the timeline', async (c
 })
 
 test.runIf(IS_SOAK)(
-  "a report's Objects and Actor views open on a default selection, which does not replace the summary's question",
+  "a report's Objects tab opens on a default object, which does not replace the question",
   async (context) => {
     const page = await openPage(context, reportUrl)
-    const question = await getRegion(page, 'Why').getByRole('heading').textContent()
+    const question = await getRegion(page, 'Why').locator('h3 .wrap').textContent()
     await click(page, 'Objects')
     await expectText(page.locator('main .toolbar b')).toContain('default/web')
-    await click(page, 'Actor')
-    await page.locator('.canvas .active').first().waitFor()
-    await click(page, 'Summary')
-    await expectText(getRegion(page, 'Why').getByRole('heading')).toBe(question)
+    await expectText(getRegion(page, 'Why').locator('h3 .wrap')).toBe(question)
   },
 )
 
 test('the actor panel highlights, steps, zooms and drills down, and survives a reload', async (context) => {
-  const page = await openPage(context, `${reportUrl}#view=actor&by=message`, {
+  const page = await openPage(context, `${reportUrl}#details=actors&by=message`, {
     viewport: { width: 1_024, height: 768 },
   })
   await page.getByLabel('Search actors').fill('deployment-controller web')
   await page.locator('.tree .row').press('Enter')
   await page.locator('.canvas .active').first().waitFor()
+  await click(page, 'Context')
   await expectText(page.locator('.details')).toContain('key: "default/web"')
+  await click(page, 'Statechart')
   await click(page, 'Previous transition')
-  const position = await page.getByRole('slider').inputValue()
+  const position = await readStep(page)
   await click(page, 'Previous transition')
-  await poll(() => page.getByRole('slider').inputValue()).not.toBe(position)
+  await poll(() => readStep(page)).not.toBe(position)
   await page.locator('.canvas .taken').first().waitFor()
   await click(page, 'Next transition')
-  await poll(() => page.getByRole('slider').inputValue()).toBe(position)
+  await poll(() => readStep(page)).toBe(position)
   // The whole Deployment chart would not be legible in this panel.
   await expectText(page.locator('.canvas')).not.toContain('paused]')
-  await click(page, 'Full')
+  await chooseForm(page, 'Full')
   await expectText(page.locator('.canvas')).toContain('paused]')
   const getWidth = async () => (await page.locator('.canvas svg').boundingBox())?.width ?? 0
   const width = await getWidth()
   await click(page, 'Zoom in')
   await poll(getWidth).toBeGreaterThan(width)
-  await click(page, 'Outline')
+  await chooseForm(page, 'Outline')
   await page.locator('.collapsed[data-state=rolling]').click()
   await poll(() => page.url()).toContain('focus=rolling')
   await page.reload()
   await expectText(page.locator('.canvas')).toContain('deployment: rolling')
-  await poll(() => page.getByRole('slider').inputValue()).toBe(position)
+  await poll(() => readStep(page)).toBe(position)
 })
 
 test('an object has escaped YAML, a diff per revision, causes and a sequence diagram', async (context) => {
@@ -187,7 +186,7 @@ test('the server requires the token and a matching Host and Origin', async ({ on
   expect(await getStatus(url, { origin: 'http://127.0.0.1:1' })).toBe(403)
 })
 
-test('the command line and the fault form act on a live cluster', async (context) => {
+test('the command line and the fault menu act on a live cluster', async (context) => {
   const cluster = createCluster({ nodes: 2 })
   const inspector = new LiveInspector(cluster)
   inspector.clock = new LiveClock(cluster.system, {
@@ -201,11 +200,12 @@ test('the command line and the fault form act on a live cluster', async (context
     inspector.clock?.stop()
     server.close()
   })
-  const page = await openPage(context, server.url)
+  const page = await openPage(context, server.url, LAPTOP)
   await page.getByLabel('Speed').selectOption('10')
   await click(page, 'Manifests')
   await click(page, 'Apply')
   await page.locator('.pod.good').first().waitFor()
+  const panes = await listBoxes(page, '.pane')
   await enterCommand(page, 'kubectl scale deploy/web --replicas=5')
   await poll(() => page.locator('.pod.good').count()).toBe(5)
   await page.getByLabel('Speed').selectOption('0')
@@ -232,29 +232,45 @@ test('the command line and the fault form act on a live cluster', async (context
   }
   await page.getByLabel('Speed').selectOption('0')
   const inject = async (kind: string, args: string) => {
-    await page.getByLabel('Fault', { exact: true }).selectOption(kind)
+    await click(page, 'Fault')
+    await click(page, 'Search all faults…')
+    expect(await page.locator('.fault-menu button').allTextContents()).toEqual(
+      listFaultKindHelp().map(({ name }) => name),
+    )
+    await page.getByLabel('Search faults').fill(kind)
+    await click(page, kind)
     await page.getByLabel('Arguments').fill(args)
     await click(page, 'Inject')
   }
   const end = (fault: string) =>
     page.locator('.faults p', { hasText: fault }).getByRole('button', { name: 'End' }).click()
+  await page.locator('[data-place="kubelet/node-1"]').click()
+  await click(page, 'Fault')
+  expect(await page.locator('.fault-menu button').count()).toBeLessThanOrEqual(8)
+  await click(page, 'stop')
+  await expectText(getRegion(page, 'node-1')).toContain('kubelet stopped')
+  await end('stop kubelet/node-1')
+  await getRegion(page, 'node-2').locator('.pod').first().click()
+  await click(page, 'Fault')
+  await click(page, 'pause')
+  await end('web-')
   await inject('crash', 'kublet/node-1')
   await expectText(page.getByRole('alert')).toContain('kublet')
   expect(await page.locator('datalist [value="kubelet/node-1"]').count()).toBe(1)
-  await page.getByTitle('kubelet/node-1: running').click()
-  await expectText(page.locator('[data-machine=pod-worker]')).toContain('pod-worker/node-1/default/web-')
-  await inject('crash', 'kubelet/node-1')
-  await expectText(page.locator('.troubled[data-machine=pod-worker]')).toContain('stopped')
-  await click(page, 'Map')
+  await page.keyboard.press('Escape')
   await inject('partition', 'node-1')
-  await expectText(getRegion(page, 'node-1')).toMatch(/Cannot reach cp-1.*kubelet down/)
+  await expectText(getRegion(page, 'Map')).toContain('node-1 cannot reach')
   await end('partition')
-  await inject('power', 'node-1')
-  await expectText(getRegion(page, 'node-1')).toMatch(/powered off(?!.*Cannot reach)/)
+  await page.locator('[data-place="host/node-1"]').click()
+  await click(page, 'Fault')
+  await click(page, 'power')
+  await expectText(getRegion(page, 'Map')).toMatch(/node-1 off(?!.*cannot reach)/)
   await inject('skew', 'cp-1 2s')
   await poll(() => cluster.system.internals.hosts.get('cp-1')?.skewMs).toBe(2_000)
   await end('skew the clock of cp-1')
   await poll(() => cluster.system.internals.hosts.get('cp-1')?.skewMs).toBe(0)
+  expect(await listBoxes(page, '.pane')).toEqual(panes)
+  await click(page, 'Manifests')
   await page.getByLabel('YAML').fill('kind: [')
   await click(page, 'Apply')
   await expectText(page.getByRole('alert')).toContain('manifest:1')
@@ -271,7 +287,7 @@ test('the playground runs its walkthroughs and lists every statechart, with no s
     /netfilter\/node-[12] → Pod default\/web-.*: TCP to 10\.244\./,
     /netfilter\/node-\d → Pod default\/web-/,
   ]
-  const caption = getRegion(page, 'Map').locator('.caption')
+  const caption = getRegion(page, 'Map').locator('.map-caption')
   for (const [i, { title, recording }] of lessons.entries()) {
     // The walkthroughs take turns, so that each theme is seen at each width.
     await page.emulateMedia({ colorScheme: i % 2 === 0 ? 'light' : 'dark' })
@@ -282,7 +298,6 @@ test('the playground runs its walkthroughs and lists every statechart, with no s
       await expectText(getRegion(page, 'Lessons')).toContain(text)
       // A step that finds nothing in the run would leave the map as it was.
       await expectText(caption).not.toBe(previous)
-      await page.locator('.flow-label.main').waitFor()
       await poll(() => listMapDefects(page)).toEqual([])
     }
     await expectText(caption).toMatch(endings[i] as RegExp)
@@ -294,13 +309,15 @@ test('the playground runs its walkthroughs and lists every statechart, with no s
   await page.getByLabel('Speed').selectOption('10')
   await enterCommand(page, 'kubectl cordon node-1')
   await expectText(getRegion(page, 'Terminal')).toContain('exit code 0node/node-1 cordoned')
-  await expectText(getRegion(page, 'node-1')).toContain('SchedulingDisabled')
-  await page.getByTitle('kube-scheduler/cp-1: leader').click()
+  await expectText(getRegion(page, 'node-1')).toContain('Cordoned')
+  await page.getByTitle('kube-scheduler/cp-1: leading').click()
+  await page.getByTitle('Show the whole component').click()
   await expectText(page.locator('[data-machine=scheduler]')).toContain('Filter')
-  await click(page, 'Actor')
+  await click(page, 'Actors')
   await page.getByLabel('Machine').selectOption('cronjob')
-  await expectText(page.locator('main')).toMatch(/^cronjob.*no actor/)
-  expect(await measureSmallestText(page)).toBeGreaterThanOrEqual(11)
+  await expectText(page.locator('.subject h3')).toMatch(/^cronjob.*no actor/)
+  expect(await measureSmallestText(page)).toBeGreaterThanOrEqual(12)
+  await click(page, 'Actors')
   expect(await page.getByLabel('Machine').locator('option').count()).toBe(machines.length)
 })
 
@@ -312,9 +329,11 @@ test('the report of a manifest check opens at its findings, and the timeline lea
   await runCliCommand(checkCommand(), manifest, '--experiment=drain', '--no-verify', '--report', file)
   const page = await openPage(context, pathToFileURL(file).href)
   await expectText(getRegion(page, 'Findings')).toMatch(/single\.yaml:\d.*0 of 1 replicas were ready/)
-  await getRegion(page, 'Run').locator('[data-object^=pods] [data-step]').last().click()
+  await page.getByLabel(/^Pods of /).click()
+  await page.locator('[data-lane^=pods] button').first().click()
   await expectText(getRegion(page, 'Why')).toContain('kubectl drain')
-  await expectText(page.getByRole('alert')).toContain('drain: Deployment/default/web')
+  await click(page, 'Steps')
+  await expectText(getRegion(page, 'Failure')).toContain('0 of 1 replicas were ready')
 })
 
 test('a report without Kubernetes opens on the sequence, and has no panels for hosts or objects', async (context) => {
@@ -328,8 +347,8 @@ test('a report without Kubernetes opens on the sequence, and has no panels for h
   )
   const page = await openPage(context, pathToFileURL(file).href)
   await expectText(page.locator('.sequence')).toContain('after 100 → on')
-  expect(await page.locator('nav button').allTextContents()).toEqual(['Sequence', 'Map', 'Actor'])
+  expect(await getRegion(page, 'Stage').locator('nav button').allTextContents()).toEqual(['Sequence', 'Map'])
   expect(await page.getByLabel('Object').isVisible()).toBe(false)
-  await page.getByTitle('lamp/hall', { exact: true }).click()
-  await expectText(page.locator('.details')).toContain('after 100')
+  await click(page, 'Messages')
+  await expectText(getRegion(page, 'Subject')).toContain('after 100')
 })

@@ -7,7 +7,7 @@ import { inspectCommand } from '#cli/commands/inspect'
 import { createSampleManifest } from '#cli/inspector/sample-manifest'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
 import { expectFileMode } from '#test/support/prerequisites'
-import { click, closeBrowser, expectText, getRegion, openPage, poll } from './pages.ts'
+import { click, closeBrowser, expectText, getRegion, openPage, poll, readSubject } from './pages.ts'
 
 const directory = createTempDirectory()
 const file = join(directory, 'lesson.html')
@@ -36,12 +36,12 @@ test("a student steps through a scenario's notes, and goes on by hand", async (c
   expectFileMode(file, 0o600)
   const page = await openPage(context, pathToFileURL(file).href)
   for (const [caption, change] of [
-    ['Scaling up · 1 of 4One pod is ready.', 'as 1/1 ready'],
+    ['Scaling up · 1 of 41One pod is ready.', 'as 1/1 ready'],
     ['We ask for two.', 'kubectl scale'],
     ['The scheduler places', 'kube-scheduler bound Pod'],
   ] as const) {
     await expectText(getRegion(page, 'Lessons')).toContain(caption)
-    await expectText(getRegion(page, 'Map').locator('.caption')).toContain(change)
+    await expectText(getRegion(page, 'Map').locator('.map-caption')).toContain(change)
     await click(page, 'Objects')
     await expectText(page.locator('main .toolbar b')).toMatch(change.includes('Pod') ? /^Pod/ : /^Deployment/)
     await click(page, 'Next')
@@ -49,17 +49,18 @@ test("a student steps through a scenario's notes, and goes on by hand", async (c
   await click(page, 'Go on by hand')
   await poll(() => page.locator('.pod.good').count()).toBe(2)
   await page.getByLabel('Speed').selectOption('10')
+  await click(page, 'Manifests')
   await click(page, 'Apply')
   await poll(() => page.locator('.pod.good').count()).toBe(3)
 })
 
-test('the lesson of manifests has their explanation as captions, and the Actor view opens on who acts', async (context) => {
+test('the lesson of manifests has their explanation as captions, and Details follows the action', async (context) => {
   expect(await writeLesson('web.yaml', createSampleManifest(1))).toMatchObject({ code: 0, err: '' })
   const page = await openPage(context, pathToFileURL(file).href)
   await expectText(getRegion(page, 'Lessons')).toMatch(/^web\.yaml · 1 of \d+kubectl apply/)
   while (await page.getByRole('button', { name: 'Next', exact: true }).isVisible()) await click(page, 'Next')
-  await click(page, 'Actor')
-  await expectText(page.locator('main .toolbar b')).toContain('deployment-controller')
+  await poll(() => readSubject(page)).toContain('deployment-controller')
+  await click(page, 'Actors')
   await page.locator('.tree [aria-current=true]').waitFor()
 })
 

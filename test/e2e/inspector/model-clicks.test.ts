@@ -44,7 +44,7 @@ const readCalls = () => readFileSync(join(directory, 'calls.log'), 'utf8')
 
 test('twenty clicks, going back, a branch, edits and the exit', OPTIONS, async (context) => {
   const { page, close } = await open(context, MODEL)
-  const listEvents = () => getRegion(page, 'Current path').locator('li b').allTextContents()
+  const listEvents = () => getRegion(page, 'Steps').locator('.entry-text').allTextContents()
   await waitForEvents(page, 0)
   const takeBytes = await countDownloads(page)
   const sizes: number[] = []
@@ -53,7 +53,7 @@ test('twenty clicks, going back, a branch, edits and the exit', OPTIONS, async (
     sizes.push(takeBytes())
   }
   expect(sizes[19]).toBeLessThan(Number(sizes[1]) * 1.5)
-  await click(page, 'Go back to step 2: toggle')
+  await click(page, 'Go back to step 3: toggle')
   await waitForEvents(page, 2)
   expect(takeBytes()).toBeLessThan(10_000)
   expect(readCalls()).toBe('setup ')
@@ -100,7 +100,8 @@ test('a scenario follows its edits, even into a model that has only a context', 
 
   save(COUNTER)
   await click(page, 'End path')
-  await expectText(getRegion(page, 'Current path')).toContain('The path has passed.')
+  await expectText(getRegion(page, 'Steps')).toContain('The path has passed.')
+  await click(page, 'Paths')
   await click(page, 'Run all')
   await expectText(getRegion(page, 'Paths')).toContain('The model has passed.')
   await page.locator('.canvas .mark-covered').waitFor()

@@ -1,4 +1,4 @@
-/** Drives the Model view in Chromium, live and in a report. */
+/** Drives a model in Chromium, live and in a report. */
 import { execFile } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -30,7 +30,7 @@ async function openModel(context: TestContext, file: string): Promise<Page> {
   return page
 }
 
-const listEvents = (page: Page) => getRegion(page, 'Current path').locator('li b').allTextContents()
+const listEvents = (page: Page) => getRegion(page, 'Steps').locator('.entry-text').allTextContents()
 const listMarkedStates = (page: Page, mark: string) =>
   page.locator(`.state:has(.mark-${mark}) .heading`).allTextContents()
 
@@ -62,9 +62,9 @@ test("a path that is clicked together in the README's model runs in vitest", { t
   for (const key of ['[', 'ArrowLeft', 'ArrowLeft']) await page.keyboard.press(key)
   await waitForState(page, 'stalled')
   expect(await page.locator('.enabled').count()).toBe(0)
-  expect(await page.locator('.state-lane [aria-current=true]').textContent()).toBe('stalled')
+  expect(await page.locator('.entry[aria-current=true]').textContent()).toContain('stalled')
 
-  await click(page, 'Go back to step 0: setup')
+  await click(page, 'Go back to step 1: setup')
   await getArrowLabel(page, 'stop').click()
   await waitForState(page, 'stopped')
   expect(await listEvents(page)).toEqual(['setup', 'stop'])
@@ -75,13 +75,13 @@ test("a path that is clicked together in the README's model runs in vitest", { t
   const cases = await runInVitest(readmeSource.replace('testModel({', `testModel({ paths: ${paths},`))
   expect(cases).toEqual(['passed release: stop', expect.stringContaining('passed release: 1 path')])
 
+  await click(page, 'Paths')
   const path = getRegion(page, 'Paths').getByRole('button', { name: 'stop → start' })
   await path.click()
-  await poll(() => listEvents(page)).toEqual(['setup', 'deployBadImage', 'rollBack', 'stop', 'start'])
   await path.getByLabel('passed').waitFor()
-  await click(page, 'Summary')
-  await expectText(getRegion(page, 'Steps')).toMatch(/stop → stopped.*scale.*start → serving/)
-  await expectText(getRegion(page, 'Timeline')).toMatch(/Model.*awaiting serving.*stopped.*serving.*Nodes/s)
+  await click(page, 'Steps')
+  await poll(() => listEvents(page)).toEqual(['setup', 'deployBadImage', 'rollBack', 'stop', 'start'])
+  await expectText(getRegion(page, 'Timeline')).toMatch(/Model.*stopped.*serving/s)
 })
 
 test('a report shows the failing path with its cause, and cannot run events', async (context) => {
@@ -92,15 +92,17 @@ test('a report shows the failing path with its cause, and cannot run events', as
   await runCliCommand(testCommand(), writeFile('broken.test.ts', source), '--report', report)
   const page = await openPage(context, pathToFileURL(report).href)
   await waitForState(page, 'serving')
-  await expectText(getRegion(page, 'Cause')).toContain('registry.invalid')
+  await expectText(getRegion(page, 'Why')).toContain('registry.invalid')
   await expectText(page.locator('.failed-line')).toMatch(/^broken.test.ts:\d+ serving: \(c\) =>/)
-  expect(await getRegion(page, 'Cause').textContent()).not.toMatch(/Steps and|Statechart/)
+  expect(await getRegion(page, 'Failure').textContent()).not.toMatch(/Steps and|Statechart/)
+  await click(page, 'Paths')
   await expectText(getRegion(page, 'Paths')).toContain('1 failed, 2 passed')
   await expectText(getRegion(page, 'Paths')).toMatch(/No trace in this.*orrery inspect \S*broken.test.ts#release/)
   expect(await page.locator('.enabled, .model-event, .go-back, .model-paths button').count()).toBe(0)
-  await getRegion(page, 'Cause').getByRole('button', { name: 'kubectl set image' }).click()
-  await expectText(getRegion(page, 'Map').locator('.caption')).toContain('kubectl set image')
-  await getRegion(page, 'Current path').getByText('deployBadImage').click()
+  await getRegion(page, 'Why').getByRole('button', { name: 'kubectl set image' }).click()
+  await expectText(getRegion(page, 'Map').locator('.map-caption')).toContain('kubectl set image')
+  await click(page, 'Steps')
+  await page.locator('.entry').getByText('deployBadImage').click()
   await poll(() => listMarkedStates(page, 'active')).toEqual(['stalled'])
   expect(await listMarkedStates(page, 'covered')).toEqual(['stalled', 'stopped'])
   expect(await listMarkedStates(page, 'failed')).toEqual(['serving'])
@@ -120,13 +122,13 @@ testModel({
 test('a model without a cluster offers each payload, and takes one command at a time', async (context) => {
   const page = await openModel(context, writeFile('lamp.test.ts', LAMP_MODEL))
   await getArrowLabel(page, 'dim').click()
-  expect(await page.locator('header nav button').allTextContents()).toEqual(['Model'])
-  expect(await page.locator('.map, footer').count()).toBe(0)
+  expect(await getRegion(page, 'Stage').locator('nav button').count()).toBe(0)
+  expect(await page.locator('.map, .playback').count()).toBe(0)
   await page.locator('.event-menu').getByText('0').click()
-  await expectText(getRegion(page, 'Cause')).toContain('lit')
+  await expectText(getRegion(page, 'Failure')).toContain('lit')
   await click(page, 'Go back one step')
   await waitForState(page, 'dark')
-  expect(await getRegion(page, 'Cause').count()).toBe(0)
+  expect(await getRegion(page, 'Failure').count()).toBe(0)
 
   const heldCommands: (() => Promise<void>)[] = []
   await page.route('**/command', (route) => heldCommands.push(() => route.continue()))
@@ -138,7 +140,7 @@ test('a model without a cluster offers each payload, and takes one command at a 
   await heldCommands[0]?.()
   await waitForState(page, 'lit')
   expect(heldCommands).toHaveLength(1)
-  await getRegion(page, 'Current path').getByText('setup').click()
+  await getRegion(page, 'Steps').getByText('setup').click()
   await waitForState(page, 'dark')
 
   await page.route('**/command', (route) => route.fulfill({ status: 400, body: 'The setup failed.' }))

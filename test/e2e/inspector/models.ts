@@ -38,7 +38,7 @@ export const waitForState = (page: Page, state: string) =>
 
 /** Waits until no command is running, and the current path has this many events, all of which have passed. */
 export async function waitForEvents(page: Page, count: number): Promise<void> {
-  const passed = page.locator('.model-steps [aria-label=passed]')
+  const passed = page.locator('.steps [data-status=passed]')
   await passed.nth(count).waitFor()
   await passed.nth(count + 1).waitFor({ state: 'detached' })
   await page.locator('.model-chart[aria-busy=false]').waitFor()

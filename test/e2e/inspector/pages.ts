@@ -34,7 +34,13 @@ export const expectText = (locator: Locator): Polling => poll(() => locator.text
 export const click = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click()
 export const getRegion = (page: Page, name: string) => page.locator(`section[aria-label="${name}"]`)
 
+export const readStep = async (page: Page) => Number(await page.getByRole('slider').getAttribute('aria-valuenow'))
+/** Returns the address of the actor that Details shows. */
+export const readSubject = (page: Page) => getRegion(page, 'Subject').getAttribute('data-actor')
+export const chooseForm = (page: Page, label: string) => page.getByLabel('Form of the chart').selectOption({ label })
+
 export async function enterCommand(page: Page, line: string): Promise<void> {
+  await click(page, 'Terminal')
   await page.getByLabel('kubectl command').fill(line)
   await page.keyboard.press('Enter')
 }

@@ -3,13 +3,14 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import type { Locator, Page } from 'playwright-core'
+import type { Page } from 'playwright-core'
 import { afterAll, expect, test } from 'vitest'
 import { runCommand } from '#cli/commands/run'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
 import { IS_SOAK } from '#test/support/soak'
 import { createScenarioSource, KNOWN_FAILURES } from './failures.ts'
-import { click, closeBrowser, expectText, getRegion, openPage, poll } from './pages.ts'
+import { click, closeBrowser, expectText, getRegion, openPage, poll, readStep } from './pages.ts'
+import { LAPTOP, listOverflowing, readInSight } from './screen.ts'
 
 const directory = createTempDirectory()
 const NODE_LOSS = KNOWN_FAILURES['node-loss']
@@ -26,23 +27,23 @@ async function createReport(name: string, scenario: Parameters<typeof createScen
   return reports.get(name) as string
 }
 
-const getQuestion = (page: Page) => getRegion(page, 'Why').getByRole('heading')
+const getQuestion = (page: Page) => getRegion(page, 'Why').locator('h3')
 
 test.for(Object.entries(KNOWN_FAILURES))(
   'the first screen of %s has the root cause and the source lines',
   async ([name, failure], context) => {
-    const page = await openPage(context, await createReport(name, failure), { viewport: { width: 1_024, height: 600 } })
+    const page = await openPage(context, await createReport(name, failure), LAPTOP)
     await expectText(page.getByRole('alert')).toContain(`FAIL ${name}`)
     await expectText(getRegion(page, 'Why')).toMatch(failure.rootCause)
     const failedLine = failure.body.find((statement) => statement.startsWith('always')) ?? failure.body.at(-1)
-    await expectText(page.locator('.failed-line code')).toBe(failedLine)
-    const cause = page.locator('.root-cause').last()
-    const [line, summary] = [await cause.boundingBox(), await page.locator('.summary').boundingBox()]
-    expect(Number(line?.y) + Number(line?.height)).toBeLessThanOrEqual(Number(summary?.y) + Number(summary?.height))
+    await poll(() => readInSight(page, '.failed-line, .entry[aria-current=true]')).toContain(failedLine)
+    await page.locator('.canvas[aria-busy=false]').waitFor()
+    await poll(() => readInSight(page, '.why .row:has(.root-cause)')).not.toBe('')
+    expect(await readInSight(page, '.step-error > b')).not.toBe('')
     const calls = ['apply(manifests)', ...failure.body].filter((statement) => !statement.startsWith('assert'))
     const steps = getRegion(page, 'Steps')
-    expect(await steps.locator('code').allTextContents()).toEqual(calls)
-    expect(await steps.locator('small').allTextContents()).toEqual(
+    expect(await steps.locator('.entry:has(small) .entry-text').allTextContents()).toEqual(calls)
+    expect(await steps.locator('.entry small').allTextContents()).toEqual(
       calls.map((_, i) => expect.stringContaining(`${name}.ts:${5 + i}`)),
     )
   },
@@ -75,12 +76,12 @@ test('a month-long run has readable times, and shows its skips', async (context)
   const body = ["run('30d')", "kubectl.scale('deployment/web', 3)", 'waitForReady({ stableFor: 0 })']
   const page = await openPage(context, await createReport('month', { ...NODE_LOSS, body }))
   await expectText(page.getByRole('timer')).toMatch(/^30d/)
-  await expectText(page.locator('.timeline')).toMatch(/≈ (29d23h|30d)/)
-  const times = await getRegion(page, 'Steps').locator('time').all()
+  await expectText(page.getByRole('slider')).toMatch(/⋯ (29d23h|30d)/)
+  await click(page, 'Events')
+  const times = await getRegion(page, 'Events').locator('time').all()
   const widths = await Promise.all(times.map(async (time) => (await time.boundingBox())?.width))
   expect(new Set(widths).size).toBe(1)
-  await click(page, 'Events')
-  await getRegion(page, 'Steps')
+  await getRegion(page, 'Events')
     .getByText(/^skipped 29d/)
     .click()
   await expectText(page.getByRole('timer')).toMatch(/^1h/)
@@ -88,15 +89,10 @@ test('a month-long run has readable times, and shows its skips', async (context)
 
 test('Why follows the selection, and playback steps by change unless asked otherwise', async (context) => {
   const page = await openPage(context, await createReport('node-loss', NODE_LOSS))
-  const status = page.locator('footer output')
-  const segment = page.locator('[data-object="nodes//node-2"] [data-step]').last()
-  await segment.click()
-  await page.locator('.selected-lane').waitFor()
-  const getX = async (locator: Locator) => (await locator.boundingBox())?.x ?? Number.NaN
-  expect(Math.abs((await getX(page.locator('.playhead'))) - (await getX(segment)))).toBeLessThan(3)
-  await page.locator('[data-object="nodes//node-1"] [data-step]').last().press('Enter')
+  const status = page.locator('.map-caption > span')
+  await page.locator('[data-place="host/node-1"]').click()
   await expectText(getQuestion(page)).toContain('Node node-1')
-  await segment.press('Enter')
+  await page.locator('[data-place="host/node-2"]').press('Enter')
   await expectText(getQuestion(page)).toContain('Node node-2')
   const question = await getQuestion(page).textContent()
   await getRegion(page, 'Why').getByText('node-2 lost power').click()
@@ -106,13 +102,13 @@ test('Why follows the selection, and playback steps by change unless asked other
   await expectText(status).toMatch(/^node-lifecycle-controller set Node node-2 to Ready=Unknown/)
   await click(page, 'Step back')
   await page.getByLabel('Step by').selectOption('message')
-  const position = Number(await page.getByRole('slider').inputValue())
+  const position = await readStep(page)
   await click(page, 'Step forward')
-  await poll(() => page.getByRole('slider').inputValue()).toBe(String(position + 1))
+  await poll(() => readStep(page)).toBe(position + 1)
   await expectText(status).not.toContain('Ready=Unknown')
   await click(page, 'Events')
   await page.getByLabel('Filter events').fill('Scheduled')
-  await getRegion(page, 'Steps').locator('.row').first().click()
+  await getRegion(page, 'Events').locator('.row').first().click()
   await expectText(getRegion(page, 'Why')).toContain('kubectl apply')
 })
 
@@ -146,9 +142,6 @@ test.runIf(IS_SOAK)('each view fits the window, in light and dark', async (conte
   const page = await openPage(context, `${url}#object=deployments.apps/default/web`)
   const readColor = (selector: string, property: string) =>
     page.evaluate<string>(`getComputedStyle(document.querySelector('${selector}')).${property}`)
-  const listOverflowing = () =>
-    page.evaluate(`[...document.querySelectorAll('html, header, footer, .summary .scroll, [aria-label=Timeline], .side, .split .scroll')]
-      .filter((element) => element.scrollWidth > element.clientWidth).map((element) => element.outerHTML.slice(0, 60))`)
   for (const [colorScheme, paper] of [
     ['light', 'rgb(255, 255, 255)'],
     ['dark', 'rgb(15, 20, 27)'],
@@ -158,14 +151,10 @@ test.runIf(IS_SOAK)('each view fits the window, in light and dark', async (conte
       await page.setViewportSize({ width, height: 768 })
       await click(page, 'Objects')
       await page.locator('.field').first().waitFor()
-      await poll(listOverflowing).toEqual([])
-      await click(page, 'Summary')
-      await poll(async () => (await page.locator('.timeline svg').boundingBox())?.width).toBeGreaterThan(width - 20)
-      await poll(listOverflowing).toEqual([])
-      expect([await readColor('body', 'backgroundColor'), await readColor('.timeline .paper', 'fill')]).toEqual([
-        paper,
-        paper,
-      ])
+      await poll(() => listOverflowing(page)).toEqual([])
+      await click(page, 'Map')
+      await poll(() => listOverflowing(page)).toEqual([])
+      expect(await readColor('.pane', 'backgroundColor')).toBe(paper)
     }
 })
 
@@ -180,15 +169,16 @@ test('failed requests, a fallback transition and a large apply are explained', a
     "run('20s')",
   ]
   const page = await openPage(context, await createReport('requests', { ...NODE_LOSS, body }))
-  await expectText(page.locator('.timeline')).toContain('kubectl apply (4 objects)')
+  expect(await page.locator('.entry', { hasText: 'ConfigMap' }).count()).toBe(1)
   await page.locator('[data-link]').nth(1).click()
   await expectText(getQuestion(page)).toContain('Why did this request to web:80 fail?')
   await expectText(getRegion(page, 'Why')).toMatch(/Hop service: .*Failed at .*node-2.*The client saw/)
-  await page.evaluate("location.hash = 'view=actor'")
+  await page.keyboard.press('/')
   await page.getByLabel('Search actors').fill('deployment default/web')
   await page.locator('.tree .row').first().click()
-  await page.getByLabel('Search actors').fill('')
-  await expectText(page.locator('.details')).toMatch(/\[else\].*\] was false/)
+  await click(page, 'Messages')
+  await expectText(getRegion(page, 'Subject')).toMatch(/\[else\].*\] was false/)
+  await click(page, 'Actors')
   const hasCutName =
     "[...document.querySelectorAll('.tree .row > span')].some((name) => name.scrollWidth > name.clientWidth)"
   expect(await page.evaluate(hasCutName)).toBe(false)

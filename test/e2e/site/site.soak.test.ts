@@ -164,6 +164,7 @@ test('the gallery shows the statecharts, and pages fit a phone', async (context)
 test('the playground marks the lines of errors, and runs edited manifests', async (context) => {
   const page = await openSite(context, 'playground.html')
   const apply = async (manifest: string) => {
+    await click(page, 'Manifests')
     await page.getByLabel('YAML').fill(manifest)
     await click(page, 'Apply')
   }
@@ -179,6 +180,6 @@ test('the playground marks the lines of errors, and runs edited manifests', asyn
   await apply(createSampleManifest(2).replace('name: web', 'name: edited'))
   await page.getByLabel('Speed').selectOption('10')
   await poll(() => page.locator('.pod.good').count()).toBe(2)
-  expect(await page.getByLabel('Pod', { exact: true }).inputValue()).toMatch(/^pods\/default\/edited-/)
+  expect(await page.locator('.pod.good').first().getAttribute('data-place')).toMatch(/^pods\/default\/edited-/)
   expect([await alert.count(), await markedLine.count()]).toEqual([0, 0])
 })

@@ -4,14 +4,16 @@ import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { listChanges } from '#inspection/changes/changes'
 import type { Explanation } from '#inspection/changes/types'
 import { explainObject } from '#inspection/explanations/explain'
-import { listFaultsAt } from '#inspection/explanations/faults'
+import { type FaultFact, listFaultsAt } from '#inspection/explanations/faults'
 import { explainRun, explainStep } from '#inspection/summaries/summary'
 import type { ClusterTrace } from '#inspection/trace/trace'
 import { formatVirtualTime } from '#runtime/base/options/duration'
 import type { InspectorSelection } from '../../protocol.ts'
-import { reveal } from '../frame.tsx'
+import { type FrameProps, reveal } from '../frame.tsx'
 import { usePaging } from '../paged.tsx'
 import { getTimeColumnStyle, type PanelProps, showActor, showObject } from '../state.ts'
+import { findFailureMarker } from '../steps/entries.ts'
+import { readFailure } from '../steps/failure.tsx'
 import { Words } from '../words.tsx'
 import type { Subject } from './subject.ts'
 
@@ -20,7 +22,7 @@ type Question =
   | { readonly about: 'step'; readonly step: number; readonly change: number }
   | { readonly about: 'object'; readonly reference: string }
 
-type WhyProps = PanelProps & { readonly subject: Subject | undefined }
+type WhyProps = FrameProps & { readonly subject: Subject | undefined }
 
 function findQuestion({
   trace,
@@ -108,6 +110,7 @@ export function WhyPanel(props: WhyProps) {
             </button>
           )
         })}
+        {question.about === 'run' && <Blockers {...props} step={askedAt} lines={lines} />}
         {lastMessage === undefined && lines.length === 0 && (
           <p class="muted">No change leads up to this. Select a component or a pod to see how it got into its state.</p>
         )}
@@ -120,25 +123,45 @@ export function WhyPanel(props: WhyProps) {
           />
         )}
       </div>
-      {faults.length > 0 && (
-        <section class="scroll fault-facts" aria-label="Faults at this time">
-          <h4>Faults</h4>
-          {faults.map(({ text, step: target, atMs, endedAtMs }) => (
-            <button class="row" onClick={() => visit(target)}>
-              <time>{formatVirtualTime(atMs)}</time>
-              <span class="wrap">
-                <Words text={text} />{' '}
-                {endedAtMs === undefined ? (
-                  <span class="bad">in effect</span>
-                ) : (
-                  <span class="muted">ended at {formatVirtualTime(endedAtMs)}</span>
-                )}
-              </span>
-            </button>
-          ))}
-        </section>
-      )}
+      {faults.length > 0 && <Faults faults={faults} visit={visit} />}
     </section>
+  )
+}
+
+const Faults = ({ faults, visit }: { faults: readonly FaultFact[]; visit: (step: number) => void }) => (
+  <section class="scroll fault-facts" aria-label="Faults at this time">
+    <h4>Faults</h4>
+    {faults.map(({ text, step: target, atMs, endedAtMs }) => (
+      <button class="row" onClick={() => visit(target)}>
+        <time>{formatVirtualTime(atMs)}</time>
+        <span class="wrap">
+          <Words text={text} />{' '}
+          {endedAtMs === undefined ? (
+            <span class="bad">in effect</span>
+          ) : (
+            <span class="muted">ended at {formatVirtualTime(endedAtMs)}</span>
+          )}
+        </span>
+      </button>
+    ))}
+  </section>
+)
+
+/** What held up a failed wait, as far as the explanation does not say so already. */
+function Blockers({ lines, ...props }: FrameProps & Pick<Explanation, 'lines'>) {
+  const { trace, step } = props
+  if (step !== (findFailureMarker(trace)?.step ?? trace.steps.length - 1)) return null
+  const blockers = readFailure(props).blockers.filter((blocker) => !lines.some(({ text }) => text === blocker))
+  if (blockers.length === 0) return null
+  return (
+    <>
+      <h4>Blocked by</h4>
+      {blockers.map((text) => (
+        <div class="blocker wrap">
+          <Words text={text} />
+        </div>
+      ))}
+    </>
   )
 }
 

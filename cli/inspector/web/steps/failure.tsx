@@ -10,41 +10,95 @@ export const SourceLocation = ({ location }: TestLine) => (
   </small>
 )
 
-/** The error of the run, the line that failed, and what it read. Why has its causes and the faults. */
-export function Failure({
-  trace,
-  config: { model, script },
-  shownLine,
-}: FrameProps & { shownLine: TestLine | undefined }) {
-  const text = model?.failure?.join('\n') ?? findFailureMarker(trace)?.text ?? ''
+/** Matches a label of the terminal's output, such as `It read:`, with the padding that aligns its lines. */
+const LABEL = /^ *([A-Z][a-z ]+): {2,}/
+
+/** Splits the text of a failure into its message, its blockers and its other paragraphs. */
+export function readFailure({ trace, config: { model } }: FrameProps) {
+  // The header has the name and the time.
+  const text = model?.failure?.join('\n').replace(/^FAIL .*\n/, '') ?? findFailureMarker(trace)?.text ?? ''
   const [message = '', ...details] = text.split('\n')
-  const line = model?.failedLine ?? script?.find(({ hasFailed }) => hasFailed)
+  const paragraphs: { label: string | undefined; lines: string[] }[] = []
+  let indent: string | undefined
+  for (const line of details) {
+    if (indent !== undefined && line.startsWith(indent)) {
+      paragraphs.at(-1)?.lines.push(line.trim())
+      continue
+    }
+    const [prefix, label] = LABEL.exec(line) ?? []
+    indent = prefix?.replaceAll(/./g, ' ')
+    paragraphs.push({ label, lines: [line.slice(prefix?.length)] })
+  }
+  const blockers = paragraphs.find(({ label }) => label === 'Blocked by')
+  return { message, blockers: blockers?.lines ?? [], paragraphs: paragraphs.filter((each) => each !== blockers) }
+}
+
+/** Gives each value that was read from an object a line, and marks those that have changed. */
+function ReadValues({ line }: { line: string }) {
+  const [object = '', ...values] = line.split(/[:,] (?=[^\s"]+ = )/)
+  return (
+    <div>
+      <Words text={object} />
+      {values.map((value) => (
+        <div class={value.includes(' (was ') ? 'value bad' : 'value'}>{value}</div>
+      ))}
+    </div>
+  )
+}
+
+/** Shows code whose lines may also break before a dot and after a bracket. */
+export const SourceText = ({ text }: { text: string }) => (
+  <>{text.split(/(?=\.[a-z])|(?<=\()/).map((part) => [<Words text={part} />, <wbr />])}</>
+)
+
+/** The error of the run, the line that failed, and what it read. Why has its causes, its blockers and the faults. */
+export function Failure({ shownLine, ...props }: FrameProps & { shownLine: TestLine | undefined }) {
+  const { trace, config } = props
+  const { message, paragraphs } = readFailure(props)
+  const line = config.model?.failedLine ?? config.script?.find(({ hasFailed }) => hasFailed)
   const context = Object.entries(getModelContext(trace, trace.modelSteps.length - 1))
+  const renderParagraphs = (isRead: boolean) =>
+    paragraphs
+      .filter(({ label }) => (label === 'It read') === isRead)
+      .map(({ label, lines }) => (
+        <div>
+          {label && <small class="muted">{label}</small>}
+          {lines.map((text) =>
+            isRead ? (
+              <ReadValues line={text} />
+            ) : (
+              <div>
+                <Words text={text} />
+              </div>
+            ),
+          )}
+        </div>
+      ))
   return (
     <section class="step-error" aria-label="Failure">
       <b>
         <Words text={message} />
       </b>
       {line && line !== shownLine && (
-        <p class="failed-line">
-          <SourceLocation {...line} /> <code>{line.source}</code>
-        </p>
+        <div class="failed-line">
+          <SourceLocation {...line} />{' '}
+          <code>
+            <SourceText text={line.source} />
+          </code>
+        </div>
       )}
+      {renderParagraphs(true)}
       {context.length > 0 && (
-        <p>
+        <div>
           <small class="muted">Context</small>
           {context.map(([name, value]) => (
-            <code class="clamp">
+            <div class="value clamp">
               {name} = {JSON.stringify(value)}
-            </code>
+            </div>
           ))}
-        </p>
+        </div>
       )}
-      {details.map((detail) => (
-        <p>
-          <Words text={detail} />
-        </p>
-      ))}
+      {renderParagraphs(false)}
     </section>
   )
 }

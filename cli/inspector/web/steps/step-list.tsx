@@ -9,7 +9,7 @@ import { usePaging } from '../paged.tsx'
 import type { PanelProps } from '../state.ts'
 import { Words } from '../words.tsx'
 import { type Entry, listEntries } from './entries.ts'
-import { Failure, SourceLocation } from './failure.tsx'
+import { Failure, SourceLocation, SourceText } from './failure.tsx'
 
 const VISIBLE_ENTRIES = 200
 const CHANGES_PER_PAGE = 50
@@ -86,9 +86,7 @@ function EntryLabel({ trace, entry, index }: PanelProps & { entry: Entry; index:
         {modelStep ? (
           <b class="entry-text">{text}</b>
         ) : (
-          <span class="entry-text">
-            <Words text={text} />
-          </span>
+          <span class="entry-text">{call ? <SourceText text={text} /> : <Words text={text} />}</span>
         )}
         {call && (
           <>

@@ -1,0 +1,155 @@
+/** The four panes on a laptop's screen: what is in sight, and what stays in place. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { gunzipSync } from 'node:zlib'
+import { afterAll, beforeAll, expect, type TestContext, test } from 'vitest'
+import { demoCommand } from '#cli/commands/demo'
+import { runCommand } from '#cli/commands/run'
+import { testCommand } from '#cli/commands/test'
+import { createTempDirectory, runCliCommand } from '#test/support/cli'
+import { click, closeBrowser, expectText, getRegion, openPage, poll, readStep, readSubject } from './pages.ts'
+import { LAPTOP, listBoxes, listInSight, listOverflowing, listSmallTexts, readInSight } from './screen.ts'
+
+const directory = createTempDirectory()
+const demo = join(directory, 'demo.html')
+beforeAll(async () => void (await runCliCommand(demoCommand(), '--no-open', '--report', demo)))
+afterAll(closeBrowser)
+
+async function open(context: TestContext, report: string) {
+  const page = await openPage(context, pathToFileURL(report).href, LAPTOP)
+  await page.locator('.canvas[aria-busy=false] svg').waitFor()
+  return page
+}
+
+async function createReport(command: Parameters<typeof runCliCommand>[0], name: string, source: string) {
+  const file = join(directory, name)
+  writeFileSync(file, source)
+  expect(await runCliCommand(command, file, '--report', `${file}.html`)).toMatchObject({ code: 1 })
+  return `${file}.html`
+}
+
+test('the demo opens with its pods, its components and a statechart in sight, and stacks in a narrow window', async (context) => {
+  const page = await open(context, demo)
+  const pods = ['web', 'api', 'cart'].map((name) => `pods/shop/${name}-`)
+  const kubelets = [1, 2, 3].map((index) => `kubelet/node-${index}`)
+  for (const place of [...pods, ...kubelets, 'kube-apiserver', 'etcd', 'kube-scheduler', 'kube-controller-manager'])
+    expect(await listInSight(page, `[data-place^="${place}"]`), place).not.toEqual([])
+  expect(await readInSight(page, '.canvas .active')).toContain('Unreachable')
+  expect(await listSmallTexts(page)).toEqual([])
+  await page.setViewportSize({ width: 800, height: 768 })
+  await poll(() => getRegion(page, 'Details').boundingBox()).toMatchObject({ x: 0, width: 800 })
+  await poll(() => listOverflowing(page)).toEqual([])
+})
+
+test('only a divider or Enlarge moves a pane', async (context) => {
+  const page = await open(context, demo)
+  const listPanes = () => listBoxes(page, '.pane')
+  const panes = await listPanes()
+  expect(panes).toHaveLength(4)
+  for (const name of ['Why?', 'Sequence', 'Objects', 'Context', 'Messages', 'Events', 'Actors']) {
+    await click(page, name)
+    expect(await listPanes(), name).toEqual(panes)
+    expect(await listSmallTexts(page), name).toEqual([])
+  }
+  await click(page, 'Enlarge Stage')
+  expect(await getRegion(page, 'Stage').boundingBox()).toMatchObject({ width: 1_366 })
+  await page.keyboard.press('Escape')
+  expect(await listPanes()).toEqual(panes)
+
+  const step = await page.getByRole('timer').getAttribute('title')
+  for (const [name, axis, key] of [
+    ['Steps', 'x', 'ArrowLeft'],
+    ['Details', 'x', 'ArrowLeft'],
+    ['Timeline', 'y', 'ArrowUp'],
+  ] as const) {
+    const divider = page.getByLabel(`Resize ${name}`)
+    const readBox = async () => (await divider.boundingBox()) ?? expect.unreachable()
+    const start = await readBox()
+    await divider.hover()
+    await page.mouse.down()
+    await page.mouse.move(start.x + 40, start.y + 40, { steps: 2 })
+    await page.mouse.up()
+    await poll(async () => (await readBox())[axis]).toBeGreaterThan(start[axis] + 30)
+    await divider.press(key)
+    await poll(async () => (await readBox())[axis]).toBeLessThan(start[axis] + 30)
+  }
+  expect(await page.getByRole('timer').getAttribute('title')).toBe(step)
+})
+
+test('Steps chooses the statechart until the user does, and playback only on request', async (context) => {
+  const page = await open(context, demo)
+  const openChapter = (text: string) => getRegion(page, 'Steps').getByText(text).click()
+  await openChapter('loses power')
+  expect(await readSubject(page)).toBe('kubelet/node-2')
+  const boxes = await listBoxes(page, '.map .chip')
+  const start = await readStep(page)
+  for (let i = 0; i < 60; i++) {
+    await page.keyboard.press('ArrowRight')
+    expect(await readSubject(page)).toBe('kubelet/node-2')
+    expect(await listBoxes(page, '.map .chip')).toEqual(boxes)
+  }
+  expect(await readStep(page)).toBeGreaterThan(start + 60)
+
+  await page.locator('[data-place="etcd/cp-1"]').click()
+  await openChapter('is marked NotReady')
+  expect(await readSubject(page)).toBe('etcd/cp-1')
+  await click(page, 'Deselect')
+  expect(await readSubject(page)).toMatch(/^node-lifecycle-controller.*node-2/)
+  await page.getByLabel('Follow the action').check()
+  await page.keyboard.press('[')
+  expect(await readSubject(page)).toBe('kubelet/node-2')
+})
+
+const BLOG = `import { createCluster } from 'kube-orrery'
+import { assign, createMachine } from 'xstate'
+export default {
+  machine: createMachine({ id: 'blog', initial: 'serving', context: { n: 2, word: 'open-sesame-42' }, on: { scale: { actions: assign({ n: 4 }) } },
+    states: { serving: { on: { badImage: 'stalled' } }, stalled: { on: { rollBack: 'serving' } } } }),
+  paths: [[{ type: 'scale' }, { type: 'badImage' }]],
+  setup() { const c = createCluster({ nodes: 2 }); c.kubectl('create deployment blog --image=blog:1 --replicas=2');
+    c.kubectl('create secret generic db --from-literal=word=open-sesame-42'); return c },
+  events: {
+    scale: (c) => c.kubectl('scale deployment/blog --replicas=4'),
+    badImage: (c) => c.kubectl('set image deployment/blog blog=x.invalid/blog:2'),
+    rollBack: (c) => c.kubectl('rollout undo deployment/blog'),
+  },
+  states: {
+    serving: (c) => c.deployment('blog').rolledOut, // A neighbouring line.
+    stalled: (c, { context }) => !c.deployment('blog').rolledOut && c.deployment('blog').availableReplicas === context.n,
+  },
+}
+`
+
+test('a failed model is complete on one screen, and its report has no Secret and no other source line', async (context) => {
+  const report = await createReport(testCommand(), 'blog.test.ts', BLOG)
+  const page = await open(context, report)
+  expect(await listInSight(page, '.pod')).toHaveLength(5)
+  expect(await readInSight(page, '.canvas text')).toContain('scale')
+  const failure = await readInSight(page, '.step-error > *')
+  for (const text of ['n = 4', 'availableReplicas = 3', 'stalled: (c, { context }) =>']) expect(failure).toContain(text)
+  expect(await readInSight(page, '.why .row')).toContain('x.invalid/blog:2')
+  expect(await listSmallTexts(page)).toEqual([])
+
+  const payload = Buffer.from((await page.locator('#payload').textContent()) ?? '', 'base64')
+  const decoded = `${readFileSync(report, 'utf8')}${gunzipSync(payload)}`
+  expect(['"word"', 'sesame', 'A neighbouring line'].filter((text) => decoded.includes(text))).toEqual(['"word"'])
+})
+
+const QUORUM = `import { scenario } from 'kube-orrery'
+export default scenario('quorum', { nodes: 2, controlPlanes: 3 }, ({ kubectl, faults, run }) => {
+  faults.stop('etcd/cp-2')
+  run('10s')
+  kubectl('create configmap a')
+  faults.stop('etcd/cp-1')
+  run('10s')
+  kubectl('create configmap b')
+})
+`
+
+test('a command without a quorum shows its error, both stops and the remaining member', async (context) => {
+  const page = await open(context, await createReport(runCommand(), 'quorum.ts', QUORUM))
+  expect(await readInSight(page, '.step-error')).toContain('context deadline exceeded')
+  expect(await readInSight(page, '.why .row')).toMatch(/stop etcd\/cp-2.*stop etcd\/cp-1/s)
+  await expectText(page.locator('.subject h3')).toBe('etcd/cp-3: Pre-candidate')
+})

@@ -1,0 +1,31 @@
+/** Reads what a user can see of a page without scrolling. */
+import type { Page } from 'playwright-core'
+
+export const LAPTOP = { viewport: { width: 1_366, height: 768 }, reducedMotion: 'reduce' } as const
+
+/** Lists the texts of the matching elements that are neither cut off nor covered. */
+export const listInSight = (page: Page, selector: string) =>
+  page.evaluate<string[]>(`[...document.querySelectorAll(${JSON.stringify(selector)})].filter((element) => {
+    const { left, top, width, height } = element.getBoundingClientRect()
+    return [[0.15, 0.5], [0.85, 0.5], [0.5, 0.15], [0.5, 0.85]].every(([x, y]) =>
+      element.contains(document.elementFromPoint(left + width * x, top + height * y)))
+  }).map((element) => element.textContent)`)
+
+export const readInSight = async (page: Page, selector: string) => (await listInSight(page, selector)).join('\n')
+
+/** Lists the texts that are smaller than 12 px on the screen. */
+export const listSmallTexts = (page: Page) =>
+  page.evaluate<string[]>(`[...document.querySelectorAll('#app :not(style, title)')]
+    .filter((element) => element.checkVisibility() && [...element.childNodes].some((node) => node.data?.trim()))
+    .filter((element) => parseFloat(getComputedStyle(element).fontSize) * (element.getScreenCTM?.().a ?? 1) < 12)
+    .map((element) => element.textContent)`)
+
+export const listBoxes = (page: Page, selector: string) =>
+  page.evaluate<object[]>(
+    `[...document.querySelectorAll('${selector}')].map((element) => element.getBoundingClientRect().toJSON())`,
+  )
+
+/** Lists the elements that scroll sideways. */
+export const listOverflowing = (page: Page) =>
+  page.evaluate<string[]>(`[...document.querySelectorAll('html, header, .pane, .tabs, .scroll, .map-viewport')]
+    .filter((element) => element.scrollWidth > element.clientWidth).map((element) => element.outerHTML.slice(0, 60))`)
