@@ -1,4 +1,4 @@
-/** The map, its statechart, and the geometry of the sequence view. */
+/** The Map, the lanes, and the geometry of the sequence view. */
 
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -13,10 +13,11 @@ import type { RecordedTrace } from '#inspection/trace/trace'
 import { createTempDirectory } from '#test/support/cli'
 import { traceStoreOutage } from '#test/support/store'
 import { startTransaction } from '../../../docs/examples/two-phase-commit/transaction.ts'
-import { click, closeBrowser, expectText, getRegion, listMapDefects, openPage, poll } from './pages.ts'
+import { click, closeBrowser, expectText, getRegion, listMapDefects, openPage, poll, readStep, readSubject } from './pages.ts'
+import { LAPTOP, listBoxes, listInSight, listSmallTexts } from './screen.ts'
 
 const directory = createTempDirectory()
-/** The binding of a pod, in a cloud cluster with three control planes and more nodes than get a card. */
+/** The binding of a pod, in a cloud cluster with three control planes and nine nodes. */
 let url: string
 let fallbackUrl: string
 /** The creation of the Deployment by kubectl apply, which has no main flow. */
@@ -34,7 +35,7 @@ beforeAll(async () => {
     cluster.waitForReady({ stableFor: 0 })
   })
   const binding = listChanges(trace).find(({ label }) => label === 'bind to node-8')
-  url = `${await write('large.html', trace)}#view=map&step=${binding?.step}&change=${binding?.id}`
+  url = `${await write('large.html', trace)}#follow=on&step=${binding?.step}&change=${binding?.id}`
   const creation = listChanges(trace).find(({ key }) => key.startsWith('replicasets'))
   fallbackUrl = url.replace(/step=.*/, `step=${creation?.step}&change=${creation?.id}`)
   const applied = listChanges(trace).find(({ key }) => key.startsWith('deployments'))
@@ -50,28 +51,25 @@ const listLegs = async (page: Page) =>
 
 test('a change travels from its writer to its watchers, in light and dark at both widths', async (context) => {
   const page = await openPage(context, url, { reducedMotion: 'reduce' })
-  await expectText(page.locator('.flow-label.main')).toMatch(/^bind to node-8 Pod web-/)
+  await expectText(page.locator('.map-caption')).toMatch(/kube-scheduler bound .*web-.* to node-8/)
   await poll(() => listLegs(page)).toEqual(
     expect.arrayContaining(['kube-scheduler kube-apiserver', 'kube-apiserver etcd', 'kube-apiserver kubelet/node-8']),
   )
   await page.locator('.canvas .active[data-state=binding]').waitFor()
-  await expectText(page.getByLabel('Transitions taken')).toContain('→ binding  [rate limiter allows request]')
-  expect(await page.locator('.tiles').count()).toBe(3)
-  expect(await page.locator('.tile').count()).toBe(9)
-  expect(await page.locator('.nodes .host').count()).toBe(3)
+  expect(await page.locator('.node-rows .host').count()).toBe(9)
   const getOrder = (host: string) =>
     getRegion(page, host)
       .locator('.chip')
       .evaluateAll((chips) => chips.map((chip) => chip.firstChild?.textContent))
   expect(await getOrder('cp-3')).toEqual(await getOrder('cp-1'))
   expect(await getOrder('node-8')).toEqual(['kubelet', 'containerd', 'kube-proxy'])
-  await getRegion(page, 'node-8').getByRole('button', { name: '2 more' }).click()
+  await page.getByRole('button', { name: /^Show \d+ processes/ }).click()
   await poll(() => getOrder('node-8')).toEqual(['kubelet', 'containerd', 'kube-proxy', 'netfilter', 'flanneld'])
   for (const [colorScheme, accent] of [
     ['light', 'rgb(180, 83, 9)'],
     ['dark', 'rgb(245, 176, 76)'],
   ] as const)
-    for (const width of [1_440, 1_024]) {
+    for (const width of [1_440, 1_280]) {
       await page.emulateMedia({ colorScheme })
       await page.setViewportSize({ width, height: 768 })
       await poll(() => listMapDefects(page)).toEqual([])
@@ -84,7 +82,7 @@ test('the map shows twelve services, and where their requests fail', async (cont
   const page = await openPage(context, `${await write('store.html', trace)}#view=map&step=${trace.steps.length - 1}`)
   const application = getRegion(page, 'Application')
   await expectText(application.locator('.app-box.failing')).toMatch(
-    /^redis Deployment 0\/0 readyService redis✕ \d+ failed/,
+    /^redis 0\/0 readyService redis✕ \d+ failed/,
   )
   await poll(() => application.locator('.app-edge.failing .line').count()).toBe(2)
   expect(await application.locator('.app-service').count()).toBe(12)
@@ -93,25 +91,25 @@ test('the map shows twelve services, and where their requests fail', async (cont
   await poll(() => listMapDefects(page)).toEqual([])
   await application.locator('.failure-badge').click()
   await expectText(getRegion(page, 'Why')).toMatch(/Why did this request.*kubectl scale/)
-  await click(page, 'Hide')
-  await poll(() => application.locator('.app-box').count()).toBe(0)
 })
 
 test("a controller's chart opens as its main flow, and a machine without one as its outline", async (context) => {
   const page = await openPage(context, fallbackUrl)
-  const chart = getRegion(page, 'Active statechart')
-  await expectText(chart.locator('.chart-tools [aria-pressed=true]')).toBe('Main flow')
+  const chart = getRegion(page, 'Subject')
+  const form = page.getByLabel('Form of the chart').locator('option:checked')
+  await expectText(form).toBe('Main flow')
   await expectText(chart.locator('.canvas .active')).toContain('Create ReplicaSet')
   await page.goto(url)
   await expectText(chart.locator('.canvas .active')).toContain('Bind the pod')
   await page.goto(applyUrl)
-  await expectText(chart.locator('.caption b')).toBe('kubectl')
-  await expectText(chart.locator('.chart-tools [aria-pressed=true]')).toBe('Outline')
+  await poll(() => readSubject(page)).toMatch(/^kubectl/)
+  await expectText(form).toBe('Outline')
 })
 
 test('a fallback transition names the guards that were false', async (context) => {
   const page = await openPage(context, fallbackUrl)
-  await expectText(page.getByLabel('Transitions taken')).toMatch(/\[else\] \[.+\] (was|were) false/)
+  await click(page, 'Messages')
+  await expectText(getRegion(page, 'Subject')).toMatch(/\[else\].*\[.+\] was false/)
 })
 
 test('the map moves unless motion is reduced, and Why follows its selection', async (context) => {
@@ -124,15 +122,15 @@ test('the map moves unless motion is reduced, and Why follows its selection', as
   await click(page, 'Why?')
   await expectText(getRegion(page, 'Why')).toMatch(/kubectl apply.*bound/)
   await page.getByTitle(/^node-5: Ready/).click()
-  await expectText(getRegion(page, 'Why').getByRole('heading')).toContain('node-5')
-  await getRegion(page, 'node-5').waitFor()
+  await expectText(getRegion(page, 'Why').getByRole('heading').first()).toContain('node-5')
+  await expectText(page.locator('[data-lane="nodes//node-5"][aria-current=true]')).toContain('Ready')
   await page.getByLabel('Step by').selectOption('message')
-  await expectText(getRegion(page, 'Active statechart').locator('.caption b')).toBe('etcd')
+  await expectText(page.locator('.map-caption')).toContain('etcd/cp-')
 })
 
 test('the lane headers of the sequence do not cover the current row', async (context) => {
   const page = await openPage(context, url.replace(/#.*/, '#view=sequence'), {
-    viewport: { width: 1_024, height: 400 },
+    viewport: { width: 1_280, height: 560 },
   })
   const getClearance = () =>
     page.evaluate<number>(
@@ -151,9 +149,90 @@ test('without Kubernetes, the map shows each actor with its state', async (conte
   const trace = recordTrace(simulation, () => simulation.run(100))
   const step = trace.steps.findIndex(({ label }) => label === 'commit')
   const receiver = trace.actors[trace.steps[step]?.actor ?? -1]
-  const page = await openPage(context, `${await write('commit.html', trace)}#view=map&step=${step}`)
+  const page = await openPage(context, `${await write('commit.html', trace)}#follow=on&step=${step}`)
   await poll(() => listLegs(page)).toEqual([`coordinator/c ${receiver?.address}`])
   await expectText(getRegion(page, String(receiver?.host))).toContain('participant committed')
   await page.locator('.canvas .active[data-state=committed]').waitFor()
   await poll(() => listMapDefects(page)).toEqual([])
+})
+
+const getLane = (page: Page, id: string) => page.locator(`[data-lane="${id}"]`)
+
+test('a lost quorum shows on the Map and in the lanes, which move the cursor', async (context) => {
+  const cluster = createCluster({ nodes: 2, controlPlanes: 3 })
+  cluster.apply(createSampleManifest(2))
+  cluster.waitForReady({ stableFor: 0 })
+  const trace = recordTrace(cluster, () => {
+    for (const member of ['etcd/cp-2', 'etcd/cp-1']) {
+      cluster.run('5s')
+      cluster.faults.stop(member)
+    }
+    cluster.run('15s')
+    cluster.kubectl.attempt('create configmap b')
+  })
+  const last = trace.steps.length - 1
+  const page = await openPage(context, `${await write('quorum.html', trace)}#step=${last}`, LAPTOP)
+  await poll(() => listInSight(page, '.chip[data-program=etcd]')).toEqual(['etcd stopped', 'etcd stopped', 'etcd Pre-candidate'])
+  expect(await listInSight(page, '.leaders span')).toEqual(['no leader', 'no leader', 'no quorum: 1/3'])
+  expect(await listInSight(page, '[data-program=kube-apiserver][data-health=degraded]')).toHaveLength(3)
+  await poll(() => listInSight(page, '[data-lane^=etcd] .segment:last-child')).toEqual(['no quorum: 1/3', 'stopped', 'stopped', 'Pre-candidate'])
+  expect(await listSmallTexts(page)).toEqual([])
+
+  const member = page.locator('[data-place="etcd/cp-1"]')
+  await getLane(page, 'etcd/cp-1').locator('.segment').first().hover()
+  await page.mouse.down()
+  await expectText(member).toMatch(/Follower|Leader/)
+  await getLane(page, 'etcd/cp-1').getByText('stopped').hover()
+  await page.mouse.up()
+  await expectText(member).toBe('etcd stopped')
+  const firstStop = trace.markers.find(({ kind }) => kind === 'fault')?.step
+  for (const [key, step] of [['End', last], ['Home', 0], ['ArrowUp', firstStop], ['ArrowDown', 0]] as const) {
+    await page.getByRole('slider').press(key)
+    await poll(() => readStep(page)).toBe(step)
+  }
+
+  await page.locator('[data-place="kubelet/node-1"]').click()
+  await expectText(page.locator('.lane-row[aria-current=true]')).toMatch(/kubelet node-1.*registered/)
+  await click(page, 'Pods of web')
+  await poll(() => page.locator('[data-lane^="pods/"]').count()).toBe(2)
+  await page.locator('[data-lane^="pods/"] button').first().click()
+  await page.locator('.pod[aria-current=true]').waitFor()
+})
+
+test('ten nodes and 100 pods are in sight', async (context) => {
+  const cluster = createCluster({ nodes: 10 })
+  cluster.kubectl('create deployment web --image=nginx --replicas=100')
+  cluster.waitForReady({ stableFor: 0 })
+  const trace = recordTrace(cluster, () => {
+    cluster.faults.powerOff('node-7')
+    cluster.run('60s')
+  })
+  const page = await openPage(context, await write('ten.html', trace), LAPTOP)
+  await poll(() => listInSight(page, '.pod')).toHaveLength(100)
+  expect(await listInSight(page, '.node-rows .host-name')).toHaveLength(10)
+  expect(await listInSight(page, '.pod.bad')).toHaveLength(10)
+  expect(await listSmallTexts(page)).toEqual([])
+})
+
+test('no box moves while hosts and pods come and go', async (context) => {
+  const cluster = createCluster({ nodes: 1 })
+  const trace = recordTrace(cluster, () => {
+    cluster.kubectl('create deployment web --image=nginx --replicas=4')
+    cluster.run('10s')
+    cluster.addNode()
+    cluster.run('15s')
+    cluster.removeNode('node-1')
+    cluster.kubectl.cordon('node-2')
+    cluster.kubectl('run late --image=nginx')
+    cluster.faults.partition('node-2', 'cp-1')
+    cluster.run('5s')
+  })
+  const page = await openPage(context, `${await write('hosts.html', trace)}#step=0`, LAPTOP)
+  await poll(() => listInSight(page, '.node-rows .host-name')).toEqual(['node-1 Ready', 'node-2 absent'])
+  const boxes = await listBoxes(page, '.host, .chip')
+  await page.getByRole('slider').press('End')
+  await poll(() => listInSight(page, '.node-rows .host-name')).toEqual(['node-1 removed', 'node-2 Cordoned'])
+  expect(await listBoxes(page, '.host, .chip')).toEqual(boxes)
+  expect(await listInSight(page, '.unscheduled .pod')).toEqual(['late Pending (unschedulable)'])
+  expect(await listInSight(page, '.map-notices b')).toEqual(['node-2 cannot reach cp-1'])
 })

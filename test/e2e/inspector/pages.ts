@@ -73,7 +73,7 @@ export const listMapDefects = (page: Page) =>
       const textPx = 12 * canvas.querySelector('svg').getScreenCTM().a
       const scrolls = canvas.scrollWidth > canvas.clientWidth || canvas.scrollHeight > canvas.clientHeight
       const { x, y, width, height } = box(canvas.querySelector('.active > .box') ?? canvas)
-      return textPx < 11 || (scrolls && textPx > 11.1) || !touches({ x: x + width / 2, y: y + height / 2 }, box(canvas))
+      return textPx < 12 || (scrolls && textPx > 12.1) || !touches({ x: x + width / 2, y: y + height / 2 }, box(canvas))
     })
     const tooSmall = all('.map-panel *').filter(
       (element) => element.textContent && parseFloat(getComputedStyle(element).fontSize) < 12)
