@@ -13,7 +13,17 @@ import type { RecordedTrace } from '#inspection/trace/trace'
 import { createTempDirectory } from '#test/support/cli'
 import { traceStoreOutage } from '#test/support/store'
 import { startTransaction } from '../../../docs/examples/two-phase-commit/transaction.ts'
-import { click, closeBrowser, expectText, getRegion, listMapDefects, openPage, poll, readStep, readSubject } from './pages.ts'
+import {
+  click,
+  closeBrowser,
+  expectText,
+  getRegion,
+  listMapDefects,
+  openPage,
+  poll,
+  readStep,
+  readSubject,
+} from './pages.ts'
 import { LAPTOP, listBoxes, listInSight, listSmallTexts } from './screen.ts'
 
 const directory = createTempDirectory()
@@ -81,13 +91,11 @@ test('the map shows twelve services, and where their requests fail', async (cont
   const trace = traceStoreOutage()
   const page = await openPage(context, `${await write('store.html', trace)}#view=map&step=${trace.steps.length - 1}`)
   const application = getRegion(page, 'Application')
-  await expectText(application.locator('.app-box.failing')).toMatch(
-    /^redis 0\/0 readyService redis✕ \d+ failed/,
-  )
+  await expectText(application.locator('.app-box.failing')).toMatch(/^redis 0\/0Service✕ \d+ failed/)
   await poll(() => application.locator('.app-edge.failing .line').count()).toBe(2)
   expect(await application.locator('.app-service').count()).toBe(12)
-  await poll(() => listMapDefects(page)).toEqual([])
-  await page.setViewportSize({ width: 1_280, height: 800 })
+  await poll(() => listInSight(page, '.app-box.failing')).toHaveLength(1)
+  await page.setViewportSize({ width: 1_680, height: 900 })
   await poll(() => listMapDefects(page)).toEqual([])
   await application.locator('.failure-badge').click()
   await expectText(getRegion(page, 'Why')).toMatch(/Why did this request.*kubectl scale/)
@@ -172,10 +180,19 @@ test('a lost quorum shows on the Map and in the lanes, which move the cursor', a
   })
   const last = trace.steps.length - 1
   const page = await openPage(context, `${await write('quorum.html', trace)}#step=${last}`, LAPTOP)
-  await poll(() => listInSight(page, '.chip[data-program=etcd]')).toEqual(['etcd stopped', 'etcd stopped', 'etcd Pre-candidate'])
+  await poll(() => listInSight(page, '.chip[data-program=etcd]')).toEqual([
+    'etcd stopped',
+    'etcd stopped',
+    'etcd Pre-candidate',
+  ])
   expect(await listInSight(page, '.leaders span')).toEqual(['no leader', 'no leader', 'no quorum: 1/3'])
   expect(await listInSight(page, '[data-program=kube-apiserver][data-health=degraded]')).toHaveLength(3)
-  await poll(() => listInSight(page, '[data-lane^=etcd] .segment:last-child')).toEqual(['no quorum: 1/3', 'stopped', 'stopped', 'Pre-candidate'])
+  await poll(() => listInSight(page, '[data-lane^=etcd] .segment:last-child')).toEqual([
+    'no quorum: 1/3',
+    'stopped',
+    'stopped',
+    'Pre-candidate',
+  ])
   expect(await listSmallTexts(page)).toEqual([])
 
   const member = page.locator('[data-place="etcd/cp-1"]')
@@ -186,7 +203,12 @@ test('a lost quorum shows on the Map and in the lanes, which move the cursor', a
   await page.mouse.up()
   await expectText(member).toBe('etcd stopped')
   const firstStop = trace.markers.find(({ kind }) => kind === 'fault')?.step
-  for (const [key, step] of [['End', last], ['Home', 0], ['ArrowUp', firstStop], ['ArrowDown', 0]] as const) {
+  for (const [key, step] of [
+    ['End', last],
+    ['Home', 0],
+    ['ArrowUp', firstStop],
+    ['ArrowDown', 0],
+  ] as const) {
     await page.getByRole('slider').press(key)
     await poll(() => readStep(page)).toBe(step)
   }

@@ -8,12 +8,14 @@ import type { ClusterTrace } from '#inspection/trace/trace'
 import type { TimelineLane } from '#runtime/diagrams/timeline/types'
 
 export interface LaneRow extends TimelineLane {
-  /** The lanes that the row unfolds into. */
+  /** Set for a workload: the lanes that it unfolds into. */
   readonly pods?: readonly TimelineLane[]
 }
 
 const hasFailure = ({ segments, pods = [] }: LaneRow): boolean =>
   segments.some(({ tone }) => tone === 'failed') || pods.some(hasFailure)
+
+const changes = ({ segments }: LaneRow): boolean => segments.length > 1
 
 /** Returns what does not depend on the selection. */
 export function readTimeline(trace: ClusterTrace) {
@@ -29,7 +31,9 @@ export function readTimeline(trace: ClusterTrace) {
     model: { ...createModelLane(trace), label: 'Model' },
     components,
     nodes: listNodeLanes(trace),
-    workloads: listWorkloadLanes(trace).sort((a, b) => Number(hasFailure(b)) - Number(hasFailure(a))),
+    workloads: listWorkloadLanes(trace).sort(
+      (a, b) => Number(hasFailure(b)) - Number(hasFailure(a)) || Number(changes(b)) - Number(changes(a)),
+    ),
     plots,
   }
 }
@@ -47,7 +51,7 @@ export function listRows(
     model,
     ...components,
     ...(needsLane ? [createActorLane(trace, actor)] : []),
-    ...nodes.filter((lane) => isSelected(lane) || hasFailure(lane) || lane.segments.length > 1),
+    ...nodes.filter((lane) => isSelected(lane) || hasFailure(lane) || changes(lane)),
     ...workloads.filter((lane) => !lane.isAddon || isSelected(lane) || lane.pods.some(isSelected)),
   ]
   return rows.filter(({ segments }) => segments.length > 0)

@@ -67,6 +67,8 @@ function Scrubber({ trace, step, selection, select, config }: FrameProps) {
     const selected = [actor, object].filter((id) => id !== undefined)
     return rows.map((row) => <Lane key={row.actor ?? row.object ?? row.label} {...{ row, scale, selected, select }} />)
   }, [rows, scale])
+  // The traffic comes before the workloads, of which there may be many.
+  const plotIndex = rows.filter(({ pods }) => pods === undefined).length
   const plots = useMemo(
     () => timeline.plots.map(({ title, plot }) => renderPlotSvg(timeline.diagram, plot, title, widthPx)).join(''),
     [scale],
@@ -75,6 +77,15 @@ function Scrubber({ trace, step, selection, select, config }: FrameProps) {
     for (const link of container.current?.querySelectorAll(':not([data-link]) + [data-link]') ?? [])
       link.setAttribute('tabindex', '0')
   }, [plots])
+  // Unlike scrollIntoView, this leaves the page alone when the panes are stacked.
+  useLayoutEffect(() => {
+    const lane = container.current?.querySelector<HTMLElement>(`[data-lane="${CSS.escape(object ?? actor ?? '')}"]`)
+    const scroller = container.current?.parentElement
+    if (!lane || !scroller || scroller.clientHeight === 0) return
+    const lowestPx = lane.offsetTop + lane.offsetHeight - scroller.clientHeight
+    const highestPx = lane.offsetTop - 2 * lane.offsetHeight
+    scroller.scrollTop = Math.min(Math.max(scroller.scrollTop, lowestPx), highestPx)
+  }, [selection.component, object])
 
   const seek = (target: number | string) => select({ step: String(target), why: undefined })
   const findStep = ({ clientX }: PointerEvent): number => {
@@ -125,13 +136,14 @@ function Scrubber({ trace, step, selection, select, config }: FrameProps) {
       >
         {axis}
       </div>
-      {lanes}
+      {lanes.slice(0, plotIndex)}
       <div
         class="timeline"
         onClick={openRequest}
         onKeyDown={(event) => event.key === 'Enter' && openRequest(event)}
         dangerouslySetInnerHTML={{ __html: plots }}
       />
+      {lanes.slice(plotIndex)}
       <div class="playhead" style={{ left: `${scale.toX(trace.getTimeMs(step))}px` }} />
     </div>
   )

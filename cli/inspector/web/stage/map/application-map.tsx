@@ -8,12 +8,16 @@ import { type ApplicationLayout, getEdgeId, layoutApplication } from './applicat
 
 type ApplicationProps = PanelProps & { readonly application: Application }
 
+const MAX_EDGES_IN_LINE = 5
 const MAX_UNCONNECTED_BOXES = 30
 /** The horizontal padding of `.application`, and room for a vertical scroll bar. */
 const MARGIN_PX = 26
 /** The rest of the panel's height is for the cluster. */
 const GRAPH_HEIGHT_SHARE = 0.5
 const HEALTH_CLASSES = { ready: 'good', unready: 'pending', failed: 'bad' }
+
+/** Whether the graph has too many arrows for one line of boxes. */
+export const isLargeGraph = ({ edges }: Application): boolean => edges.length > MAX_EDGES_IN_LINE
 
 const listNamespaces = ({ nodes }: Application) => [...new Set(nodes.flatMap(({ namespace }) => namespace || []))]
 
@@ -50,7 +54,7 @@ function measureRoom(panel: Element): Size {
 }
 
 function Graph({ nodes, ...props }: ApplicationProps & { nodes: readonly ApplicationNode[] }) {
-  const { edges } = props.application
+  const { edges, failures } = props.application
   const graph = useRef<HTMLDivElement>(null)
   const requested = useRef('')
   const [layout, setLayout] = useState<ApplicationLayout>()
@@ -77,6 +81,12 @@ function Graph({ nodes, ...props }: ApplicationProps & { nodes: readonly Applica
       setLayout(result)
     })
   })
+  // Scrolling the whole Map would move the hosts, so only the graph scrolls, and only sideways.
+  useLayoutEffect(() => {
+    const box = graph.current?.querySelector<HTMLElement>('.app-box.failing')
+    const scroller = graph.current?.parentElement
+    if (box && scroller) scroller.scrollLeft = box.offsetLeft + box.offsetWidth + MARGIN_PX - scroller.clientWidth
+  }, [layout, failures[0]?.key])
   return (
     <div ref={graph} class="app-graph" style={{ width: `${layout?.width ?? 0}px`, height: `${layout?.height ?? 0}px` }}>
       <svg aria-hidden="true">
@@ -102,18 +112,22 @@ function NodeBox({
   const { application, trace, selection, select } = props
   const { key, kind, name, namespace, status, health, warnings, services } = node
   const isFailing = application.failures.some((failure) => failure.key === key)
+  // To fit a large graph, the count and a Service of the same name share one short line.
+  const hasOwnService = services.length === 1 && services[0] === `services/${namespace}/${name}`
+  const isNarrow = isLargeGraph(application) && hasOwnService && status.endsWith(' ready')
   const showsNamespace = namespace !== '' && listNamespaces(application).length > 1
   return (
     <div
       class={isFailing ? 'app-box failing' : 'app-box'}
       data-key={key}
       data-kind={kind}
+      data-narrow={isNarrow}
       aria-current={key === selection.object}
       style={position && { left: `${position.x}px`, top: `${position.y}px`, visibility: 'visible' }}
     >
       <button disabled={!trace.objects.has(key)} onClick={() => select({ object: key })}>
         <b>{showsNamespace ? `${namespace}/${name}` : name}</b>{' '}
-        <span class={health && HEALTH_CLASSES[health]}>{status}</span>
+        <span class={health && HEALTH_CLASSES[health]}>{isNarrow ? status.replace(' ready', '') : status}</span>
         {kind !== 'Deployment' && <small class="muted">{kind}</small>}
         {warnings.map((warning) => (
           <small class={HEALTH_CLASSES[warning.health]}>{warning.text}</small>
@@ -121,7 +135,7 @@ function NodeBox({
       </button>
       {services.map((service) => (
         <button class="app-service" onClick={() => select({ object: service })}>
-          Service {service.split('/')[2]}
+          {isNarrow ? 'Service' : `Service ${service.split('/')[2]}`}
         </button>
       ))}
       <FailureBadge {...props} place={key} />

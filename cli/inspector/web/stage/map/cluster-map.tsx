@@ -12,14 +12,13 @@ import { listProcesses } from '#inspection/summaries/processes'
 import { type ClusterTrace, findAtStep } from '#inspection/trace/trace'
 import { CLOUD_HOST } from '#protocol/cloud'
 import { groupBy } from '#runtime/base/collections'
-import { FailureBadge } from './application-map.tsx'
+import { FailureBadge, isLargeGraph } from './application-map.tsx'
 import { ComponentBox, getArrowTargetAttributes, LoadBalancerBox, type MapProps, Pods } from './boxes.tsx'
 import { useDensity } from './density.ts'
 import { CONTROL_PLANE_PROGRAMS, type HostPlan, planMap } from './plan.ts'
 
 const MAX_NAMED_UNSCHEDULED_PODS = 2
 const MAX_UNSCHEDULED_DOTS = 16
-const MAX_BOXES_IN_LINE = 5
 /** The height that the rows leave for the application: one line of boxes, or a graph that branches. */
 const APPLICATION_HEIGHT_PX = { line: 56, graph: 220 }
 
@@ -30,8 +29,8 @@ export function getStatusClass(status: string): string {
 }
 
 function estimateApplicationHeight(trace: ClusterTrace): number {
-  const { edges } = summarizeApplication(trace, trace.steps.length - 1)
-  return edges.length > MAX_BOXES_IN_LINE ? APPLICATION_HEIGHT_PX.graph : APPLICATION_HEIGHT_PX.line
+  const application = summarizeApplication(trace, trace.steps.length - 1)
+  return isLargeGraph(application) ? APPLICATION_HEIGHT_PX.graph : APPLICATION_HEIGHT_PX.line
 }
 
 export function ClusterMap(props: MapProps) {
@@ -42,6 +41,7 @@ export function ClusterMap(props: MapProps) {
   const summaries = new Map(summarizeHosts(trace, step).map((host) => [host.name, host]))
   const listHosts = (role: HostPlan['role']) => plan.hosts.filter((host) => host.role === role)
   const nodes = listHosts('node')
+  const programs = nodes.find(({ columns }) => columns.length > 0)?.columns.map(({ program }) => program) ?? []
   const rows = useRef<HTMLDivElement>(null)
   const density = useDensity(rows, {
     nodeCount: nodes.length,
@@ -84,13 +84,14 @@ export function ClusterMap(props: MapProps) {
       {(density === 'columns' || density === 'dots') && (
         <div class="column-names" data-role="node">
           <span />
-          {nodes
-            .find(({ columns }) => columns.length > 0)
-            ?.columns.map(({ program }) => (
-              <span>{program}</span>
-            ))}
+          {programs.map((program) => (
+            <span>{program}</span>
+          ))}
           <span>{formatCount(nodes.flatMap(({ name }) => listPods(name)).length, 'pod', 'pods')}</span>
         </div>
+      )}
+      {density === 'tiles' && programs.length > 0 && (
+        <div class="column-names">Bars: {programs.join(', ')}. Dots: pods.</div>
       )}
       <div class="node-rows">{nodes.map(renderRow)}</div>
       {listHosts('other').map(renderRow)}
