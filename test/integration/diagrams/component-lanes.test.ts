@@ -34,20 +34,20 @@ test('a lost quorum shows in the lanes, even if a member was stopped before the 
 test("the cloud controller manager, a user's controller and a spawned actor get a lane when they stop", () => {
   const controller = defineController({ for: { group: 'example.com', kind: 'Database' }, reconcile() {} })
   const cluster = createCluster({ nodes: 1, cloud: 'gcp', controllers: [controller] })
-  const process = cluster.system.addresses.find((address) => /^database[^/]*\/[^/]+$/.test(address)) ?? ''
   const states = { copying: { after: { 2000: 'copied' } }, copied: { type: 'final' } } as const
   const trace = recordTrace(cluster, () => {
     cluster.spawn(createMachine({ id: 'backup', initial: 'copying', states }), { host: 'cp-1' })
     cluster.spawn(createMachine({ id: 'mirror', initial: 'copying', states }), { host: 'node-1' })
     cluster.run('1s')
     cluster.faults.stop('cloud-controller-manager/cp-1')
-    cluster.faults.stop(process)
+    cluster.faults.stop('kube-controller-manager/cp-1')
     cluster.faults.powerOff('node-1')
     cluster.run('5s')
   })
   expect(readLanes(trace)).toEqual({
     'cloud-controller-manager/cp-1': ['leading', 'stopped'],
-    [process]: ['running', 'stopped'],
+    'kube-controller-manager/cp-1': ['leading', 'stopped'],
+    'database-controller/cp-1': ['running', 'stopped'],
     'kubelet/node-1': ['registered', 'stopped'],
     'backup/cp-1': ['copying', 'copied'],
     'mirror/node-1': ['copying', 'stopped'],

@@ -56,7 +56,7 @@ test('the loss of a node shows the fault, the time until it is noticed, and the 
   })
   const diagram = selectTimeline(recorded)
   expect(diagram.marks).toMatchObject([{ kind: 'fault', label: 'power off node-2' }])
-  expect(listStates(diagram.sections[0]?.lanes[1])).toEqual([
+  expect(listStates(findSection(diagram, 'Nodes')?.lanes[1])).toEqual([
     'Ready/healthy',
     'Off, still Ready/starting',
     'Off, NotReady/failed',
@@ -66,7 +66,7 @@ test('the loss of a node shows the fault, the time until it is noticed, and the 
   const pod = findSection(diagram, 'Deployment default/web')?.lanes.find(({ detail }) => detail === 'node-2')
   expect(listStates(pod)).toEqual(['Running/healthy', 'Running (not ready)/failed'])
   const late = selectTimeline(recorded, { fromMs: diagram.endMs - 1_000 })
-  expect([late.marks, listStates(late.sections[0]?.lanes[1])]).toEqual([[], ['Off, NotReady/failed']])
+  expect([late.marks, listStates(findSection(late, 'Nodes')?.lanes[1])]).toEqual([[], ['Off, NotReady/failed']])
   expect(() => drawTimeline(recorded, { fromMs: 1e9 })).toThrow('the run lasts from')
   expect(() => drawTimeline(recorded, { namespace: 'shop' })).toThrow('no pod in namespace "shop"; choose from')
 })

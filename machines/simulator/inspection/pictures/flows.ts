@@ -7,6 +7,7 @@ import type { Packet, PacketReply } from '#protocol/packet'
 import { findOrigin, formatObjectKey, listChanges } from '../changes/changes.ts'
 import type { Change } from '../changes/types.ts'
 import { shortenAddress } from '../recording/labels.ts'
+import { getBoxAddress } from '../summaries/processes.ts'
 import { getActorState } from '../trace/actor-state.ts'
 import { parseRevision } from '../trace/objects.ts'
 import { isRecovery } from '../trace/outages.ts'
@@ -60,7 +61,7 @@ function locateActor(trace: ClusterTrace, id: number | undefined, step: number):
   if (component === 'traffic') return { id: CLIENT_PLACE, host }
   if (component === 'container') return { id: findPodKey(trace, process, step) ?? process, host }
   if (machine === 'pod-sandbox') return { id: `${component}/${host}`, host }
-  return { id: process, host }
+  return { id: getBoxAddress(actor), host }
 }
 
 export function findPodKey(trace: ClusterTrace, container: string, step: number): string | undefined {

@@ -16,7 +16,7 @@ import { joinLabels } from '../changes/edits.ts'
 import { listNotes } from '../changes/notes.ts'
 import { applyRunFilter, type RunFilter } from '../changes/run-filter.ts'
 import type { Change } from '../changes/types.ts'
-import { listProcesses } from '../summaries/processes.ts'
+import { getBoxAddress, listProcesses } from '../summaries/processes.ts'
 import { collectCommandFailures, formatFailedCommand } from '../trace/command-failures.ts'
 import { getPartitionKey, isRecovery } from '../trace/outages.ts'
 import type { ClusterTrace, TimelineMarker, TracedTrafficResult } from '../trace/trace.ts'
@@ -133,8 +133,8 @@ function selectLanes(trace: ClusterTrace, filter: TimelineFilter) {
   if (filter.actors === undefined)
     return { components: key === undefined ? listComponentLanes(trace) : [], nodes, pods }
   const named = listProcesses(trace).filter(({ program, host }) => hasActor({ component: program, host }))
-  // A controller of the controller manager stands for its process.
-  const owners = trace.actors.filter(hasActor).map(({ process }) => process)
+  // A built-in controller is shown by the lane of the controller manager.
+  const owners = trace.actors.filter(hasActor).map(getBoxAddress)
   const processes = new Set([...named.map(({ address }) => address), ...owners])
   return { components: listProcessLanes(trace, processes), nodes, pods }
 }

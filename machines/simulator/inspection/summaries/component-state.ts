@@ -6,7 +6,7 @@ import { memoizeByTrace } from '../trace/memoize.ts'
 import { nameState } from '../trace/state-names.ts'
 import { type ClusterTrace, findAtStep, findLastAtMost, type TraceStep } from '../trace/trace.ts'
 import { getComponentStatus, getLeadership, isCutOff, listUnreachableHosts } from './component-status.ts'
-import { getProgram } from './processes.ts'
+import { getBoxAddress, getProgram } from './processes.ts'
 
 /** Bounds the cost of a seek. An etcd member takes thousands of steps without changing its role. */
 const MAX_RECENT_STEPS = 200
@@ -146,11 +146,12 @@ function hasFailedRequest(trace: ClusterTrace, actor: number, step: number): boo
   return false
 }
 
-/** Maps each process to those of its actors that ever have a failed request. */
+/** Maps the address of each box on the Map to those of its actors that ever have a failed request. */
 const indexFailedClients = memoizeByTrace(({ steps, actors }) => {
   const clients = new Set(steps.filter(({ requestOutcome }) => requestOutcome === 'failed').map(({ actor }) => actor))
   const parts = [...clients].filter((id) => !isPlumbing(actors[id]?.machine ?? ''))
-  return new Map(groupBy(parts, (id) => actors[id]?.process).map((ids) => [actors[ids[0]]?.process, ids]))
+  const findBox = (id: number) => actors[id] && getBoxAddress(actors[id])
+  return new Map(groupBy(parts, findBox).map((ids) => [findBox(ids[0]), ids]))
 })
 
 /** Whether the latest request of any running part of a process has failed. */

@@ -57,9 +57,13 @@ function readHosts(trace: ClusterTrace, step: number): HostSummary[] {
       pods: [],
     })
   }
-  for (const { address, host, firstStep } of listProcesses(trace))
-    if (firstStep <= skipOpeningSteps(trace, step))
-      summaries.get(host)?.processes.push({ address, ...getComponentStatus(trace, address, step) })
+  for (const { address, host, firstStep } of listProcesses(trace)) {
+    if (firstStep > skipOpeningSteps(trace, step)) continue
+    const status = getComponentStatus(trace, address, step)
+    // A user's controller is no process that a fault could stop.
+    const { process = address } = trace.actors[status.actor] ?? {}
+    if (process === address) summaries.get(host)?.processes.push({ address, ...status })
+  }
   for (const revision of trace.listObjects('pods', step).sort((a, b) => compareStrings(a.key, b.key))) {
     const { key } = revision
     const pod = parseRevision(revision) as Pod

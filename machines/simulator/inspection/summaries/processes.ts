@@ -1,8 +1,8 @@
 /** The processes that a trace has at any time. */
-import { COMPONENTS } from '#machines/components'
+import { COMPONENTS, findComponentOfMachine } from '#machines/components'
 import { groupBy } from '#runtime/base/collections'
 import { memoizeByTrace } from '../trace/memoize.ts'
-import type { ClusterTrace } from '../trace/trace.ts'
+import type { ClusterTrace, TracedActor } from '../trace/trace.ts'
 
 export interface TracedProcess {
   readonly address: string
@@ -62,6 +62,15 @@ export const collectFaultTargets = memoizeByTrace(
     new Set(markers.flatMap(({ outage, affected }) => outage?.process ?? affected?.address ?? [])),
 )
 
+/**
+ * Returns the address of the box that stands for an actor. That is its process, except that a user's controller has a
+ * box of its own, although it runs in the controller manager.
+ */
+export function getBoxAddress({ process, component, host }: TracedActor): string {
+  const isController = getProgram(process) === 'kube-controller-manager' && component.endsWith('-controller')
+  return isController && findComponentOfMachine(component) === undefined ? `${component}/${host}` : process
+}
+
 const indexActors = memoizeByTrace(({ actors }) => {
   const groups = groupBy([...actors.keys()], (id) => actors[id]?.address)
   return new Map(groups.map((ids) => [actors[ids[0]]?.address, ids]))
@@ -91,9 +100,10 @@ export const listProcesses = memoizeByTrace((trace): readonly TracedProcess[] =>
       firstStep: known?.firstStep ?? step,
     })
   }
-  for (const [id, { address, process, machine, host, firstStep }] of trace.actors.entries()) {
+  for (const [id, actor] of trace.actors.entries()) {
+    const { address, machine, host, firstStep } = actor
     const isService = !TRANSIENT_MACHINES.has(machine) && !machine.startsWith('kubectl')
-    if (address === process && isService) add(address, host, machine, firstStep)
+    if (isService && address === getBoxAddress(actor)) add(address, host, machine, firstStep)
     // Only its unit tells of a process that was stopped before the trace began.
     if (machine === 'unit' && trace.getStates(id, firstStep).includes('inactive'))
       add(`${address.split('/')[2]}/${host}`, host, '', firstStep)

@@ -5,7 +5,7 @@ import type { Flow } from '#inspection/pictures/flows'
 import { hasFailingRequests } from '#inspection/summaries/component-state'
 import { formatStatus, getComponentStatus, isInstalled } from '#inspection/summaries/component-status'
 import type { PodSummary } from '#inspection/summaries/hosts'
-import type { TracedProcess } from '#inspection/summaries/processes'
+import { getBoxAddress, type TracedProcess } from '#inspection/summaries/processes'
 import { findAtStep } from '#inspection/trace/trace'
 import { type PanelProps, showActor, showProcess } from '../../state.ts'
 import { SEVERITY_CLASSES, VersionBadge } from './pod-marks.tsx'
@@ -35,7 +35,7 @@ export function ComponentBox({ process, trace, step, flow, selection, select }: 
   const status = getComponentStatus(trace, address, step)
   const isFailing = status.health !== 'stopped' && !status.problem && hasFailingRequests(trace, address, step)
   const selected = selection.component ?? selection.actor
-  const owner = selected && trace.isCluster ? trace.actors[trace.findActor(selected, step)]?.process : undefined
+  const owner = selected && trace.isCluster ? trace.actors[trace.findActor(selected, step)] : undefined
   const description = `${address}: ${formatStatus(status)}${isFailing ? ', a request failed' : ''}`
   return (
     <button
@@ -44,7 +44,7 @@ export function ComponentBox({ process, trace, step, flow, selection, select }: 
       data-health={status.health}
       title={description}
       aria-label={description}
-      aria-current={address === (owner ?? selected)}
+      aria-current={address === (owner ? getBoxAddress(owner) : selected)}
       onClick={() => select(showProcess(address))}
     >
       <b>{program.replace(/^kube-(?!proxy)/, '')}</b>{' '}

@@ -147,7 +147,7 @@ function Leaders({ trace, step }: MapProps) {
   )
 }
 
-/** Lists the elected programs that have neither a leader nor a column, such as a user's controller. */
+/** Lists the elected programs that have neither a leader nor a column, such as the cloud controller manager. */
 export function listLeaderlessPrograms(trace: ClusterTrace, step: number): string[] {
   const elected = listProcesses(trace).filter((process) => isElected(process) && isInstalled(trace, process, step))
   return [...new Set(elected.map(({ program }) => program))]
