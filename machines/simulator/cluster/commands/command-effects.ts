@@ -2,12 +2,10 @@
  * Recognizes a write whose response was lost, so that a retry neither repeats it nor fails on its result. Each function
  * is called before the first attempt, and compares the stored objects with those of that time.
  */
-
 import { parseMilliValue, parseQuantity } from '#api/meta/quantity'
 import type { JsonPatchOperation } from '#api/patch/json'
 import { findResourceByName } from '#api/schema/schema'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
-import { hasTakenEffect } from '#faults/schedule'
 import { toDeletedResponse } from '#machines/kubectl/kubectl'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
