@@ -4,8 +4,8 @@ import type { FrameProps } from './frame.tsx'
 import { hasActors } from './model-state.ts'
 import { NO_TARGET } from './state.ts'
 
-function findVerdict({ trace, config: { check, model, source } }: FrameProps) {
-  if (check) return { label: VERDICT_LABELS[check.status], text: check.summary }
+function findVerdict({ trace, config: { check, model, source, title } }: FrameProps) {
+  if (check) return { label: VERDICT_LABELS[check.status], text: `${title} · ${check.summary}` }
   const marker = trace.markers.findLast(({ verdict }) => verdict !== undefined)
   if (marker?.verdict === undefined) return undefined
   const { status, name } = marker.verdict

@@ -39,8 +39,8 @@ test.each(machinesWithFlow)('the main flow of $id is a legible projection of its
   expect((await drawStatechart(machine, { slide: true })).map(findSlideDefects)).toEqual([[]])
 })
 
-test.each(machinesWithFlow)('the main flow of $id fits beside the map on a screen of 1,366 × 768', async (machine) => {
-  const panel = { width: 614, height: 479 }
+test.each(machinesWithFlow)('the main flow of $id fits into Details on a screen of 1,366 × 768', async (machine) => {
+  const panel = { width: 524, height: 487 }
   const layout = await layoutChartForm(describeStatechart(machine), '', 'flow', panel, [])
   const { width, height } = readSvgSize(renderStatechartSvg(layout))
   expect(Math.min(panel.width / width, panel.height / height)).toBeGreaterThanOrEqual(MIN_LEGIBLE_SCALE)

@@ -128,9 +128,9 @@ export function ComponentPanel({
   return (
     <section class={`column grow component ${process.problems.length > 0 ? 'has-problem' : ''}`} aria-label="Component">
       <div class="toolbar">
-        <b>{process.address}</b>
-        <span class="grow muted">{component.purpose}</span>
+        <b class="clip">{process.address}</b>
         <ZoomButtons zoom={zoom} />
+        <span class="muted">{component.purpose}</span>
       </div>
       <p role="status">
         {process.address !== address && (

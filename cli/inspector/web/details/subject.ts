@@ -1,4 +1,5 @@
 /** Chooses the actor whose statechart Details shows. */
+
 import { useMemo } from 'preact/hooks'
 import { listChanges } from '#inspection/changes/changes'
 import type { Change } from '#inspection/changes/types'
@@ -8,6 +9,7 @@ import { findReportedSyncFailure, type SyncFailure } from '#inspection/summaries
 import { getProgram, listReplicas } from '#inspection/summaries/processes'
 import { explainRun, findDefaultSelection } from '#inspection/summaries/summary'
 import type { ClusterTrace } from '#inspection/trace/trace'
+import { findComponentOfActor } from '#machines/components'
 import type { FrameProps } from '../frame.tsx'
 import { findCurrentChange, isByMessage, type PanelProps } from '../state.ts'
 
@@ -84,6 +86,15 @@ function findActorOfObject(trace: ClusterTrace, key: string, step: number): stri
   return latest && findActorOfChange(trace, latest)
 }
 
+/** Returns the one actor that does the work of a healthy component, such as a leading scheduler, or else its process. */
+function findActorOfComponent(trace: ClusterTrace, address: string, step: number): string {
+  const { main } = findComponentOfActor(address) ?? {}
+  if (main?.count !== 'one' || getComponentStatus(trace, address, step).health !== 'healthy') return address
+  return (
+    trace.actors.find(({ process, machine }) => process === address && machine === main.machine)?.address ?? address
+  )
+}
+
 function findActing(props: PanelProps): Subject | undefined {
   const { trace } = props
   const change = isByMessage(props) ? undefined : findCurrentChange(props)
@@ -100,7 +111,7 @@ export function useSubject(props: FrameProps): Subject | undefined {
   // The step is no dependency, so that playback keeps the subject.
   const address = useMemo(() => {
     if (machine !== undefined) return undefined
-    if (component !== undefined) return component
+    if (component !== undefined) return findActorOfComponent(trace, component, step)
     const chosen = actor ?? (object && findActorOfObject(trace, object, step)) ?? suggested
     return chosen ?? (config.model ? undefined : findExplainedActor(trace, step))
   }, [trace, actor, component, object, machine, suggested])

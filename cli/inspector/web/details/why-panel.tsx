@@ -5,6 +5,7 @@ import { listChanges } from '#inspection/changes/changes'
 import type { Explanation } from '#inspection/changes/types'
 import { explainObject } from '#inspection/explanations/explain'
 import { type FaultFact, listFaultsAt } from '#inspection/explanations/faults'
+import { getComponentStatus } from '#inspection/summaries/component-status'
 import { explainRun, explainStep } from '#inspection/summaries/summary'
 import type { ClusterTrace } from '#inspection/trace/trace'
 import { formatVirtualTime } from '#runtime/base/options/duration'
@@ -38,9 +39,16 @@ function findQuestion({
   return trace.isCluster ? { about: 'run' } : { about: 'step', step, change: -1 }
 }
 
-function explain(trace: ClusterTrace, question: Question, step: number): Explanation | undefined {
+function explainIfUnhealthy(trace: ClusterTrace, address: string, step: number): Explanation | undefined {
+  const { health, actor } = getComponentStatus(trace, address, step)
+  const isUnhealthy = health === 'degraded' || health === 'stopped'
+  return actor >= 0 && isUnhealthy ? explainObject(trace, address, step) : undefined
+}
+
+function explain({ trace, subject }: WhyProps, question: Question, step: number): Explanation | undefined {
   if (!trace.isCluster) return undefined
-  if (question.about === 'run') return explainRun(trace, step)
+  if (question.about === 'run')
+    return explainRun(trace, step) ?? (subject && explainIfUnhealthy(trace, subject.address, step))
   return question.about === 'step'
     ? explainStep(trace, question.step, question.change)
     : explainObject(trace, question.reference, step)
@@ -50,7 +58,10 @@ export function WhyPanel(props: WhyProps) {
   const { trace, step, selection, select } = props
   const question = findQuestion(props)
   const askedAt = Number(selection.askedAt ?? step)
-  const explanation = useMemo(() => explain(trace, question, askedAt), [trace, JSON.stringify(question), askedAt])
+  const explanation = useMemo(
+    () => explain(props, question, askedAt),
+    [trace, props.subject?.address, JSON.stringify(question), askedAt],
+  )
   const { lines = [] } = explanation ?? {}
   const faults = listFaultsAt(trace, question.about === 'step' ? question.step : askedAt)
   const changes = trace.isCluster ? listChanges(trace) : []
@@ -111,8 +122,8 @@ export function WhyPanel(props: WhyProps) {
           )
         })}
         {question.about === 'run' && <Blockers {...props} step={askedAt} lines={lines} />}
-        {lastMessage === undefined && lines.length === 0 && (
-          <p class="muted">No change leads up to this. Select a component or a pod to see how it got into its state.</p>
+        {lastMessage === undefined && lines.length + faults.length === 0 && (
+          <p class="muted">Select a component or a pod to see how it got into its state.</p>
         )}
         {lastMessage !== undefined && (
           <Messages

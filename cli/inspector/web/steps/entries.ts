@@ -23,7 +23,10 @@ export interface Entry {
 
 function listMarkerEntries(trace: ClusterTrace): Entry[] {
   const errors = collectCommandFailures(trace)
-  const markers = listSummaryMarkers(trace).filter(({ kind, verdict }) => LISTED_MARKERS.has(kind) && !verdict)
+  const markers = listSummaryMarkers(trace)
+    .filter(({ kind, verdict }) => LISTED_MARKERS.has(kind) && !verdict)
+    // The recorder's note on the start of the trace is not something that was done.
+    .filter(({ text }) => text !== 'Trace starts')
   return markers.map(({ kind, step, text }) => {
     const [line = ''] = text.split('\n')
     const error = kind === 'command' ? errors.get(step) : undefined
@@ -68,7 +71,7 @@ export function listEntries(trace: ClusterTrace, { story, model, script = [] }: 
   if (end === undefined) return entries
   const last = entries.at(-1)
   if (last?.call?.hasFailed) return entries.with(-1, { ...last, resultStep: end.step, hasFailure: true })
-  const text = end.verdict?.status === 'inconclusive' ? 'The run is inconclusive' : 'The run fails'
+  const text = end.verdict?.status === 'inconclusive' ? 'The run is inconclusive' : 'A problem is found'
   const failure: Entry = { kind: 'failure', text, step: end.step, hasFailure: true }
   return [...entries, failure].sort((a, b) => a.step - b.step)
 }

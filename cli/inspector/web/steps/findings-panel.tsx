@@ -54,6 +54,17 @@ function ExperimentTable({ check: { experiments, workloads, runs }, select }: Pr
   )
 }
 
+/** A line of the terminal's output, without the indentation of its column of labels. */
+function Detail({ line }: { line: string }) {
+  const [prefix, label] = /^([A-Z][a-z ]+:) +|^ {10}/.exec(line) ?? []
+  return (
+    <pre>
+      {label && <b>{label} </b>}
+      {line.slice(prefix?.length)}
+    </pre>
+  )
+}
+
 export function FindingsPanel(props: Props) {
   const { check, selection, select } = props
   const index = Number(selection.run) in check.runs ? Number(selection.run) : check.tracedRun
@@ -63,26 +74,21 @@ export function FindingsPanel(props: Props) {
       {check.findings.length === 0 && <p>There are no findings.</p>}
       {check.findings.map(
         ({ severity, status, location, verified, details: [message, ...details], run: findingRun }) => (
-          <details class="card" open={findingRun === index}>
-            <summary
-              onClick={(event) => {
-                event.preventDefault()
-                select({ run: String(findingRun) })
-              }}
-            >
+          <details class="card" name="finding" open={check.findings.length === 1} aria-current={findingRun === index}>
+            <summary onClick={() => select({ run: String(findingRun) })}>
               <span class="badge" data-status={status === 'existing' ? status : severity}>
                 {status} {severity}
               </span>{' '}
-              <b>{location}</b>{' '}
               {verified && (
                 <span class="badge" data-status="passed">
                   fix verified
                 </span>
               )}
-              <div>{message}</div>
+              <b>{message}</b>
+              <div class="muted">{location}</div>
             </summary>
             {details.map((line) => (
-              <pre>{line}</pre>
+              <Detail line={line} />
             ))}
           </details>
         ),

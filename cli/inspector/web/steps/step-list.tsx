@@ -94,7 +94,6 @@ function EntryLabel({ trace, entry, index }: PanelProps & { entry: Entry; index:
             <SourceLocation {...call} />
           </>
         )}
-        {call?.kind === 'wait' && <span class="muted"> · {formatRoundedDuration(call.endMs - call.startMs)}</span>}
         {modelStep && (
           <span class="clamp">
             → {formatEnteredState(trace, index)}
