@@ -157,7 +157,7 @@ test('without Kubernetes, the map shows each actor with its state', async (conte
   const trace = recordTrace(simulation, () => simulation.run(100))
   const step = trace.steps.findIndex(({ label }) => label === 'commit')
   const receiver = trace.actors[trace.steps[step]?.actor ?? -1]
-  const page = await openPage(context, `${await write('commit.html', trace)}#follow=on&step=${step}`)
+  const page = await openPage(context, `${await write('commit.html', trace)}#view=map&follow=on&step=${step}`)
   await poll(() => listLegs(page)).toEqual([`coordinator/c ${receiver?.address}`])
   await expectText(getRegion(page, String(receiver?.host))).toContain('participant committed')
   await page.locator('.canvas .active[data-state=committed]').waitFor()

@@ -37,6 +37,8 @@ export const checkComponentStates: PictureRule = (cluster) => {
   const processes = new Set<string>()
   const samples = new Map<number, Sample>()
   const stopObserving = cluster.addObserver(() => {
+    // Observers are not called after every step, so only a finished instant can be found in the trace.
+    if (system.due === system.now) return
     const addresses = system.hosts
       .filter((host) => !system.host(host)?.removed)
       .flatMap((host) => COMPONENTS.map(({ name }) => `${name}/${host}`))

@@ -33,7 +33,8 @@ type ComponentBoxProps = MapProps & {
 export function ComponentBox({ process, trace, step, flow, selection, select }: ComponentBoxProps) {
   const { address, program } = process
   const status = getComponentStatus(trace, address, step)
-  const isFailing = status.health !== 'stopped' && !status.problem && hasFailingRequests(trace, address, step)
+  const looksFine = status.health === 'healthy' || status.health === 'standby'
+  const isFailing = looksFine && hasFailingRequests(trace, address, step)
   const selected = selection.component ?? selection.actor
   const owner = selected && trace.isCluster ? trace.actors[trace.findActor(selected, step)] : undefined
   const description = `${address}: ${formatStatus(status)}${isFailing ? ', a request failed' : ''}`
