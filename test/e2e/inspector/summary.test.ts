@@ -69,7 +69,7 @@ test('a passing run opens where it was worst', async (context) => {
   const page = await openPage(context, await createReport('recovery', { ...NODE_LOSS, body }))
   await expectText(page.locator('.verdict')).toContain('PASS recovery')
   await expectText(getRegion(page, 'Why')).toContain('node-2 lost power')
-  await expectText(getRegion(page, 'Steps').locator('[aria-current=true]')).toContain("run('70s')")
+  await expectText(page.locator('.entry[aria-current=true]')).toContain("run('70s')")
 })
 
 test('a month-long run has readable times, and shows its skips', async (context) => {
