@@ -202,7 +202,7 @@ test('a lost quorum shows on the Map and in the lanes, which move the cursor', a
   await getLane(page, 'etcd/cp-1').getByText('stopped').hover()
   await page.mouse.up()
   await expectText(member).toBe('etcd stopped')
-  const firstStop = trace.markers.find(({ kind }) => kind === 'fault')?.step
+  const firstStop = trace.actors.find(({ address }) => address === 'etcd/cp-2')?.stoppedAt
   for (const [key, step] of [
     ['End', last],
     ['Home', 0],
@@ -212,6 +212,9 @@ test('a lost quorum shows on the Map and in the lanes, which move the cursor', a
     await page.getByRole('slider').press(key)
     await poll(() => readStep(page)).toBe(step)
   }
+
+  await page.getByRole('slider').getByTitle('stop etcd/cp-1').click()
+  await expectText(member).toBe('etcd stopped')
 
   await page.locator('[data-place="kubelet/node-1"]').click()
   await expectText(page.locator('.lane-row[aria-current=true]')).toMatch(/kubelet node-1.*registered/)

@@ -27,8 +27,13 @@ function listMarkerEntries(trace: ClusterTrace): Entry[] {
     .filter(({ kind, verdict }) => LISTED_MARKERS.has(kind) && !verdict)
     // The recorder's note on the start of the trace is not something that was done.
     .filter(({ text }) => text !== 'Trace starts')
-  return markers.map(({ kind, step, text }) => {
+  return markers.map(({ kind, step, text, outage }) => {
     const [line = ''] = text.split('\n')
+    if (outage?.kind === 'stop' && !outage.isOver) {
+      // A process ends a few steps after it is told to stop.
+      const { stoppedAt = Infinity } = trace.actors[trace.findActor(outage.process ?? '', step)] ?? {}
+      if (step < stoppedAt && stoppedAt < Infinity) return { kind, step, text: line, resultStep: stoppedAt }
+    }
     const error = kind === 'command' ? errors.get(step) : undefined
     if (error === undefined) return { kind, step, text: line }
     const end = trace.markers.find(
