@@ -224,7 +224,7 @@ test('traffic whose only finished request has failed is plotted', () => {
 
 test('the label of a load includes its amount', () => {
   const diagram = selectTimeline(trace((cluster) => cluster.load('deployment/web', { cpu: '460m' })))
-  expect(renderTimelineSvg(diagram)).toMatch(/load=cpu=460m --overwrite<\/(text|tspan)>/)
+  expect(renderTimelineSvg(diagram)).toMatch(/load deployment\/web: cpu=460m<\/(text|tspan)>/)
 })
 
 test('each interval with failed requests links to one, whose explanation begins with its fault', () => {

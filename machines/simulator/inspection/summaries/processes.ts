@@ -28,9 +28,10 @@ export const HIDDEN_PROGRAMS = new Set([
   'kwokctl',
   'default-storage-class',
 ])
+/** These model the kernel of a host. */
+const KERNEL_MACHINES = new Set(['netfilter', 'cpu-scheduler', 'oom-killer', 'remote-filesystem'])
 const PLUMBING_PROGRAMS = new Set([
   ...HIDDEN_PROGRAMS,
-  'netfilter',
   'flanneld',
   'calico-node',
   'load-balancer',
@@ -53,8 +54,8 @@ export const skipOpeningSteps = (trace: ClusterTrace, step: number): number =>
 export const getProgram = (address: string): string => address.split('/')[0] ?? ''
 
 /** Whether pictures leave a process out unless a fault targets it. */
-export const isPlumbingProcess = ({ program, host }: TracedProcess): boolean =>
-  PLUMBING_PROGRAMS.has(program) || host === 'network'
+export const isPlumbingProcess = ({ program, machine, host }: TracedProcess): boolean =>
+  PLUMBING_PROGRAMS.has(program) || KERNEL_MACHINES.has(machine) || host === 'network'
 
 /** Returns the addresses of the processes that a fault stops, pauses, crashes or impairs. */
 export const collectFaultTargets = memoizeByTrace(
@@ -102,7 +103,7 @@ export const listProcesses = memoizeByTrace((trace): readonly TracedProcess[] =>
   }
   for (const [id, actor] of trace.actors.entries()) {
     const { address, machine, host, firstStep } = actor
-    const isService = !TRANSIENT_MACHINES.has(machine) && !machine.startsWith('kubectl')
+    const isService = !TRANSIENT_MACHINES.has(machine) && getProgram(address) !== 'kubectl'
     if (isService && address === getBoxAddress(actor)) add(address, host, machine, firstStep)
     // Only its unit tells of a process that was stopped before the trace began.
     if (machine === 'unit' && trace.getStates(id, firstStep).includes('inactive'))
