@@ -35,6 +35,8 @@ const FLOW_STYLES = [
   COMPACT,
   { ...COMPACT, direction: 'RIGHT' },
   { ...COMPACT, direction: 'RIGHT', textWidthPx: 70 },
+  { ...COMPACT, isNarrow: true },
+  { ...COMPACT, isNarrow: true, textWidthPx: 70, placement: 'SIMPLE' },
 ]
 
 /** Lays out all levels below `focus`, in the style that has to be reduced least to fit into `panel`. */
@@ -65,7 +67,7 @@ async function layoutViewToFit(
   return best
 }
 
-/** Leaves out the details below the headings, and the legend, if only that lets the whole flow be seen. */
+/** Leaves out the details below the headings, and the legend, if that lets more of the flow be seen. */
 async function layoutFlowToFit(flow: StatechartView, panel: Size): Promise<StatechartLayout> {
   const room = getRoomAboveNotes(flow, panel)
   const detailed = await layoutViewToFit(flow, room, FLOW_STYLES)
@@ -73,7 +75,7 @@ async function layoutFlowToFit(flow: StatechartView, panel: Size): Promise<State
   // A question stays, because the arrows answer it.
   const headings = flow.nodes.map((node) => ({ ...node, body: node.body.filter((text) => text.endsWith('?')) }))
   const brief = await layoutViewToFit({ ...flow, nodes: headings, notes: [] }, panel, FLOW_STYLES)
-  return getScale(brief, panel) >= MIN_LEGIBLE_SCALE ? brief : detailed
+  return getScale(brief, panel) > getScale(detailed, room) ? brief : detailed
 }
 
 /** The steps that `meta.slide` selects, the names of the states, or the states with every label. */

@@ -66,7 +66,7 @@ test('only a divider or Enlarge moves a pane', async (context) => {
     const divider = page.getByLabel(`Resize ${name}`)
     const readBox = async () => (await divider.boundingBox()) ?? expect.unreachable()
     const start = await readBox()
-    await divider.hover()
+    await page.mouse.move(start.x + start.width / 2, start.y + start.height / 2)
     await page.mouse.down()
     await page.mouse.move(start.x + 40, start.y + 40, { steps: 2 })
     await page.mouse.up()

@@ -230,7 +230,7 @@ test('the command line and the fault menu act on a live cluster', async (context
     await prompt.press(key)
     expect(await prompt.inputValue()).toBe(line)
   }
-  await page.getByLabel('Speed').selectOption('0')
+  await page.getByLabel('Speed').selectOption('1')
   const inject = async (kind: string, args: string) => {
     await click(page, 'Fault')
     await click(page, 'Search all faults…')

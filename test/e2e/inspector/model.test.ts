@@ -78,9 +78,10 @@ test("a path that is clicked together in the README's model runs in vitest", { t
   await click(page, 'Paths')
   const path = getRegion(page, 'Paths').getByRole('button', { name: 'stop → start' })
   await path.click()
-  await path.getByLabel('passed').waitFor()
   await click(page, 'Steps')
   await poll(() => listEvents(page)).toEqual(['setup', 'deployBadImage', 'rollBack', 'stop', 'start'])
+  await click(page, 'Paths')
+  await path.getByLabel('passed').waitFor()
   await expectText(getRegion(page, 'Timeline')).toMatch(/Model.*stopped.*serving/s)
 })
 
