@@ -7,7 +7,7 @@ const MAX_LABELLED_EDGES = 6
 const MAX_NESTED_STATES = 7
 
 /** Returns whether the outline of a state shows all its levels. */
-export const isDrawnWhole = ({ states }: Statechart, focus: string): boolean =>
+const isDrawnWhole = ({ states }: Statechart, focus: string): boolean =>
   states.filter(({ path }) => isWithinState(path, focus)).length <= MAX_NESTED_STATES
 
 /** Shows `levels` levels below `focus` with their names only, and labels only the transitions in `taken`. */

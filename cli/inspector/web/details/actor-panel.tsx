@@ -6,7 +6,12 @@ import { formatStatus, getComponentStatus } from '#inspection/summaries/componen
 import { getActorState } from '#inspection/trace/actor-state'
 import { findLastAtMost } from '#inspection/trace/trace'
 import { formatVirtualTime } from '#runtime/base/options/duration'
-import { formatTransitionLabel, isWithinState, listFalseGuards } from '#runtime/diagrams/statechart/model'
+import {
+  formatTransitionLabel,
+  isWithinState,
+  listFalseGuards,
+  type Statechart,
+} from '#runtime/diagrams/statechart/model'
 import { listFocusableStates } from '#runtime/diagrams/statechart/view'
 import { FieldDiff } from '../field-diff.tsx'
 import { usePaging } from '../paged.tsx'
@@ -125,23 +130,29 @@ export function ActorPanel({ address, failure, tab, ...props }: PanelProps & Sub
               </button>
             )}
           </h2>
-          {overlay.takenTransitions
-            .flatMap((taken) => statechart.transitions[taken] ?? [])
-            .map((transition) => (
-              <div class="wrap">
-                <span class="muted">{formatTransitionLabel(transition, false)}</span>{' '}
-                {transition.targets.map((target) => `→ ${target.split('.').at(-1)} `)}
-                {listFalseGuards(statechart, transition).map((guard) => (
-                  <div class="muted false-guard">[{guard}] was false</div>
-                ))}
-              </div>
-            ))}
+          <TakenTransitions statechart={statechart} ids={overlay.takenTransitions} />
           <ActorMessages {...props} id={id} />
         </div>
       )}
     </>
   )
 }
+
+const TakenTransitions = ({ statechart, ids }: { statechart: Statechart; ids: readonly number[] }) => (
+  <>
+    {ids
+      .flatMap((taken) => statechart.transitions[taken] ?? [])
+      .map((transition) => (
+        <div class="wrap">
+          <span class="muted">{formatTransitionLabel(transition, false)}</span>{' '}
+          {transition.targets.map((target) => `→ ${target.split('.').at(-1)} `)}
+          {listFalseGuards(statechart, transition).map((guard) => (
+            <div class="muted false-guard">[{guard}] was false</div>
+          ))}
+        </div>
+      ))}
+  </>
+)
 
 function ActorContext({ trace, step, id }: PanelProps & { id: number }) {
   const { context, changes, timers } = useMemo(() => getActorState(trace, id, step), [trace, id, step])

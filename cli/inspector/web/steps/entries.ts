@@ -75,7 +75,8 @@ export function listEntries(trace: ClusterTrace, { story, model, script = [] }: 
   const end = findFailureMarker(trace)
   if (end === undefined) return entries
   const last = entries.at(-1)
-  if (last?.call?.hasFailed) return entries.with(-1, { ...last, resultStep: end.step, hasFailure: true })
+  if (last?.call?.hasFailed)
+    return entries.with(entries.length - 1, { ...last, resultStep: end.step, hasFailure: true })
   const text = end.verdict?.status === 'inconclusive' ? 'The run is inconclusive' : 'A problem is found'
   const failure: Entry = { kind: 'failure', text, step: end.step, hasFailure: true }
   return [...entries, failure].sort((a, b) => a.step - b.step)
