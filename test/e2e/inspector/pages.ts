@@ -63,7 +63,9 @@ export const listMapDefects = (page: Page) =>
       const line = leg.querySelector('.line')
       return leg.dataset.leg.split(' ').some((place, i) => {
         const end = line.getPointAtLength(i * line.getTotalLength()).matrixTransform(line.getScreenCTM())
-        return !touches(end, box(document.querySelector('[data-place="' + place + '"]')))
+        // The arrow of a folded process ends at its host.
+        const [target] = [place, 'host/' + place.split('/')[1]].flatMap((id) => all('[data-place="' + id + '"]'))
+        return target === undefined || !touches(end, box(target))
       })
     })
     const overflowing = all('html, .map-viewport, .application-boxes').filter((element) => element.scrollWidth > element.clientWidth)

@@ -35,7 +35,7 @@ function ExperimentTable({ check: { experiments, workloads, runs }, select }: Pr
                 findRun(name, object, status === 'passed' || status === 'down' ? 'workloads' : 'failedObjects'),
               )
               return (
-                <td>
+                <td data-experiment={name}>
                   <button
                     class="badge"
                     data-status={status}
