@@ -10,8 +10,8 @@ import { renderStatechartSvg } from './render-svg.ts'
 import { createSelectedStepsView } from './slide.ts'
 import { createStatechartView, listLegendNotes, type StatechartView } from './view.ts'
 
-/** Keeps text at 11 px or more, also after a browser has rounded the size of the chart. */
-export const MIN_LEGIBLE_SCALE = 11.05 / FONT_SIZE_PX
+/** Keeps text at 12 px or more. */
+export const MIN_LEGIBLE_SCALE = 12 / FONT_SIZE_PX
 /** A view with more arrows is not legible in any panel, so its layout is not tried. */
 const MAX_LEGIBLE_EDGES = 24
 /** An outline this small, such as that of two parallel regions, says little without a second level. */
@@ -35,14 +35,21 @@ const FLOW_STYLES = [
   COMPACT,
   { ...COMPACT, direction: 'RIGHT' },
   { ...COMPACT, direction: 'RIGHT', textWidthPx: 70 },
+  { ...COMPACT, isNarrow: true },
+  { ...COMPACT, isNarrow: true, textWidthPx: 70, placement: 'SIMPLE' },
 ]
 
 /** Lays out all levels below `focus`, in the style that has to be reduced least to fit into `panel`. */
 async function layoutStatechartToFit(statechart: Statechart, focus: string, panel: Size): Promise<StatechartLayout> {
-  const view = createStatechartView(statechart, { focus })
-  if (view.nodes.length > MAX_NODES) return layoutStatechart(statechart, { focus })
-  return layoutViewToFit(view, panel)
+  const view = createStatechartView(statechart, { focus, namesAllEvents: true })
+  if (view.nodes.length > MAX_NODES) return layoutStatechart(statechart, { focus, namesAllEvents: true })
+  return layoutViewToFit(view, getRoomAboveNotes(view, panel))
 }
+
+const getRoomAboveNotes = ({ notes }: StatechartView, { width, height }: Size): Size => ({
+  width,
+  height: height - notes.length * NOTE_HEIGHT_PX,
+})
 
 const getScale = ({ width, height }: Size, panel: Size) => Math.min(panel.width / width, panel.height / height)
 
@@ -60,15 +67,15 @@ async function layoutViewToFit(
   return best
 }
 
-/** Leaves out the details below the headings, and the legend, if only that lets the whole flow be seen. */
+/** Leaves out the details below the headings, and the legend, if that lets more of the flow be seen. */
 async function layoutFlowToFit(flow: StatechartView, panel: Size): Promise<StatechartLayout> {
-  const room = { width: panel.width, height: panel.height - flow.notes.length * NOTE_HEIGHT_PX }
+  const room = getRoomAboveNotes(flow, panel)
   const detailed = await layoutViewToFit(flow, room, FLOW_STYLES)
   if (getScale(detailed, room) >= MIN_LEGIBLE_SCALE) return detailed
   // A question stays, because the arrows answer it.
   const headings = flow.nodes.map((node) => ({ ...node, body: node.body.filter((text) => text.endsWith('?')) }))
   const brief = await layoutViewToFit({ ...flow, nodes: headings, notes: [] }, panel, FLOW_STYLES)
-  return getScale(brief, panel) >= MIN_LEGIBLE_SCALE ? brief : detailed
+  return getScale(brief, panel) > getScale(detailed, room) ? brief : detailed
 }
 
 /** The steps that `meta.slide` selects, the names of the states, or the states with every label. */
@@ -88,10 +95,10 @@ export function findMainFlow(statechart: Statechart, focus: string): StatechartV
 /** Chooses the main flow or, without one, the full chart if that is legible in `panel`, and otherwise the outline. */
 export async function chooseChartForm(statechart: Statechart, focus: string, panel: Size): Promise<ChartForm> {
   if (findMainFlow(statechart, focus)) return 'flow'
-  const view = createStatechartView(statechart, { focus })
+  const view = createStatechartView(statechart, { focus, namesAllEvents: true })
   if (view.edges.length <= MAX_LEGIBLE_EDGES) {
     // Footnotes make the picture larger than its layout.
-    const size = readSvgSize(renderStatechartSvg(await layoutViewToFit(view, panel)))
+    const size = readSvgSize(renderStatechartSvg(await layoutViewToFit(view, getRoomAboveNotes(view, panel))))
     if (getScale(size, panel) >= MIN_LEGIBLE_SCALE) return 'full'
   }
   return 'outline'

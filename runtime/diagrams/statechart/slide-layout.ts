@@ -1,5 +1,6 @@
 /** Fits a statechart on slides: whole, without its side paths, collapsed, or split. */
 import { fitsOnSlide, getSlideScale, splitIntoSlidesAsync } from '../slides.ts'
+import { createOverlaidStepsView, type FlowOptions } from './flow.ts'
 import { layoutStatechartView, SPACIOUS, type StatechartLayout } from './layout.ts'
 import { isWithinState, type Statechart } from './model.ts'
 import { createSelectedStepsView, omitSidePaths } from './slide.ts'
@@ -9,7 +10,7 @@ import {
   type StatechartView,
   type StatechartViewEdge,
   type StatechartViewNode,
-  type StatechartViewOptions,
+  type ViewSelection,
 } from './view.ts'
 
 /** The first style that reaches this scale is taken. Its text is 16 px high. */
@@ -99,7 +100,7 @@ function selectParts(view: StatechartView, parts: readonly GraphPart[]): Statech
 }
 
 /** The title of a slide names the focus, so its frame is drawn only if it has arrows or regions. */
-function createSlideView(statechart: Statechart, options: StatechartViewOptions, opened?: readonly string[]) {
+function createSlideView(statechart: Statechart, options: ViewSelection, opened?: readonly string[]) {
   const view = { ...createStatechartView(statechart, { ...options, isComplete: true }, opened), isSlide: true }
   const [frame, ...inner] = view.nodes
   const headings = { title: frame?.state?.slide?.title ?? view.title, subtitle: frame?.state?.description }
@@ -113,24 +114,22 @@ function createSlideView(statechart: Statechart, options: StatechartViewOptions,
 }
 
 /** Returns the view of a slide for a language that has no size. */
-export const createTextSlideView = (statechart: Statechart, options: StatechartViewOptions): StatechartView =>
+export const createTextSlideView = (statechart: Statechart, options: ViewSelection): StatechartView =>
   createSelectedStepsView(statechart, options) ?? createSlideView(statechart, options)
 
 /**
  * Lays out the slides of a statechart. A state that has to be collapsed gets slides of its own.
- *
- * @param isOverlaid Whether a run is shown, which needs the real transitions and may have taken side paths.
+ * An overlay keeps the side paths, because a run may have taken them.
  */
 export async function layoutStatechartSlides(
   statechart: Statechart,
-  options: StatechartViewOptions,
-  isOverlaid = false,
+  options: ViewSelection & FlowOptions,
 ): Promise<StatechartLayout[]> {
-  const steps = isOverlaid ? undefined : createSelectedStepsView(statechart, options)
+  const steps = createOverlaidStepsView(statechart, options)
   if (steps !== undefined) return layoutViewSlides(steps, STEP_STYLES)
   const focus = resolveFocusState(statechart, options.focus).path
   const { main, note } = omitSidePaths(statechart, focus)
-  if (isOverlaid || note.length === 0) return layoutLevels(statechart, { ...options, focus })
+  if (options.overlay !== undefined || note.length === 0) return layoutLevels(statechart, { ...options, focus })
   const whole = await layoutLargest(createSlideView(statechart, options))
   if (fitsOnSlide(whole)) return [whole]
   return layoutLevels(main, { ...options, focus }, note)
@@ -138,7 +137,7 @@ export async function layoutStatechartSlides(
 
 async function layoutLevels(
   statechart: Statechart,
-  options: StatechartViewOptions,
+  options: ViewSelection,
   repeatedNotes: StatechartView['notes'] = [],
 ): Promise<StatechartLayout[]> {
   const { focus = '', depth = Infinity } = options

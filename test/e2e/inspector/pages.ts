@@ -34,7 +34,13 @@ export const expectText = (locator: Locator): Polling => poll(() => locator.text
 export const click = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click()
 export const getRegion = (page: Page, name: string) => page.locator(`section[aria-label="${name}"]`)
 
+export const readStep = async (page: Page) => Number(await page.getByRole('slider').getAttribute('aria-valuenow'))
+/** Returns the address of the actor that Details shows. */
+export const readSubject = (page: Page) => getRegion(page, 'Subject').getAttribute('data-actor')
+export const chooseForm = (page: Page, label: string) => page.getByLabel('Form of the chart').selectOption({ label })
+
 export async function enterCommand(page: Page, line: string): Promise<void> {
+  await click(page, 'Terminal')
   await page.getByLabel('kubectl command').fill(line)
   await page.keyboard.press('Enter')
 }
@@ -57,23 +63,25 @@ export const listMapDefects = (page: Page) =>
       const line = leg.querySelector('.line')
       return leg.dataset.leg.split(' ').some((place, i) => {
         const end = line.getPointAtLength(i * line.getTotalLength()).matrixTransform(line.getScreenCTM())
-        return !touches(end, box(document.querySelector('[data-place="' + place + '"]')))
+        // The arrow of a folded process ends at its host.
+        const [target] = [place, 'host/' + place.split('/')[1]].flatMap((id) => all('[data-place="' + id + '"]'))
+        return target === undefined || !touches(end, box(target))
       })
     })
-    const overflowing = all('html, .map-panel .scroll, .application-boxes').filter((element) => element.scrollWidth > element.clientWidth)
-    const tooTall = all('html').filter((element) => element.scrollHeight > element.clientHeight)
+    const overflowing = all('html, .map-viewport, .application-boxes').filter((element) => element.scrollWidth > element.clientWidth)
+    // In a narrower window, the panes stack.
+    const tooTall = all('html').filter((element) => innerWidth >= 1200 && element.scrollHeight > element.clientHeight)
     // A chart that is too large to be legible scrolls, but only then, and keeps its active state in sight.
     const badCharts = all('.canvas:has(svg)').filter((canvas) => {
       const textPx = 12 * canvas.querySelector('svg').getScreenCTM().a
       const scrolls = canvas.scrollWidth > canvas.clientWidth || canvas.scrollHeight > canvas.clientHeight
       const { x, y, width, height } = box(canvas.querySelector('.active > .box') ?? canvas)
-      return textPx < 11 || (scrolls && textPx > 11.1) || !touches({ x: x + width / 2, y: y + height / 2 }, box(canvas))
+      return textPx < 12 || (scrolls && textPx > 12.1) || !touches({ x: x + width / 2, y: y + height / 2 }, box(canvas))
     })
     const tooSmall = all('.map-panel *').filter(
-      (element) => element.textContent && parseFloat(getComputedStyle(element).fontSize) < 11)
+      (element) => element.textContent && parseFloat(getComputedStyle(element).fontSize) < 12)
     const overlap = (a, b) => a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom
-    const covered = all('[data-place]:is(.origin, .reached), .app-box').filter((element) =>
-      all(element.dataset.place ? '.flow-label' : '.app-box').some((other) =>
-        other !== element && getComputedStyle(other).visibility === 'visible' && overlap(box(element), box(other))))
+    const covered = all('.app-box').filter((element) =>
+      all('.app-box').some((other) => other !== element && overlap(box(element), box(other))))
     ;[...tooSmall, ...covered, ...detached, ...overflowing, ...tooTall, ...badCharts].map((element) => element.outerHTML.slice(0, 80))
   }`)

@@ -1,9 +1,12 @@
 /** What the actors of a component are doing at a step of a trace. */
-import { type ComponentPart, findComponentOfActor } from '#machines/components'
+import { type ComponentPart, findComponentOfActor, isPlumbing } from '#machines/components'
 import { groupBy } from '#runtime/base/collections'
-import { isWithinState, listInitialStatePaths } from '#runtime/diagrams/statechart/model'
-import { type ClusterTrace, findLastAtMost, type TraceStep } from '../trace/trace.ts'
-import { getProgram, type HostSummary, summarizeHosts } from './hosts.ts'
+import { listInitialStatePaths, type Statechart } from '#runtime/diagrams/statechart/model'
+import { memoizeByTrace } from '../trace/memoize.ts'
+import { nameState } from '../trace/state-names.ts'
+import { type ClusterTrace, findAtStep, findLastAtMost, type TraceStep } from '../trace/trace.ts'
+import { getComponentStatus, getLeadership, isCutOff, listUnreachableHosts } from './component-status.ts'
+import { getBoxAddress, getProgram } from './processes.ts'
 
 /** Bounds the cost of a seek. An etcd member takes thousands of steps without changing its role. */
 const MAX_RECENT_STEPS = 200
@@ -20,20 +23,23 @@ function listRecentSteps(trace: ClusterTrace, actor: number, step: number): Trac
 /** Lists the paths of the innermost states that an actor has recently been in, also transient ones, oldest first. */
 export function listVisitedStates(trace: ClusterTrace, actor: number, step: number): string[] {
   const statechart = trace.statecharts.get(trace.actors[actor]?.machine ?? '')
+  return listStatesOfSteps(statechart, listRecentSteps(trace, actor, step).toReversed())
+}
+
+/** Lists the paths of the innermost states that an actor's steps lead through, also transient ones. */
+export function listStatesOfSteps(statechart: Statechart | undefined, steps: readonly TraceStep[]): string[] {
   if (statechart === undefined) return []
   const parents = new Set(statechart.states.map(({ parent }) => parent))
-  return listRecentSteps(trace, actor, step)
-    .toReversed()
-    .flatMap(({ states, transitions }) => {
-      const passed = transitions
-        .flatMap((id) => statechart.transitions[id] ?? [])
-        .flatMap(({ source, targets }) => [
-          // An enclosing state does not tell which of its children was active.
-          ...(parents.has(source) ? [] : [source]),
-          ...targets.flatMap((target) => listInitialStatePaths(statechart, target)),
-        ])
-      return [...passed, ...states]
-    })
+  return steps.flatMap(({ states, transitions }) => {
+    const passed = transitions
+      .flatMap((id) => statechart.transitions[id] ?? [])
+      .flatMap(({ source, targets }) => [
+        // An enclosing state does not tell which of its children was active.
+        ...(parents.has(source) ? [] : [source]),
+        ...targets.flatMap((target) => listInitialStatePaths(statechart, target)),
+      ])
+    return [...passed, ...states]
+  })
 }
 
 /**
@@ -67,18 +73,17 @@ export interface ProcessState {
 
 /** @param address The address of a component's process, such as `kubelet/node-1`. */
 export function getProcessState(trace: ClusterTrace, address: string, step: number): ProcessState {
-  const [program, hostName = ''] = address.split('/')
-  const hosts = summarizeHosts(trace, step)
-  const replicas = hosts.flatMap(({ processes }) => processes).filter((each) => getProgram(each.address) === program)
-  const status = replicas.find((each) => each.address === address)?.status
-  const { isUp = true, partitionedFrom = [] } = hosts.find(({ name }) => name === hostName) ?? {}
-  const isDown = status === undefined || status === 'down'
+  const [program = '', hostName = ''] = address.split('/')
+  const { label, health } = getComponentStatus(trace, address, step)
+  const { isUp = true } = findAtStep(trace.topologies, step)?.hosts.find(({ name }) => name === hostName) ?? {}
+  const isPaused = health === 'stopped' && label === 'paused'
+  const isDown = health === 'stopped' && !isPaused
 
   const problems: string[] = []
   if (!isUp) problems.push(`${hostName} is powered off.`)
   if (isDown) problems.push('The process is not running.')
-  if (status === 'paused') problems.push('The process is paused.')
-  if (isCutOff(hosts, hostName, partitionedFrom)) problems.push(`${hostName} is partitioned from the control plane.`)
+  if (isPaused) problems.push('The process is paused.')
+  if (isCutOff(trace, hostName, step)) problems.push(`${hostName} is partitioned from the control plane.`)
 
   const actors = new Map<string, number[]>()
   trace.actors.forEach(({ host, process, machine, firstStep }, id) => {
@@ -90,18 +95,8 @@ export function getProcessState(trace: ClusterTrace, address: string, step: numb
   })
 
   const isElected = findComponentOfActor(address)?.process === 'leading-process'
-  const isStandby = isElected && status === 'running' && problems.length === 0
-  const leader = isStandby ? replicas.find((each) => each.status === 'leader')?.address : undefined
-  return { address, problems, isDown, unreachableHosts: partitionedFrom, leader, actors }
-}
-
-/** A partition has two sides. It is a problem for the side that has lost all other API servers, or their load balancer. */
-function isCutOff(hosts: readonly HostSummary[], host: string, unreachable: readonly string[]): boolean {
-  return ['kube-apiserver', 'load-balancer'].some((program) => {
-    const runsProgram = ({ processes }: HostSummary) => processes.some(({ address }) => getProgram(address) === program)
-    const servers = hosts.filter((each) => each.name !== host && runsProgram(each))
-    return servers.length > 0 && servers.every(({ name }) => unreachable.includes(name))
-  })
+  const leader = isElected && health === 'standby' ? getLeadership(trace, program, step).leaders[0] : undefined
+  return { address, problems, isDown, unreachableHosts: listUnreachableHosts(trace, hostName, step), leader, actors }
 }
 
 export interface PartState {
@@ -151,13 +146,18 @@ function hasFailedRequest(trace: ClusterTrace, actor: number, step: number): boo
   return false
 }
 
-/** Names the outermost active state within `region` that is neither parallel nor a region, as those are always active. */
-function nameState(trace: ClusterTrace, actor: number, step: number, region: string): string {
-  const { states = [] } = trace.statecharts.get(trace.actors[actor]?.machine ?? '') ?? {}
-  const leaf = trace.getStates(actor, step).find((path) => isWithinState(path, region))
-  if (leaf === undefined) return 'inactive'
-  const chain = states.filter(({ path }) => isWithinState(leaf, path) && isWithinState(path, region))
-  return chain.find(({ type }, i) => type !== 'parallel' && chain[i - 1]?.type === 'compound')?.name ?? leaf
+/** Maps the address of each box on the Map to those of its actors that ever have a failed request. */
+const indexFailedClients = memoizeByTrace(({ steps, actors }) => {
+  const clients = new Set(steps.filter(({ requestOutcome }) => requestOutcome === 'failed').map(({ actor }) => actor))
+  const parts = [...clients].filter((id) => !isPlumbing(actors[id]?.machine ?? ''))
+  const findBox = (id: number) => actors[id] && getBoxAddress(actors[id])
+  return new Map(groupBy(parts, findBox).map((ids) => [findBox(ids[0]), ids]))
+})
+
+/** Whether the latest request of any running part of a process has failed. */
+export function hasFailingRequests(trace: ClusterTrace, address: string, step: number): boolean {
+  const clients = indexFailedClients(trace).get(address) ?? []
+  return clients.some((id) => step < (trace.actors[id]?.stoppedAt ?? 0) && hasFailedRequest(trace, id, step))
 }
 
 function countNames(names: readonly string[]): string {

@@ -1,0 +1,236 @@
+import { useMemo, useState } from 'preact/hooks'
+import { listFieldChanges } from '#base/collections/field-changes'
+import { formatTimerName, shortenAddress, toProgramMachineId } from '#inspection/recording/labels'
+import { listVisitedStates } from '#inspection/summaries/component-state'
+import { formatStatus, getComponentStatus } from '#inspection/summaries/component-status'
+import { getActorState } from '#inspection/trace/actor-state'
+import { findLastAtMost } from '#inspection/trace/trace'
+import { formatVirtualTime } from '#runtime/base/options/duration'
+import {
+  formatTransitionLabel,
+  isWithinState,
+  listFalseGuards,
+  type Statechart,
+} from '#runtime/diagrams/statechart/model'
+import { listFocusableStates } from '#runtime/diagrams/statechart/view'
+import { FieldDiff } from '../field-diff.tsx'
+import { usePaging } from '../paged.tsx'
+import type { PanelProps } from '../state.ts'
+import { StatechartView } from './statechart-view.tsx'
+import type { Subject } from './subject.ts'
+
+const MAX_SHOWN_MESSAGES = 20
+
+/** The statechart of a machine that no actor has run. */
+export function MachinePanel({ machine, ...props }: PanelProps & { machine: string }) {
+  const statechart = props.trace.statecharts.get(machine)
+  if (statechart === undefined) return <p class="empty">No actor of this run has the machine {machine}.</p>
+  const heading = (
+    <>
+      {machine} <span class="badge">no actor</span>
+    </>
+  )
+  return <StatechartView key={machine} {...props} statechart={statechart} heading={heading} />
+}
+
+const HEALTH_CLASSES = { healthy: 'command', standby: 'muted', degraded: 'pending', stopped: 'bad' }
+
+function ActorHeading({ trace, step, id }: PanelProps & { id: number }) {
+  const actor = trace.actors[id]
+  if (actor === undefined) return null
+  const status = getComponentStatus(trace, actor.address, step)
+  const formatTime = (at: number) => formatVirtualTime(trace.getTimeMs(at))
+  let state = formatStatus(status)
+  if (step < actor.firstStep) state = `starts at ${formatTime(actor.firstStep)}`
+  if (step >= actor.stoppedAt) state = `stopped at ${formatTime(actor.stoppedAt)}`
+  // The breadcrumb has the machine and the host.
+  const name = shortenAddress(actor.address).split(`/${actor.host}/`).at(-1)
+  return (
+    <>
+      <span class="clip" title={actor.address}>
+        {name}:
+      </span>{' '}
+      <span class={HEALTH_CLASSES[status.health]}>{state}</span>
+    </>
+  )
+}
+
+/** One actor: its statechart, its context and timers, or its messages. */
+export function ActorPanel({ address, failure, tab, ...props }: PanelProps & Subject & { tab: string }) {
+  const { trace, step, selection, select } = props
+  const id = trace.findActor(address, step)
+  const actor = trace.actors[id]
+  const statechart = trace.statecharts.get(actor?.machine ?? '')
+  if (actor === undefined || statechart === undefined) return <p class="empty">This run has no actor {address}.</p>
+  const focus =
+    listFocusableStates(statechart).findLast(({ path }) => isWithinState(selection.focus ?? '', path))?.path ?? ''
+  const isInView = statechart.transitions.map(
+    ({ source, targets }) => targets.length > 0 && [source, ...targets].some((path) => isWithinState(path, focus)),
+  )
+  const hasTransition = (candidate: number) => trace.steps[candidate]?.transitions.some((taken) => isInView[taken])
+  const transitionSteps = trace.actors
+    .filter((each) => each.address === address)
+    .flatMap(({ steps }) => steps.filter((candidate, i) => i === 0 || hasTransition(candidate)))
+  const index = findLastAtMost(transitionSteps, step, Number)
+  const [previous, next] = [
+    transitionSteps[transitionSteps[index] === step ? index - 1 : index],
+    transitionSteps[index + 1],
+  ]
+  const overlay = failure
+    ? { activeStates: [failure.transition.source], takenTransitions: [failure.transition.id] }
+    : {
+        activeStates: step > actor.stoppedAt ? [] : trace.getStates(id, step),
+        takenTransitions: trace.steps[transitionSteps[index] ?? -1]?.transitions ?? [],
+      }
+  const heading = <ActorHeading {...props} id={id} />
+  const createStepper = (label: string, symbol: string, target: number | undefined) => (
+    <button
+      aria-label={label}
+      title={label}
+      disabled={target === undefined}
+      onClick={() => select({ step: String(target), suggested: address, follow: undefined })}
+    >
+      {symbol}
+    </button>
+  )
+  const tools = [createStepper('Previous transition', '‹', previous), createStepper('Next transition', '›', next)]
+  if (tab !== 'context' && tab !== 'messages')
+    return (
+      <StatechartView
+        key={statechart.id}
+        {...props}
+        {...{ statechart, overlay, heading, tools }}
+        note={failure && `This is when its sync failed at ${formatVirtualTime(trace.getTimeMs(step))}.`}
+        visitedStates={failure?.visitedStates ?? listVisitedStates(trace, id, step)}
+      />
+    )
+  return (
+    <>
+      <div class="subject-bar">
+        <h3>{heading}</h3>
+        {tools}
+      </div>
+      {tab === 'context' ? (
+        <div class="scroll padded">
+          <h2>State</h2>
+          {overlay.activeStates.map((path) => (
+            <button class="link wrap" onClick={() => select({ focus: path, details: undefined })}>
+              {path}
+            </button>
+          ))}
+          <ActorContext {...props} id={id} />
+        </div>
+      ) : (
+        <div class="scroll padded">
+          <h2>
+            Last transition{' '}
+            {index >= 0 && (
+              <button class="link" onClick={() => select({ why: String(transitionSteps[index]) })}>
+                Why?
+              </button>
+            )}
+          </h2>
+          <TakenTransitions statechart={statechart} ids={overlay.takenTransitions} />
+          <ActorMessages {...props} id={id} />
+        </div>
+      )}
+    </>
+  )
+}
+
+const TakenTransitions = ({ statechart, ids }: { statechart: Statechart; ids: readonly number[] }) => (
+  <>
+    {ids
+      .flatMap((taken) => statechart.transitions[taken] ?? [])
+      .map((transition) => (
+        <div class="wrap">
+          <span class="muted">{formatTransitionLabel(transition, false)}</span>{' '}
+          {transition.targets.map((target) => `→ ${target.split('.').at(-1)} `)}
+          {listFalseGuards(statechart, transition).map((guard) => (
+            <div class="muted false-guard">[{guard}] was false</div>
+          ))}
+        </div>
+      ))}
+  </>
+)
+
+function ActorContext({ trace, step, id }: PanelProps & { id: number }) {
+  const { context, changes, timers } = useMemo(() => getActorState(trace, id, step), [trace, id, step])
+  const latest = trace.actors[id]?.steps.findLast((candidate) => candidate <= step) ?? -1
+  const isInProgram = trace.actors[id]?.machine.endsWith(toProgramMachineId(''))
+  return (
+    <>
+      <h2>Changed by the last event</h2>
+      <JsonTree name="event" value={trace.getDetails(latest).event ?? trace.steps[latest]?.label} />
+      <FieldDiff changes={changes.flatMap(({ path, before, after }) => listFieldChanges(before, after, path))} />
+      <h2>Timers</h2>
+      {step < (trace.actors[id]?.stoppedAt ?? 0) && timers.length > 0 ? (
+        timers.map(({ key, dueMs }) => (
+          <div class="wrap">
+            {formatTimerName(key)} <span class="muted">in {formatVirtualTime(dueMs - trace.getTimeMs(step))}</span>
+          </div>
+        ))
+      ) : (
+        <span class="muted">{isInProgram ? 'Not recorded for the actors of a program' : 'None'}</span>
+      )}
+      <h2 title="Large values are abbreviated, and API objects are shown as references">Context</h2>
+      <JsonFields value={context ?? {}} />
+    </>
+  )
+}
+
+function ActorMessages({ trace, step, select, id }: PanelProps & { id: number }) {
+  const messages = []
+  for (let i = step; i >= (trace.actors[id]?.firstStep ?? 0) && messages.length < MAX_SHOWN_MESSAGES; i--) {
+    const message = trace.steps[i]
+    if (message?.actor === id || message?.sender === id) messages.push({ ...message, step: i })
+  }
+  return (
+    <>
+      <h2>Messages</h2>
+      {messages.map(({ step: message, atMs, label, actor, sender }) => (
+        <button key={message} class="row" onClick={() => select({ why: String(message) })}>
+          <time>{formatVirtualTime(atMs)}</time>
+          <span class="wrap">
+            {label}{' '}
+            {actor !== sender && sender >= 0 && (
+              <span class="muted">
+                {actor === id ? `from ${trace.actors[sender]?.address}` : `to ${trace.actors[actor]?.address}`}
+              </span>
+            )}
+          </span>
+        </button>
+      ))}
+    </>
+  )
+}
+
+export function JsonFields({ value }: { value: object }) {
+  const [entries, more] = usePaging(Object.entries(value), 50)
+  return (
+    <div>
+      {entries.map(([key, item]) => (
+        <JsonTree key={key} name={key} value={item} />
+      ))}
+      {more}
+    </div>
+  )
+}
+
+function JsonTree({ name, value }: { name: string; value: unknown }) {
+  const [isOpen, setOpen] = useState(false)
+  if (typeof value !== 'object' || value === null || Object.keys(value).length === 0)
+    return (
+      <div class="json">
+        {name}: <span class="command">{JSON.stringify(value)}</span>
+      </div>
+    )
+  return (
+    <details class="json" onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>
+        {name} <span class="muted">{'type' in value && typeof value.type === 'string' && value.type}</span>
+      </summary>
+      {isOpen && <JsonFields value={value} />}
+    </details>
+  )
+}

@@ -1,0 +1,152 @@
+/** The picture of a component, as `orrery draw` gives it, with the states of its actors at the time cursor. */
+import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks'
+import { CONTROL_LOOP, CONTROL_LOOP_BOX, createPartBox, toRegionBox } from '#inspection/pictures/component-boxes'
+import { shortenAddress } from '#inspection/recording/labels'
+import {
+  getPartState,
+  getProcessState,
+  listVisitedStates,
+  type ProcessState,
+} from '#inspection/summaries/component-state'
+import type { Component, ComponentPart } from '#machines/components'
+import { formatVirtualTime } from '#runtime/base/options/duration'
+import {
+  type ComponentBox,
+  type ComponentPicture,
+  layoutComponentFlow,
+  renderComponentSvg,
+} from '#runtime/diagrams/component'
+import { MIN_LEGIBLE_SCALE } from '#runtime/diagrams/statechart/fit'
+import { markLatestPass } from '#runtime/diagrams/statechart/latest-pass'
+import type { StatechartLayout } from '#runtime/diagrams/statechart/layout'
+import { createTextSlideView } from '#runtime/diagrams/statechart/slide-layout'
+import { shorten } from '#runtime/diagrams/statechart/view'
+import { formatSelection, type PanelProps, parseSelection, showActor, showMachine } from '../state.ts'
+import { ChartCanvas, useZoom, ZoomButtons } from './chart-canvas.tsx'
+
+const MAX_NAMED_HOSTS = 5
+const SCROLLBAR_PX = 18
+/** A wider panel enlarges the picture instead of stretching its boxes. */
+const MAX_WIDTH_PX = 1_240
+
+type PictureProps = PanelProps & { readonly component: Component; readonly process: ProcessState }
+
+function createBox({ trace, step, component, process }: PictureProps, part: ComponentPart, region?: string) {
+  const state = getPartState(trace, process, part, step, region)
+  const actor = trace.actors[state.actor]
+  // A controller that has had no object yet opens the machine that would do the work, and not its queue.
+  const { machine } = part.worker ?? part
+  const opensActor = actor !== undefined && (actor.machine === machine || state.isTroubled)
+  const target = opensActor ? showActor(actor.address) : showMachine(machine)
+  const box = createPartBox(component, part)
+  // The status of a controller counts its workers.
+  const count = part.worker ? '' : box.count
+  return { ...box, ...state, count, href: formatSelection({ ...target, focus: region }) }
+}
+
+function createMainBox(props: PictureProps, part: ComponentPart, flow: StatechartLayout): ComponentPicture['main'] {
+  const { trace, step } = props
+  const box = createBox(props, part)
+  const actor = trace.actors[box.actor]
+  const statechart = trace.statecharts.get(part.machine)
+  if (actor === undefined || statechart === undefined) return { ...box, flow }
+  const hasEnded = step >= actor.stoppedAt
+  // An actor that has finished stays in its final state, but one that was killed is in none.
+  const isFinal = (path: string) => statechart.states.some((state) => state.path === path && state.type === 'final')
+  const activeStates = trace
+    .getStates(box.actor, step)
+    .filter((path) => !hasEnded || (isFinal(path) && !box.isTroubled))
+  const pass = markLatestPass(flow, statechart, listVisitedStates(trace, box.actor, step), activeStates)
+
+  let shown = shortenAddress(actor.address)
+  // The address of a request's actor is only a number.
+  const trigger = trace.steps[trace.steps[actor.firstStep]?.cause ?? -1]
+  if (trigger?.isRequest) shown += ` (${trigger.label})`
+  if (hasEnded) shown += `, which ended at ${formatVirtualTime(trace.getTimeMs(actor.stoppedAt))}`
+  return {
+    ...box,
+    status: [box.status, part.count !== 'one' && `Shown: ${shown}`, pass.remark].filter(Boolean).join(' · '),
+    isStatusLit: pass.isOutside,
+    flow: pass.layout,
+    overlay: pass.overlay,
+  }
+}
+
+function createPicture(props: PictureProps, flow: StatechartLayout | undefined): ComponentPicture {
+  const { main, parts, peers, regions = {} } = props.component
+  const boxes: ComponentBox[] = parts.map((part) => createBox(props, part))
+  for (const [path, work] of Object.entries(regions))
+    if (main) boxes.push(toRegionBox(createBox(props, main, path), path, work))
+  // The toolbar has the title and the purpose, which leaves more room for the boxes.
+  const picture = { title: '', purpose: '', peers, boxes }
+  if (flow === undefined) return picture
+  return { ...picture, main: main ? createMainBox(props, main, flow) : { ...CONTROL_LOOP_BOX, flow } }
+}
+
+/** @param address The address of the component's process. A standby does no work, so its leader is shown instead. */
+export function ComponentPanel({
+  component,
+  address,
+  ...props
+}: PanelProps & { component: Component; address: string }) {
+  const { trace, step, select } = props
+  const process = useMemo(() => {
+    const chosen = getProcessState(trace, address, step)
+    return chosen.leader === undefined ? chosen : getProcessState(trace, chosen.leader, step)
+  }, [trace, address, step])
+
+  const zoom = useZoom(address)
+  const [widthPx, setWidthPx] = useState(0)
+  useLayoutEffect(() => {
+    const canvas = zoom.canvas.current as HTMLElement
+    const observer = new ResizeObserver(() =>
+      setWidthPx(Math.min(MAX_WIDTH_PX, (canvas.offsetWidth - SCROLLBAR_PX) / MIN_LEGIBLE_SCALE)),
+    )
+    observer.observe(canvas)
+    return () => observer.disconnect()
+  }, [])
+
+  const statechart = trace.statecharts.get(component.main?.machine ?? '')
+  const view = useMemo(() => {
+    if (component.main === undefined) return CONTROL_LOOP
+    return statechart && createTextSlideView(statechart, {})
+  }, [component, statechart])
+  const [flow, setFlow] = useState<StatechartLayout>()
+  useEffect(() => {
+    let isCurrent = true
+    if (view && widthPx > 0) void layoutComponentFlow(view, widthPx).then((layout) => isCurrent && setFlow(layout))
+    return () => void (isCurrent = false)
+  }, [view, widthPx])
+
+  const isPending = widthPx === 0 || (view !== undefined && flow === undefined)
+  const svg = isPending ? '' : renderComponentSvg(createPicture({ ...props, component, process }, flow), { widthPx })
+  const unreachable = shorten(process.unreachableHosts, MAX_NAMED_HOSTS).join(', ')
+  const openBox = ({ target }: MouseEvent) => {
+    const href = (target as Element).closest('a')?.getAttribute('href')
+    if (href) select(parseSelection(href))
+  }
+  return (
+    <section class={`column grow component ${process.problems.length > 0 ? 'has-problem' : ''}`} aria-label="Component">
+      <div class="toolbar">
+        <b class="clip">{process.address}</b>
+        <ZoomButtons zoom={zoom} />
+        <span class="muted">{component.purpose}</span>
+      </div>
+      <p role="status">
+        {process.address !== address && (
+          <span>
+            <button class="link" onClick={() => select(showActor(address))}>
+              {address}
+            </button>{' '}
+            is on standby, so this is its leader.
+          </span>
+        )}
+        {process.problems.map((problem) => (
+          <b class="bad">{problem}</b>
+        ))}
+        {unreachable && <span class="muted">The host cannot reach {unreachable}.</span>}
+      </p>
+      <ChartCanvas label="Picture" svg={svg} isPending={isPending} zoom={zoom} onClick={openBox} />
+    </section>
+  )
+}

@@ -1,0 +1,261 @@
+import type { ComponentChildren, RefObject } from 'preact'
+import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks'
+import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
+import { type ChartForm, chooseChartForm, findMainFlow, layoutChartForm } from '#runtime/diagrams/statechart/fit'
+import { markLatestPass } from '#runtime/diagrams/statechart/latest-pass'
+import type { StatechartLayout } from '#runtime/diagrams/statechart/layout'
+import {
+  formatTransitionLabel,
+  isWithinState,
+  type Statechart,
+  type StatechartState,
+} from '#runtime/diagrams/statechart/model'
+import { listActivePaths, renderStatechartSvg, type StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
+import { listFocusableStates } from '#runtime/diagrams/statechart/view'
+import type { Point, Size } from '#runtime/diagrams/svg'
+import type { PanelProps } from '../state.ts'
+import { ChartCanvas, useZoom, ZoomButtons } from './chart-canvas.tsx'
+
+const FORMS = [
+  { form: 'flow', label: 'Main flow', hint: 'Show only the main steps' },
+  { form: 'outline', label: 'Outline', hint: 'Label only the transitions just taken' },
+  { form: 'full', label: 'Full', hint: 'Show nested states and every label' },
+] as const
+
+interface Chart {
+  readonly form: ChartForm
+  readonly layout: StatechartLayout
+}
+
+/** Caches the forms and layouts of each statechart, because computing one takes longer than a playback step. */
+const getCaches = memoizeByIdentity((_statechart: Statechart) => ({
+  forms: new Map<string, Promise<ChartForm>>(),
+  layouts: new Map<string, Promise<StatechartLayout>>(),
+}))
+
+function getOrCompute<T>(cache: Map<string, T>, key: string, compute: () => T): T {
+  const value = cache.get(key) ?? compute()
+  cache.set(key, value)
+  return value
+}
+
+/** A layout is too slow to follow each move of a divider. */
+const RESIZE_DELAY_MS = 150
+
+/** Returns the size to which a canvas can grow. It is only as high as its chart, which leaves the rest to Why. */
+function useRoom(canvas: RefObject<HTMLElement | null>): Size | undefined {
+  const [room, setRoom] = useState<Size>()
+  useEffect(() => {
+    const element = canvas.current as HTMLElement
+    const measure = () =>
+      setRoom({ width: element.offsetWidth, height: Number.parseInt(getComputedStyle(element).maxHeight, 10) })
+    let timer: ReturnType<typeof setTimeout> | undefined
+    const observer = new ResizeObserver(() => {
+      clearTimeout(timer)
+      timer = setTimeout(measure, RESIZE_DELAY_MS)
+    })
+    observer.observe(element.closest('.pane') ?? element)
+    measure()
+    return () => {
+      clearTimeout(timer)
+      observer.disconnect()
+    }
+  }, [])
+  return room
+}
+
+/** Unlike `scrollIntoView`, this never scrolls the page. */
+function scrollToCenter(canvas: Element, element: Element): void {
+  const outer = canvas.getBoundingClientRect()
+  const inner = element.getBoundingClientRect()
+  canvas.scrollBy(
+    inner.x - outer.x + (inner.width - outer.width) / 2,
+    inner.y - outer.y + (inner.height - outer.height) / 2,
+  )
+}
+
+/** @param wanted Default: the form that suits the size of the canvas. */
+function useChart(
+  statechart: Statechart,
+  focus: string,
+  wanted: ChartForm | undefined,
+  taken: readonly number[],
+  canvas: RefObject<HTMLElement | null>,
+): { chart: Chart | undefined; isPending: boolean } {
+  const [result, setResult] = useState<Chart & { statechart: Statechart; key: string }>()
+  const panel = useRoom(canvas)
+  const place = `${focus} ${panel?.width} ${panel?.height}`
+  const key = `${place} ${wanted} ${wanted === 'full' ? '' : taken}`
+  useEffect(() => {
+    if (panel === undefined) return undefined
+    let isCurrent = true
+    const { forms, layouts } = getCaches(statechart)
+    const layOut = async () => {
+      const form = wanted ?? (await getOrCompute(forms, place, () => chooseChartForm(statechart, focus, panel)))
+      const labelled = form === 'outline' ? taken : []
+      const layout = await getOrCompute(layouts, `${place} ${form} ${labelled}`, () =>
+        layoutChartForm(statechart, focus, form, panel, labelled),
+      )
+      if (isCurrent) setResult({ statechart, key, form, layout })
+    }
+    void layOut()
+    return () => void (isCurrent = false)
+  }, [statechart, key])
+  const chart = result?.statechart === statechart ? result : undefined
+  return { chart, isPending: chart?.key !== key }
+}
+
+interface RenderedChart {
+  readonly svg: string
+  /** Only the main flow of an actor has a remark. */
+  readonly remark?: string
+  /** Whether the remark is lit, because no step is. */
+  readonly isOutside?: boolean
+  readonly lastStep?: string | undefined
+}
+
+function renderChart({ form, layout }: Chart, props: StatechartViewProps): RenderedChart {
+  const { statechart, overlay, visitedStates = [] } = props
+  if (form !== 'flow') return { svg: renderStatechartSvg(layout, { overlay, linkTo: () => '#' }) }
+  if (overlay === undefined) return { svg: renderStatechartSvg(layout) }
+  const pass = markLatestPass(layout, statechart, visitedStates, listActivePaths(overlay))
+  return {
+    svg: renderStatechartSvg(pass.layout, { overlay: pass.overlay }),
+    lastStep: pass.lastStep,
+    remark: pass.remark,
+    isOutside: pass.isOutside,
+  }
+}
+
+const readTransitions = (arrow: Element): number[] =>
+  arrow.getAttribute('data-transitions')?.match(/\d+/g)?.map(Number) ?? []
+
+function markEnabledArrows(canvas: Element | null, enabled: readonly number[] = []): void {
+  for (const arrow of canvas?.querySelectorAll('[data-transitions]') ?? []) {
+    const isEnabled = readTransitions(arrow).some((id) => enabled.includes(id))
+    arrow.classList.toggle('enabled', isEnabled)
+  }
+}
+
+interface StatechartViewProps extends Pick<PanelProps, 'selection' | 'select'> {
+  readonly statechart: Statechart
+  readonly heading: ComponentChildren
+  readonly tools?: ComponentChildren
+  /** A sentence above a main flow. */
+  readonly note?: string | undefined
+  readonly overlay?: StatechartOverlay
+  /** The actor's recent states, oldest first, from which a main flow shows the latest pass. */
+  readonly visitedStates?: readonly string[]
+  /** Default: the main flow, or else the full chart if it is legible without scrolling, or else the outline. */
+  readonly opensAs?: ChartForm
+  /** The ids of the transitions whose arrows can be clicked. */
+  readonly enabledTransitions?: readonly number[]
+  readonly onArrowClick?: (transitions: readonly number[], at: Point) => void
+}
+
+/** A statechart that fits its panel, and can be panned, zoomed and opened one compound state at a time. */
+export function StatechartView(props: StatechartViewProps) {
+  const { statechart, overlay, opensAs, selection, select } = props
+  const ancestors = listFocusableStates(statechart).filter(({ path }) => isWithinState(selection.focus ?? '', path))
+  const focus = ancestors.at(-1)?.path ?? ''
+  const hasFlow = useMemo(() => findMainFlow(statechart, focus) !== undefined, [statechart, focus])
+  const [chosen, setChosen] = useState<ChartForm>()
+  const wanted = chosen === 'flow' && !hasFlow ? opensAs : (chosen ?? opensAs)
+  const showsFlow = hasFlow && (wanted ?? 'flow') === 'flow'
+  const zoom = useZoom(`${statechart.id} ${focus} ${wanted}`)
+  const { canvas } = zoom
+  const { chart, isPending } = useChart(statechart, focus, wanted, overlay?.takenTransitions ?? [], canvas)
+  const [showTable, setShowTable] = useState(false)
+  const chooseForm = (value: string) => {
+    setShowTable(value === 'table')
+    if (value !== 'table') setChosen(value as ChartForm)
+  }
+  const drawn = chart && renderChart(chart, props)
+  useLayoutEffect(() => {
+    const find = (selector: string) => canvas.current?.querySelector(selector)
+    const lastStep = drawn?.lastStep === undefined ? undefined : find(`[data-state="${CSS.escape(drawn.lastStep)}"]`)
+    const start = find('.active > .box') ?? lastStep ?? find('.dot')
+    if (start && canvas.current) scrollToCenter(canvas.current, start)
+  }, [chart?.layout, String(overlay?.activeStates), drawn?.lastStep])
+  const handleClick = (event: MouseEvent) => {
+    const state = (event.target as Element).closest('a')?.querySelector('[data-state]')
+    if (state) select({ focus: state.getAttribute('data-state') ?? '' })
+    const arrow = (event.target as Element).closest('.enabled')
+    if (arrow) props.onArrowClick?.(readTransitions(arrow), { x: event.clientX, y: event.clientY })
+  }
+  return (
+    <>
+      <div class="subject-bar chart-tools">
+        <h3 title={statechart.states[0]?.description}>{props.heading}</h3>
+        {props.tools}
+        <select
+          aria-label="Form of the chart"
+          value={showTable ? 'table' : chart?.form}
+          onChange={(event) => chooseForm(event.currentTarget.value)}
+        >
+          {FORMS.filter(({ form }) => form !== 'flow' || hasFlow).map(({ form, label, hint }) => (
+            <option key={form} value={form} title={hint}>
+              {label}
+            </option>
+          ))}
+          <option value="table">Transitions</option>
+        </select>
+        <ZoomButtons zoom={zoom} />
+      </div>
+      {focus && <Breadcrumbs ancestors={ancestors} select={select} />}
+      {showTable && <TransitionTable statechart={statechart} focus={focus} />}
+      {/* The line is there while there is nothing to remark, so that the chart does not move. */}
+      {showsFlow && overlay && (
+        <p class={drawn?.isOutside ? 'flow-remark lit' : 'flow-remark'}>
+          {[props.note, drawn?.remark].filter(Boolean).join(' ')}
+        </p>
+      )}
+      <ChartCanvas
+        label="Statechart"
+        svg={drawn?.svg ?? ''}
+        isPending={isPending}
+        zoom={zoom}
+        onClick={handleClick}
+        onDrawn={() => markEnabledArrows(canvas.current, chart?.form === 'flow' ? [] : props.enabledTransitions)}
+      />
+    </>
+  )
+}
+
+const Breadcrumbs = ({ ancestors, select }: Pick<PanelProps, 'select'> & { ancestors: readonly StatechartState[] }) => (
+  <nav class="subject-bar" aria-label="Enclosing states">
+    {ancestors.map(({ path, name }) => (
+      <>
+        {path && ' › '}
+        <button class="link" onClick={() => select({ focus: path || undefined })}>
+          {name}
+        </button>
+      </>
+    ))}
+  </nav>
+)
+
+const TransitionTable = ({ statechart, focus }: { statechart: Statechart; focus: string }) => (
+  <div class="scroll transitions">
+    <table class="wrap">
+      <thead>
+        <tr>
+          <th>From</th>
+          <th>Event [guard] / actions</th>
+          <th>To</th>
+        </tr>
+      </thead>
+      <tbody>
+        {statechart.transitions
+          .filter(({ source }) => isWithinState(source, focus))
+          .map((transition) => (
+            <tr>
+              <td>{transition.source || 'any state'}</td>
+              <td>{formatTransitionLabel(transition) || 'always'}</td>
+              <td>{transition.targets.join(', ')}</td>
+            </tr>
+          ))}
+      </tbody>
+    </table>
+  </div>
+)

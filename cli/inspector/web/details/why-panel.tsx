@@ -1,0 +1,224 @@
+/** Shows why the selected object or actor is in its state, with an expandable list of the underlying messages. */
+
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { listChanges } from '#inspection/changes/changes'
+import type { Explanation } from '#inspection/changes/types'
+import { explainObject } from '#inspection/explanations/explain'
+import { type FaultFact, listFaultsAt } from '#inspection/explanations/faults'
+import { getComponentStatus } from '#inspection/summaries/component-status'
+import { explainRun, explainStep } from '#inspection/summaries/summary'
+import type { ClusterTrace } from '#inspection/trace/trace'
+import { formatVirtualTime } from '#runtime/base/options/duration'
+import type { InspectorSelection } from '../../protocol.ts'
+import { type FrameProps, reveal } from '../frame.tsx'
+import { usePaging } from '../paged.tsx'
+import { getTimeColumnStyle, type PanelProps, showActor, showObject } from '../state.ts'
+import { findFailureMarker } from '../steps/entries.ts'
+import { readFailure } from '../steps/failure.tsx'
+import { Words } from '../words.tsx'
+import type { Subject } from './subject.ts'
+
+type Question =
+  | { readonly about: 'run' }
+  | { readonly about: 'step'; readonly step: number; readonly change: number }
+  | { readonly about: 'object'; readonly reference: string }
+
+type WhyProps = FrameProps & { readonly subject: Subject | undefined }
+
+function findQuestion({
+  trace,
+  step,
+  subject,
+  selection: { why, object, change, actor, component },
+}: WhyProps): Question {
+  if (why !== undefined) return { about: 'step', step: Number(why), change: Number(change) }
+  if (object !== undefined && trace.objects.has(object)) return { about: 'object', reference: object }
+  const isActorSelected = (actor ?? component) !== undefined
+  if (isActorSelected && subject && trace.findActor(subject.address, step) >= 0)
+    return { about: 'object', reference: subject.address }
+  return trace.isCluster ? { about: 'run' } : { about: 'step', step, change: -1 }
+}
+
+function explainIfUnhealthy(trace: ClusterTrace, address: string, step: number): Explanation | undefined {
+  const { health, actor } = getComponentStatus(trace, address, step)
+  const isUnhealthy = health === 'degraded' || health === 'stopped'
+  return actor >= 0 && isUnhealthy ? explainObject(trace, address, step) : undefined
+}
+
+function explain({ trace, subject }: WhyProps, question: Question, step: number): Explanation | undefined {
+  if (!trace.isCluster) return undefined
+  if (question.about === 'run')
+    return explainRun(trace, step) ?? (subject && explainIfUnhealthy(trace, subject.address, step))
+  return question.about === 'step'
+    ? explainStep(trace, question.step, question.change)
+    : explainObject(trace, question.reference, step)
+}
+
+export function WhyPanel(props: WhyProps) {
+  const { trace, step, selection, select } = props
+  const question = findQuestion(props)
+  const askedAt = Number(selection.askedAt ?? step)
+  const explanation = useMemo(
+    () => explain(props, question, askedAt),
+    [trace, props.subject?.address, JSON.stringify(question), askedAt],
+  )
+  const { lines = [] } = explanation ?? {}
+  const faults = listFaultsAt(trace, question.about === 'step' ? question.step : askedAt)
+  const changes = trace.isCluster ? listChanges(trace) : []
+  const links = lines.flatMap(({ change = -1 }) => changes[change] ?? [])
+  const result = links.at(-1)
+  const lastMessage = question.about === 'step' ? question.step : (result?.revision?.cause ?? result?.step)
+  const object =
+    question.about === 'object' ? question.reference : links.findLast(({ key }) => trace.objects.has(key))?.key
+  const hasFault = links.some(({ kind }) => kind === 'fault')
+  const panel = useRef<HTMLElement>(null)
+  // Scrolls to the root cause, which is the first fault or else the last thing that blocks progress.
+  useLayoutEffect(() => {
+    const causes = [...(panel.current?.querySelectorAll('.root-cause') ?? [])]
+    const observer = new ResizeObserver(() => reveal(causes.at(hasFault ? 0 : -1)?.parentElement))
+    observer.observe(panel.current as Element)
+    return () => observer.disconnect()
+  }, [explanation?.question, lines.length])
+  // `askedAt` keeps the explanation unchanged while the user clicks through its steps.
+  const visit = (target: number, more?: InspectorSelection) =>
+    select({ ...more, step: String(target), askedAt: String(askedAt) })
+  return (
+    <section
+      ref={panel}
+      class="column why"
+      aria-label="Why"
+      style={getTimeColumnStyle([...lines, ...faults].map(({ atMs }) => atMs))}
+    >
+      <h3>
+        <span class="wrap">
+          <Words text={explanation?.question ?? 'Why'} />
+        </span>
+        {object && trace.objects.has(object) && selection.view !== 'objects' && (
+          <button class="link" onClick={() => select(showObject(object))}>
+            Show object
+          </button>
+        )}
+        {selection.why !== undefined && (
+          <button class="link" onClick={() => select({ why: undefined })}>
+            Close
+          </button>
+        )}
+      </h3>
+      <div class="scroll">
+        {lines.map(({ atMs, step: target, text, isContext, change = -1 }) => {
+          const { kind = '', isFailure } = changes[change] ?? {}
+          const isBlocker = !hasFault && !isContext && (change < 0 || (kind === 'action' && isFailure))
+          return (
+            <button
+              class="row"
+              aria-current={target === step && change >= 0}
+              onClick={() => visit(target, { change: String(change) })}
+            >
+              <time>{formatVirtualTime(atMs)}</time>
+              <span class={`wrap cause ${kind === 'fault' || isBlocker ? 'root-cause' : ''}`}>
+                <Words text={text} />
+              </span>
+            </button>
+          )
+        })}
+        {question.about === 'run' && <Blockers {...props} step={askedAt} lines={lines} />}
+        {lastMessage === undefined && lines.length + faults.length === 0 && (
+          <p class="muted">Select a component or a pod to see how it got into its state.</p>
+        )}
+        {lastMessage !== undefined && (
+          <Messages
+            {...props}
+            last={lastMessage}
+            isOpenAtFirst={explanation === undefined}
+            onVisit={(target, actor) => visit(target, { ...(actor && showActor(actor)), why: String(lastMessage) })}
+          />
+        )}
+      </div>
+      {faults.length > 0 && <Faults faults={faults} visit={visit} />}
+    </section>
+  )
+}
+
+const Faults = ({ faults, visit }: { faults: readonly FaultFact[]; visit: (step: number) => void }) => (
+  <section class="scroll fault-facts" aria-label="Faults at this time">
+    <h4>Faults</h4>
+    {faults.map(({ text, step: target, atMs, endedAtMs }) => (
+      <button class="row" onClick={() => visit(target)}>
+        <time>{formatVirtualTime(atMs)}</time>
+        <span class="wrap">
+          <Words text={text} />{' '}
+          {endedAtMs === undefined ? (
+            <span class="bad">in effect</span>
+          ) : (
+            <span class="muted">ended at {formatVirtualTime(endedAtMs)}</span>
+          )}
+        </span>
+      </button>
+    ))}
+  </section>
+)
+
+/** What held up a failed wait, as far as the explanation does not say so already. */
+function Blockers({ lines, ...props }: FrameProps & Pick<Explanation, 'lines'>) {
+  const { trace, step } = props
+  if (step !== (findFailureMarker(trace)?.step ?? trace.steps.length - 1)) return null
+  const blockers = readFailure(props).blockers.filter((blocker) => !lines.some(({ text }) => text === blocker))
+  if (blockers.length === 0) return null
+  return (
+    <>
+      <h4>Blocked by</h4>
+      {blockers.map((text) => (
+        <div class="blocker wrap">
+          <Words text={text} />
+        </div>
+      ))}
+    </>
+  )
+}
+
+interface MessagesProps extends PanelProps {
+  readonly last: number
+  readonly isOpenAtFirst: boolean
+  readonly onVisit: (step: number, actor: string) => void
+}
+
+/** The chain of messages that ends in a step, newest first. */
+function Messages({ trace, step, last, isOpenAtFirst, onVisit }: MessagesProps) {
+  const [isOpen, setOpen] = useState(isOpenAtFirst)
+  const [showsAll, setShowsAll] = useState(false)
+  const chain = (isOpen ? [...trace.walkCauses(last)] : []).map((id) => {
+    const { actor = -1, sender = -1, label = '' } = trace.steps[id] ?? {}
+    return { id, label, actor: trace.actors[actor], sender: trace.actors[sender] }
+  })
+  const [messages, more] = usePaging(
+    chain.filter(({ actor, sender, label }, i) => {
+      const isTimer = actor === sender && label !== chain[i - 1]?.label
+      const isBetweenComponents = actor?.component !== sender?.component && actor?.component !== 'load-balancer'
+      return showsAll || i === 0 || i === chain.length - 1 || isTimer || isBetweenComponents
+    }),
+    40,
+  )
+  return (
+    <details open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>Messages, latest first</summary>
+      <label>
+        <input type="checkbox" onChange={(event) => setShowsAll(event.currentTarget.checked)} /> Steps within components
+      </label>
+      {chain.length === 0 && isOpen && <p class="muted">This happened before the trace started.</p>}
+      {messages.map(({ id, label, actor, sender }) => (
+        <button key={id} class="row" aria-current={id === step} onClick={() => onVisit(id, actor?.address ?? '')}>
+          <time>{formatVirtualTime(trace.getTimeMs(id))}</time>
+          <span class="wrap">
+            {label}{' '}
+            <span class="muted">
+              {sender && sender.component !== actor?.component
+                ? `${sender.component} → ${actor?.component}`
+                : actor?.address}
+            </span>
+          </span>
+        </button>
+      ))}
+      {more}
+    </details>
+  )
+}
