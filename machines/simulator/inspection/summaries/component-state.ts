@@ -1,6 +1,6 @@
 /** What the actors of a component are doing at a step of a trace. */
 import { type ComponentPart, findComponentOfActor, isPlumbing } from '#machines/components'
-import { groupBy } from '#runtime/base/collections'
+import { groupBy, groupToMap } from '#runtime/base/collections'
 import { listInitialStatePaths, type Statechart } from '#runtime/diagrams/statechart/model'
 import { memoizeByTrace } from '../trace/memoize.ts'
 import { nameState } from '../trace/state-names.ts'
@@ -151,7 +151,7 @@ const indexFailedClients = memoizeByTrace(({ steps, actors }) => {
   const clients = new Set(steps.filter(({ requestOutcome }) => requestOutcome === 'failed').map(({ actor }) => actor))
   const parts = [...clients].filter((id) => !isPlumbing(actors[id]?.machine ?? ''))
   const findBox = (id: number) => actors[id] && getBoxAddress(actors[id])
-  return new Map(groupBy(parts, findBox).map((ids) => [findBox(ids[0]), ids]))
+  return groupToMap(parts, findBox)
 })
 
 /** Whether the latest request of any running part of a process has failed. */

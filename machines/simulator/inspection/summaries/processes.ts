@@ -1,6 +1,6 @@
 /** The processes that a trace has at any time. */
 import { COMPONENTS, findComponentOfMachine } from '#machines/components'
-import { groupBy } from '#runtime/base/collections'
+import { groupToMap } from '#runtime/base/collections'
 import { memoizeByTrace } from '../trace/memoize.ts'
 import type { ClusterTrace, TracedActor } from '../trace/trace.ts'
 
@@ -72,10 +72,7 @@ export function getBoxAddress({ process, component, host }: TracedActor): string
   return isController && findComponentOfMachine(component) === undefined ? `${component}/${host}` : process
 }
 
-const indexActors = memoizeByTrace(({ actors }) => {
-  const groups = groupBy([...actors.keys()], (id) => actors[id]?.address)
-  return new Map(groups.map((ids) => [actors[ids[0]]?.address, ids]))
-})
+const indexActors = memoizeByTrace(({ actors }) => groupToMap([...actors.keys()], (id) => actors[id]?.address))
 
 /** Lists the ids of the actors that have had an address, oldest first. */
 export const listIncarnations = (trace: ClusterTrace, address: string): readonly number[] =>
@@ -113,5 +110,7 @@ export const listProcesses = memoizeByTrace((trace): readonly TracedProcess[] =>
   return [...processes.values()].sort((a, b) => getRank(a) - getRank(b) || compareNumberedNames(a.address, b.address))
 })
 
-export const listReplicas = (trace: ClusterTrace, program: string): TracedProcess[] =>
-  listProcesses(trace).filter((process) => process.program === program)
+const indexReplicas = memoizeByTrace((trace) => groupToMap(listProcesses(trace), ({ program }) => program))
+
+export const listReplicas = (trace: ClusterTrace, program: string): readonly TracedProcess[] =>
+  indexReplicas(trace).get(program) ?? []
