@@ -29,12 +29,13 @@ function findQuestion({
   trace,
   step,
   subject,
-  selection: { why, object, change, actor, component },
+  selection: { why, object, change, actor, component, askedAt },
 }: WhyProps): Question {
   if (why !== undefined) return { about: 'step', step: Number(why), change: Number(change) }
   if (object !== undefined && trace.objects.has(object)) return { about: 'object', reference: object }
   const isActorSelected = (actor ?? component) !== undefined
-  if (isActorSelected && subject && trace.findActor(subject.address, step) >= 0)
+  // An actor that has not started yet has no state to explain.
+  if (isActorSelected && subject && getComponentStatus(trace, subject.address, Number(askedAt ?? step)).actor >= 0)
     return { about: 'object', reference: subject.address }
   return trace.isCluster ? { about: 'run' } : { about: 'step', step, change: -1 }
 }
