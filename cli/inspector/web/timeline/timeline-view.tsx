@@ -102,12 +102,10 @@ function Scrubber({ trace, step, selection, select, config }: FrameProps) {
     if (entryStep === undefined) container.current?.setPointerCapture(event.pointerId)
     seek(entryStep ?? findStep(event))
   }
-  // The left and right arrows are shortcuts of the whole page. Up and down go to where any lane changes.
+  // Home, End, left and right are shortcuts of the whole page. Up and down go to where any lane changes.
   const seekWithKey = (event: KeyboardEvent) => {
     const changes = rows.flatMap(({ segments }) => segments.map((segment) => segment.step)).sort((a, b) => a - b)
     const targets: Record<string, number> = {
-      Home: 0,
-      End: last,
       ArrowUp: changes.find((change) => change > step) ?? last,
       ArrowDown: changes.findLast((change) => change < step) ?? 0,
     }
