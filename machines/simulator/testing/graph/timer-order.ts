@@ -49,7 +49,7 @@ function runTrial(settings: SearchSettings, root: ModelNode) {
   const { graph, complete } = searchExhaustively({ ...settings, log, errors: new Map() }, root)
   const steps = [...graph].flatMap(([node, edges]) => {
     const source = fingerprintNode(node)
-    return edges.map(({ step }) => `${source} ${step.stimulus.event.type}`)
+    return edges.map(({ step }) => `${source} ${step.stimulus.event.type} ${fingerprintNode(step)}`)
   })
   return { nodes: [...graph.keys()], steps: new Set(steps), complete, limits: log.limits }
 }

@@ -45,10 +45,11 @@ function toJson(value: unknown, fieldName: string, ancestors: readonly object[])
   if (ancestors.includes(value)) return '<circular>'
 
   const parents = [...ancestors, value]
+  // Everything below the name of a credential is hidden.
+  const getName = (key: unknown): string => (typeof key === 'string' && isCredentialName(key) ? key : fieldName)
   if (Array.isArray(value)) return value.map((item) => toJson(item, fieldName, parents))
   if (value instanceof Set) return { Set: toJson([...value], fieldName, parents) }
   if (value instanceof Map) {
-    const getName = (key: unknown): string => (typeof key === 'string' && isCredentialName(key) ? key : fieldName)
     return {
       Map: [...value].map(([key, item]) => [toJson(key, fieldName, parents), toJson(item, getName(key), parents)]),
     }
@@ -59,6 +60,6 @@ function toJson(value: unknown, fieldName: string, ancestors: readonly object[])
   const isSecret = isRecord(value) && value['kind'] === 'Secret' && ('data' in value || 'stringData' in value)
   if (isSecret) return '<Secret>'
   return Object.fromEntries(
-    Object.entries(value).map(([key, item]) => [key, toJson(item, getFieldName(value, key), parents)]),
+    Object.entries(value).map(([key, item]) => [key, toJson(item, getName(getFieldName(value, key)), parents)]),
   )
 }

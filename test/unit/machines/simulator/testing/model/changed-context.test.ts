@@ -34,6 +34,7 @@ test.each<[unknown, unknown]>([
     { name: 'DB_PASSWORD', value: 'a' },
     { name: 'DB_PASSWORD', value: '<redacted>' },
   ],
+  [{ password: { current: 'a' } }, { password: { current: '<redacted>' } }],
   [cycle, ['<circular>']],
   [new SecretRedactor(), '<SecretRedactor>'],
   [Object.create(null), {}],
