@@ -143,6 +143,12 @@ test('the tree folds the plumbing, which a search still finds', async (context) 
 
 test('a chart opens in a form whose text has at least 12 px, and only Fit makes it smaller', async (context) => {
   const page = await openPage(context, getUrl(), SMALL_WINDOW)
+  const readMachine = async () => {
+    const subject = await readSubject(page)
+    // The breadcrumb names a machine that has no actor.
+    if (subject === null) return page.getByLabel('Breadcrumb').getAttribute('title')
+    return trace.actors.find(({ address }) => address === subject)?.machine
+  }
   for (const [machine, form] of [
     ['leading-process', 'Full'],
     ['binding-cycle', 'Main flow'],
@@ -152,6 +158,7 @@ test('a chart opens in a form whose text has at least 12 px, and only Fit makes 
   ] as const) {
     await click(page, 'Actors')
     await page.getByLabel('Machine', { exact: true }).selectOption(machine)
+    await poll(readMachine).toBe(machine)
     expect(await measureSmallestText(page), machine).toBeGreaterThanOrEqual(12)
     await expectText(page.locator('.chart-tools option:checked')).toBe(form)
   }

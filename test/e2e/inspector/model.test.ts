@@ -146,5 +146,5 @@ test('a model without a cluster offers each payload, and takes one command at a 
 
   await page.route('**/command', (route) => route.fulfill({ status: 400, body: 'The setup failed.' }))
   await click(page, 'Go back here to take another')
-  await expectText(getRegion(page, 'Model').getByRole('alert')).toBe('The setup failed.')
+  await expectText(page.getByRole('alert')).toBe('The setup failed.')
 })

@@ -70,11 +70,6 @@ export function ModelChart(props: ModelProps) {
   return (
     <section class="column model-chart" aria-label="Model" aria-busy={isBusy}>
       {runner && <NextEvents {...props} runner={runner} index={index} />}
-      {runner?.error && (
-        <pre class="banner" role="alert">
-          {runner.error}
-        </pre>
-      )}
       <StatechartView
         {...props}
         heading={heading}

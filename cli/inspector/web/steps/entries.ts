@@ -7,6 +7,8 @@ import type { InspectorPageConfig } from '../../protocol.ts'
 
 const LISTED_MARKERS = new Set<TimelineMarker['kind']>(['command', 'fault', 'note'])
 
+type FailureStatus = 'failed' | 'inconclusive'
+
 export interface Entry {
   readonly kind: TimelineMarker['kind'] | ScriptStep['kind'] | 'chapter' | 'model'
   readonly text: string
@@ -17,8 +19,8 @@ export interface Entry {
   readonly call?: ScriptStep
   /** The error output of a command. */
   readonly error?: string | undefined
-  /** Whether the failure of the run is shown below this entry. */
-  readonly hasFailure?: boolean
+  /** Set if the failure of the run is shown below this entry. */
+  readonly failure?: FailureStatus | undefined
 }
 
 function listMarkerEntries(trace: ClusterTrace): Entry[] {
@@ -60,27 +62,37 @@ function listCalls(trace: ClusterTrace, script: readonly ScriptStep[]): Entry[] 
   return [...calls, ...others].sort((a, b) => a.step - b.step)
 }
 
-export function listEntries(trace: ClusterTrace, { story, model, script = [] }: InspectorPageConfig): Entry[] {
+export function listEntries(trace: ClusterTrace, config: InspectorPageConfig): Entry[] {
+  const { story, model, script = [] } = config
   if (story) return story.map((line) => ({ ...line, kind: 'chapter' }))
+  const failure = getFailureStatus(trace, config)
   if (model && trace.modelSteps.length > 0)
     return trace.modelSteps.map(({ step, event }, index, all) => ({
       kind: 'model',
       text: event,
       step,
       resultStep: (all[index + 1]?.step ?? trace.steps.length) - 1,
-      hasFailure: model.failure !== undefined && index === all.length - 1,
+      failure: model.failure !== undefined && index === all.length - 1 ? failure : undefined,
     }))
 
   const entries = listCalls(trace, script)
   const end = findFailureMarker(trace)
   if (end === undefined) return entries
   const last = entries.at(-1)
-  if (last?.call?.hasFailed)
-    return entries.with(entries.length - 1, { ...last, resultStep: end.step, hasFailure: true })
-  const text = end.verdict?.status === 'inconclusive' ? 'The run is inconclusive' : 'A problem is found'
-  const failure: Entry = { kind: 'failure', text, step: end.step, hasFailure: true }
-  return [...entries, failure].sort((a, b) => a.step - b.step)
+  if (last?.call?.hasFailed) return entries.with(entries.length - 1, { ...last, resultStep: end.step, failure })
+  const text = failure === 'inconclusive' ? 'The run is inconclusive' : 'A problem is found'
+  const ending: Entry = { kind: 'failure', text, step: end.step, failure }
+  return [...entries, ending].sort((a, b) => a.step - b.step)
 }
+
+/** Returns how a run that has not passed has ended. */
+export function getFailureStatus(trace: ClusterTrace, { model }: InspectorPageConfig): FailureStatus {
+  const statuses = [model?.pathStatus, trace.modelSteps.at(-1)?.status, findFailureMarker(trace)?.verdict?.status]
+  return statuses.find((status) => status === 'failed' || status === 'inconclusive') ?? 'failed'
+}
+
+export const getEntryStatus = ({ failure, error }: Entry): FailureStatus | undefined =>
+  failure ?? (error === undefined ? undefined : 'failed')
 
 export const findFailureMarker = ({ markers }: ClusterTrace): TimelineMarker | undefined =>
   markers.find(({ kind, verdict }) => kind === 'failure' || verdict?.status === 'inconclusive')

@@ -2,7 +2,7 @@ import type { TestLine } from '../../../runs/types.ts'
 import type { FrameProps } from '../frame.tsx'
 import { getModelContext } from '../model-state.ts'
 import { Words } from '../words.tsx'
-import { findFailureMarker } from './entries.ts'
+import { findFailureMarker, getFailureStatus } from './entries.ts'
 
 export const SourceLocation = ({ location }: TestLine) => (
   <small class="muted" title={location}>
@@ -75,7 +75,7 @@ export function Failure({ shownLine, ...props }: FrameProps & { shownLine: TestL
         </div>
       ))
   return (
-    <section class="step-error" aria-label="Failure">
+    <section class="step-error" aria-label="Failure" data-status={getFailureStatus(trace, config)}>
       <b>
         <Words text={message} />
       </b>

@@ -6,9 +6,9 @@ import { findActorOfChange, findExplainedActor, findFirstActor } from '../detail
 import { type FrameProps, useScrollToCurrent } from '../frame.tsx'
 import { formatEnteredState, getModelContext, goBack, hasActors } from '../model-state.ts'
 import { usePaging } from '../paged.tsx'
-import type { PanelProps } from '../state.ts'
+import { NO_TARGET, type PanelProps } from '../state.ts'
 import { Words } from '../words.tsx'
-import { type Entry, listEntries } from './entries.ts'
+import { type Entry, getEntryStatus, listEntries } from './entries.ts'
 import { Failure, SourceLocation, SourceText } from './failure.tsx'
 
 const VISIBLE_ENTRIES = 200
@@ -23,7 +23,7 @@ export function StepList(props: FrameProps) {
   const getEnd = (index: number) => entries[index + 1]?.step ?? trace.steps.length
   const suggestActor = (entry: Entry) => {
     if (entry.kind === 'model') return undefined
-    const isResult = entry.hasFailure || entry.error !== undefined || entry.kind === 'chapter'
+    const isResult = getEntryStatus(entry) !== undefined || entry.kind === 'chapter'
     if (isResult) return findExplainedActor(trace, entry.resultStep ?? entry.step)
     // What a command or fault sets off happens during the waits that follow it.
     const next = entries.find(({ kind, step: start }) => start > entry.step && (kind === 'command' || kind === 'fault'))
@@ -32,14 +32,25 @@ export function StepList(props: FrameProps) {
   const open = (entry: Entry, index: number) => {
     const target = entry.resultStep ?? entry.step
     setClicked({ index, step: target })
-    select({ step: String(target), why: undefined, suggested: suggestActor(entry) })
+    // Why explains the failure only while nothing is selected.
+    select({ ...(entry.failure && NO_TARGET), step: String(target), why: undefined, suggested: suggestActor(entry) })
   }
+  const [reach, setReach] = useState(VISIBLE_ENTRIES / 2)
+  const renderMore = (side: string, hidden: number) =>
+    hidden > 0 && (
+      <li key={side} class="pane-note">
+        <button class="link" onClick={() => setReach(reach * 2)}>
+          Show {side} steps ({hidden} hidden)
+        </button>
+      </li>
+    )
   return (
     <ol ref={useScrollToCurrent<HTMLOListElement>(current)} class="scroll steps">
       {entries.length === 0 && <li class="empty">Commands and faults appear here.</li>}
+      {renderMore('earlier', current - reach)}
       {entries.map(
         (entry, index) =>
-          Math.abs(index - current) <= VISIBLE_ENTRIES / 2 && (
+          Math.abs(index - current) <= reach && (
             <li key={index}>
               <button class="entry" aria-current={index === current} onClick={() => open(entry, index)}>
                 <EntryLabel {...props} entry={entry} index={index} />
@@ -55,8 +66,8 @@ export function StepList(props: FrameProps) {
                   ↶
                 </button>
               )}
-              {entry.hasFailure && <Failure {...props} shownLine={entry.call} />}
-              {entry.error && !entry.hasFailure && (
+              {entry.failure && <Failure {...props} shownLine={entry.call} />}
+              {entry.error && !entry.failure && (
                 <p class="step-error">
                   <b>{entry.error}</b>
                 </p>
@@ -65,6 +76,7 @@ export function StepList(props: FrameProps) {
             </li>
           ),
       )}
+      {renderMore('later', entries.length - 1 - current - reach)}
     </ol>
   )
 }
@@ -72,8 +84,7 @@ export function StepList(props: FrameProps) {
 function EntryLabel({ trace, entry, index }: PanelProps & { entry: Entry; index: number }) {
   const { kind, text, call } = entry
   const modelStep = kind === 'model' ? trace.modelSteps[index] : undefined
-  const hasFailed = entry.hasFailure || entry.error !== undefined || call?.hasFailed
-  const status = modelStep?.status ?? (hasFailed ? 'failed' : undefined)
+  const status = modelStep?.status ?? getEntryStatus(entry) ?? (call?.hasFailed ? 'failed' : undefined)
   const startMs = (call ?? modelStep)?.startMs ?? trace.getTimeMs(entry.step)
   const before = modelStep ? getModelContext(trace, index - 1) : {}
   return (

@@ -4,7 +4,7 @@ import { measureText } from '#runtime/diagrams/text'
 import { chooseTicks } from '#runtime/diagrams/timeline/render-svg'
 import type { TimeScale } from '#runtime/diagrams/timeline/scale'
 import type { PanelProps } from '../state.ts'
-import type { Entry } from '../steps/entries.ts'
+import { type Entry, getEntryStatus } from '../steps/entries.ts'
 
 const NUMBER_WIDTH_PX = 19
 const MAX_SHIFT_PX = 14
@@ -16,8 +16,8 @@ interface AxisProps extends Pick<PanelProps, 'trace'> {
   readonly widthPx: number
 }
 
-const hasFailed = ({ hasFailure, error }: Entry): boolean => hasFailure === true || error !== undefined
-const rankEntry = (entry: Entry): number => 2 * Number(hasFailed(entry)) + Number(entry.kind === 'fault')
+const rankEntry = (entry: Entry): number =>
+  2 * Number(getEntryStatus(entry) !== undefined) + Number(entry.kind === 'fault')
 
 export function Axis({ trace, entries, scale, widthPx }: AxisProps) {
   const taken: { x: number; width: number }[] = []
@@ -51,7 +51,7 @@ export function Axis({ trace, entries, scale, widthPx }: AxisProps) {
         <i
           class="number"
           data-kind={entry.kind}
-          data-status={hasFailed(entry) ? 'failed' : undefined}
+          data-status={getEntryStatus(entry)}
           data-seek={entry.resultStep ?? entry.step}
           title={entry.text}
           style={{ left: `${x}px` }}
