@@ -115,7 +115,7 @@ function addWildcardEvents(
   return [...samples, ...matched.map((type) => ({ type }))]
 }
 
-const OPTIONS_INVALID_FOR_RANDOM_PATHS = ['maxDepth', 'maxStates', 'limit', 'serializeState', 'runs', 'paths']
+const OPTIONS_INVALID_FOR_RANDOM_PATHS = ['maxDepth', 'maxStates', 'limit', 'serializeState', 'runs']
 
 function planPaths(test: ParsedModelTest, reject: ThrowIfProblem): PlannedSource {
   const { machine, paths, traversal } = test

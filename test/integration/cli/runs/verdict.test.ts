@@ -156,7 +156,7 @@ test('a replay of manifests waits for them again', async () => {
 })
 
 test('an unexpected exception exits with 3 and leaves a recording', async () => {
-  const spy = vi.spyOn(Cluster.prototype, 'fork').mockImplementation(() => {
+  const spy = vi.spyOn(Cluster.prototype, 'forkUnfrozen').mockImplementation(() => {
     throw new TypeError('a bug')
   })
   const { code, err } = await orrery('run', web, '--nodes=1', '--for=1s').finally(() => spy.mockRestore())

@@ -128,7 +128,6 @@ describe('walks', () => {
     [{ payloads: { deposit: fc.nat() } }, 'must generate the fields of the event'],
     [{ payloads: { depsoit: amounts } }, 'there is no action for "depsoit"'],
     [{ traversal: { maxDepth: 3 } }, 'does not apply to random paths'],
-    [{ traversal: { paths: [[{ type: 'freeze' }]] } }, 'traversal.paths does not apply to random paths'],
     [{ seeds: 3 }, 'seeds needs random faults'],
     [{ faults: ['crash'], depth: 1 }, 'depth needs systematic: true'],
     [{ faults: [] }, 'faults: must not be empty'],
