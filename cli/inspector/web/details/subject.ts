@@ -24,11 +24,16 @@ export interface Subject {
 const isByComponent = ({ kind, component, host }: Change): boolean =>
   (kind === 'write' || kind === 'action') && component !== 'kubectl' && host !== ''
 
+const findOnHost = ({ actors }: ClusterTrace, machine: string, host: string | undefined): string | undefined =>
+  actors.find((actor) => actor.machine === machine && actor.host === host)?.address
+
 /** Returns the actor that decided on a change, or the one that a fault strikes. */
 export function findActorOfChange(trace: ClusterTrace, change: Change): string | undefined {
   const { outage, affected, step, decisionStep } = change
   if (isByComponent(change)) return trace.actors[trace.steps[decisionStep]?.actor ?? -1]?.address
-  const onHosts = outage?.hosts.flatMap((host) => [`kube-apiserver/${host}`, `kubelet/${host}`]) ?? []
+  const onHosts =
+    outage?.hosts.flatMap((host) => [findOnHost(trace, 'kube-apiserver', host), findOnHost(trace, 'kubelet', host)]) ??
+    []
   return [outage?.process, affected?.address, ...onHosts].find(
     (address) => address && trace.findActor(address, step) >= 0,
   )
@@ -72,7 +77,7 @@ export function findExplainedActor(trace: ClusterTrace, step: number): string | 
 /** Returns the worker of a pod, the kubelet of a node, or else the actor that changed the object last. */
 function findActorOfObject(trace: ClusterTrace, key: string, step: number): string | undefined {
   const [resource, namespace, name] = key.split('/')
-  if (resource === 'nodes') return `kubelet/${name}`
+  if (resource === 'nodes') return findOnHost(trace, 'kubelet', name)
   const worker =
     resource === 'pods' &&
     trace.actors.findLast(
