@@ -2,7 +2,7 @@
 
 import { isUnavailable } from '#client/errors'
 import { PreconditionError } from '#cluster-core/precondition'
-import { listControlPlaneHosts } from '#cluster-core/topology/topology'
+import { listCurrentControlPlanes } from '#cluster-core/topology/control-planes'
 import { describeFault, type Fault } from '#faults/kinds'
 import { getClusterObservers } from '#faults/observers'
 import { type FaultState, listScheduledFaults } from '#faults/schedule'
@@ -140,7 +140,7 @@ function watchScriptFaults({ system, clock, options }: ObservedControlPlane): ()
     if (startedAtMs === undefined) return false
     const earlier = before[id - 1]
     if (canFailAdminRequest(fault)) return injected > (earlier?.injected ?? 0)
-    const hosts = listControlPlaneHosts(options)
+    const hosts = listCurrentControlPlanes(system, options)
     const wasActive = status === 'active' || earlier?.status !== 'ended'
     const hasWrittenSince = lastWriteMs > startedAtMs + IN_FLIGHT_MS
     return (wasActive && isolatesWorkstation(fault, hosts)) || (!hasWrittenSince && strikesApi(fault, hosts))

@@ -1,18 +1,27 @@
 /** `cluster.etcd`: the maintenance operations of etcdctl and etcdutl. */
+
 import * as v from 'valibot'
 import { closedObject, wholeNumber } from '#base/schema'
 import { PreconditionError } from '#cluster-core/precondition'
 import { readContext } from '#cluster-core/queries/actor-context'
-import { ETCD_SNAPSHOT_PREFIX, type EtcdMemberStatus, readEtcdStatus } from '#cluster-core/queries/etcd-status'
+import {
+  ETCD_SNAPSHOT_PREFIX,
+  type EtcdMemberStatus,
+  readEtcdMembership,
+  readEtcdStatus,
+} from '#cluster-core/queries/etcd-status'
 import { hasCaughtUp } from '#cluster-core/queries/objects'
-import { listEtcdMembers, usesExternalEtcd } from '#cluster-core/topology/topology'
+import { listCurrentEtcdMembers } from '#cluster-core/topology/control-planes'
+import { requireNamed } from '#cluster-core/topology/node-membership'
+import { usesExternalEtcd } from '#cluster-core/topology/topology'
 import { type EtcdMemberContext, isRaftLeader, readEtcdDisk } from '#control-plane/etcd/context'
 import { RESTORE_DISK_KEY, type RestoreSettings } from '#control-plane/etcd/maintenance/restore'
+import { getMemberName, getPeerUrl, toNumericMemberId } from '#control-plane/etcd/membership/identity'
 import { getLatestKeyVersion } from '#control-plane/etcd/mvcc/versions'
 import { sendToUnit } from '#faults/kinds/processes'
 import type { EtcdErrorResponse, EtcdRequest, EtcdResponse } from '#protocol/etcd'
 import type { EtcdAlarm } from '#protocol/etcd-admin'
-import type { HardState } from '#protocol/raft'
+import type { HardState, RaftMember } from '#protocol/raft'
 import { type Address, type CallLostEvent, deriveRandom, getAddressHost } from '#runtime/actor/contract'
 import { EMPTY_DISK } from '#runtime/actor/disk'
 import { parseOptions } from '#runtime/base/options/parse'
@@ -41,6 +50,8 @@ const restoreSchema = closedObject({ bumpRevision: v.optional(wholeNumber(0, 10_
 
 /** Outlasts etcd's own request timeout, and several elections. */
 const TIMEOUT_MS = 10_000
+/** kubeadm's `etcdAPICall` and its retry interval. */
+const [MEMBER_CHANGE_TIMEOUT_MS, MEMBER_CHANGE_RETRY_MS] = [120_000, 500]
 
 /** etcdctl takes a revision or a member here, and scripts run without a type check, so an argument would go unnoticed. */
 function refuseArguments(operation: string, given: readonly unknown[], behaviour: string): void {
@@ -163,9 +174,62 @@ export class EtcdMaintenance {
     clock.advance(isServing, { withinMs: TIMEOUT_MS, every: 'step' })
   }
 
+  /**
+   * Removes a member, as `etcdctl member remove` does. Its host stays.
+   *
+   * @param name Such as `cp-2` or `etcd/cp-2`.
+   * @throws {UsageError} When there is no such member, or etcd still refuses after two minutes.
+   */
+  removeMember(name: string): void {
+    this.requireSimulatedEtcd()
+    const host = getMemberName(name)
+    const event = { type: 'etcd.MemberRemove', id: this.requireMemberId(host) } as const
+    this.changeMembers('removeMember', host, event, (member) => member === undefined)
+  }
+
+  /** @internal */
+  addLearner(host: string): void {
+    const event = { type: 'etcd.MemberAdd', peerUrls: [getPeerUrl(host)], isLearner: true } as const
+    this.changeMembers('addLearner', host, event, (member) => member !== undefined)
+  }
+
+  /** @internal */
+  promote(host: string): void {
+    const event = { type: 'etcd.MemberPromote', id: this.requireMemberId(host) } as const
+    this.changeMembers('promote', host, event, (member) => member?.isLearner === false)
+  }
+
+  private listMembers(): RaftMember[] {
+    const { system, options } = this.cluster
+    return readEtcdMembership(system, options).map((member) => ({ ...member, name: getMemberName(member.id) }))
+  }
+
+  private requireMemberId(host: string): number {
+    return toNumericMemberId(requireNamed('etcd member', host, this.listMembers()).id)
+  }
+
+  /** A change can be applied although its response is lost, so the member list decides whether it is done. */
+  private changeMembers(operation: string, host: string, event: EtcdRequest, isDone: (member?: RaftMember) => boolean) {
+    const { cluster } = this
+    const deadlineMs = cluster.clock.now + MEMBER_CHANGE_TIMEOUT_MS
+    awaitPrecondition(cluster, () => {
+      while (!isDone(this.listMembers().find(({ name }) => name === host))) {
+        try {
+          this.request(operation, this.selectMember(operation).self, event)
+        } catch (error) {
+          if (!(error instanceof PreconditionError) || cluster.clock.now >= deadlineMs) throw error
+          cluster.clock.run(MEMBER_CHANGE_RETRY_MS)
+        }
+      }
+    })
+    const isLeader = ({ role }: EtcdMemberStatus) => role === 'leader'
+    const hasLeader = () => readEtcdStatus(cluster.system, cluster.options).some(isLeader)
+    cluster.clock.advance(hasLeader, { withinMs: TIMEOUT_MS, every: 100 })
+  }
+
   private planRestore({ revision }: EtcdSnapshot, bumpRevision: number): RestoreSettings {
     const { system, reader, options } = this.cluster
-    const members = listEtcdMembers(options)
+    const members = listCurrentEtcdMembers(system, options)
     const terms = members.map((member) => (this.readDisk(member).get('hard-state') as HardState | undefined)?.term ?? 0)
     const previousRevision = Math.max(reader.revision, reader.store?.restore?.previousRevision ?? 0)
     // A watch resumes after the last revision that it saw, and fails only if that next one is below the compaction.
@@ -187,7 +251,7 @@ export class EtcdMaintenance {
   private listRunning(): EtcdMemberContext[] {
     const { system, options } = this.cluster
     this.requireSimulatedEtcd()
-    return listEtcdMembers(options).flatMap((member) => readContext(system, member) ?? [])
+    return listCurrentEtcdMembers(system, options).flatMap((member) => readContext(system, member) ?? [])
   }
 
   /** A leader that is cut off does not know it at once, so the applied index counts before the role. */

@@ -4,8 +4,8 @@ import { deepFreeze } from '#base/collections/deep-freeze'
 import { createLiveReader, type DiagnosedCluster } from '#cluster-core/diagnosis/live-reader'
 import { findUnsyncedService, PROXY_LAG_HINT } from '#cluster-core/diagnosis/proxy-lag'
 import { readContext } from '#cluster-core/queries/actor-context'
+import { listCurrentControlPlanes } from '#cluster-core/topology/control-planes'
 import { listHostsWithNetwork } from '#cluster-core/topology/node-membership'
-import { listControlPlaneHosts } from '#cluster-core/topology/topology'
 import { getClusterObservers } from '#faults/observers'
 import { type FaultState, listScheduledFaults } from '#faults/schedule'
 import { netfilterActor } from '#node/kube-proxy/netfilter'
@@ -136,7 +136,7 @@ function listDisturbingFaults({ system, options }: RequestCluster): readonly Fau
   const own = listScheduledFaults(system).filter(({ owner }) => owner === 'script')
   if (own.some(({ status }) => status === 'active')) return []
   const lastOwnMs = Math.max(...own.map(({ startedAtMs = -Infinity }) => startedAtMs))
-  const controlPlanes = listControlPlaneHosts(options)
+  const controlPlanes = listCurrentControlPlanes(system, options)
   return listFiredGeneratedFaults(system).filter(({ fault, pods, endsAtMs, startedAtMs = 0 }) => {
     const process = 'process' in fault && pods === undefined ? fault.process : undefined
     const isOffDataPath = process !== undefined && controlPlanes.includes(getAddressHost(process))

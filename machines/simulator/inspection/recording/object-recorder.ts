@@ -2,8 +2,8 @@
 
 import type { ApiProfile, ResourceInfo } from '#api/schema/schema'
 import { findLatestEtcdStore } from '#cluster-core/queries/objects'
+import { listCurrentEtcdMembers } from '#cluster-core/topology/control-planes'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
-import { listEtcdMembers } from '#cluster-core/topology/topology'
 import { getStoreGeneration, isNewerStore, listStoreChanges, type MvccStore } from '#control-plane/etcd/mvcc/store'
 import { getLatestKeyVersion, isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
 import { ETCD_REGISTRY_PREFIX, getStoragePrefix } from '#control-plane/kube-apiserver/storage/etcd-keys'
@@ -24,7 +24,6 @@ export type ClusterWithProfile = ClusterHosts & { readonly profile: ApiProfile }
 
 export class ObjectRecorder {
   private readonly cluster: ClusterWithProfile
-  private readonly members: readonly string[]
   /** The step of each pending write: a put by its value, a deletion by its key. */
   private readonly pendingWrites = new Map<unknown, number>()
   private readonly stepsByRevision = new Map<number, number>()
@@ -37,7 +36,10 @@ export class ObjectRecorder {
 
   constructor(cluster: ClusterWithProfile) {
     this.cluster = cluster
-    this.members = listEtcdMembers(cluster.options)
+  }
+
+  private get members(): readonly string[] {
+    return listCurrentEtcdMembers(this.cluster.system, this.cluster.options)
   }
 
   /** Remembers the step at which etcd received a transaction. */

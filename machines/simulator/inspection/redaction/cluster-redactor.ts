@@ -1,7 +1,8 @@
 /** Finds the redactor for what is said about a cluster. See docs/decisions/0056-each-test-has-one-redactor.md. */
+
 import { findLatestEtcdStore } from '#cluster-core/queries/objects'
+import { listCurrentEtcdMembers } from '#cluster-core/topology/control-planes'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
-import { listEtcdMembers } from '#cluster-core/topology/topology'
 import type { MvccStore } from '#control-plane/etcd/mvcc/store'
 import { getLatestKeyVersion } from '#control-plane/etcd/mvcc/versions'
 import { listBodySecrets, listSecretSuffixes, listSentSecrets } from '#machines/kubectl/secret-data'
@@ -38,7 +39,7 @@ export function getRedactor(cluster?: ClusterHosts): SecretRedactor {
 export function learnCluster(redactor: SecretRedactor, { system, options }: ClusterHosts): void {
   const progress: Progress = progressByRedactor.get(redactor) ?? { keys: SortedMap.of(), operations: new WeakSet() }
   progressByRedactor.set(redactor, progress)
-  const keys = findLatestEtcdStore(system, listEtcdMembers(options))?.keys ?? progress.keys
+  const keys = findLatestEtcdStore(system, listCurrentEtcdMembers(system, options))?.keys ?? progress.keys
   keys.differences(progress.keys, (_, history) => {
     const value = history && getLatestKeyVersion(history).value
     if (value) redactor.learnObject(value as ApiObject)
