@@ -31,6 +31,18 @@ test('a lost quorum shows in the lanes, even if a member was stopped before the 
   expect(readLanes(trace, ['kube-apiserver/cp-3'])).toEqual({ 'kube-apiserver/cp-3': ['ready', 'ready, no etcd'] })
 })
 
+test('the quorum is lost before the leader notices', () => {
+  const cluster = createCluster({ nodes: 1, controlPlanes: 3 })
+  const trace = recordTrace(cluster, () => {
+    cluster.run('1s')
+    for (const { member, role } of cluster.etcd.status()) if (role === 'follower') cluster.faults.stop(member)
+    cluster.run('500ms')
+  })
+  const lanes = readLanes(trace)
+  expect(Object.values(lanes)).toContainEqual(['Leader'])
+  expect(lanes.etcd?.at(-1)).toBe('no quorum: 1/3')
+})
+
 test("the cloud controller manager, a user's controller and a spawned actor get a lane when they stop", () => {
   const controller = defineController({ for: { group: 'example.com', kind: 'Database' }, reconcile() {} })
   const cluster = createCluster({ nodes: 1, cloud: 'gcp', controllers: [controller] })
@@ -63,7 +75,7 @@ test('a host that comes or goes is no outage, and only one side of a partition i
     cluster.faults.partition('node-2', '*')
     cluster.run('1s')
   })
-  expect(readLanes(trace)).toEqual({})
+  expect(Object.keys(readLanes(trace))).toEqual(['kubelet/node-2'])
   const lanes = readLanes(trace, ['kubelet'])
   expect(lanes['kubelet/node-1']).toEqual(['registered'])
   expect(lanes['kubelet/node-2']?.[0]).toBe('connectingToRuntime')

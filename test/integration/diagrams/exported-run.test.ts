@@ -69,3 +69,7 @@ test('a sequence shows a load as such, unless the command does more', () => {
     ]
   `)
 })
+
+test('the arrow of a load does not name its annotation', () => {
+  expect(drawSequence(trace, { format: 'mermaid' })).toMatch(/set load.*remove load/s)
+})

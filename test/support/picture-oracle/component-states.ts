@@ -22,7 +22,6 @@ const ROLE_LABELS = {
 const TONES = { healthy: 'healthy', standby: 'standby', degraded: 'starting', stopped: 'failed' }
 
 const isDown = (label: string | undefined) => label === 'stopped' || label === 'paused'
-const isLeading = (label: string | undefined) => label === 'Leader' || label === 'leading'
 
 function readLabel({ system }: Cluster, address: string): string {
   const snapshot = system.snapshot(address)
@@ -66,7 +65,9 @@ export const checkComponentStates: PictureRule = (cluster) => {
 function* checkInstant(trace: ClusterTrace, atMs: number, sample: Sample): Generator<string> {
   const step = trace.findStepAt(atMs)
   const boxes = summarizeHosts(trace, step).flatMap(({ processes }) => processes)
-  const hasEtcdLeader = Object.values(sample).includes('Leader')
+  const members = Object.keys(sample).filter((address) => address.startsWith('etcd/'))
+  const hasQuorum = 2 * members.filter((address) => !isDown(sample[address])).length > members.length
+  const hasEtcdLeader = hasQuorum && Object.values(sample).includes('Leader')
   for (const [address, label] of Object.entries(sample)) {
     const [program = ''] = address.split('/')
     const fact = `${address} is ${label} at ${atMs} ms`
@@ -85,7 +86,8 @@ function* checkInstant(trace: ClusterTrace, atMs: number, sample: Sample): Gener
       yield `${fact}, but its lane says ${segment?.label} (${segment?.tone})`
     if (label === 'running') continue
     const leadership = getLeadership(trace, program, step)
-    if (leadership.leaders.includes(address) !== isLeading(label)) yield `${fact}, but the Map says ${leadership.label}`
+    const leads = label === 'leading' || (label === 'Leader' && hasQuorum)
+    if (leadership.leaders.includes(address) !== leads) yield `${fact}, but the Map says ${leadership.label}`
   }
 }
 

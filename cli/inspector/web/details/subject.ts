@@ -4,9 +4,9 @@ import { useMemo } from 'preact/hooks'
 import { listChanges } from '#inspection/changes/changes'
 import type { Change } from '#inspection/changes/types'
 import { listFaultsAt } from '#inspection/explanations/faults'
-import { getComponentStatus } from '#inspection/summaries/component-status'
+import { getComponentStatus, isInstalled } from '#inspection/summaries/component-status'
 import { findReportedSyncFailure, type SyncFailure } from '#inspection/summaries/failed-sync'
-import { getProgram, listReplicas } from '#inspection/summaries/processes'
+import { getProgram, listProcesses, listReplicas } from '#inspection/summaries/processes'
 import { explainRun, findDefaultSelection } from '#inspection/summaries/summary'
 import type { ClusterTrace } from '#inspection/trace/trace'
 import { findComponentOfActor } from '#machines/components'
@@ -55,20 +55,31 @@ function findDegradedReplica(trace: ClusterTrace, { outage }: Change, step: numb
   return replicas.find(({ address }) => getComponentStatus(trace, address, step).health === 'degraded')?.address
 }
 
-/** Returns the first component in Why, after its fault if it has one, or else the target of the latest fault. */
+/** Returns the first component that is down, also if no fault has targeted it, such as etcd on a full disk. */
+function findStoppedComponent(trace: ClusterTrace, step: number): string | undefined {
+  return listProcesses(trace).find((process) => {
+    if (findComponentOfActor(process.address) === undefined || !isInstalled(trace, process, step)) return false
+    const { health, actor } = getComponentStatus(trace, process.address, step)
+    return health === 'stopped' && actor >= 0
+  })?.address
+}
+
+/** Returns the first component in Why, or else the target of the latest fault. */
 export function findExplainedActor(trace: ClusterTrace, step: number): string | undefined {
   if (!trace.isCluster) return findDefaultSelection(trace, step, true).actor
   const changes = listChanges(trace)
   const causes = explainRun(trace, step)?.lines.flatMap(({ change = -1 }) => changes[change] ?? []) ?? []
   const faultIndex = causes.findIndex(({ kind }) => kind === 'fault')
   const first = causes.slice(faultIndex + 1).find(isByComponent)
-  if (first) return findActorOfChange(trace, first)
+  const beginsWithStruckProcess = causes[faultIndex]?.outage?.process !== undefined
+  if (first && !beginsWithStruckProcess) return findActorOfChange(trace, first)
 
   const faultSteps = listFaultsAt(trace, step).map((fact) => fact.step)
   const fault =
     causes[faultIndex] ?? changes.findLast((change) => change.kind === 'fault' && faultSteps.includes(change.step))
   const struck = fault && (findDegradedReplica(trace, fault, step) ?? findActorOfChange(trace, fault))
-  if (struck) return struck
+  const impaired = struck ?? findStoppedComponent(trace, step)
+  if (impaired) return impaired
   const latest = changes.findLast((change) => change.step <= step && !change.isBackground && isByComponent(change))
   if (latest) return findActorOfChange(trace, latest)
   return trace.actors.find(({ machine }) => machine === 'scheduler')?.address ?? trace.actors[0]?.address

@@ -1,5 +1,6 @@
 /** Names each field that a write has changed, with kubectl's verb if there is one. */
 
+import { WORKLOAD_LOAD_ANNOTATION } from '#addons/metrics-server/load'
 import { type FieldChange, listFieldChanges } from '#base/collections/field-changes'
 import { isRecord } from '#base/collections/records'
 import { hasCredentials, isCredentialName } from '#base/credentials'
@@ -111,6 +112,10 @@ export function listEdits(fields: readonly FieldChange[], before: ApiObject, aft
 function describeKnownField(field: FieldChange): Edit | undefined {
   const { path, before, after } = field
   if (path.startsWith(LABEL_PREFIX)) return describeLabel(field)
+  if (path === `metadata.annotations.${WORKLOAD_LOAD_ANNOTATION}`) {
+    if (after === undefined) return { label: 'remove load', predicate: `removed the load from ${OBJECT}` }
+    return { label: 'set load', predicate: `set the load of ${OBJECT}` }
+  }
   const container = IMAGE_FIELD.exec(path)?.[1]
   if (container !== undefined && typeof after === 'string') {
     const item = `${container}=${after}`

@@ -8,6 +8,7 @@ import {
   getComponentStatus,
   getLeadership,
   hasFinished,
+  isCutOff,
   isElected,
   isInstalled,
   listStatusSteps,
@@ -82,12 +83,18 @@ function hasNotableStop(trace: ClusterTrace, process: TracedProcess): boolean {
   })
 }
 
+/** The kubelet stands for all processes of a node that a partition cuts off. */
+const isCutOffKubelet = (trace: ClusterTrace, process: TracedProcess): boolean =>
+  process.program === 'kubelet' &&
+  trace.topologies.some(({ step }) => isCutOff(trace, process.host, step) && isInstalled(trace, process, step))
+
 function listProgramLanes(trace: ClusterTrace, replicas: readonly [TracedProcess, ...TracedProcess[]]): TimelineLane[] {
   const [{ program }] = replicas
   const leadership = replicas.some(isElected) ? createLeadershipLane(trace, program) : undefined
   const hasNewLeader = leadership !== undefined && changesLeader(leadership)
   const lanes = replicas.flatMap((replica) => {
-    if (hasNotableStop(trace, replica)) return createActorLane(trace, replica.address)
+    if (hasNotableStop(trace, replica) || isCutOffKubelet(trace, replica))
+      return createActorLane(trace, replica.address)
     if (program !== 'etcd') return []
     const lane = createActorLane(trace, replica.address)
     const leavesRole = lane.segments.slice(0, -1).some(({ tone }) => tone !== 'starting')

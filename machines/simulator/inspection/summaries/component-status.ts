@@ -124,7 +124,7 @@ export const isElected = ({ program, machine }: TracedProcess): boolean =>
 export interface Leadership {
   /** Such as `cp-2 leads`, `no leader` or `no quorum: 1/3`. */
   readonly label: string
-  /** The addresses of the replicas that act as the leader. A deposed leader does so until it notices. */
+  /** The addresses of the replicas that act as the leader. A deposed leader does so until it notices, if a quorum runs. */
   readonly leaders: readonly string[]
 }
 
@@ -135,17 +135,15 @@ export function getLeadership(trace: ClusterTrace, program: string, atStep: numb
     ...replica,
     ...getComponentStatus(trace, replica.address, step),
   }))
-  const leaders = replicas.filter(
-    ({ health, actor }) => health !== 'stopped' && describeStates(trace, actor, step).health === 'healthy',
-  )
-  if (leaders.length > 0) {
-    const label = `${leaders.map(({ host }) => host).join(' and ')} ${leaders.length === 1 ? 'leads' : 'lead'}`
-    return { label, leaders: leaders.map(({ address }) => address) }
-  }
   const voters = replicas.filter(({ actor }) => !trace.getStates(actor, step).some(isNonVotingState))
   const running = voters.filter(({ health }) => health !== 'stopped')
+  // A leader without a quorum commits nothing, although it steps down only after an election timeout.
   const lacksQuorum = program === 'etcd' && voters.length > 0 && 2 * running.length <= voters.length
-  return { label: lacksQuorum ? `no quorum: ${running.length}/${voters.length}` : 'no leader', leaders: [] }
+  if (lacksQuorum) return { label: `no quorum: ${running.length}/${voters.length}`, leaders: [] }
+  const leaders = running.filter(({ actor }) => describeStates(trace, actor, step).health === 'healthy')
+  if (leaders.length === 0) return { label: 'no leader', leaders: [] }
+  const label = `${leaders.map(({ host }) => host).join(' and ')} ${leaders.length === 1 ? 'leads' : 'lead'}`
+  return { label, leaders: leaders.map(({ address }) => address) }
 }
 
 const isNonVotingState = (path: string): boolean =>

@@ -5,7 +5,6 @@ import { summarizeApplication } from '#inspection/application/application'
 import { isSystemKey } from '#inspection/application/ownership'
 import { listChanges } from '#inspection/changes/changes'
 import { CLIENT_PLACE, KUBECTL_PLACE } from '#inspection/pictures/flows'
-import { hasFailingRequests } from '#inspection/summaries/component-state'
 import { getLeadership, isElected, isInstalled } from '#inspection/summaries/component-status'
 import { type HostSummary, summarizeHosts } from '#inspection/summaries/hosts'
 import { listProcesses } from '#inspection/summaries/processes'
@@ -161,11 +160,10 @@ function NodesHeading(props: MapProps) {
   const hosts = summarizeHosts(trace, step)
   const unscheduled = hosts.find(({ name }) => name === '')?.pods ?? []
   const hasVersions = hosts.some(({ pods }) => pods.some(({ version }) => version))
-  const hasWarnings = listProcesses(trace).some(({ address }) => hasFailingRequests(trace, address, step))
   return (
     <div class="map-heading">
       <h2>Nodes</h2>
-      {unscheduled.length === 0 && hasWarnings && <span>⚠ a request failed</span>}
+      {unscheduled.length === 0 && <span class="warning-legend">⚠ a request failed</span>}
       {unscheduled.length === 0 && hasVersions && <span>Letters mark pod templates</span>}
       {unscheduled.length > 0 && (
         <section class="unscheduled" aria-label="Unscheduled">

@@ -65,11 +65,14 @@ test('a pod that outlives the history of its ReplicaSet is still listed', () => 
   expect(cluster.deployment('web').pods).toHaveLength(1)
 })
 
-test('an eventually that becomes true and then false names runUntil', () => {
+test.each([
+  ['names runUntil if it was false at first', 1_000, /did not stay true.*use runUntil/],
+  ['does not name runUntil if it was true at first', 0, /did not stay true\)$/],
+])('an eventually that does not stay true %s', (_, delayMs, message) => {
   const cluster = base.fork()
   const { result } = runTest(cluster, (run) => {
-    cluster.kubectl.delete('statefulset/statefulset')
-    run.conditions.eventually('one is left', (c) => c.statefulSet('statefulset').pods.length === 1, { within: '30s' })
+    const fromMs = cluster.now + delayMs
+    run.conditions.eventually('it is early', ({ now }) => now >= fromMs && now < fromMs + 15_000, { within: '30s' })
   })
-  expect(result.failures[0]?.message).toMatch(/did not stay true.*use runUntil/)
+  expect(result.failures[0]?.message).toMatch(message)
 })
