@@ -14,7 +14,13 @@ import {
   spawn,
 } from '#runtime/actor/contract'
 import { SortedMap } from '#runtime/base/sorted-map'
-import { addWorkQueueKey, addWorkQueueKeyAfter, getNextWorkQueueKey, type WorkQueue } from '../work-queue.ts'
+import {
+  addWorkQueueKey,
+  addWorkQueueKeyAfter,
+  getNextWorkQueueKey,
+  numRequeues,
+  type WorkQueue,
+} from '../work-queue.ts'
 import type { ControllerContext, ControllerDefinition, RequeueDelayElapsedEvent } from './definition.ts'
 
 const toAddDelta = ([key, current]: readonly [string, NonNullable<CacheDelta['current']>]): CacheDelta => ({
@@ -68,8 +74,10 @@ export function enqueueAffectedKeys(
   const { view, queue } = context
   const effects: Effect[] = []
   let next = queue
-  for (const delta of deltas)
+  for (const delta of deltas) {
+    const isRedundant = controller.isRedundantChange?.(resource, delta, view)
     for (const request of controller.mapToKeys(resource, delta, view, environment)) {
+      if (isRedundant && numRequeues(queue, typeof request === 'string' ? request : request.key) === 0) continue
       if (typeof request === 'string') next = addWorkQueueKey(next, request)
       else {
         const [{ queue: delayedQueue = next }, timers] = enqueueAfter(
@@ -82,6 +90,7 @@ export function enqueueAffectedKeys(
         effects.push(...timers)
       }
     }
+  }
   return next === queue && effects.length === 0 ? NO_UPDATE : [{ queue: next }, effects]
 }
 

@@ -1,4 +1,5 @@
 /** Owner reference helpers (k8s.io/apimachinery/pkg/apis/meta/v1/controller_ref.go). */
+import type { InformerCache } from '#protocol/cache'
 import { type ApiObject, type OwnerReference, toNamespacedKey } from '#protocol/objects'
 
 /** The owner that manages the object; at most one has `controller: true`. */
@@ -8,10 +9,18 @@ export const getControllerOf = ({ metadata }: ApiObject): OwnerReference | undef
 export const isControlledBy = (object: ApiObject, owner: ApiObject): boolean =>
   getControllerOf(object)?.uid === owner.metadata.uid
 
-/** Returns the work queue key of an object's controller, if the controller is of the given kind. */
-export function getControllerKey(object: ApiObject | undefined, kind: string): string | undefined {
-  const owner = object === undefined ? undefined : getControllerOf(object)
-  return owner?.kind === kind ? toNamespacedKey(object?.metadata.namespace, owner.name) : undefined
+/**
+ * Finds an object's controller among `owners` (`resolveControllerRef`). An owner that was recreated with the same name
+ * has another UID, and does not match.
+ */
+export function resolveControllerRef<T extends ApiObject>(
+  object: ApiObject | undefined,
+  owners: InformerCache<T> | undefined,
+): T | undefined {
+  const reference = object && getControllerOf(object)
+  if (reference === undefined) return undefined
+  const owner = owners?.objects.get(toNamespacedKey(object?.metadata.namespace, reference.name))
+  return owner?.metadata.uid === reference.uid && owner.kind === reference.kind ? owner : undefined
 }
 
 /** Builds a controller owner reference to the object (`metav1.NewControllerRef`). */

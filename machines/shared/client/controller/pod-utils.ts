@@ -1,9 +1,11 @@
 /** Pod status helpers for controllers (k8s.io/kubernetes/pkg/api/v1/pod, pkg/controller/controller_utils.go). */
+
 import { findStatusCondition, isStatusConditionTrue } from '#api/meta/conditions'
 import { parseTime } from '#base/time/time'
-import type { InformerCache } from '#protocol/cache'
-import type { ApiObject, Pod } from '#protocol/objects'
+import type { CacheDelta, InformerCache } from '#protocol/cache'
+import { type ApiObject, objectKey, type Pod } from '#protocol/objects'
 import type { EnqueueRequest } from './definition.ts'
+import { resolveControllerRef } from './owner-references.ts'
 
 /** Whether the pod has succeeded or failed (`IsPodTerminal`). */
 export const isPodTerminal = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed'
@@ -45,13 +47,12 @@ export function maxContainerRestarts(pod: Pod): readonly [container: number, sid
  * seconds.
  */
 export function enqueueWhenAvailable(
-  previous: Pod | undefined,
-  current: Pod | undefined,
-  ownerKey: string | undefined,
+  { previous, current }: CacheDelta<Pod>,
   owners: InformerCache<ApiObject & { readonly spec: { readonly minReadySeconds?: number } }> | undefined,
 ): readonly EnqueueRequest[] {
   const becameReady = previous !== undefined && current !== undefined && !isPodReady(previous) && isPodReady(current)
-  if (ownerKey === undefined || !becameReady) return []
-  const minReadySeconds = owners?.objects.get(ownerKey)?.spec.minReadySeconds ?? 0
-  return minReadySeconds === 0 ? [] : [{ key: ownerKey, afterMs: minReadySeconds * 1_000 + 1_000 }]
+  const owner = becameReady ? resolveControllerRef(current, owners) : undefined
+  if (owner === undefined) return []
+  const minReadySeconds = owner.spec.minReadySeconds ?? 0
+  return minReadySeconds === 0 ? [] : [{ key: objectKey(owner), afterMs: minReadySeconds * 1_000 + 1_000 }]
 }

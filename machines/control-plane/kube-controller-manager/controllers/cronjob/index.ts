@@ -1,9 +1,8 @@
 /** The CronJob controller creates Jobs on a schedule (pkg/controller/cronjob). */
 
 import type { ControllerDefinition } from '#client/controller/definition'
-import { getControllerKey } from '#client/controller/owner-references'
+import { getOwnerKeys } from '#client/controller/owner-keys'
 import { type ControllerRegistration, defineQueueController } from '#client/controller/registration'
-import type { CacheDelta } from '#protocol/cache'
 import { cronJobMachine } from './cron-job.ts'
 
 export const cronJobController: ControllerDefinition = {
@@ -15,12 +14,8 @@ export const cronJobController: ControllerDefinition = {
     { resource: 'cronjobs.batch' },
     { resource: 'jobs.batch', indexes: ['owner'], only: { controlledBy: 'CronJob' } },
   ],
-  mapToKeys: (resource, delta) => (resource === 'jobs.batch' ? getOwnerKeys(delta) : [delta.key]),
+  mapToKeys: (resource, delta, view) =>
+    resource === 'jobs.batch' ? getOwnerKeys(delta, view['cronjobs.batch']) : [delta.key],
 }
-const getOwnerKeys = ({ previous, current }: CacheDelta): readonly string[] => [
-  ...new Set(
-    [getControllerKey(previous, 'CronJob'), getControllerKey(current, 'CronJob')].filter((key) => key !== undefined),
-  ),
-]
 
 export const cronJobRegistration: ControllerRegistration = defineQueueController(cronJobController, cronJobMachine)

@@ -1,13 +1,12 @@
 /** Maps informer events to DaemonSet keys (the event handlers in daemon_controller.go). */
 
-import { matchesLabelSelector } from '#api/selectors/selector'
 import { type Features, getFeatures, isEnabled } from '#api/versions/features'
 import { semanticEqual } from '#base/collections/equality'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
-import type { ControllerDefinition, EnqueueRequest } from '#client/controller/definition'
-import { getControllerKey, getControllerOf } from '#client/controller/owner-references'
+import type { ControllerDefinition } from '#client/controller/definition'
+import { findAdopterKeys, getOwnerKeys } from '#client/controller/owner-keys'
+import { resolveControllerRef } from '#client/controller/owner-references'
 import { enqueueWhenAvailable, isPodReady, isPodTerminal } from '#client/controller/pod-utils'
-import { getObjectsInNamespace } from '#client/namespace-objects'
 import type { CacheDelta, InformerCaches } from '#protocol/cache'
 import { type ApiObject, type DaemonSet, type Node, objectKey, type Pod } from '#protocol/objects'
 import type { SortedMap } from '#runtime/base/sorted-map'
@@ -15,8 +14,7 @@ import { getEligibilityByNode, getNodeEligibility, type NodeEligibility } from '
 import { CONTROLLER_REVISIONS_RESOURCE, DAEMON_SETS_RESOURCE, getOwnedObjects } from './observed-state.ts'
 import { groupDaemonPodsByNode, isPodScheduled } from './pods-by-node.ts'
 
-const KIND = 'DaemonSet'
-const only = { controlledBy: KIND }
+const only = { controlledBy: 'DaemonSet' }
 
 export const daemonSetController: ControllerDefinition = {
   name: 'daemonset',
@@ -32,10 +30,17 @@ export const daemonSetController: ControllerDefinition = {
   ],
   mapToKeys(resource, delta, view, environment) {
     if (resource === 'nodes') return mapNodeToKeys(delta as CacheDelta<Node>, view, getFeatures({ environment }))
-    if (resource === 'pods') return mapPodToKeys(delta as CacheDelta<Pod>, view)
-    return resource === CONTROLLER_REVISIONS_RESOURCE
-      ? [...getOwnerKeys(delta), ...findPotentialAdopters(delta.current, view)]
-      : [delta.key]
+    if (resource === DAEMON_SETS_RESOURCE) return [delta.key]
+    const sets = view[DAEMON_SETS_RESOURCE]
+    const keys = [...getOwnerKeys(delta, sets), ...findAdopterKeys(delta, sets, ({ spec }) => spec.selector)]
+    return resource === 'pods' ? [...keys, ...enqueueWhenAvailable(delta as CacheDelta<Pod>, sets)] : keys
+  },
+  isRedundantChange(resource, { previous, current }, view) {
+    if (resource !== 'pods' || previous === undefined || current === undefined) return false
+    return (
+      isIrrelevantPodUpdate(previous as Pod, current as Pod) &&
+      !hasStaleNodeCount(resolveControllerRef(current, view[DAEMON_SETS_RESOURCE]), view)
+    )
   },
 }
 
@@ -64,27 +69,13 @@ function needsSyncForNode(set: DaemonSet, node: Node, view: InformerCaches): boo
 }
 
 /** Whether nodes have changed without a sync, so that the status counts too many or too few of them. */
-function hasStaleNodeCount(key: string | undefined, view: InformerCaches): boolean {
-  const set = view[DAEMON_SETS_RESOURCE]?.objects.get(key ?? '')
+function hasStaleNodeCount(set: DaemonSet | undefined, view: InformerCaches): boolean {
   if (set?.status === undefined || view.nodes === undefined) return false
   return countDesiredNodes(getEligibilityByNode(set, view.nodes.objects)) !== set.status.desiredNumberScheduled
 }
 const countDesiredNodes = memoizeByIdentity(
   (nodes: ReadonlyMap<string, NodeEligibility>) => [...nodes.values()].filter((each) => each === 'should-run').length,
 )
-
-function mapPodToKeys(delta: CacheDelta<Pod>, view: InformerCaches): readonly EnqueueRequest[] {
-  const { previous, current } = delta
-  const owner = getControllerKey(current, KIND)
-  // Upstream syncs after every update of a pod. Only the syncs that would find nothing to do are left out.
-  const isIrrelevant = previous !== undefined && current !== undefined && isIrrelevantPodUpdate(previous, current)
-  if (isIrrelevant && !hasStaleNodeCount(owner, view)) return []
-  return [
-    ...getOwnerKeys(delta),
-    ...findPotentialAdopters(current, view),
-    ...enqueueWhenAvailable(previous, current, owner, view[DAEMON_SETS_RESOURCE]),
-  ]
-}
 
 /** Only a pod's labels, owners, deletion, terminal phase and readiness affect its DaemonSet. */
 const isIrrelevantPodUpdate = (previous: Pod, now: Pod): boolean =>
@@ -96,15 +87,3 @@ const hasSameOwnershipMetadata = ({ metadata: previous }: ApiObject, { metadata:
   previous.deletionTimestamp === now.deletionTimestamp &&
   semanticEqual(previous.labels, now.labels) &&
   semanticEqual(previous.ownerReferences, now.ownerReferences)
-
-const getOwnerKeys = ({ previous, current }: CacheDelta): readonly string[] => [
-  ...new Set([getControllerKey(previous, KIND), getControllerKey(current, KIND)].filter((key) => key !== undefined)),
-]
-
-/** Returns the keys of all DaemonSets whose selector matches an orphan. */
-function findPotentialAdopters(orphan: ApiObject | undefined, view: InformerCaches): readonly string[] {
-  if (orphan === undefined || getControllerOf(orphan) !== undefined) return []
-  if (orphan.metadata.deletionTimestamp !== undefined) return []
-  const sets = getObjectsInNamespace(view[DAEMON_SETS_RESOURCE], orphan.metadata.namespace)?.values() ?? []
-  return sets.filter(({ spec }) => matchesLabelSelector(spec.selector, orphan.metadata.labels ?? {})).map(objectKey)
-}

@@ -16,10 +16,16 @@ import {
 import { getOwnProperty } from '#base/collections/own-property'
 import { parseTime } from '#base/time/time'
 import { buildEvent } from '#client/controller/sync'
+import type { DiscoveredResource } from '#client/discovery'
 import { getObjectsInNamespace } from '#client/namespace-objects'
 import type { InformerCaches, RecordEventMessage } from '#protocol/cache'
-import type { ApiObject, OwnerReference, Pod, PodDisruptionBudget } from '#protocol/objects'
-import { type FetchedControllerScales, getExpectedScale, type PdbExpectedPodCount } from './scales.ts'
+import type { ApiObject, Pod, PodDisruptionBudget } from '#protocol/objects'
+import {
+  type FetchedControllerScales,
+  getExpectedScale,
+  type PdbExpectedPodCount,
+  type ScalableOwner,
+} from './scales.ts'
 import { formatSelectorAsGoStruct } from './selector-text.ts'
 
 /** How long an evicted pod may take to start terminating (`DeletionTimeout`). */
@@ -31,7 +37,7 @@ const RECHECK_DELAY_MS = 5
 export interface PdbEvaluation {
   readonly events: readonly RecordEventMessage[]
   /** An owner whose scale subresource must be fetched before the evaluation can finish. */
-  readonly scaleToFetch?: OwnerReference
+  readonly scaleToFetch?: ScalableOwner
   /** Why the expected pod count could not be computed. */
   readonly error?: string
   /** The budget with its new status. Absent if the status is up to date. */
@@ -53,10 +59,11 @@ export function evaluatePdb(
   view: InformerCaches,
   fetchedScales: FetchedControllerScales,
   at: number,
+  customKinds: readonly DiscoveredResource[] = [],
 ): PdbEvaluation {
   const pods = getPodsForPdb(budget, view)
   const noPodsEvents = pods.length > 0 ? [] : [buildEvent(budget, 'Normal', 'NoPods', 'No matching pods found')]
-  const podCounts = getExpectedPodCount(budget, pods, view, fetchedScales)
+  const podCounts = getExpectedPodCount(budget, pods, view, fetchedScales, customKinds)
   if ('scaleToFetch' in podCounts) return { events: [], scaleToFetch: podCounts.scaleToFetch }
   if ('error' in podCounts)
     return { events: [...noPodsEvents, createPodCountFailedEvent(budget, podCounts.error)], error: podCounts.error }
@@ -97,13 +104,14 @@ function getExpectedPodCount(
   pods: readonly Pod[],
   view: InformerCaches,
   fetchedScales: FetchedControllerScales,
+  customKinds: readonly DiscoveredResource[],
 ): ExpectedPodCounts | Exclude<PdbExpectedPodCount, { expected: number }> {
   const { minAvailable, maxUnavailable } = spec ?? {}
   if (maxUnavailable === undefined && typeof minAvailable !== 'string') {
     const expected = minAvailable === undefined ? 0 : pods.length
     return { expected, desired: minAvailable ?? 0, unmanaged: false }
   }
-  const sum = getExpectedScale(pods, view, fetchedScales)
+  const sum = getExpectedScale(pods, view, fetchedScales, customKinds)
   if (!('expected' in sum)) return sum
   const share = getScaledValueFromIntOrPercent(maxUnavailable ?? minAvailable ?? 0, sum.expected, true) ?? 0
   const desired = maxUnavailable === undefined ? share : Math.max(0, sum.expected - share)

@@ -130,11 +130,14 @@ const mapNewPodToKeys = ({ key, previous, current }: CacheDelta<Pod>): readonly 
     ? [key]
     : []
 
-/** Enqueues the pod that owned a deleted claim, so that the claim is recreated. */
-function mapDeletedClaimToPodKeys({ previous }: CacheDelta, { pods }: InformerCaches): readonly string[] {
-  const owner = previous && getControllerOf(previous)
-  const key = `${previous?.metadata.namespace}/${owner?.name}`
-  return owner?.kind === 'Pod' && pods?.objects.has(key) === true ? [key] : []
+/** Enqueues the pods that need a claim with this name, whoever owned the deleted one (`onPVCDelete`). */
+function mapDeletedClaimToPodKeys({ key, previous }: CacheDelta, { pods }: InformerCaches): readonly string[] {
+  // A claim is named `<pod>-<volume>`, so its prefixes replace upstream's index.
+  const prefixes = [...key.matchAll(/-/g)].map(({ index }) => key.slice(0, index))
+  return prefixes.filter((podKey) => {
+    const pod = pods?.objects.get(podKey)
+    return pod && getPodClaims(pod).some(({ name, ephemeral }) => ephemeral && name === previous?.metadata.name)
+  })
 }
 
 export const ephemeralVolumeRegistration: ControllerRegistration = defineQueueController(

@@ -3,7 +3,7 @@
 import { setup } from 'xstate'
 import type { KubernetesVersion } from '#api/versions/releases'
 import { deepEqual } from '#base/collections/equality'
-import type { DiscoveredResource } from '#client/discovery'
+import { type DiscoveredResource, resolveKind } from '#client/discovery'
 import {
   buildDeleteRequest,
   buildGetRequest,
@@ -19,7 +19,7 @@ import type { ApiObject, OwnerReference } from '#protocol/objects'
 import { type CallLostEvent, call, createActionHelpers, send } from '#runtime/actor/contract'
 import { getAbsentOwnerKeys, toAbsentOwnerKey } from './absent-owners.ts'
 import { FOREGROUND_DELETION_FINALIZER, type GcObjectIdentity, ORPHAN_FINALIZER } from './graph.ts'
-import { isCustomResourceKind, resolveOwnerKind } from './kinds.ts'
+import { isCustomResourceKind } from './kinds.ts'
 import type { GcAttemptFinishedEvent, GcAttemptInput } from './messages.ts'
 import {
   buildDeleteOwnerRefsMergePatch,
@@ -59,7 +59,7 @@ export const garbageCollectionAttemptSetup = setup({
   guards: {
     'object kind is unknown': when(
       ({ item, customResources, release }) =>
-        resolveOwnerKind(customResources, item.apiVersion, item.kind, release) === undefined,
+        resolveKind(customResources, item.apiVersion, item.kind, release) === undefined,
     ),
     'task is to orphan dependents': when(({ task }) => task === 'orphan'),
     'object exists': when(
@@ -232,7 +232,7 @@ const getCurrentOwnerKind = ({
   release,
 }: GcAttemptContext): DiscoveredResource | undefined => {
   const owner = owners[0]
-  return owner === undefined ? undefined : resolveOwnerKind(customResources, owner.apiVersion, owner.kind, release)
+  return owner === undefined ? undefined : resolveKind(customResources, owner.apiVersion, owner.kind, release)
 }
 
 const isWaitingForDependents = (owner: ApiObject | undefined): boolean =>
@@ -255,7 +255,7 @@ function toRequestTarget(
   { apiVersion, kind, resource, namespace, name }: GcObjectIdentity,
   customKinds: readonly DiscoveredResource[],
 ): ObjectRequestTarget {
-  const resolved = resolveOwnerKind(customKinds, apiVersion, kind)
+  const resolved = resolveKind(customKinds, apiVersion, kind)
   return {
     resource: resolved?.resource ?? resource,
     name,

@@ -2,6 +2,7 @@
 
 import { affectsOwnership } from '#client/controller/owner-references'
 import { recordEvent } from '#client/controller/sync'
+import { resolveKind } from '#client/discovery'
 import { setLruEntry } from '#client/util/lru-cache'
 import { addWorkQueueKey } from '#client/work-queue'
 import type { InformerCacheChanged } from '#protocol/cache'
@@ -10,7 +11,6 @@ import type { Effect } from '#runtime/actor/contract'
 import { getAbsentOwnerKeys } from './absent-owners.ts'
 import { type GarbageCollectorContext, type GcActionResult, ORPHAN_KEY_PREFIX } from './context.ts'
 import { type OwnershipGraphChange, removeOwnershipGraphNode, upsertOwnershipGraphNode } from './graph.ts'
-import { resolveOwnerKind } from './kinds.ts'
 
 export function processGraphChanges(
   context: GarbageCollectorContext,
@@ -20,7 +20,7 @@ export function processGraphChanges(
   let next: Pick<GarbageCollectorContext, 'graph' | 'queue' | 'absentOwners'> = context
   const effects: Effect[] = []
   const resolveResource = ({ apiVersion, kind }: OwnerReference) =>
-    resolveOwnerKind(context.monitored, apiVersion, kind)?.resource ?? ''
+    resolveKind(context.monitored, apiVersion, kind)?.resource ?? ''
   for (const { previous, current } of deltas) {
     if (!affectsOwnership(previous, current)) continue
     if (previous !== undefined && previous.metadata.uid !== current?.metadata.uid)

@@ -3,12 +3,10 @@
  * job_controller.go).
  */
 
-import { matchesLabelSelector } from '#api/selectors/selector'
 import type { ControllerDefinition, EnqueueRequest } from '#client/controller/definition'
-import { getControllerKey, getControllerOf } from '#client/controller/owner-references'
-import { getObjectsInNamespace } from '#client/namespace-objects'
+import { findAdopterKeys, getOwnerKeys } from '#client/controller/owner-keys'
 import type { CacheDelta, InformerCaches } from '#protocol/cache'
-import { type Job, objectKey, type Pod } from '#protocol/objects'
+import type { Job, Pod } from '#protocol/objects'
 import { JOB_SYNC_BATCH_PERIOD_MS } from './plan.ts'
 
 export const jobController: ControllerDefinition = {
@@ -32,18 +30,7 @@ const enqueueChangedJob = ({ key, previous, current }: CacheDelta<Job>): Enqueue
     ? enqueueBatched(key)
     : key
 
-function getKeysForPod({ previous, current }: CacheDelta<Pod>, view: InformerCaches): readonly string[] {
-  const owners = [getControllerKey(previous, 'Job'), getControllerKey(current, 'Job')].filter(
-    (key) => key !== undefined,
-  )
-  return current === undefined || getControllerOf(current) !== undefined
-    ? [...new Set(owners)]
-    : [...owners, ...findAdopterKeys(current, view)]
-}
-
-/** Returns the keys of the Jobs whose selector matches an orphaned pod. */
-function findAdopterKeys({ metadata }: Pod, view: InformerCaches): readonly string[] {
-  if (metadata.deletionTimestamp !== undefined) return []
-  const jobs = getObjectsInNamespace(view['jobs.batch'], metadata.namespace)?.values() ?? []
-  return jobs.filter(({ spec }) => matchesLabelSelector(spec.selector, metadata.labels ?? {})).map(objectKey)
+function getKeysForPod(delta: CacheDelta<Pod>, view: InformerCaches): readonly string[] {
+  const jobs = view['jobs.batch']
+  return [...getOwnerKeys(delta, jobs), ...findAdopterKeys(delta, jobs, ({ spec }) => spec.selector)]
 }

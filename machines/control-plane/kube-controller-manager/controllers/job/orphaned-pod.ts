@@ -4,11 +4,11 @@
  */
 
 import type { ControllerDefinition } from '#client/controller/definition'
-import { getControllerOf } from '#client/controller/owner-references'
+import { getControllerOf, resolveControllerRef } from '#client/controller/owner-references'
 import { createReconcilerMachine } from '#client/controller/reconciler'
 import { buildPatchRequest, toObjectRequestTarget } from '#client/requests'
 import type { CacheDelta, InformerCaches } from '#protocol/cache'
-import { type Job, objectKey, type Pod, toNamespacedKey } from '#protocol/objects'
+import { type Job, objectKey, type Pod } from '#protocol/objects'
 import { getJobPods } from './claiming.ts'
 import { jobController } from './controller.ts'
 import { isJobFinished } from './outcome.ts'
@@ -74,6 +74,6 @@ function isOrphaned(pod: Pod, view: InformerCaches): boolean {
   const owner = getControllerOf(pod)
   if (owner === undefined) return true
   if (owner.kind !== 'Job' || owner.apiVersion !== 'batch/v1') return false
-  const job = view['jobs.batch']?.objects.get(toNamespacedKey(pod.metadata.namespace, owner.name))
-  return job === undefined || job.metadata.uid !== owner.uid || isJobFinished(job)
+  const job = resolveControllerRef(pod, view['jobs.batch'])
+  return job === undefined || isJobFinished(job)
 }

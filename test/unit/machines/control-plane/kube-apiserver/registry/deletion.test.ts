@@ -30,7 +30,7 @@ describe('a pod', () => {
     expect(getStoredMetadata(outcome)?.deletionGracePeriodSeconds).toBe(seconds)
     expect(outcome).toMatchObject({ actionType: 'store', next: seconds === 0 ? 'remove' : 'respond' })
   })
-  test('gets a DisruptionTarget condition on eviction unless it is terminal', () => {
+  test('gets a DisruptionTarget condition on eviction, even if it is terminal', () => {
     const evict = (fields: object) =>
       computeDeleteOutcome(
         makeWriteAttempt({ verb: 'create', resource: 'pods', subresource: 'eviction', body: {} }),
@@ -47,7 +47,7 @@ describe('a pod', () => {
       value: { metadata: { deletionGracePeriodSeconds: 30 }, status: { conditions } },
       next: 'respond',
     })
-    expect(getStoredMetadata(evict({ status: { phase: 'Failed' } }))?.deletionGracePeriodSeconds).toBe(0)
+    expect(evict({ status: { phase: 'Failed' } })).toMatchObject({ next: 'continue' })
   })
   test('can only have its grace period shortened by a repeated delete', () => {
     const terminating = makeApiObject('Pod', scheduled, {

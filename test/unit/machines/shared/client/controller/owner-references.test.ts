@@ -1,12 +1,13 @@
 import { describe, expect, test } from 'vitest'
 import {
   affectsOwnership,
-  getControllerKey,
   getControllerOf,
   isControlledBy,
   newControllerRef,
+  resolveControllerRef,
 } from '#client/controller/owner-references'
 import type { ApiObject } from '#protocol/objects'
+import { makeCaches } from '#test/support/fixtures/controllers'
 
 const replicaSet: ApiObject = {
   apiVersion: 'apps/v1',
@@ -36,11 +37,12 @@ test('finds the controller among several owners', () => {
   expect(isControlledBy(pod, { ...replicaSet, metadata: { ...replicaSet.metadata, uid: 'another' } })).toBe(false)
 })
 
-test('returns the controller key only for the given kind', () => {
-  expect(getControllerKey(pod, 'ReplicaSet')).toBe('default/web')
-  expect(getControllerKey(pod, 'Job')).toBeUndefined()
-  expect(getControllerKey(replicaSet, 'Deployment')).toBeUndefined()
-  expect(getControllerKey(undefined, 'Deployment')).toBeUndefined()
+test('resolves a controller by name, kind and UID', () => {
+  const resolveAmong = (owner: ApiObject) =>
+    resolveControllerRef(pod, makeCaches({ 'replicasets.apps': [owner] })['replicasets.apps'])
+  expect(resolveAmong(replicaSet)).toBe(replicaSet)
+  expect(resolveAmong({ ...replicaSet, kind: 'Job' })).toBeUndefined()
+  expect(resolveAmong({ ...replicaSet, metadata: { ...replicaSet.metadata, uid: 'another' } })).toBeUndefined()
 })
 
 describe('affectsOwnership', () => {

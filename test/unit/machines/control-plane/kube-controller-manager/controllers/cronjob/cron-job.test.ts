@@ -144,7 +144,7 @@ describe('CronJob tracking of Jobs', () => {
     const keys = cronJobController.mapToKeys(
       'jobs.batch',
       { key: 'default/a', previous: makeJob('a'), current: undefined },
-      makeCaches([]),
+      makeCaches([makeCronJob()]),
     )
     expect(keys).toEqual(['default/tick'])
     expect(

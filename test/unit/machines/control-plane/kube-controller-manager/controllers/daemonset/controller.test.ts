@@ -16,7 +16,20 @@ test.each([
   ['a node is deleted', 'nodes', makeNode('a'), undefined, []],
   ['an owned pod is added', 'pods', undefined, makePod('x', 'a'), daemonSetKeys],
   ['an owned pod fails', 'pods', makePod('x', 'a'), makePod('x', 'a', { phase: 'Failed' }), daemonSetKeys],
-  ['an owned pod has an irrelevant update', 'pods', makePod('x', 'a'), makePod('x', 'a', { version: 2 }), []],
+  [
+    'a matching orphan is updated',
+    'pods',
+    makePod('x', 'a', { orphan: true }),
+    makePod('x', 'a', { orphan: true, ready: false }),
+    [],
+  ],
+  [
+    'an orphan gets matching labels',
+    'pods',
+    makePod('x', 'a', { orphan: true, labels: {} }),
+    makePod('x', 'a', { orphan: true }),
+    daemonSetKeys,
+  ],
   ['a matching orphan is added', 'pods', undefined, makePod('x', 'a', { orphan: true }), daemonSetKeys],
   ['a non-matching orphan is added', 'pods', undefined, makePod('x', 'a', { orphan: true, labels: {} }), []],
   ['a terminating orphan is added', 'pods', undefined, makePod('x', 'a', { orphan: true, deleted: true }), []],
@@ -43,4 +56,12 @@ test.each([
 ] as const)('a node with a pod gets a %s taint', (effect, keys) => {
   const caches = makeCaches({ sets: [makeDaemonSet()], pods: [makePod('x', 'a')] })
   expect(mapToKeys('nodes', makeNode('a'), makeNode('a', [makeTaint(effect)]), caches)).toEqual(keys)
+})
+
+test.each([
+  [{ version: 2 }, true],
+  [{ ready: false }, false],
+])('the pod update %j is redundant: %s', (change, expected) => {
+  const delta = { key: 'default/x', previous: makePod('x', 'a'), current: makePod('x', 'a', change) }
+  expect(daemonSetController.isRedundantChange?.('pods', delta, view)).toBe(expected)
 })

@@ -38,7 +38,9 @@ describe('the expected scale', () => {
 describe('an uncached owner', () => {
   const missingOwner = makeOwnerReference('ReplicaSet', 'gone')
   test('must be fetched, as must a ReplicaSet whose Deployment is not cached', () => {
-    expect(sum(makeOwnedPod('a', missingOwner))).toEqual({ scaleToFetch: missingOwner })
+    expect(sum(makeOwnedPod('a', missingOwner))).toEqual({
+      scaleToFetch: { ...missingOwner, resource: 'replicasets.apps' },
+    })
     expect(sum(makeOwnedPod('a', { ...rs, uid: 'another' }))).toMatchObject({ scaleToFetch: { uid: 'another' } })
     const orphan = makeCaches({
       'replicasets.apps': [makeWorkload('ReplicaSet', 'of', 2, makeOwnerReference('Deployment', 'away'))],
@@ -77,7 +79,7 @@ describe('an uncached owner', () => {
     })
   })
   test('is fetched by name and accepted only if the UID matches', () => {
-    expect(getScaleSubresourceRef(missingOwner, 'default')).toEqual({
+    expect(getScaleSubresourceRef({ ...missingOwner, resource: 'replicasets.apps' }, 'default')).toEqual({
       ...{ resource: 'replicasets.apps', namespace: 'default', name: 'gone', subresource: 'scale' },
     })
     expect(parseScaleResponse(missingOwner, makeWorkload('ReplicaSet', 'gone', 2))).toEqual({

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
+import { resolveKind } from '#client/discovery'
 import {
   isCustomResourceKind,
   listGarbageCollectedKinds,
-  resolveOwnerKind,
 } from '#control-plane/kube-controller-manager/controllers/garbage-collector/kinds'
 import { WIDGETS } from '#test/support/fixtures/controllers'
 
@@ -14,13 +14,13 @@ test('watches workload resources and Leases but not Events', () => {
 })
 
 test('resolves a kind by group, regardless of version', () => {
-  expect(resolveOwnerKind([], 'apps/v1beta1', 'ReplicaSet')).toMatchObject({
+  expect(resolveKind([], 'apps/v1beta1', 'ReplicaSet')).toMatchObject({
     resource: 'replicasets.apps',
     namespaced: true,
   })
-  expect(resolveOwnerKind([], 'v1', 'Node')).toMatchObject({ resource: 'nodes', namespaced: false })
-  expect(resolveOwnerKind([], 'v1', 'Nonsense')).toBeUndefined()
-  expect(resolveOwnerKind([WIDGETS], 'example.com/v1', 'Widget')).toBe(WIDGETS)
+  expect(resolveKind([], 'v1', 'Node')).toMatchObject({ resource: 'nodes', namespaced: false })
+  expect(resolveKind([], 'v1', 'Nonsense')).toBeUndefined()
+  expect(resolveKind([WIDGETS], 'example.com/v1', 'Widget')).toBe(WIDGETS)
 })
 
 test('distinguishes custom resources from built-in kinds', () => {

@@ -13,8 +13,15 @@ describe('a change of a pod', () => {
     expect(getEnqueuedKeys(makePod('a', { ready: false }), makePod('a'))).toEqual(['default/web'])
   })
 
-  test('enqueues nothing if only irrelevant fields changed', () => {
-    expect(getEnqueuedKeys(makePod('a', { node: '' }), makePod('a', { node: 'node-1' }))).toEqual([])
+  test('is redundant if only the node changed', () => {
+    const isRedundant = (current: Pod) =>
+      replicaSetController.isRedundantChange?.(
+        'pods',
+        { key: 'default/a', previous: makePod('a', { node: '' }), current },
+        {},
+      )
+    expect(isRedundant(makePod('a'))).toBe(true)
+    expect(isRedundant(makePod('a', { phase: 'Failed' }))).toBe(false)
   })
 
   test('enqueues the previous owner and the ReplicaSets that could adopt the pod', () => {
