@@ -5,6 +5,7 @@ import { alignTableColumns } from '#api/printers/format-table'
 import { buildTableRow } from '#api/printers/rows'
 import { findResourceByAlias } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
+import { readControlPlaneClock } from '#cluster-core/topology/control-planes'
 import { toSingleLine } from './filter.ts'
 import { colorize } from './terminal.ts'
 
@@ -24,7 +25,7 @@ function formatResourceTable(cluster: Cluster, resource: string, namespace?: str
   const resourceInfo = findResourceByAlias(cluster.profile, resource)
   const objects = cluster.get(resource, resourceInfo?.namespaced ? namespace : undefined)
   if (resourceInfo === undefined || objects.length === 0) return undefined
-  const now = cluster.system.clock('cp-1')
+  const now = readControlPlaneClock(cluster.system, cluster.options)
   const columns = getTableColumns(resourceInfo)
   const visibleColumns = columns.flatMap(({ priority }, i) => (priority === 0 ? [i] : []))
   const rows = objects.map((object) =>

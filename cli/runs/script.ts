@@ -93,6 +93,8 @@ export function recordScript(run: TestRun): () => ScriptStep[] {
     })
   const faultMethods = Object.getOwnPropertyNames(Object.getPrototypeOf(cluster.faults))
   observe(cluster.kubectl.runner, 'command', ['start', 'run', 'attempt', 'request'])
+  observe(cluster, 'command', ['addNode', 'removeNode'])
+  observe(cluster.etcd, 'command', ['removeMember'])
   observe(
     cluster.faults,
     'fault',

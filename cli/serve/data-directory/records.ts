@@ -1,6 +1,8 @@
 /** Converts what survives a power loss (etcd's keys, the other disks and the set of hosts) to and from records. */
+
 import { deserialize, serialize } from 'node:v8'
 import { deepFreeze } from '#base/collections/deep-freeze'
+import { LOAD_BALANCER_ADDRESS } from '#cluster-core/topology/topology'
 import {
   applyInitialEtcdMember,
   EMPTY_ETCD_REPLICATED_STATE,
@@ -37,7 +39,8 @@ export function diffEtcd(current: EtcdReplicatedState, previous: EtcdReplicatedS
 
 export function diffDisks(current: Disks, previous: Disks, changes: RecordChanges): void {
   for (const process of new Set([...current.keys(), ...previous.keys()])) {
-    if (process.startsWith('etcd/')) continue
+    // A stored cluster boots with its initial control planes, so the load balancer must forget any others.
+    if (process.startsWith('etcd/') || process === LOAD_BALANCER_ADDRESS) continue
     const { written } = current.get(process) ?? EMPTY_DISK
     written.differences((previous.get(process) ?? EMPTY_DISK).written, (key, value) =>
       changes.set(

@@ -1,6 +1,5 @@
 import { type Cluster, createCluster, formatExplanation, scenario } from 'kube-orrery'
 import { describe, expect, test } from 'vitest'
-import { listEtcdMembers } from '#cluster-core/topology/topology'
 import { replayRecording } from '#runtime/actor-system/replay/record'
 import { ACTOR_START_EVENT } from '#runtime/actor-system/trace'
 import { formatDiagnostics } from '#testing/engine/verdict'
@@ -42,7 +41,7 @@ function repair({ etcd }: Cluster): void {
 }
 
 function monitorInvariants({ system, profile, options }: Cluster): InvariantMonitor {
-  const monitor = new InvariantMonitor(system, profile, listEtcdMembers(options))
+  const monitor = new InvariantMonitor(system, profile, options)
   system.observers.trace.subscribe(monitor.sink)
   return monitor
 }

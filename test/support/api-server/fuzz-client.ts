@@ -1,10 +1,12 @@
 /** An in-process HTTP client for a whole cluster: the path of `orrery serve` without the socket. */
+
 import type { EventObject } from 'xstate'
 import { SIMULATION_SIGNING_KEY } from '#api/authentication/service-account-token'
 import { ExternalClientGateway } from '#cli/serve/client-gateway'
 import type { Cluster } from '#cluster/cluster'
 import { findLatestWatchCache } from '#cluster-core/queries/objects'
-import { getControlPlaneEndpoint, listApiServers } from '#cluster-core/topology/topology'
+import { listCurrentApiServers } from '#cluster-core/topology/control-planes'
+import { getControlPlaneEndpoint } from '#cluster-core/topology/topology'
 import {
   createPodLogResponse,
   encodeWatchFrames,
@@ -47,7 +49,7 @@ export class Client {
    */
   send({ method, path, headers = {}, body }: Request): HttpResponse {
     const { system, profile, options } = this.cluster
-    const cache = findLatestWatchCache(system, listApiServers(options)) ?? EMPTY_WATCH_CACHE
+    const cache = findLatestWatchCache(system, listCurrentApiServers(system, options)) ?? EMPTY_WATCH_CACHE
     const bytes = body instanceof Uint8Array ? body : new TextEncoder().encode(JSON.stringify(body))
     const request = { method, path, headers, body: bytes }
     const route = routeHttpRequest({ profile, cache, now: this.now, tokenKey: SIMULATION_SIGNING_KEY }, request, ADMIN)

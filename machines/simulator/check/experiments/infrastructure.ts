@@ -4,7 +4,7 @@ import type { Cluster } from '#cluster/cluster'
 import { KubectlError, type KubectlResult } from '#cluster/commands/kubectl-result'
 import { listSelectedExperiments } from '#cluster/options/check-settings'
 import { getController, type Workload } from '#cluster-core/queries/workloads'
-import { listApiServers, listControlPlaneHosts } from '#cluster-core/topology/topology'
+import { isControlPlaneHost, listCurrentApiServers } from '#cluster-core/topology/control-planes'
 import { toForcedDrain } from '#protocol/kubectl'
 import { isTerminating, type Pod } from '#protocol/objects'
 import type { DeployedApplication } from '../deployed-application.ts'
@@ -28,7 +28,7 @@ const listWorkerNodes = (cluster: Cluster): string[] =>
   cluster
     .get('nodes')
     .map(({ metadata }) => metadata.name)
-    .filter((name) => !listControlPlaneHosts(cluster.options).includes(name))
+    .filter((name) => !isControlPlaneHost(name))
 const listZoneNodes = (cluster: Cluster, zone: string): string[] =>
   listWorkerNodes(cluster).filter((node) => getZone(cluster, node) === zone)
 const listOccupiedNodes = (deployed: DeployedApplication): string[] =>
@@ -213,7 +213,7 @@ export const controlPlaneOutage: Experiment = {
   keepsPods: true,
   disrupt(run) {
     const { cluster } = run
-    for (const process of listApiServers(cluster.options))
+    for (const process of listCurrentApiServers(cluster.system, cluster.options))
       cluster.faults.inject({ kind: 'stop', process, duration: '3m' })
     // The kubelets report restarts only after they have reconnected, which takes up to a minute.
     cluster.run('4m')

@@ -6,7 +6,7 @@ import { toDeleteCommand } from '#cluster/commands/kubectl-line'
 import { KubectlError } from '#cluster/commands/kubectl-result'
 import { getNamespace, getPodSpec } from '#cluster-core/queries/pod-templates'
 import { getContainerStatuses, type Workload } from '#cluster-core/queries/workloads'
-import { listControlPlaneHosts } from '#cluster-core/topology/topology'
+import { listCurrentControlPlanes } from '#cluster-core/topology/control-planes'
 import type { Deployment, StatefulSet } from '#protocol/objects'
 import type { ImageBehaviour } from '#protocol/workload'
 import type { DeployedApplication } from '../deployed-application.ts'
@@ -194,7 +194,7 @@ export const totalPodLoss: Experiment = {
     // Downtime is unavoidable when all replicas are deleted, so it is reported only for a single replica.
     if (getFewestReplicas(run.cluster, run.workload) > 1) run.stopped.add(run.target)
     // The controller manager is paused, so that no pod is replaced before all have been deleted.
-    for (const host of listControlPlaneHosts(run.cluster.options))
+    for (const host of listCurrentControlPlanes(run.cluster.system, run.cluster.options))
       run.cluster.faults.inject({
         kind: 'pause',
         process: kubeControllerManagerActor.at(host),

@@ -1,10 +1,11 @@
 /** Experiments that restart a container in changed conditions: with leftover files, an expired Job or lost data. */
+
 import { getPodClaims } from '#api/storage/pod-claims'
 import type { Cluster } from '#cluster/cluster'
 import { listConfiguration } from '#cluster-core/queries/configuration'
 import { getId, getNamespace, getPodSpec, listContainers } from '#cluster-core/queries/pod-templates'
 import type { Workload } from '#cluster-core/queries/workloads'
-import { listControlPlaneHosts } from '#cluster-core/topology/topology'
+import { isControlPlaneHost } from '#cluster-core/topology/control-planes'
 import { findDataDirectory } from '#node/workload/images'
 import type { core, Job } from '#protocol/objects'
 import type { Stage } from '../observation/facts.ts'
@@ -43,18 +44,18 @@ function usesPersistentFiles(workload: Workload): boolean {
   )
 }
 
-const findWorkerNode = ({ options }: Cluster, { pods }: Workload): string | undefined =>
-  pods.map(({ spec }) => spec.nodeName ?? '').find((node) => !listControlPlaneHosts(options).includes(node))
+const findWorkerNode = ({ pods }: Workload): string | undefined =>
+  pods.map(({ spec }) => spec.nodeName ?? '').find((node) => !isControlPlaneHost(node))
 
 /** Reboots a pod's node. All containers, including init containers, then run again and find their old files. */
 export const reboot: Experiment = {
-  plan: ({ running, cluster }) =>
+  plan: ({ running }) =>
     running
-      .filter((each) => usesPersistentFiles(each) && findWorkerNode(cluster, each) !== undefined)
+      .filter((each) => usesPersistentFiles(each) && findWorkerNode(each) !== undefined)
       .map((each) => ({ target: each.id, description: 'a reboot of its node', affected: [each] })),
   disrupt(run) {
     const { cluster, workload, monitor } = run
-    const host = findWorkerNode(cluster, workload) ?? ''
+    const host = findWorkerNode(workload) ?? ''
     for (const { id, pods } of run.deployed.running)
       if (pods.some(({ spec }) => spec.nodeName === host)) run.stopped.add(id)
     // All writes survive, because a real kernel would have flushed them by now. The `power` fault would drop some.

@@ -2,7 +2,7 @@
 
 import { getPodClaims } from '#api/storage/pod-claims'
 import { getId, getPodSpec } from '#cluster-core/queries/pod-templates'
-import { listControlPlaneHosts } from '#cluster-core/topology/topology'
+import { isControlPlaneHost } from '#cluster-core/topology/control-planes'
 import type { StuckWorkload } from '../observation/facts.ts'
 import { isInitialDeployment } from '../observation/observation.ts'
 import type { Shortage } from '../observation/symptoms.ts'
@@ -160,7 +160,7 @@ function adviseOnPinning({ stage, cluster, workload }: StuckWorkload, lost: stri
   if (stage !== 'node-loss') return undefined
   const workers = listSelectedNodes(cluster, workload)
     .map(({ metadata }) => metadata.name)
-    .filter((name) => !listControlPlaneHosts(cluster.options).includes(name))
+    .filter((name) => !isControlPlaneHost(name))
   const isPinned = workers.length > 0 && workers.every((name) => name === lost || getZone(cluster, name) === lost)
   return isPinned
     ? `The node selector or node affinity pins all replicas to ${lost}. Let it match nodes elsewhere too.`

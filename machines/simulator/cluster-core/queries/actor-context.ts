@@ -6,6 +6,7 @@ import type { LogStoreContext } from '#addons/logging/log-store'
 import type { reflectorMachine } from '#client/cache/reflector'
 import type { CloudApiContext } from '#cloud/provider/cloud-api'
 import type { CloudLoadBalancerContext } from '#cloud/provider/load-balancer'
+import type { loadBalancerMachine } from '#control-plane/apiserver-load-balancer/load-balancer'
 import type { EtcdMemberContext } from '#control-plane/etcd/context'
 import type { kubeApiserverMachine } from '#control-plane/kube-apiserver/apiserver'
 import type { SchedulerContext } from '#control-plane/kube-scheduler/scheduling-cycle'
@@ -26,6 +27,7 @@ interface ContextByMachine {
   readonly etcd: EtcdMemberContext
   readonly 'kube-apiserver': ContextFrom<typeof kubeApiserverMachine>
   readonly kubelet: KubeletContext
+  readonly 'load-balancer': ContextFrom<typeof loadBalancerMachine>
   readonly 'log-store': LogStoreContext
   readonly netfilter: NodeNetwork
   readonly reflector: ContextFrom<typeof reflectorMachine>

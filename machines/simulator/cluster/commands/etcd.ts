@@ -7,6 +7,7 @@ import { readContext } from '#cluster-core/queries/actor-context'
 import {
   ETCD_SNAPSHOT_PREFIX,
   type EtcdMemberStatus,
+  listConfiguredEtcdMembers,
   readEtcdMembership,
   readEtcdStatus,
 } from '#cluster-core/queries/etcd-status'
@@ -28,6 +29,7 @@ import { parseOptions } from '#runtime/base/options/parse'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { reportOtherRead } from '#runtime/handles/reads'
 import type { ObservedControlPlane } from '../waits/waiting.ts'
+import { runAsCommand } from './announce.ts'
 import { awaitPrecondition } from './command-retry.ts'
 
 /** A backup of etcd. It can be restored any number of times, in the cluster that took it and in later forks. */
@@ -50,8 +52,9 @@ const restoreSchema = closedObject({ bumpRevision: v.optional(wholeNumber(0, 10_
 
 /** Outlasts etcd's own request timeout, and several elections. */
 const TIMEOUT_MS = 10_000
-/** kubeadm's `etcdAPICall` and its retry interval. */
-const [MEMBER_CHANGE_TIMEOUT_MS, MEMBER_CHANGE_RETRY_MS] = [120_000, 500]
+/** kubeadm's timeout `etcdAPICall`. */
+const MEMBER_CHANGE_TIMEOUT_MS = 120_000
+const MEMBER_CHANGE_RETRY_MS = 500
 
 /** etcdctl takes a revision or a member here, and scripts run without a type check, so an argument would go unnoticed. */
 function refuseArguments(operation: string, given: readonly unknown[], behaviour: string): void {
@@ -183,53 +186,85 @@ export class EtcdMaintenance {
   removeMember(name: string): void {
     this.requireSimulatedEtcd()
     const host = getMemberName(name)
-    const event = { type: 'etcd.MemberRemove', id: this.requireMemberId(host) } as const
-    this.changeMembers('removeMember', host, event, (member) => member === undefined)
+    const members = this.listMembers()
+    requireNamed('etcd member', host, members)
+    if (members.length === 1) throw new UsageError(`etcd.removeMember: ${host} is the last member`)
+    runAsCommand(this.cluster.system, `etcdctl member remove ${host}`, () => {
+      this.ensureRemoved(host)
+      this.awaitLeader()
+    })
+  }
+
+  /** @internal */
+  ensureRemoved(host: string): void {
+    this.changeMember(
+      'MemberRemove',
+      host,
+      (member) => member && { type: 'etcd.MemberRemove', id: toNumericMemberId(member.id) },
+    )
   }
 
   /** @internal */
   addLearner(host: string): void {
-    const event = { type: 'etcd.MemberAdd', peerUrls: [getPeerUrl(host)], isLearner: true } as const
-    this.changeMembers('addLearner', host, event, (member) => member !== undefined)
+    this.changeMember('MemberAdd', host, (member) =>
+      member ? undefined : { type: 'etcd.MemberAdd', peerUrls: [getPeerUrl(host)], isLearner: true },
+    )
   }
 
   /** @internal */
   promote(host: string): void {
-    const event = { type: 'etcd.MemberPromote', id: this.requireMemberId(host) } as const
-    this.changeMembers('promote', host, event, (member) => member?.isLearner === false)
+    this.changeMember('MemberPromote', host, (member) =>
+      member?.isLearner ? { type: 'etcd.MemberPromote', id: toNumericMemberId(member.id) } : undefined,
+    )
   }
 
+  /**
+   * Waits for the election that follows the removal of a leader, so that the script's next write is not lost.
+   *
+   * @internal
+   */
+  awaitLeader(): void {
+    const hasLeader = (): boolean => this.listRunning().some((member) => isRaftLeader(member) && hasCaughtUp(member))
+    this.cluster.clock.advance(hasLeader, { withinMs: TIMEOUT_MS, every: 'step' })
+  }
+
+  /** Names each member after its host, because a member that has never started has not published a name. */
   private listMembers(): RaftMember[] {
     const { system, options } = this.cluster
     return readEtcdMembership(system, options).map((member) => ({ ...member, name: getMemberName(member.id) }))
   }
 
-  private requireMemberId(host: string): number {
-    return toNumericMemberId(requireNamed('etcd member', host, this.listMembers()).id)
-  }
-
-  /** A change can be applied although its response is lost, so the member list decides whether it is done. */
-  private changeMembers(operation: string, host: string, event: EtcdRequest, isDone: (member?: RaftMember) => boolean) {
-    const { cluster } = this
-    const deadlineMs = cluster.clock.now + MEMBER_CHANGE_TIMEOUT_MS
-    awaitPrecondition(cluster, () => {
-      while (!isDone(this.listMembers().find(({ name }) => name === host))) {
+  /**
+   * Repeats a change until the member list shows it. A change can be applied although its response is lost.
+   *
+   * @param planRequest Returns the request that the host's member still needs, if any.
+   */
+  private changeMember(
+    operation: string,
+    host: string,
+    planRequest: (member: RaftMember | undefined) => EtcdRequest | undefined,
+  ): void {
+    const { clock } = this.cluster
+    const deadlineMs = clock.now + MEMBER_CHANGE_TIMEOUT_MS
+    const findRequest = () => planRequest(this.listMembers().find(({ name }) => name === host))
+    awaitPrecondition(this.cluster, () => {
+      for (let request = findRequest(); request !== undefined; request = findRequest()) {
         try {
-          this.request(operation, this.selectMember(operation).self, event)
+          this.request(operation, this.selectMember(operation).self, request)
+          return
         } catch (error) {
-          if (!(error instanceof PreconditionError) || cluster.clock.now >= deadlineMs) throw error
-          cluster.clock.run(MEMBER_CHANGE_RETRY_MS)
+          if (!(error instanceof PreconditionError) || clock.now >= deadlineMs) throw error
+          clock.run(MEMBER_CHANGE_RETRY_MS)
         }
       }
     })
-    const isLeader = ({ role }: EtcdMemberStatus) => role === 'leader'
-    const hasLeader = () => readEtcdStatus(cluster.system, cluster.options).some(isLeader)
-    cluster.clock.advance(hasLeader, { withinMs: TIMEOUT_MS, every: 100 })
   }
 
   private planRestore({ revision }: EtcdSnapshot, bumpRevision: number): RestoreSettings {
     const { system, reader, options } = this.cluster
-    const members = listCurrentEtcdMembers(system, options)
+    // Neither a member whose host is gone nor a host whose member was removed takes part in the new cluster.
+    const configured = listConfiguredEtcdMembers(system, options)
+    const members = listCurrentEtcdMembers(system, options).filter((member) => configured.includes(member))
     const terms = members.map((member) => (this.readDisk(member).get('hard-state') as HardState | undefined)?.term ?? 0)
     const previousRevision = Math.max(reader.revision, reader.store?.restore?.previousRevision ?? 0)
     // A watch resumes after the last revision that it saw, and fails only if that next one is below the compaction.
@@ -251,14 +286,17 @@ export class EtcdMaintenance {
   private listRunning(): EtcdMemberContext[] {
     const { system, options } = this.cluster
     this.requireSimulatedEtcd()
-    return listCurrentEtcdMembers(system, options).flatMap((member) => readContext(system, member) ?? [])
+    return listConfiguredEtcdMembers(system, options).flatMap((member) => readContext(system, member) ?? [])
   }
 
   /** A leader that is cut off does not know it at once, so the applied index counts before the role. */
   private selectMember(operation: string): EtcdMemberContext {
-    const [best] = this.listRunning().sort(
-      (a, b) => b.applied - a.applied || Number(isRaftLeader(b)) - Number(isRaftLeader(a)),
-    )
+    // A learner refuses most requests.
+    const learners = this.listMembers()
+      .filter(({ isLearner }) => isLearner)
+      .map(({ name }) => name)
+    const voters = this.listRunning().filter(({ self }) => !learners.includes(getAddressHost(self)))
+    const [best] = voters.sort((a, b) => b.applied - a.applied || Number(isRaftLeader(b)) - Number(isRaftLeader(a)))
     if (best === undefined) throw new PreconditionError(`etcd.${operation}: no etcd member is running`)
     return best
   }

@@ -1,53 +1,107 @@
 /** Adds and removes control planes, as `kubeadm join --control-plane` and `kubeadm reset` do. */
 
-import { isNotFound } from '#client/errors'
+import { deepEqual } from '#base/collections/equality'
 import { listZones } from '#cluster-core/options/cloud-options'
 import { PreconditionError } from '#cluster-core/precondition'
 import { readContext } from '#cluster-core/queries/actor-context'
+import { readEtcdStatus } from '#cluster-core/queries/etcd-status'
 import {
   getControlPlaneZone,
-  isControlPlaneHost,
+  getNextControlPlane,
+  hasStackedEtcd,
+  type JoinedControlPlaneInput,
   listCurrentApiServers,
   listCurrentControlPlanes,
-  mayChangeControlPlanes,
 } from '#cluster-core/topology/control-planes'
 import {
   type AddNodeOptions,
-  destroyWorker,
+  destroyHost,
   requireNamed,
   requireZone,
   startHost,
 } from '#cluster-core/topology/node-membership'
+import type { PlacementOptions } from '#cluster-core/topology/node-placement'
 import { createProcessInputFactories } from '#cluster-core/topology/processes'
 import { type HostBootPlan, LOAD_BALANCER_ADDRESS, planClusterHosts } from '#cluster-core/topology/topology'
-import { etcdMemberActor } from '#control-plane/etcd/context'
 import { kubeApiserverActor } from '#control-plane/kube-apiserver/setup'
-import { sendToUnit } from '#faults/kinds/processes'
-import { toForcedDrain } from '#protocol/kubectl'
+import { unitActor } from '#protocol/host'
+import { TEST_ADDRESS } from '#runtime/actor-system/scheduling'
 import { UsageError } from '#runtime/base/options/usage-error'
+import type { ObservedControlPlane } from '../waits/waiting.ts'
+import { runAsCommand } from './announce.ts'
+import { awaitPrecondition } from './command-retry.ts'
 import type { EtcdMaintenance } from './etcd.ts'
 import type { Kubectl } from './kubectl.ts'
-import type { RemoveNodeOptions } from './node-removal.ts'
-import type { ObservedControlPlane } from '../waits/waiting.ts'
+import { deleteNode, drainNode, type RemoveNodeOptions } from './node-removal.ts'
 
 type ManagedCluster = ObservedControlPlane & { readonly etcd: EtcdMaintenance; readonly kubectl: Kubectl }
 
 /** kubeadm's `controlPlaneComponentHealthCheck`. */
 const START_TIMEOUT_MS = 240_000
+const POLL_INTERVAL_MS = 100
+/** How long a host stays after its servers were told to stop. */
+const SHUTDOWN_MS = 1_000
 
-function requireStackedEtcd({ options }: ManagedCluster): void {
-  if (!mayChangeControlPlanes(options))
-    throw new UsageError(
-      'control planes can only change behind a load balancer, with an etcd member on each; create the cluster with controlPlanes: 3',
-    )
+/** Adds the next control plane and returns its name. A join that fails after adding the learner leaves it and its host. */
+export function joinControlPlane(cluster: ManagedCluster, request: AddNodeOptions): string {
+  const { system, options, etcd } = cluster
+  requireChangeableControlPlanes(cluster, 'addNode')
+  if (request.pool !== undefined || request.labelsOf !== undefined)
+    throw new UsageError('addNode: pool and labelsOf apply only to workers; omit them for a control plane')
+  const joiningZone = request.zone === undefined ? chooseZone(cluster) : requireZone(cluster, request.zone)
+  const { ordinal, host } = getNextControlPlane(system, options)
+  // The new host is planned as the last control plane of a larger cluster, so it gets the same processes as any other.
+  const grown = { ...options, controlPlanes: ordinal, etcd: ordinal, joiningZone }
+  runAsCommand(system, `kubeadm join ${host}`, () => {
+    waitForLoadBalancer(cluster)
+    etcd.addLearner(host)
+    startHost(cluster, grown, host, planHost(cluster, grown, host))
+    waitFor(cluster, () => system.isUp(host), `addNode: the host ${host} did not start`)
+    etcd.promote(host)
+    const isServing = () => (readContext(system, kubeApiserverActor.at(host))?.cache.revision ?? 0) > 0
+    waitFor(cluster, isServing, `addNode: the API server of ${host} did not start`)
+    setBackends(cluster, listCurrentApiServers(system, options))
+  })
+  return host
 }
 
-function updateLoadBalancer({ system, options, clock }: ManagedCluster): void {
-  const backends = listCurrentApiServers(system, options)
-  const isRunning = () => system.snapshot(LOAD_BALANCER_ADDRESS) !== undefined
-  clock.advance(isRunning, { withinMs: START_TIMEOUT_MS, every: 500 })
-  if (!isRunning()) throw new PreconditionError('the load balancer of the API servers is not running')
-  system.send(LOAD_BALANCER_ADDRESS, { type: 'backends.set', backends })
+/** Drains a control plane, removes its etcd member, and deletes its host and its Node. */
+export function resetControlPlane(
+  cluster: ManagedCluster,
+  host: string,
+  { drain = true, ...limit }: RemoveNodeOptions,
+): void {
+  const { system, options, etcd } = cluster
+  requireChangeableControlPlanes(cluster, 'removeNode')
+  const present = listCurrentControlPlanes(system, options).map((name) => ({ name }))
+  requireNamed('control plane', host, present)
+  if (present.length === 1) throw new UsageError(`removeNode: ${host} is the last control plane; add another one first`)
+  const remaining = listCurrentApiServers(system, options).filter((server) => server !== kubeApiserverActor.at(host))
+  runAsCommand(system, `kubeadm reset ${host}`, () => {
+    waitForLoadBalancer(cluster)
+    // Without system pods, a control plane has no Node.
+    if (drain && options.systemPods) drainNode(cluster, host, limit)
+    const hasLeftEtcd = leaveEtcd(cluster, host)
+    setBackends(cluster, remaining)
+    if (system.isUp(host)) stopServers(cluster, host)
+    destroyHost(cluster, host)
+    // An etcd that cannot remove a member cannot delete a Node either.
+    if (!hasLeftEtcd) return
+    etcd.awaitLeader()
+    if (options.systemPods) deleteNode(cluster, host, limit)
+  })
+}
+
+function requireChangeableControlPlanes({ options }: ManagedCluster, method: string): void {
+  const refusal = `${method}: this cluster cannot change its control planes`
+  if (options.controlPlanes === 1)
+    throw new UsageError(
+      `${refusal}, because it has no load balancer as a stable controlPlaneEndpoint; create it with controlPlanes: 3`,
+    )
+  if (!hasStackedEtcd(options))
+    throw new UsageError(
+      `${refusal}, because not each of them runs an etcd member; create it with controlPlanes: 3 or 5, and omit the option etcd`,
+    )
 }
 
 /** Returns the zone with the fewest control planes; among equals, that of the oldest, which is replaced next. */
@@ -57,62 +111,60 @@ function chooseZone({ system, options }: ManagedCluster): string | undefined {
   return listZones(options).toSorted((a, b) => count(a) - count(b) || used.indexOf(a) - used.indexOf(b))[0]
 }
 
-export function joinControlPlane(cluster: ManagedCluster, request: AddNodeOptions): string {
-  const { system, options, etcd, clock } = cluster
-  requireStackedEtcd(cluster)
-  if ((request.pool ?? request.labelsOf) !== undefined)
-    throw new UsageError('a control plane takes no pool or labelsOf')
-  const zone = request.zone === undefined ? chooseZone(cluster) : requireZone(cluster, request.zone)
-  // Removed hosts count, so names and addresses are never reused.
-  const count = [...system.internals.hosts.keys()].filter(isControlPlaneHost).length + 1
-  const name = `cp-${count}`
-  const local = etcdMemberActor.at(name)
-  const members = [local, ...etcd.status().map(({ member }) => member)]
-  etcd.addLearner(name)
-  const nodePools = [...options.nodePools, { name, size: 0, ...(zone && { zones: [zone] }) }]
-  const grown = { ...options, controlPlanes: count, etcd: count, nodePools }
+function planHost({ system, options }: ManagedCluster, grown: PlacementOptions, host: string): JoinedControlPlaneInput {
+  const members = readEtcdStatus(system, options).map(({ member }) => member)
   const processes = createProcessInputFactories(grown)
-  const plan = planClusterHosts(grown, {
+  const plans = planClusterHosts(grown, {
     ...processes,
-    etcd: (host) => ({ ...processes.etcd(host, members), initialClusterState: 'existing' }),
-    apiserver: (host) => processes.apiserver(host, [local]),
-  }).find((host) => host.name === name) as HostBootPlan
-  const input = { ...plan.input, zone }
-  startHost(cluster, grown, name, input)
-  const wait = { withinMs: START_TIMEOUT_MS, every: 500 }
-  clock.advance(() => system.snapshot(local) !== undefined, wait)
-  etcd.promote(name)
-  const isServing = () => (readContext(system, kubeApiserverActor.at(name))?.cache.revision ?? 0) > 0
-  clock.advance(isServing, wait)
-  updateLoadBalancer(cluster)
-  if (!isServing()) throw new PreconditionError(`addNode: the API server of ${name} did not start`)
-  return name
+    etcd: (name) => ({ ...processes.etcd(name, members), initialClusterState: 'existing' }),
+  })
+  const { input } = plans.find(({ name }) => name === host) as HostBootPlan
+  return { ...input, zone: grown.joiningZone }
 }
 
-export function resetControlPlane(
-  cluster: ManagedCluster,
-  name: string,
-  { drain = true, ...limit }: RemoveNodeOptions,
-): void {
-  const { system, options, etcd, kubectl, clock } = cluster
-  requireStackedEtcd(cluster)
-  const hosts = listCurrentControlPlanes(system, options).map((host) => ({ name: host }))
-  requireNamed('control plane', name, hosts)
-  if (hosts.length === 1) throw new UsageError(`${name} is the last control plane`)
-  const isRegistered = () => options.systemPods && !isNotFound(kubectl.attempt(['get', 'node', name], limit))
-  if (drain && system.isUp(name) && isRegistered()) kubectl.runner.run(toForcedDrain(name), limit)
+/** Returns false if etcd keeps the member of a dead host. That host goes anyway, so that a restore can do without it. */
+function leaveEtcd({ system, etcd }: ManagedCluster, host: string): boolean {
   try {
-    if (etcd.status().some(({ member }) => member === etcdMemberActor.at(name))) etcd.removeMember(name)
+    etcd.ensureRemoved(host)
+    return true
   } catch (error) {
-    // A dead host goes even without a quorum, so that a restore can form a cluster of the survivors.
-    if (system.isUp(name) || !(error instanceof PreconditionError)) throw error
+    if (system.isUp(host) || !(error instanceof PreconditionError)) throw error
+    return false
   }
-  if (system.isUp(name)) {
-    // The processes end before the host does, so that their clients' connections are reset.
-    for (const actor of [kubeApiserverActor, etcdMemberActor]) sendToUnit(actor.at(name), 'unit.stop')(cluster)
-    clock.run(1_000)
+}
+
+/** The servers end before their host does, so that their clients' connections are reset instead of timing out. */
+function stopServers({ system, clock }: ManagedCluster, host: string): void {
+  for (const program of ['kube-apiserver', 'etcd']) {
+    const to = unitActor.at(host, program)
+    system.operate({ op: 'send', to, event: { type: 'unit.stop' }, from: TEST_ADDRESS, isPlanned: true })
   }
-  destroyWorker(cluster, name)
-  updateLoadBalancer(cluster)
-  if (isRegistered()) kubectl.delete(`node/${name}`, { wait: false, ...limit })
+  clock.run(SHUTDOWN_MS)
+}
+
+function setBackends(cluster: ManagedCluster, backends: ReturnType<typeof listCurrentApiServers>): void {
+  const { system, clock } = cluster
+  const isConfigured = (): boolean => {
+    const servers = readContext(system, LOAD_BALANCER_ADDRESS)?.backends.servers.map(({ address }) => address)
+    return deepEqual(servers, backends)
+  }
+  // A fault can end the load balancer while the message is on its way, so the result is checked.
+  awaitPrecondition(cluster, () => {
+    waitForLoadBalancer(cluster)
+    system.send(LOAD_BALANCER_ADDRESS, { type: 'backends.set', backends })
+    clock.advance(isConfigured, { withinMs: START_TIMEOUT_MS, every: 'step' })
+    if (!isConfigured()) throw new PreconditionError(`${LOAD_BALANCER_ADDRESS} did not accept its new API servers`)
+  })
+}
+
+function waitForLoadBalancer(cluster: ManagedCluster): void {
+  const isRunning = () => cluster.system.snapshot(LOAD_BALANCER_ADDRESS) !== undefined
+  waitFor(cluster, isRunning, `control planes cannot change while ${LOAD_BALANCER_ADDRESS} is not running`)
+}
+
+function waitFor(cluster: ManagedCluster, isDone: () => boolean, problem: string): void {
+  awaitPrecondition(cluster, () => {
+    if (!isDone()) cluster.clock.advance(isDone, { withinMs: START_TIMEOUT_MS, every: POLL_INTERVAL_MS })
+    if (!isDone()) throw new PreconditionError(problem)
+  })
 }

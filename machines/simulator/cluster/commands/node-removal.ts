@@ -4,7 +4,7 @@ import { MAX_NODE_POOL_SIZE } from '#cluster-core/options/node-options'
 import {
   addWorker,
   type ClusterHosts,
-  destroyWorker,
+  destroyHost,
   listWorkers,
   requireNamed,
   requireRoomForWorkers,
@@ -29,12 +29,21 @@ export function removeWorker(
   { drain = true, ...limit }: RemoveNodeOptions,
 ): void {
   requireWorker(cluster, name)
-  const { kubectl } = cluster
-  const isRegistered = () => !isNotFound(kubectl.attempt(['get', 'node', name], limit))
+  if (drain) drainNode(cluster, name, limit)
+  destroyHost(cluster, name)
+  deleteNode(cluster, name, limit)
+}
+
+const isRegistered = (kubectl: Kubectl, name: string, limit: LimitOptions): boolean =>
+  !isNotFound(kubectl.attempt(['get', 'node', name], limit))
+
+export function drainNode({ system, kubectl }: ClusterWithKubectl, name: string, limit: LimitOptions): void {
   // Pods on a host without power never finish terminating.
-  if (drain && cluster.system.isUp(name) && isRegistered()) kubectl.runner.run(toForcedDrain(name), limit)
-  destroyWorker(cluster, name)
-  if (isRegistered()) kubectl.delete(`node/${name}`, { wait: false, ...limit })
+  if (system.isUp(name) && isRegistered(kubectl, name, limit)) kubectl.runner.run(toForcedDrain(name), limit)
+}
+
+export function deleteNode({ kubectl }: ClusterWithKubectl, name: string, limit: LimitOptions): void {
+  if (isRegistered(kubectl, name, limit)) kubectl.delete(`node/${name}`, { wait: false, ...limit })
 }
 
 export function resizeNodePool(

@@ -89,7 +89,7 @@ const SHORTHANDS: Readonly<Record<string, Shorthand>> = {
   'add-node': { usage: '[pool]', summary: 'Adds a worker.', run: (cluster, pool) => cluster.addNode({ pool }) },
   'remove-node': {
     usage: '<node>',
-    summary: 'Removes a worker without draining it.',
+    summary: 'Removes a node without draining it.',
     run: (cluster, node) => cluster.removeNode(node, { drain: false }),
   },
 }

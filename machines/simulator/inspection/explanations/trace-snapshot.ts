@@ -11,6 +11,7 @@ import { CONTAINER_RUNTIME_NAMES } from '#protocol/container-runtimes'
 import type { ApiObject } from '#protocol/objects'
 import { formatObjectKey, listChanges } from '../changes/changes.ts'
 import type { Change } from '../changes/types.ts'
+import { listEtcdVoters } from '../trace/etcd-voters.ts'
 import { parseRevision } from '../trace/objects.ts'
 import { getOutageKey, type Outage } from '../trace/outages.ts'
 import { type ClusterTrace, findAtStep, findLastAtMost, type TraceStepDetails } from '../trace/trace.ts'
@@ -364,9 +365,9 @@ export class TraceSnapshot implements DiagnosisReader {
     return changes && { changes, notes: [] }
   }
 
-  /** Lists the active and recent outages of etcd's members, if they leave an API server's host without a majority. */
+  /** Lists the active and recent outages that leave an API server without its local etcd member, or without a majority. */
   private findQuorumLoss(host: string | undefined, isRecent: (change: Change) => boolean): Change[] {
-    const members = new Set(this.trace.actors.flatMap((actor) => (actor.component === 'etcd' ? actor.host : [])))
+    const members = new Set(listEtcdVoters(this.trace, this.step))
     const active = this.findOutages(['etcd'])
     const losses = this.listOutageChanges(['etcd']).flatMap(({ outage: { kind, hosts }, change }) => {
       const peer = hosts.includes(host ?? '') ? hosts.find((each) => each !== host) : undefined
@@ -374,7 +375,8 @@ export class TraceSnapshot implements DiagnosisReader {
       return members.has(member) && (active.includes(change) || isRecent(change)) ? { member, change } : []
     })
     const lostCount = new Set(losses.map(({ member }) => member)).size
-    return lostCount >= members.size / 2 ? losses.map(({ change }) => change) : []
+    const lacksQuorum = lostCount >= members.size / 2
+    return losses.filter(({ member }) => lacksQuorum || member === host).map(({ change }) => change)
   }
 
   /** For the work of a new leader, finds the object's creation or its controller's new spec, if that waited for one. */

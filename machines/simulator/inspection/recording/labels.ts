@@ -113,8 +113,15 @@ export function formatKubectlCommand(command: KubectlCommand): string {
 
 export const formatSkip = (durationMs: number): string => `skipped ${formatRoundedDuration(durationMs)} of idle time`
 
+export const isPlanned = (operation: ExternalOperation): boolean => 'isPlanned' in operation
+
 /** Labels a fault or a recovery, for example `power off node-2`. Returns undefined for other operations. */
-export function formatFaultOperation(operation: ExternalOperation): string | undefined {
+export const formatFaultOperation = (operation: ExternalOperation): string | undefined =>
+  isPlanned(operation) ? undefined : formatOperation(operation)
+
+/** Labels an operation on a host, a link or a process, whether a fault or a command has caused it. */
+export function formatOperation(operation: ExternalOperation): string | undefined {
+  if (operation.op === 'command') return undefined
   if (operation.op === 'fault') return getAnnouncement(operation.event)?.text
   if (operation.op === 'send' && operation.event.type.startsWith('unit.')) {
     const [, host, program] = operation.to.split('/')

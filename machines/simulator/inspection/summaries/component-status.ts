@@ -1,6 +1,7 @@
 /** The state and health of a component at an instant, which the Map, the lanes and exported pictures all show. */
 
 import { isWithinState } from '#runtime/diagrams/statechart/model'
+import { listEtcdVoters } from '../trace/etcd-voters.ts'
 import { getStateLabel } from '../trace/state-names.ts'
 import { type ClusterTrace, findAtStep, type TracedActor } from '../trace/trace.ts'
 import { getProgram, listIncarnations, listReplicas, skipOpeningSteps, type TracedProcess } from './processes.ts'
@@ -82,13 +83,14 @@ export function listUnreachableHosts(trace: ClusterTrace, host: string, step: nu
   return partitions.filter(([from]) => from === host).map(([, to]) => to)
 }
 
-/** Whether a process has been installed, on a host that has not been removed since. */
+/** Whether a process has been installed, and neither its host nor its etcd member has been removed since. */
 export function isInstalled(
   trace: ClusterTrace,
-  { host, firstStep }: Pick<TracedProcess, 'host' | 'firstStep'>,
+  { address, host, firstStep }: Pick<TracedProcess, 'address' | 'host' | 'firstStep'>,
   step: number,
 ): boolean {
-  const { hosts = [] } = findAtStep(trace.topologies, step) ?? {}
+  const { hosts = [], etcdMembers } = findAtStep(trace.topologies, step) ?? {}
+  if (getProgram(address) === 'etcd' && etcdMembers?.every((member) => member.host !== host)) return false
   return firstStep <= skipOpeningSteps(trace, step) && !hosts.some(({ name, isRemoved }) => isRemoved && name === host)
 }
 
@@ -111,7 +113,9 @@ function reachesEtcd(trace: ClusterTrace, host: string, step: number): boolean {
   if (members.length === 0) return true
   if (getLeadership(trace, 'etcd', step).leaders.length === 0) return false
   const unreachable = listUnreachableHosts(trace, host, step)
-  return members.some((member) => {
+  // An API server with a local member uses no other.
+  const local = members.filter((member) => member.host === host)
+  return (local.length > 0 ? local : members).some((member) => {
     const { health } = getComponentStatus(trace, member.address, step)
     return !unreachable.includes(member.host) && (health === 'healthy' || health === 'standby')
   })
@@ -135,8 +139,8 @@ export function getLeadership(trace: ClusterTrace, program: string, atStep: numb
     ...replica,
     ...getComponentStatus(trace, replica.address, step),
   }))
-  const voters = replicas.filter(({ actor }) => !trace.getStates(actor, step).some(isNonVotingState))
-  const running = voters.filter(({ health }) => health !== 'stopped')
+  const voters = program === 'etcd' ? listEtcdVoters(trace, step) : replicas.map(({ host }) => host)
+  const running = replicas.filter(({ host, health }) => voters.includes(host) && health !== 'stopped')
   // A leader without a quorum commits nothing, although it steps down only after an election timeout.
   const lacksQuorum = program === 'etcd' && voters.length > 0 && 2 * running.length <= voters.length
   if (lacksQuorum) return { label: `no quorum: ${running.length}/${voters.length}`, leaders: [] }
@@ -145,9 +149,6 @@ export function getLeadership(trace: ClusterTrace, program: string, atStep: numb
   const label = `${leaders.map(({ host }) => host).join(' and ')} ${leaders.length === 1 ? 'leads' : 'lead'}`
   return { label, leaders: leaders.map(({ address }) => address) }
 }
-
-const isNonVotingState = (path: string): boolean =>
-  ['joining', 'serving.role.learner', 'removed'].some((state) => isWithinState(path, state))
 
 /** Lists the steps at which the status of one of the addresses may change, in ascending order. */
 export function listStatusSteps(trace: ClusterTrace, addresses: readonly string[]): number[] {

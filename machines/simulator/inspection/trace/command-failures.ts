@@ -1,11 +1,10 @@
-/** Links the failure of a kubectl or Helm command to its start, where the views draw the command. */
+/** Links the failure of a command to its start, where the views draw the command. */
 import type { ClusterTrace } from './trace.ts'
 
-const ERROR_PREFIX = /^(?:kubectl|helm) failed: /
+const ERROR_PREFIX = /^(?:kubectl|helm|kubeadm|etcdctl) failed: /
 
 /** Returns the text of the marker of a command whose exit code is not 0. */
-export const formatCommandError = (program: 'kubectl' | 'helm', error: string): string =>
-  `${program} failed: ${error.trimEnd()}`
+export const formatCommandError = (program: string, error: string): string => `${program} failed: ${error.trimEnd()}`
 
 export const formatFailedCommand = (line: string): string => `failed: ${line}`
 
@@ -14,7 +13,7 @@ export function collectCommandFailures({ markers, steps, actors }: ClusterTrace)
   const failures = new Map<number, string>()
   for (const { kind, step, text, cause } of markers) {
     if (kind !== 'warning' || !ERROR_PREFIX.test(text)) continue
-    // Helm is no actor, so its marker names the start.
+    // Only kubectl is an actor, so the marker of any other program names the start.
     const start = cause ?? actors[steps[step]?.actor ?? -1]?.firstStep
     if (start !== undefined) failures.set(start, text.replace(ERROR_PREFIX, '').replaceAll('\n', ' '))
   }

@@ -45,7 +45,7 @@ const isRunningState = (state: unknown): boolean =>
 
 export class ObjectInvariants {
   private readonly system: ActorSystem
-  private readonly members: readonly string[]
+  private readonly listMembers: () => readonly string[]
   /** Containers by pod name and by pod IP. Exited ones are removed when their key is next used. */
   private readonly containers = new Map<string, readonly StartedContainer[]>()
   private readonly statefulPodUids = new Set<string>()
@@ -53,9 +53,9 @@ export class ObjectInvariants {
   /** The UIDs of the owners that the garbage collector checked before it requested a deletion, by object UID. */
   private readonly checkedOwners = new Map<string, readonly string[]>()
 
-  constructor(system: ActorSystem, members: readonly string[]) {
+  constructor(system: ActorSystem, listMembers: () => readonly string[]) {
     this.system = system
-    this.members = members
+    this.listMembers = listMembers
     for (const address of system.addresses) {
       const snapshot = system.machineId(address) === 'container' ? system.snapshot(address) : undefined
       if (snapshot !== undefined && isRunningState(snapshot.value))
@@ -139,7 +139,7 @@ export class ObjectInvariants {
     if (request.resource !== 'services' || step?.actionType !== 'store') return undefined
     const ip = (step.value as Service).spec?.clusterIP
     if (!ip || ip === 'None') return undefined
-    const store = findLatestEtcdStore(this.system, this.members)
+    const store = findLatestEtcdStore(this.system, this.listMembers())
     if (store === undefined) return undefined
     const services = new LiveList(toEtcdKey(getRequestedResourceOrThrow(context), '')).read(store)
     const holders = services.filter((service) => (service as Service).spec?.clusterIP === ip)
@@ -157,7 +157,7 @@ export class ObjectInvariants {
       const resourceInfo = findResourceByKind(getServedResources(servedApi).profile, apiVersion, kind)
       if (resourceInfo === undefined) continue
       const key = toNamespacedKey(resourceInfo.namespaced ? current.metadata.namespace : undefined, name)
-      const owner = getStoredObject(findLatestEtcdStore(this.system, this.members), resourceInfo, key)
+      const owner = getStoredObject(findLatestEtcdStore(this.system, this.listMembers()), resourceInfo, key)
       if (owner?.metadata.uid !== uid || owner.metadata.deletionTimestamp !== undefined) continue
       const detail = `the collector deleted ${current.kind} ${objectKey(current)}, owned by ${kind} ${key}`
       return mayRace && checkedOwners?.includes(uid) === false

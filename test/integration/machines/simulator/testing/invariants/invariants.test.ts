@@ -2,7 +2,6 @@ import { expect, test } from 'vitest'
 import { RevisionLog } from '#base/collections/revision-log'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import { listEtcdMembers } from '#cluster-core/topology/topology'
 import type { ActorStepSnapshots, TraceRecord } from '#runtime/actor-system/trace'
 import { formatInvariantViolation, InvariantMonitor } from '#testing/invariants/invariants'
 
@@ -22,7 +21,7 @@ type ObservedStep = readonly [TraceRecord, ActorStepSnapshots]
 type StepMutator = (record: TraceRecord, around: ActorStepSnapshots) => ObservedStep | undefined
 
 const createMonitor = ({ system, profile, options }: Cluster): InvariantMonitor =>
-  new InvariantMonitor(system, profile, listEtcdMembers(options))
+  new InvariantMonitor(system, profile, options)
 
 /** Applies a Deployment and passes every step to an invariant monitor, falsifying one of them. */
 function runWithMutatedStep(
@@ -182,7 +181,7 @@ test('checks extra invariants on the steps of their machine', () => {
   const cluster = base.fork()
   const { system, profile, options } = cluster
   const extraInvariants = [{ machine: 'replicaset', description: 'it never works', findViolation: () => 'it does' }]
-  const monitor = new InvariantMonitor(system, profile, listEtcdMembers(options), extraInvariants)
+  const monitor = new InvariantMonitor(system, profile, options, extraInvariants)
   system.observers.trace.subscribe(monitor.sink)
   cluster.apply(web)
   cluster.run('2s')

@@ -1,0 +1,15 @@
+/** Tells pictures about a command that has no actor of its own, such as `kubeadm join`. */
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import { UsageError } from '#runtime/base/options/usage-error'
+
+/** Records the start of the command `line`, calls `run`, and records a refusal as the command's failure. */
+export function runAsCommand(system: ActorSystem, line: string, run: () => void): void {
+  system.operate({ op: 'command', line })
+  try {
+    run()
+  } catch (error) {
+    if (error instanceof UsageError)
+      system.operate({ op: 'note', text: error.message, target: {}, failedCommand: line })
+    throw error
+  }
+}

@@ -1,0 +1,115 @@
+import { type Cluster, type ClusterOptions, createCluster } from 'kube-orrery'
+import { expect, test } from 'vitest'
+import { createActorLane } from '#inspection/pictures/component-lanes'
+import { getComponentStatus, getLeadership } from '#inspection/summaries/component-status'
+import { collectCommandFailures } from '#inspection/trace/command-failures'
+import { recordTrace } from '#machines/diagrams'
+import { checkControlPlaneRoll } from './control-plane-roll.ts'
+
+const API_ONLY = { apiOnly: true, controlPlanes: 3 }
+const join = (cluster: Cluster, zone?: string) => cluster.addNode({ role: 'control-plane', zone })
+const listMembers = (cluster: Cluster) => cluster.etcd.status().map(({ member }) => member.replace('etcd/', ''))
+
+test('all control planes are replaced under random faults', () => checkControlPlaneRoll(1))
+
+test.each<[ClusterOptions, (cluster: Cluster) => unknown, string]>([
+  [{ controlPlanes: 1 }, join, 'no load balancer'],
+  [{ controlPlanes: 1 }, (c) => c.removeNode('cp-1'), 'no load balancer'],
+  [{ controlPlanes: 1 }, (c) => c.etcd.removeMember('cp-1'), 'the last member'],
+  [{ etcd: 1 }, join, 'not each of them runs an etcd member'],
+  [{}, (c) => join(c, 'moon'), 'no zone "moon"'],
+  [{}, (c) => c.addNode({ role: 'control-plane', pool: 'default' }), 'only to workers'],
+  [{}, (c) => c.addNode({ role: 'master' as never }), 'choose from worker, control-plane'],
+  [{}, (c) => c.removeNode('cp-4'), 'choose from cp-1, cp-2, cp-3'],
+  [{}, (c) => c.faults.powerOff('cp-4'), 'no host "cp-4"'],
+  [{}, (c) => c.faults.inject({ kind: 'power', host: 'cp-5', start: { after: '1s' } }), 'no host "cp-5"'],
+])('a refusal leaves the cluster as it was (%#)', (options, change, message) => {
+  const cluster = createCluster({ ...API_ONLY, ...options })
+  const before = JSON.stringify(cluster.recording)
+  expect(() => change(cluster)).toThrow(message)
+  expect(JSON.stringify(cluster.recording)).toBe(before)
+})
+
+test('a dead member must go before another joins or leaves', () => {
+  const cluster = createCluster(API_ONLY)
+  cluster.faults.powerOff('cp-2')
+  const trace = recordTrace(cluster, () => expect(() => join(cluster)).toThrow('unhealthy cluster'))
+  expect([...collectCommandFailures(trace).values()]).toEqual([expect.stringContaining('unhealthy cluster')])
+  expect(() => cluster.removeNode('cp-1')).toThrow('unhealthy cluster')
+  expect(cluster.system.isUp('cp-1')).toBe(true)
+  cluster.etcd.removeMember('cp-2')
+  expect(cluster.system.hosts).toContain('cp-2')
+  expect(join(cluster)).toBe('cp-4')
+  cluster.removeNode('cp-2')
+  expect(cluster.system.hosts).not.toContain('cp-2')
+  expect(listMembers(cluster)).toEqual(['cp-1', 'cp-3', 'cp-4'])
+})
+
+test('a fault in the joining host leaves a learner, which blocks the next join', () => {
+  const cluster = createCluster({ nodes: 0, controlPlanes: 3, bootMs: 2_000 })
+  cluster.run('6s')
+  const fault = cluster.faults.inject({ kind: 'power', host: 'cp-4', start: { after: '1s' } })
+  expect(() => join(cluster)).toThrow('in sync with leader')
+  fault.end()
+  expect(() => join(cluster)).toThrow('too many learner members')
+  expect(cluster.etcd.status().at(-1)).toMatchObject({ member: 'etcd/cp-4', role: 'learner' })
+  cluster.removeNode('cp-4')
+  expect(join(cluster)).toBe('cp-5')
+})
+
+test('dead hosts go without a quorum, and a restore forms a cluster of the survivor', () => {
+  const cluster = createCluster(API_ONLY)
+  join(cluster)
+  cluster.removeNode('cp-1')
+  const backup = cluster.etcd.snapshot()
+  for (const host of ['cp-2', 'cp-3']) cluster.faults.powerOff(host)
+  for (const host of ['cp-2', 'cp-3']) cluster.removeNode(host)
+  const trace = recordTrace(cluster, () => cluster.run(1))
+  expect(getLeadership(trace, 'etcd', trace.steps.length - 1).label).toBe('no quorum: 1/3')
+  expect(() => cluster.removeNode('cp-4')).toThrow('the last control plane')
+  cluster.etcd.restore(backup, { bumpRevision: 1_000_000 })
+  join(cluster)
+  expect(listMembers(cluster)).toEqual(['cp-4', 'cp-5'])
+  cluster.faults.crash('load-balancer/lb')
+  cluster.run('30s')
+  expect(cluster.kubectl.attempt('create configmap restored').exitCode).toBe(0)
+})
+
+test('a removed member takes its API server with it, and no longer counts towards the quorum', () => {
+  const cluster = createCluster(API_ONLY)
+  const trace = recordTrace(cluster, () => {
+    cluster.etcd.removeMember('cp-2')
+    cluster.run('5s')
+    cluster.faults.powerOff('cp-3')
+  })
+  const beforeFault = trace.findStepAt(cluster.now - 1)
+  const problems = ['cp-1', 'cp-2'].map(
+    (host) => getComponentStatus(trace, `kube-apiserver/${host}`, beforeFault).problem,
+  )
+  expect(problems).toEqual([undefined, 'no etcd'])
+  expect(getLeadership(trace, 'etcd', trace.steps.length - 1).label).toBe('no quorum: 1/2')
+})
+
+test('in a cloud, a replacement takes the zone of the oldest, and pictures show commands without failures', () => {
+  const cluster = createCluster({ nodes: 1, controlPlanes: 3, zones: 3, cloud: 'aws', systemPods: true })
+  const trace = recordTrace(cluster, () => {
+    join(cluster)
+    cluster.removeNode('cp-1')
+    cluster.run('2s')
+  })
+  const listMarkers = (kind: string) => trace.markers.filter((each) => each.kind === kind).map(({ text }) => text)
+  expect(listMarkers('fault')).toEqual([])
+  expect(listMarkers('command')).toEqual(expect.arrayContaining(['kubeadm join cp-4', 'kubeadm reset cp-1']))
+  for (const program of ['etcd', 'kube-apiserver', 'kube-scheduler', 'kubelet'])
+    expect(
+      createActorLane(trace, `${program}/cp-1`).segments.map(({ tone }) => tone),
+      program,
+    ).not.toContain('failed')
+  expect(cluster.exists('nodes', 'cp-1')).toBe(false)
+  join(cluster, 'eu-west-1c')
+  const zones = Object.fromEntries(cluster.cloud.instances.map(({ name, zone }) => [name, zone]))
+  expect(zones).toMatchObject({ 'cp-4': 'eu-west-1a', 'cp-5': 'eu-west-1c' })
+  cluster.runUntil(() => cluster.node('cp-5').ready)
+  cluster.faults.inject({ kind: 'zone-outage', zone: 'eu-west-1c' })
+  expect(listMembers(cluster).filter((host) => cluster.system.isUp(host))).toEqual(['cp-2', 'cp-4'])
+})
