@@ -6,7 +6,8 @@ import { replayRecording } from '#runtime/actor-system/replay/record'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario } from '#testing/scenario/scenario'
 
-const OPTIONS = { nodes: 2, controlPlanes: 3 }
+/** Hosts boot quickly, so that faults meet the learner and its promotion. */
+const OPTIONS = { nodes: 2, controlPlanes: 3, bootMs: 500 }
 
 const readState = (cluster: Cluster) => [
   cluster.now,

@@ -1,6 +1,7 @@
 import { type Cluster, type ClusterOptions, createCluster } from 'kube-orrery'
 import { expect, test } from 'vitest'
 import { createActorLane } from '#inspection/pictures/component-lanes'
+import { listNodeLanes } from '#inspection/pictures/object-lanes'
 import { getComponentStatus, getLeadership } from '#inspection/summaries/component-status'
 import { collectCommandFailures } from '#inspection/trace/command-failures'
 import { recordTrace } from '#machines/diagrams'
@@ -60,7 +61,7 @@ test('a fault in the joining host leaves a learner, which blocks the next join',
 test('dead hosts go without a quorum, and a restore forms a cluster of the survivor', () => {
   const cluster = createCluster(API_ONLY)
   join(cluster)
-  cluster.removeNode('cp-1')
+  expect(listNodeLanes(recordTrace(cluster, () => cluster.removeNode('cp-1')))).toEqual([])
   const backup = cluster.etcd.snapshot()
   for (const host of ['cp-2', 'cp-3']) cluster.faults.powerOff(host)
   for (const host of ['cp-2', 'cp-3']) cluster.removeNode(host)
@@ -105,6 +106,8 @@ test('in a cloud, a replacement takes the zone of the oldest, and pictures show 
       createActorLane(trace, `${program}/cp-1`).segments.map(({ tone }) => tone),
       program,
     ).not.toContain('failed')
+  const nodeLane = listNodeLanes(trace).find(({ label }) => label === 'cp-1')
+  expect(nodeLane?.segments.at(-1)?.label).not.toContain('Off')
   expect(cluster.exists('nodes', 'cp-1')).toBe(false)
   join(cluster, 'eu-west-1c')
   const zones = Object.fromEntries(cluster.cloud.instances.map(({ name, zone }) => [name, zone]))

@@ -52,16 +52,30 @@ export function listPodLanes(trace: ClusterTrace): PodLane[] {
   })
 }
 
+interface PowerChange {
+  readonly step: number
+  readonly power: 'on' | 'off' | 'absent'
+}
+
+function collectPowerChanges({ topologies }: ClusterTrace): Map<string, PowerChange[]> {
+  const changesByHost = new Map<string, PowerChange[]>()
+  for (const { step, hosts } of topologies)
+    for (const { name, isUp, hasLeft } of hosts) {
+      const changes = changesByHost.get(name) ?? []
+      const awaitsFirstBoot = !isUp && step > 0 && changes.length === 0
+      if (awaitsFirstBoot) continue
+      let power: PowerChange['power'] = isUp ? 'on' : 'off'
+      if (hasLeft) power = 'absent'
+      if (changes.at(-1)?.power !== power) changesByHost.set(name, [...changes, { step, power }])
+    }
+  return changesByHost
+}
+
 /** Lists the nodes, and any other host that lost power. */
 export function listNodeLanes(trace: ClusterTrace): TimelineLane[] {
-  const powerByHost = new Map<string, { readonly step: number; readonly isUp: boolean }[]>()
-  for (const { step, hosts } of trace.topologies)
-    for (const { name, isUp } of hosts) {
-      const changes = powerByHost.get(name) ?? []
-      if (changes.at(-1)?.isUp !== isUp) powerByHost.set(name, [...changes, { step, isUp }])
-    }
+  const powerByHost = collectPowerChanges(trace)
   const nodeNames = listLives(trace, 'nodes').map(({ lastObject }) => lastObject.metadata.name)
-  const lostPower = [...powerByHost].filter(([, changes]) => changes.slice(1).some(({ isUp }) => !isUp))
+  const lostPower = [...powerByHost].filter(([, changes]) => changes.slice(1).some(({ power }) => power === 'off'))
   return [
     ...new Set([...lostPower.map(([name]) => name).filter((name) => !nodeNames.includes(name)), ...nodeNames]),
   ].map((name) => {
@@ -70,7 +84,9 @@ export function listNodeLanes(trace: ClusterTrace): TimelineLane[] {
     const power = powerByHost.get(name) ?? []
     const steps = [...(revisions ?? []), ...power].map(({ step }) => step).sort((a, b) => a - b)
     const describeAt = (step: number): LaneState | undefined => {
-      const isUp = findAtStep(power, step)?.isUp ?? true
+      const current = findAtStep(power, step)?.power
+      if (current === 'absent') return undefined
+      const isUp = current !== 'off'
       if (revisions === undefined) return isUp ? { label: 'Up', tone: 'healthy' } : { label: 'Off', tone: 'failed' }
       const revision = findAtStep(revisions, step)
       const node = revision && (parseRevision(revision) as Node | undefined)

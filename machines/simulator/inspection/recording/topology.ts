@@ -35,7 +35,11 @@ export function readTopology(cluster: ClusterHosts, leavingHosts: ReadonlySet<st
       const { zone, pool } = workers.get(host.name) ?? {}
       const poolText = pool !== undefined && pool.name !== DEFAULT_NODE_POOL && `pool ${pool.name}`
       const placement = [zone, poolText, instanceStates.get(host.name)].filter(Boolean).join(' · ')
-      return { ...host, ...(placement && { placement }), ...(leavingHosts.has(host.name) && { isRemoved: true }) }
+      return {
+        ...host,
+        ...(placement && { placement }),
+        ...(leavingHosts.has(host.name) && { isRemoved: true, hasLeft: true }),
+      }
     }),
     loadBalancers,
   }

@@ -75,12 +75,14 @@ export interface ProcessState {
 export function getProcessState(trace: ClusterTrace, address: string, step: number): ProcessState {
   const [program = '', hostName = ''] = address.split('/')
   const { label, health } = getComponentStatus(trace, address, step)
-  const { isUp = true } = findAtStep(trace.topologies, step)?.hosts.find(({ name }) => name === hostName) ?? {}
+  const { isUp = true, isRemoved } =
+    findAtStep(trace.topologies, step)?.hosts.find(({ name }) => name === hostName) ?? {}
   const isPaused = health === 'stopped' && label === 'paused'
   const isDown = health === 'stopped' && !isPaused
 
   const problems: string[] = []
-  if (!isUp) problems.push(`${hostName} is powered off.`)
+  if (isRemoved) problems.push(`${hostName} has been removed.`)
+  else if (!isUp) problems.push(`${hostName} is powered off.`)
   if (isDown) problems.push('The process is not running.')
   if (isPaused) problems.push('The process is paused.')
   if (isCutOff(trace, hostName, step)) problems.push(`${hostName} is partitioned from the control plane.`)

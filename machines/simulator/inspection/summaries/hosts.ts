@@ -43,10 +43,11 @@ export function summarizeHosts(trace: ClusterTrace, step: number): readonly Host
 function readHosts(trace: ClusterTrace, step: number): HostSummary[] {
   const { hosts = [] } = findAtStep(trace.topologies, step) ?? {}
   const nodes = new Map(getObjectTable(trace, 'nodes', step).rows.map(({ cells }) => [cells.Name ?? '', cells.Status]))
+  const departed = new Set(hosts.filter(({ hasLeft }) => hasLeft).map(({ name }) => name))
   const summaries = new Map<string, HostSummary>()
   for (const name of new Set([...hosts.map((host) => host.name), ...nodes.keys(), ''])) {
     const { isUp = true, isRemoved, placement } = hosts.find((host) => host.name === name) ?? {}
-    if (isRemoved && !nodes.has(name)) continue
+    if (departed.has(name) || (isRemoved && !nodes.has(name))) continue
     summaries.set(name, {
       name,
       isUp,
@@ -67,6 +68,7 @@ function readHosts(trace: ClusterTrace, step: number): HostSummary[] {
   for (const revision of trace.listObjects('pods', step).sort((a, b) => compareStrings(a.key, b.key))) {
     const { key } = revision
     const pod = parseRevision(revision) as Pod
+    if (departed.has(pod.spec.nodeName ?? '')) continue
     const host = summaries.get(pod.spec.nodeName ?? '') ?? summaries.get('')
     host?.pods.push({ key, ...describePodState(pod), version: findPodVersion(trace, key, step) })
   }

@@ -314,6 +314,8 @@ export interface TopologySnapshot {
     readonly name: string
     readonly isUp: boolean
     readonly isRemoved?: boolean
+    /** Set if a command has removed the host. Unlike a lost instance, it is not shown for as long as its Node stays. */
+    readonly hasLeft?: boolean
     /** The zone, node pool and instance of a worker, as a line of text. */
     readonly placement?: string
   }[]
