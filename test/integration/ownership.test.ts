@@ -136,3 +136,16 @@ test.each([
   cluster.kubectl('drain node-1 --force')
   expect(last?.status?.conditions?.map(({ reason }) => reason)).toContain('EvictionByEvictionAPI')
 })
+
+test('identical owner references are merged, and different controllers are refused', () => {
+  const cluster = base.fork()
+  const owner = newControllerRef(cluster.object('serviceaccounts', 'default') as ApiObject)
+  const expectOneOwner = () => expect(cluster.object('configmaps', 'owned')?.metadata.ownerReferences).toEqual([owner])
+  const patch = (...ownerReferences: object[]) =>
+    cluster.kubectl.patch('configmap/owned', { metadata: { ownerReferences } }, { type: 'merge' })
+  cluster.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'owned', ownerReferences: [owner, owner] } })
+  expectOneOwner()
+  expect(patch(owner, owner).warnings[0]).toContain(`duplicate UID(s) observed: ${owner.uid}`)
+  expectOneOwner()
+  expect(() => patch(owner, { ...owner, blockOwnerDeletion: false })).toThrow('Only one reference')
+})

@@ -106,11 +106,14 @@ export const containerKillerMachine = setup({
       description: 'Time spent in the preStop hook counts against the grace period.',
       initial: 'starting',
       after: {
-        'grace period': {
-          target: 'waitingForTerminationOrder',
-          actions: ['cancel request', 'record FailedPreStopHook'],
-          meta: GRACE_PERIOD_EXPIRED,
-        },
+        'grace period': [
+          { guard: 'hook is a sleep action', target: 'waitingForTerminationOrder', meta: GRACE_PERIOD_EXPIRED },
+          {
+            target: 'waitingForTerminationOrder',
+            actions: ['cancel request', 'record FailedPreStopHook'],
+            meta: GRACE_PERIOD_EXPIRED,
+          },
+        ],
       },
       states: {
         starting: { always: [{ guard: 'hook is a sleep action', target: 'sleeping' }, { target: 'calling' }] },

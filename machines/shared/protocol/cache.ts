@@ -83,7 +83,7 @@ export interface CacheSubscriber {
    *
    * - `deletions`: deletions only (the Deployment controller's pod handler).
    * - `existence`: additions and deletions.
-   * - `terminations`: deletions, and terminated or resized pods.
+   * - `terminations`: deletions, and pods that terminate, are resized or gain a deadline.
    * - `ownership`: changes that affect owners and dependents (the garbage collector).
    * - `placement`: nodes added or removed, and changes to their labels or taints.
    * - `pods-with-claims`: pods that use PersistentVolumeClaims.

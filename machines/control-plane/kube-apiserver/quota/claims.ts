@@ -34,7 +34,7 @@ export interface PendingQuotaCheck {
 /** Resources that never count toward a quota. */
 const IGNORED_RESOURCES: ReadonlySet<ResourceName> = new Set(['events', 'events.events.k8s.io', 'bindings'])
 /** Resources whose usage can increase on update. */
-const CHARGED_ON_UPDATE: ReadonlySet<ResourceName> = new Set(['services', 'persistentvolumeclaims'])
+const CHARGED_ON_UPDATE: ReadonlySet<ResourceName> = new Set(['pods', 'services', 'persistentvolumeclaims'])
 
 /** Whether the request can consume quota and its namespace has a ResourceQuota. */
 export function needsQuotaCheck(cache: WatchCache, request: ApiRequest): boolean {

@@ -43,7 +43,7 @@ export interface PreAdmissionObject {
   readonly object: ApiObject
   readonly beforeWebhooks?: ApiObject
 }
-/** Admission policy warnings are returned whatever the outcome. */
+/** Warnings about admission policies and duplicate owners are returned whatever the outcome. */
 interface WithWarnings {
   readonly warnings?: readonly string[]
 }

@@ -24,6 +24,7 @@ import { computeCreateOutcome, prepareCreateForAdmission } from './create.ts'
 import { enterRequestedVersion, toStorageOutcome } from './custom-resource-versions.ts'
 import { decodeRequestObject } from './decoding.ts'
 import { computeDeleteOutcome } from './deletion.ts'
+import { dedupOwnerReferences } from './duplicate-owners.ts'
 import { isApplyRequest } from './field-managers.ts'
 import { checkBodyKind, EVICTION_GVK } from './kinds.ts'
 import { preparePatchForAdmission } from './patch.ts'
@@ -117,6 +118,9 @@ export function computeWriteOutcome(
   object: ApiObject,
   current: ApiObject | undefined,
 ): RegistryWriteOutcome {
+  const merged = isDeleteRequest(attempt.request) ? undefined : dedupOwnerReferences(object, attempt.request)
+  if (merged !== undefined)
+    return { ...computeWriteOutcome(attempt, merged.object, current), warnings: [merged.warning] }
   if (attempt.resourceInfo.storageSchema === undefined || isDeleteRequest(attempt.request))
     return computeOutcome(attempt, object, current)
   const [requested, visible] = enterRequestedVersion(attempt, current)

@@ -1,6 +1,8 @@
 /** The context of a write request, and the values derived from it. */
 
 import { detectAnnotationGaps, formatAnnotationWarning } from '#api/assumptions/annotations'
+import { changesQuotaScope } from '#api/quota/scopes'
+import { isEnabled } from '#api/versions/features'
 import { getDeletionWarnings } from '#api/warnings/deletion'
 import { getWarningsForObject } from '#api/warnings/index'
 import type { ApiRequest, ApiResponse, Status } from '#protocol/api'
@@ -128,6 +130,10 @@ export function buildQuotaCheckRequest(context: WriteRequestContext): QuotaCheck
   if (step?.actionType !== 'store' || !needsQuotaCheck(cache, request)) return undefined
   const { resource, options } = request
   const previous = isCreatingObject(context) ? undefined : current
+  if (resource === 'pods' && previous !== undefined && request.subresource === undefined) {
+    const { features } = getRequestedResourceOrThrow(context)
+    if (!isEnabled(features, 'QuotaFollowsPodDeadline') || !changesQuotaScope(previous, step.value)) return undefined
+  }
   return { type: 'quota.request', resource, object: step.value, previous, dryRun: options?.dryRun === true }
 }
 
@@ -196,13 +202,13 @@ export function withResponseWarnings(context: WriteRequestContext, response: Api
   const warnings = [
     ...(validatesFields ? getUnknownFieldWarnings(getRequestedResourceOrThrow(context), request, current) : []),
     ...getObjectWarnings(context),
-    ...getPolicyWarnings(context.step),
+    ...getOutcomeWarnings(context.step),
     ...new Set(context.webhookWarnings),
   ]
   return warnings.length === 0 ? response : { ...response, warnings }
 }
 const NO_WARNINGS: readonly string[] = []
-const getPolicyWarnings = (step: WriteRequestContext['step']): readonly string[] =>
+const getOutcomeWarnings = (step: WriteRequestContext['step']): readonly string[] =>
   (step !== undefined && 'warnings' in step && step.warnings) || NO_WARNINGS
 
 /** Returns the warnings for an object that was stored or needed no change. */

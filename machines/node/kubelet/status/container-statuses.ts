@@ -7,6 +7,7 @@ import { isStatusConditionTrue } from '#api/meta/conditions'
 import { compareStrings } from '#base/collections/compare'
 import { getOwnProperty } from '#base/collections/own-property'
 import { shallowMerge } from '#base/collections/shallow-merge'
+import { encodeUtf8 } from '#base/encoding/base64'
 import { formatRfc3339 } from '#base/time/time'
 import type { ContainerResources, ContainerStatus } from '#protocol/cri'
 import type { PodRuntimeState, ProbeKind, ProbeResult } from '#protocol/kubelet'
@@ -78,7 +79,7 @@ function buildStatus(
   const status =
     instances.length === 0
       ? buildMissingStatus(container, inputs.pod, old)
-      : convertRuntimeStatus(container, instances, inputs.runtime)
+      : convertRuntimeStatus(container, instances, inputs)
   const [current] = instances
   if (inputs.reportsResources && current !== undefined)
     Object.assign(
@@ -154,7 +155,7 @@ function buildMountStatuses({ volumeMounts = [] }: core.Container): Pick<core.Co
 function convertRuntimeStatus(
   container: core.Container,
   instances: readonly ContainerStatus[],
-  runtime = 'containerd',
+  { pod, runtime = 'containerd' }: ContainerStatusInputs,
 ): core.ContainerStatus {
   const [current, previous] = instances as [ContainerStatus, ContainerStatus?]
   return shallowMerge(buildDefaultStatus(container), {
@@ -162,15 +163,20 @@ function convertRuntimeStatus(
     image: current.image,
     imageID: current.imageRef,
     restartCount: current.metadata.attempt,
-    lastState: previous === undefined ? {} : toContainerState(container, previous, runtime),
-    state: toContainerState(container, current, runtime),
+    lastState: previous === undefined ? {} : toContainerState(pod, container, previous, runtime),
+    state: toContainerState(pod, container, current, runtime),
   })
 }
 
-function toContainerState(container: core.Container, status: ContainerStatus, runtime: string): core.ContainerState {
+function toContainerState(
+  pod: Pod,
+  container: core.Container,
+  status: ContainerStatus,
+  runtime: string,
+): core.ContainerState {
   if (status.state === 'RUNNING') return { running: { startedAt: formatRfc3339(status.startedAt) } }
   if (status.state !== 'EXITED') return { waiting: {} }
-  const message = getTerminationMessage(container, status)
+  const message = getTerminationMessage(pod, container, status)
   return {
     terminated: {
       containerID: `${runtime}://${status.id}`,
@@ -187,12 +193,27 @@ function toContainerState(container: core.Container, status: ContainerStatus, ru
  * With FallbackToLogsOnError, a failed container without a termination message reports its log tail
  * (kuberuntime_container.go).
  */
-function getTerminationMessage({ terminationMessagePolicy }: core.Container, status: ContainerStatus): string {
+function getTerminationMessage(
+  pod: Pod,
+  { terminationMessagePolicy }: core.Container,
+  status: ContainerStatus,
+): string {
   const fallsBackToLogs = terminationMessagePolicy === 'FallbackToLogsOnError' && status.exitCode !== 0
   const containerMessage =
-    status.terminationMessage === '' && fallsBackToLogs ? status.logTail : status.terminationMessage
-  return [status.message, containerMessage].filter((text) => text !== '').join(': ')
+    status.terminationMessage === '' && fallsBackToLogs
+      ? status.logTail
+      : sliceBytes(status.terminationMessage, -MAX_CONTAINER_MESSAGE_BYTES)
+  const message = [status.message, containerMessage].filter((text) => text !== '').join(': ')
+  const { containers, initContainers = [] } = pod.spec
+  const containerCount = containers.length + initContainers.length + getEphemeralContainers(pod).length
+  return sliceBytes(message, 0, Math.floor(MAX_POD_MESSAGE_BYTES / containerCount))
 }
+/** The kubelet reads this much from the end of the file. */
+const MAX_CONTAINER_MESSAGE_BYTES = 4_096
+/** Each container gets an equal share of this (`normalizeStatus`). */
+const MAX_POD_MESSAGE_BYTES = 12_288
+const sliceBytes = (text: string, start: number, end?: number): string =>
+  text === '' ? text : new TextDecoder().decode(encodeUtf8(text).subarray(start, end))
 
 /** Marks a container that should run but failed to start as waiting, with the start error as its reason. */
 function applyStartError(

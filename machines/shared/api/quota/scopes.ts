@@ -1,5 +1,5 @@
 /** Matches pods against a ResourceQuota's `scopes` and `scopeSelector` (`podMatchesScopeFunc`). */
-import type { core, Pod } from '#protocol/objects'
+import type { ApiObject, core, Pod } from '#protocol/objects'
 
 export interface QuotaSpec {
   readonly hard?: Readonly<Record<string, string>>
@@ -20,13 +20,19 @@ export const getQuotaScopeSelectors = ({ scopes, scopeSelector }: QuotaSpec): re
 export const podMatchesQuotaScopes = (spec: QuotaSpec, pod: Pod): boolean =>
   getQuotaScopeSelectors(spec).every((scope) => podMatchesScope(scope, pod))
 
+const hasDeadline = ({ spec }: Pod): boolean => (spec.activeDeadlineSeconds ?? -1) >= 0
+
+/** Whether an update moves a pod between the scopes `NotTerminating` and `Terminating`. */
+export const changesQuotaScope = (previous: ApiObject, current: ApiObject): boolean =>
+  current.kind === 'Pod' && hasDeadline(previous as Pod) !== hasDeadline(current as Pod)
+
 function podMatchesScope({ scopeName, operator, values = [] }: ScopeExpression, pod: Pod): boolean {
-  const { activeDeadlineSeconds, priorityClassName = '' } = pod.spec
+  const { priorityClassName = '' } = pod.spec
   switch (scopeName) {
     case 'Terminating':
-      return (activeDeadlineSeconds ?? -1) >= 0
+      return hasDeadline(pod)
     case 'NotTerminating':
-      return (activeDeadlineSeconds ?? -1) < 0
+      return !hasDeadline(pod)
     case 'BestEffort':
       return pod.status?.qosClass === 'BestEffort'
     case 'NotBestEffort':

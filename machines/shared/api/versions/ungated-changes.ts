@@ -85,6 +85,8 @@ export const UNGATED_CHANGES = {
   ValidateStatefulSetTemplate: '1.33',
   /** A node's change syncs a DaemonSet only if a pod must be created or deleted, or one is misscheduled. */
   DaemonSetNodeUpdateQueue: '1.33',
+  /** A pod that gains a deadline moves to the `Terminating` quota scope at once, and not at the next resync. */
+  QuotaFollowsPodDeadline: '1.33',
   /** A StatefulSet's claim templates are validated, and a negative `revisionHistoryLimit` gets a warning. */
   ValidateStatefulSetClaims: '1.34',
   /** The `apiVersion` in an HPA's object references is validated. */

@@ -1,5 +1,6 @@
 /** Filters a reflector's deltas for each subscriber. */
 
+import { changesQuotaScope } from '#api/quota/scopes'
 import { changesEffectiveResources } from '#api/scheduling/pod-resize'
 import { isAttachManagedNode } from '#api/storage/attachment'
 import { podHasClaims } from '#api/storage/pod-claims'
@@ -31,6 +32,7 @@ const DELTA_PREDICATES: Readonly<
   terminations: ({ previous, current }) =>
     current === undefined ||
     (isPodTerminalForQuota(current) && (previous === undefined || !isPodTerminalForQuota(previous))) ||
+    (previous !== undefined && changesQuotaScope(previous, current)) ||
     (previous?.kind === 'Pod' && changesEffectiveResources(previous as Pod, current as Pod)),
   ownership: ({ previous, current }) => affectsOwnership(previous, current),
   placement: ({ previous, current }) =>

@@ -1,8 +1,10 @@
 /** Keeps the status of ResourceQuotas up to date (pkg/controller/resourcequota). */
 
 import { areResourceListsEqual } from '#api/quota/resource-list'
+import { changesQuotaScope } from '#api/quota/scopes'
 import { getMatchingQuotaResources, type ResourceQuota } from '#api/quota/usage'
 import { changesEffectiveResources } from '#api/scheduling/pod-resize'
+import { type Features, getFeatures, isEnabled } from '#api/versions/features'
 import { DEFAULT_KUBERNETES_VERSION, type KubernetesVersion } from '#api/versions/releases'
 import { isPodTerminalForQuota } from '#client/cache/subscriptions'
 import type { ControllerDefinition } from '#client/controller/definition'
@@ -19,9 +21,11 @@ export const resourceQuotaController: ControllerDefinition = {
   object: 'resource-quota',
   workers: 5,
   caches: listQuotaInformerConfigs(DEFAULT_KUBERNETES_VERSION),
-  mapToKeys: (resource, delta, view) => [
+  mapToKeys: (resource, delta, view, environment) => [
     ...(resource === 'resourcequotas' && hardLimitsChanged(delta) ? [delta.key] : []),
-    ...(needsReplenishment(resource, delta) ? findQuotasForResource(resource, delta, view) : []),
+    ...(needsReplenishment(resource, delta, getFeatures({ environment }))
+      ? findQuotasForResource(resource, delta, view)
+      : []),
   ],
 }
 
@@ -44,13 +48,17 @@ const hardLimitsChanged = ({ previous, current }: CacheDelta): boolean =>
   current === undefined ||
   !areResourceListsEqual((previous as ResourceQuota).spec?.hard ?? {}, (current as ResourceQuota).spec?.hard ?? {})
 
-/** Usage is recomputed when an object is deleted, a pod terminates, a Service changes type or a pod or claim is resized. */
-function needsReplenishment(resource: ResourceName, { previous, current }: CacheDelta): boolean {
+/**
+ * Usage is recomputed when an object is deleted, a pod terminates or changes its scope, a Service changes type, or a pod
+ * or claim is resized.
+ */
+function needsReplenishment(resource: ResourceName, { previous, current }: CacheDelta, features: Features): boolean {
   if (previous === undefined) return false
   if (current === undefined) return true
   if (resource === 'pods')
     return (
       (!isPodTerminalForQuota(previous) && isPodTerminalForQuota(current)) ||
+      (isEnabled(features, 'QuotaFollowsPodDeadline') && changesQuotaScope(previous, current)) ||
       changesEffectiveResources(previous as Pod, current as Pod)
     )
   if (resource === 'services') return getServiceType(previous) !== getServiceType(current)

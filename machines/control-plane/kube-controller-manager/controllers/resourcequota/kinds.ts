@@ -22,7 +22,7 @@ export const listQuotaTrackedResources = memoize((release: KubernetesVersion): r
     .filter((resource) => !IGNORED_RESOURCES.has(resource))
 })
 
-/** For most resources the controller subscribes only to deletions, and to terminations and resizes of pods. */
+/** For most resources the controller subscribes only to deletions, and to pod updates that change usage. */
 export const listQuotaInformerConfigs = (release: KubernetesVersion) =>
   listQuotaTrackedResources(release).map((resource) =>
     resource === 'resourcequotas' || RESOURCES_WITH_MUTABLE_USAGE.has(resource)

@@ -83,6 +83,12 @@ test('allows 2 s to stop when the hook exceeds the grace period', () => {
   expect(actor.effectsOfType('call')).toMatchObject([{ event: { timeoutSeconds: 2 } }])
 })
 
+test('a sleep that outlasts the grace period is not a failure', () => {
+  const actor = startKiller({ sleep: { seconds: 40 } }).after('grace period', { at: START_TIME_MS + 30_000 })
+  expect(actor.effectsOfType('send')).toEqual([])
+  expect(actor.state).toBe('stopping')
+})
+
 test('a sidecar waits for the other containers until the grace period ends', () => {
   const actor = startKiller(undefined, { after: ['a', 'b'] })
   expect(actor.state).toBe('waitingForTerminationOrder')

@@ -13,7 +13,7 @@ import {
 } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
-const core = { group: '', version: 'v1', namespaced: true }
+const core = { group: '', version: 'v1', apiVersions: ['v1'], hasScale: false, namespaced: true }
 const kinds = [
   { ...core, resource: 'configmaps', kind: 'ConfigMap' },
   { ...core, resource: 'secrets', kind: 'Secret' },

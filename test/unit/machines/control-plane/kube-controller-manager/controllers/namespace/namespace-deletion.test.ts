@@ -20,7 +20,7 @@ import {
   okResponse,
 } from '#test/unit/machines/shared/client/response-fixtures'
 
-const core = { group: '', version: 'v1', namespaced: true }
+const core = { group: '', version: 'v1', apiVersions: ['v1'], hasScale: false, namespaced: true }
 const machine = createNamespaceDeletionMachine([
   { ...core, resource: 'pods', kind: 'Pod' },
   { ...core, resource: 'configmaps', kind: 'ConfigMap' },
