@@ -1,11 +1,12 @@
 /** Records the assumptions of requests that no stored object shows: reads, reviews and writes that may be refused. */
 
-import { recordSimulatorAssumption, type SimulationGapOccurrence } from '#api/assumptions/assumption'
+import { formatObjectId, recordSimulatorAssumption, type SimulationGapOccurrence } from '#api/assumptions/assumption'
 import { isComponentConfigMap } from '#api/assumptions/detect'
 import type { ApiRequest } from '#protocol/api'
-import type { PersistentVolumeClaim } from '#protocol/objects'
+import { type PersistentVolumeClaim, toNamespacedKey } from '#protocol/objects'
 import type { RecordDiagnosticNoteEffect } from '#runtime/actor/contract'
 import { NODES_GROUP } from './auth/authorization.ts'
+import { LAST_APPLIED } from './managed-fields/last-applied.ts'
 import { getResourceCache, type WatchCache } from './watch-cache/watch-cache.ts'
 
 type Detector = (request: ApiRequest, cache: WatchCache) => SimulationGapOccurrence | undefined
@@ -111,6 +112,18 @@ function detectUncheckedPatch(request: ApiRequest): SimulationGapOccurrence | un
   return { feature: 'api-warning', object: `User/${request.user.name}`, field: resource, detail: 'a JSON patch' }
 }
 
+/** kubectl takes over the fields of `kubectl-client-side-apply`, which is no manager of an untracked object. */
+const detectApplyMigration: Detector = ({ patchType, options, resource, namespace, name = '' }, cache) => {
+  if (patchType !== 'apply' || options?.fieldManager !== 'kubectl' || options.dryRun) return undefined
+  const stored = getResourceCache(cache, resource).objects.get(toNamespacedKey(namespace, name))
+  if (stored?.metadata.annotations?.[LAST_APPLIED] === undefined || stored.metadata.managedFields) return undefined
+  return {
+    feature: 'apply-migration',
+    object: formatObjectId(stored.kind, stored.metadata),
+    field: 'metadata.managedFields',
+  }
+}
+
 const DETECTORS: ReadonlyMap<string, Detector> = new Map<string, Detector>([
   ['clusterroles.rbac.authorization.k8s.io', detectComponentRole],
   ['configmaps', detectComponentConfig],
@@ -130,7 +143,8 @@ export function recordSimulationGapsInRequest(
     detectNodeUser(request) ??
     DETECTORS.get(request.resource)?.(request, cache) ??
     detectSystemPodUse(request) ??
-    detectUncheckedPatch(request)
+    detectUncheckedPatch(request) ??
+    detectApplyMigration(request, cache)
   return use === undefined ? [] : [recordSimulatorAssumption(use)]
 }
 

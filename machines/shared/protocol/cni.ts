@@ -9,6 +9,16 @@ import type { ApiObject, networking, Pod } from './objects.ts'
 import type { ConnectionClosed, Packet, RoutesWritten, SocketBound } from './packet.ts'
 
 export const NETWORK_POLICIES = 'networkpolicies.networking.k8s.io'
+/** Cilium's and Calico's own kinds of policy. */
+export const VENDOR_POLICY_RESOURCES = [
+  'ciliumnetworkpolicies.cilium.io',
+  'ciliumclusterwidenetworkpolicies.cilium.io',
+  'networkpolicies.projectcalico.org',
+  'globalnetworkpolicies.projectcalico.org',
+  'networkpolicies.crd.projectcalico.org',
+  'globalnetworkpolicies.crd.projectcalico.org',
+]
+
 export type NetworkPolicyObject = ApiObject & { readonly spec?: networking.NetworkPolicySpec }
 
 /** What a node knows when it evaluates NetworkPolicies. */

@@ -7,7 +7,7 @@ import type { ApiObject } from '#protocol/objects'
 import { compareFields, toFieldSet } from './compare.ts'
 import { listFieldPaths, subtractFieldSets } from './field-set.ts'
 
-const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
+export const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
 
 /**
  * Returns the paths whose live value still equals the last applied one (`allowedConflictsFromLastApplied` in

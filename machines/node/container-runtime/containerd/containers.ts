@@ -47,7 +47,7 @@ import {
   withDiskSync,
 } from './records.ts'
 import { CONTAINER_CREATE_MS } from './timings.ts'
-import { getVolumeKey } from './volumes.ts'
+import { getVolumeKey, reportEarlierNestedFiles } from './volumes.ts'
 
 export function createContainer(
   runtime: ContainerdContext,
@@ -121,6 +121,7 @@ function persistAndSpawnContainer(
           siblingMemoryBytes: sumMemoryUsage(runtime, sandbox),
         }),
       }),
+      ...reportEarlierNestedFiles(runtime, record.config),
       monitor(address),
       setTimer(`create ${id}`, CONTAINER_CREATE_MS, { type: 'container.prepared', id }),
     ],

@@ -1,7 +1,8 @@
 /** The files that containers write to volumes. The runtime stands in for the node's file system. */
 
+import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { deepEqual } from '#base/collections/equality'
-import type { Mount } from '#protocol/cri'
+import type { ContainerConfig, Mount } from '#protocol/cri'
 import type { RemoteVolumeChanged } from '#protocol/storage'
 import type { ContainerInspectResponse, VolumeChanged, VolumeFile } from '#protocol/workload'
 import { type ActionResult, type Effect, type EventDeliveryMetadata, send } from '#runtime/actor/contract'
@@ -20,6 +21,32 @@ export function getVolumeKey(
   return source?.id ?? `${podUid}/${volume}`
 }
 
+/**
+ * Reports the mounts of a container that would show some of a volume's files on a real node, under another host or NFS
+ * path. A mount of the node's root is left out, because its content counts as unknown.
+ */
+function reportNestedMounts({ origin, mounts }: ContainerConfig, key: string, files: SortedMap<VolumeFile>): Effect[] {
+  if (origin === undefined) return []
+  return mounts.flatMap(({ source, volume }) => {
+    if (source === undefined || source.id === 'host:') return []
+    const isNested = key.startsWith(`${source.id}/`) || source.id.startsWith(`${key}/`)
+    const isBelowMount = (path: string): boolean => path.startsWith('/') && `${key}${path}`.startsWith(`${source.id}/`)
+    if (!isNested || !files.keys().some(isBelowMount)) return []
+    return recordSimulatorAssumption({
+      feature: 'nested-path',
+      object: origin.object,
+      field: origin.field,
+      detail: volume,
+    })
+  })
+}
+
+/** Covers the files that were written before a container starts. */
+export function reportEarlierNestedFiles({ volumes }: ContainerdContext, config: ContainerConfig): Effect[] {
+  if (config.mounts.every(({ source }) => source === undefined)) return []
+  return volumes.entries().flatMap(([key, files]) => reportNestedMounts(config, key, files))
+}
+
 /** Stores changes, and passes them to the containers that mount the volume, except for the mount that made them. */
 function writeVolume(
   runtime: ContainerdContext,
@@ -34,6 +61,7 @@ function writeVolume(
   const effects: Effect[] = [persistVolumeFiles(key, files)]
   runtime.containers.forEach(({ id, pod, exit, config }) => {
     if (exit !== undefined) return
+    effects.push(...reportNestedMounts(config, key, files))
     const mounts = config.mounts.filter((mount) => getVolumeKey(runtime, pod.uid, mount) === key)
     for (const volume of new Set(mounts.map((mount) => mount.volume)))
       if (id !== writer?.id || volume !== writer.volume)

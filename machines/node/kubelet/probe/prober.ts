@@ -108,14 +108,14 @@ const formatHostPort = ({ probe, container, podIP }: ProbeTarget): string => {
   const port = resolveContainerPort(httpGet?.port ?? tcpSocket?.port ?? grpc?.port ?? 0, container)
   return `${httpGet?.host ?? tcpSocket?.host ?? podIP}:${port}`
 }
-const formatUrl = (target: ProbeTarget): string => {
+export const formatProbeUrl = (target: ProbeTarget): string => {
   const { path = '/', scheme = 'HTTP' } = target.probe.httpGet ?? {}
   return `${scheme.toLowerCase()}://${formatHostPort(target)}${path}`
 }
 
 function formatDialError(target: ProbeTarget, error: string): string {
   const dialError = `dial tcp ${formatHostPort(target)}: ${error}`
-  return target.probe.httpGet === undefined ? dialError : `Get "${formatUrl(target)}": ${dialError}`
+  return target.probe.httpGet === undefined ? dialError : `Get "${formatProbeUrl(target)}": ${dialError}`
 }
 
 /** A gRPC probe retries a refused connection until the probe times out. */
@@ -128,7 +128,7 @@ export const shouldProbeRedial = (
 export function getProbeTimeoutOutcome(target: ProbeTarget): ProbeOutcome {
   if (target.probe.httpGet !== undefined) {
     const text = 'context deadline exceeded (Client.Timeout exceeded while awaiting headers)'
-    return failure(`Get "${formatUrl(target)}": ${text}`)
+    return failure(`Get "${formatProbeUrl(target)}": ${text}`)
   }
   if (target.probe.tcpSocket !== undefined) return failure(`dial tcp ${formatHostPort(target)}: i/o timeout`)
   if (target.probe.grpc !== undefined) {

@@ -2,7 +2,9 @@
  * A remote volume as mounted on one node. It relays writes between the container runtime and the storage system. Like a
  * mount in the kernel, it survives a kubelet restart but not a reboot.
  */
+
 import { setup } from 'xstate'
+import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import type { RuntimeAddress } from '#protocol/container-runtimes'
 import { STORAGE_ADDRESS, type StorageUpdated } from '#protocol/storage'
 import type { VolumeChanged, VolumeFile } from '#protocol/workload'
@@ -12,6 +14,7 @@ import {
   createActionHelpers,
   defineActor,
   type Exchange,
+  getAddressHost,
   initialContext,
   openStream,
   type ProtocolEvent,
@@ -99,6 +102,11 @@ export const remoteFilesystemMachine = setup({
       dirty: event.files.reduce((all, change) => all.set(change.path, change), dirty),
       sequence: sequence + 1,
     })),
+    'report unstored writes': effect(({ dirty, runtime, volume }) => {
+      if (dirty.size === 0) return []
+      const object = `Node/${getAddressHost(runtime)}`
+      return recordSimulatorAssumption({ feature: 'unreachable-storage', object, field: 'volumes', detail: volume })
+    }),
     'flush writes': effect(({ volume, dirty, sequence }) =>
       dirty.size === 0
         ? []
@@ -135,7 +143,7 @@ export const remoteFilesystemMachine = setup({
   on: {
     'filesystem.mount': { actions: ['add user', 'defer mount'] },
     'filesystem.unmount': { actions: 'remove user' },
-    'volume.changed': { actions: 'buffer writes' },
+    'volume.changed': { actions: ['buffer writes', 'report unstored writes'] },
     'stream.ended': '.disconnected',
     'send.refused': { guard: 'runtime is down', actions: 'schedule runtime retry' },
     'runtime.retry': { actions: 'send all files to runtime' },
@@ -160,6 +168,7 @@ export const remoteFilesystemMachine = setup({
     },
     disconnected: {
       description: 'Writes stay on the node until the storage system is reachable.',
+      entry: 'report unstored writes',
       after: { 'reconnect delay': 'connecting' },
     },
     unmounted: { type: 'final' },

@@ -20,6 +20,12 @@ export const API_SERVER_GAPS = {
       'Server-side apply compares field paths without converting them: it misses conflicts and removals of fields that another version names differently.',
     override: 'Write each object in one API version.',
   },
+  'apply-migration': {
+    category: 'assumed',
+    assumed:
+      'A server-side apply keeps the fields that it omits and an earlier client-side apply has set. The real kubectl removes them.',
+    override: 'Use `--server-side` from the first apply on.',
+  },
   'converted-field-selector': {
     category: 'unmodelled',
     assumed: 'Field selectors are evaluated on stored objects, before the conversion webhook is called.',

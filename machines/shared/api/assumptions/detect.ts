@@ -1,5 +1,6 @@
 /** Finds the registered features that a stored object uses. */
 
+import { VENDOR_POLICY_RESOURCES } from '#protocol/cni'
 import { PROCESS_ANNOTATION_PREFIX } from '#protocol/host'
 import type { ApiObject, core } from '#protocol/objects'
 import type { CrdVersion } from '../crd/crd.ts'
@@ -28,7 +29,18 @@ const ATTACHED_SOURCES = 'fc flexVolume iscsi portworxVolume rbd vsphereVolume'.
 const REMOTE_SOURCES =
   'nfs azureFile cephfs flocker gitRepo glusterfs photonPersistentDisk quobyte scaleIO storageos'.split(' ')
 
+/** The paths that node agents commonly mount, and that every Linux node with a kubelet has. */
+const UNIVERSAL_HOST_PATH =
+  /^\/(?:(?:proc|sys)(?:\/.*)?|boot|dev|etc(?:\/(?:machine-id|os-release))?|lib\/modules|run|tmp|usr|var(?:\/(?:run|log(?:\/(?:pods|containers))?|lib(?:\/kubelet(?:\/(?:pods|plugins|plugins_registry|device-plugins))?)?))?)?\/?$/
+
+function requiresUnknownHostPath(source: unknown): boolean {
+  const { path, type = '' } = source as core.HostPathVolumeSource
+  const mustExist = type !== '' && !type.endsWith('OrCreate')
+  return mustExist && !UNIVERSAL_HOST_PATH.test(path)
+}
+
 const volumeRules = (path: string): readonly Rule[] => [
+  rule('host-path', `${path}.hostPath`, requiresUnknownHostPath),
   ...ATTACHED_SOURCES.map((source) => rule('attached-volume', `${path}.${source}`)),
   ...REMOTE_SOURCES.map((source) => rule('remote-volume', `${path}.${source}`)),
 ]
@@ -184,6 +196,12 @@ const hasOwnKeyPair = (type: unknown, { metadata }: ApiObject): boolean =>
 const mayRatchetRules = (versions: unknown, { metadata: { generation = 1 } }: ApiObject): boolean =>
   generation > 1 && JSON.stringify(versions).includes('"x-kubernetes-validations"')
 
+const UNENFORCED_POLICY_RESOURCES = [
+  ...VENDOR_POLICY_RESOURCES,
+  ...['admin', 'baselineadmin', 'cluster'].map((prefix) => `${prefix}networkpolicies.policy.networking.k8s.io`),
+]
+const UNROUTED_RESOURCES = ['grpc', 'tls', 'tcp', 'udp'].map((prefix) => `${prefix}routes.gateway.networking.k8s.io`)
+
 const RULES: ReadonlyMap<string, readonly Rule[]> = new Map(
   Object.entries({
     pods: podRules('Pod'),
@@ -262,6 +280,13 @@ const RULES: ReadonlyMap<string, readonly Rule[]> = new Map(
       ),
     ],
     'networkpolicies.networking.k8s.io': [rule('network-policy', 'spec')],
+    ...Object.fromEntries(
+      UNENFORCED_POLICY_RESOURCES.map((resource) => [
+        resource,
+        [rule('unenforced-policy', 'spec'), rule('unenforced-policy', 'specs')],
+      ]),
+    ),
+    ...Object.fromEntries(UNROUTED_RESOURCES.map((resource) => [resource, [rule('route-kind', 'spec')]])),
     'servicecidrs.networking.k8s.io': [rule('service-cidr', 'metadata.name', (name) => name !== 'kubernetes')],
     resourcequotas: [
       rule('device-allocation', 'spec.hard', (hard) =>

@@ -13,6 +13,12 @@ export const NETWORK_POLICY_GAPS = {
       "Cilium's and Calico's own kinds of policy are not evaluated. They may allow more, so a NetworkPolicy beside one denies nothing.",
     override: 'Leave them out to test the NetworkPolicies alone, or test on a real cluster.',
   },
+  'unenforced-policy': {
+    category: 'assumed',
+    assumed:
+      "A policy of Cilium's or Calico's own kinds, an AdminNetworkPolicy or a ClusterNetworkPolicy has no rule that changes which connections succeed.",
+    override: 'Express it as a NetworkPolicy, or test on a real cluster.',
+  },
   'policy-peer': {
     category: 'assumed',
     assumed:

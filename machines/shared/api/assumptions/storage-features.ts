@@ -58,4 +58,20 @@ export const STORAGE_GAPS = {
     assumed: 'A CSI driver has room for every volume, and publishes no CSIStorageCapacity.',
     override: 'Run your own provisioner with `csi: false`.',
   },
+  'host-path': {
+    category: 'assumed',
+    assumed:
+      'Every node has a hostPath that must already exist, if it is under a standard directory such as /mnt or /var. No node has any other.',
+    override: 'Check the path on your nodes, or use `DirectoryOrCreate` or `FileOrCreate`.',
+  },
+  'nested-path': {
+    category: 'assumed',
+    assumed: 'Host or NFS paths share no files if one lies inside the other.',
+    override: 'Mount the same path in both places, and select the inner directory with `subPath`.',
+  },
+  'unreachable-storage': {
+    category: 'assumed',
+    assumed: 'Writes succeed while a node cannot reach its storage, and are stored later. Real ones may block or fail.',
+    override: 'Also inject the fault `pause` into the pods that write.',
+  },
 } as const satisfies Readonly<Record<string, SimulationGap>>

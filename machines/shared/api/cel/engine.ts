@@ -7,7 +7,12 @@
 import { Environment, Optional, type ParseResult } from '@marcbachmann/cel-js'
 import { getOwnProperty } from '#base/collections/own-property'
 import { type CelAstNode, formatCelType, stripCelOverridePrefix } from './ast.ts'
-import { allowCelHasOnAnyExpression, bindCelTypeParameters, guardCelDurationCalls } from './hooks.ts'
+import {
+  allowCelHasOnAnyExpression,
+  bindCelTypeParameters,
+  guardCelDurationCalls,
+  respectCelListTypes,
+} from './hooks.ts'
 import {
   CelMessage,
   type CelMessageType,
@@ -142,6 +147,7 @@ export class CelEnvironment {
     })
     if (problem !== '') return { problem }
     guardCelDurationCalls(root)
+    respectCelListTypes(root)
     const tracker = new CelCostTracker(root)
     return {
       ast: root,

@@ -1,7 +1,10 @@
 /** Hooks into the syntax tree of cel-js, which has no public API for observing evaluation. They depend on its pinned version. */
+
 import { parseDuration } from '#base/time/duration'
 import { type CelAstNode, type CelType, getCelChildNodes, getCelFunctionName } from './ast.ts'
 import type { CelChecker, CelMacro } from './macro.ts'
+import { mergeUnordered } from './unordered-lists.ts'
+import { areCelValuesEqual } from './values.ts'
 
 interface Evaluable {
   evaluate(evaluator: unknown, self: unknown, context: unknown): unknown
@@ -104,4 +107,27 @@ export function guardCelDurationCalls(node: CelAstNode): void {
     // Go also accepts the Greek letter mu, which cel-js does not know.
     operands[0] = text.replaceAll('\u03bc', 'u')
   })
+}
+
+const isCollection = (value: unknown): boolean =>
+  Array.isArray(value) || (value as object | null)?.constructor === Object
+
+/** Each returns undefined for the operands that it leaves to cel-js. */
+const COLLECTION_OPERATORS = new Map<string, (left: unknown, right: unknown) => unknown>([
+  ['==', (left, right) => (isCollection(left) && areCelValuesEqual(left, right) ? true : undefined)],
+  ['!=', (left, right) => (isCollection(left) && areCelValuesEqual(left, right) ? false : undefined)],
+  ['in', (left, right) => (isCollection(left) && contains(right, left) ? true : undefined)],
+  ['+', (left, right) => (Array.isArray(left) && Array.isArray(right) ? mergeUnordered(left, right) : undefined)],
+])
+const contains = (list: unknown, item: unknown): boolean =>
+  Array.isArray(list) && list.some((element) => areCelValuesEqual(element, item))
+
+/** Makes the operators of a type-checked expression respect set and map lists, at any depth of their operands. */
+export function respectCelListTypes(node: CelAstNode): void {
+  for (const part of getCelChildNodes(node)) respectCelListTypes(part)
+  const internal = node as InternalNode
+  const { handle } = internal
+  const operator = COLLECTION_OPERATORS.get(node.op)
+  if (handle === undefined || operator === undefined) return
+  internal.handle = (left, right, third, fourth) => operator(left, right) ?? handle(left, right, third, fourth)
 }

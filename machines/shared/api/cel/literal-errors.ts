@@ -1,7 +1,8 @@
 /**
  * The checks that cel-go runs on a well-typed expression: literal validation (cel/validator.go) and field names in
- * `has`.
+ * `has`. Also rejects the methods that cel-js has and Kubernetes lacks.
  */
+
 import {
   type CelAstNode,
   type CelIssue,
@@ -13,6 +14,7 @@ import {
   getCelNodeErrorOffset,
 } from './ast.ts'
 import { isCelMacro } from './hooks.ts'
+import { formatNoOverload, formatUndeclaredReference } from './type-errors.ts'
 
 interface LiteralCheckContext {
   /** Returns whether evaluating an expression without variables throws. */
@@ -24,12 +26,23 @@ export function formatCelLiteralErrors(expression: string, root: CelAstNode, con
   const issues: CelIssue[] = []
   const visit = (node: CelAstNode, allowMixedTypes: boolean): void => {
     issues.push(...checkLiteralArgument(expression, node, context), ...checkHasField(expression, node, context))
+    issues.push(...checkMethod(expression, node))
     if (!allowMixedTypes && !isCelMacro(node)) issues.push(...checkHomogeneousLiteral(expression, node))
     const isFormat = node.op === 'rcall' && getCelFunctionName(node) === 'format'
     for (const [i, part] of getCelChildNodes(node).entries()) visit(part, isFormat && i > 0)
   }
   visit(root, false)
   return formatCelIssues(expression, issues)
+}
+
+const UNDECLARED_METHODS: ReadonlySet<string> = new Set(['at', 'base64', 'bind', 'hex', 'json'])
+
+function checkMethod(expression: string, node: CelAstNode): readonly CelIssue[] {
+  if (node.op !== 'rcall') return []
+  const name = getCelFunctionName(node)
+  const offset = getCelNodeErrorOffset(expression, node)
+  if (name === 'string') return [{ offset, message: formatNoOverload(name, 'bytes.()') }]
+  return UNDECLARED_METHODS.has(name) ? [{ offset, message: formatUndeclaredReference(name) }] : []
 }
 
 const VALIDATED_FUNCTIONS: ReadonlySet<string> = new Set(['timestamp', 'duration', 'matches'])

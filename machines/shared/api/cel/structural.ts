@@ -4,11 +4,13 @@
  */
 
 import { getOwnProperty, setOwnProperty } from '#base/collections/own-property'
+import { isRecord } from '#base/collections/records'
 import { decodeBase64 } from '#base/encoding/base64'
 import { isLargeInteger } from '#base/encoding/int64'
 import type { Schema } from '../schema/schema.ts'
 import type { CelResult, CelTypeDeclaration } from './engine.ts'
 import { getKubernetesCelEnvironment } from './kubernetes.ts'
+import { markUnordered } from './unordered-lists.ts'
 import { toCelValue } from './values.ts'
 
 const RESERVED_WORDS: ReadonlySet<string> = new Set(
@@ -93,13 +95,12 @@ function toFieldTypes(properties: Readonly<Record<string, Schema>>): { readonly 
  * become a timestamp.
  */
 export function toCelValueWithSchema(schema: Schema, json: unknown): unknown {
-  const { type, format = '', properties = {}, additionalProperties, items } = schema
+  const { type, format = '', properties = {}, additionalProperties } = schema
   if (json === null || json === undefined) return null
   if (typeof json === 'number' || isLargeInteger(json)) return type === 'number' ? Number(json) : toCelValue(json)
   if (typeof json === 'string')
     return getOwnProperty(FORMATS, format) === undefined ? json : parseFormattedString(format, json)
-  if (Array.isArray(json))
-    return json.map((item) => (items === undefined ? toCelValue(item) : toCelValueWithSchema(items, item)))
+  if (Array.isArray(json)) return toCelList(schema, json)
   if (typeof json !== 'object') return json
   const value: Record<string, unknown> = {}
   for (const [name, part] of Object.entries(json)) {
@@ -116,6 +117,27 @@ export function toCelValueWithSchema(schema: Schema, json: unknown): unknown {
       )
   }
   return value
+}
+
+function toCelList(schema: Schema, json: readonly unknown[]): readonly unknown[] {
+  const { items } = schema
+  const list = json.map((item) => (items === undefined ? toCelValue(item) : toCelValueWithSchema(items, item)))
+  const listType = schema['x-kubernetes-list-type']
+  if (listType === 'set') return markUnordered(list, formatKey)
+  if (listType !== 'map') return list
+  const keyFields = (schema['x-kubernetes-list-map-keys'] ?? []).map((name) => escapeCelFieldName(name) ?? name)
+  return markUnordered(list, (item) =>
+    formatKey(isRecord(item) ? keyFields.map((name) => getOwnProperty(item, name)) : item),
+  )
+}
+
+/** Returns the same text for equal values. */
+function formatKey(key: unknown): string {
+  if (typeof key === 'string') return JSON.stringify(key)
+  if (typeof key !== 'object' || key === null) return String(key)
+  const entries = Object.entries(key).map(([name, part]) => `${name}:${formatKey(part)}`)
+  // A timestamp or duration has no entries.
+  return entries.length === 0 ? String(key.valueOf()) : `{${entries.sort().join()}}`
 }
 
 /** Converts a string to bytes, a duration or a timestamp. A malformed duration or timestamp stays a string. */

@@ -89,8 +89,8 @@ function translateError(
   }
 }
 
-const formatUndeclaredReference = (name: string): string => `undeclared reference to '${name}' (in container '')`
-const formatNoOverload = (name: string, argumentTypes: string): string =>
+export const formatUndeclaredReference = (name: string): string => `undeclared reference to '${name}' (in container '')`
+export const formatNoOverload = (name: string, argumentTypes: string): string =>
   `found no matching overload for '${name}' applied to '${argumentTypes}'`
 const isNonBoolean = ({ checkedType }: CelAstNode): boolean =>
   checkedType !== undefined && checkedType.kind !== 'dyn' && checkedType.name !== 'bool'

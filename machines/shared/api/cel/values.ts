@@ -1,7 +1,9 @@
 /** Converts JSON to a CEL value without a schema. Whole numbers become CEL integers (bigint). */
+
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { getOwnProperty, setOwnProperty } from '#base/collections/own-property'
 import { isLargeInteger } from '#base/encoding/int64'
+import { alignItems } from './unordered-lists.ts'
 
 export const toCelValue = (json: unknown): unknown =>
   typeof json === 'object' && json !== null ? convertMemoized(json) : convert(json)
@@ -22,8 +24,7 @@ export function areCelValuesEqual(a: unknown, b: unknown): boolean {
   if (a === b) return true
   if (isNumber(a) && isNumber(b)) return a == b
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false
-  if (Array.isArray(a))
-    return Array.isArray(b) && a.length === b.length && a.every((item, i) => areCelValuesEqual(item, b[i]))
+  if (Array.isArray(a)) return Array.isArray(b) && areListsEqual(a, b)
   if (a.constructor !== b.constructor) return false
   if ('equals' in a && typeof a.equals === 'function') return a.equals(b) === true
   if (a.constructor !== Object) return a.valueOf() === b.valueOf()
@@ -34,3 +35,6 @@ export function areCelValuesEqual(a: unknown, b: unknown): boolean {
   )
 }
 const isNumber = (value: unknown): value is number | bigint => typeof value === 'number' || typeof value === 'bigint'
+
+const areListsEqual = (a: readonly unknown[], b: readonly unknown[]): boolean =>
+  a.length === b.length && alignItems(a, b).every((item, i) => areCelValuesEqual(a[i], item))

@@ -1,20 +1,11 @@
 /** Builds the table of a network policy agent from its informers. */
 import { type CustomResourceDefinition, isCrdConditionTrue } from '#api/crd/crd'
 import type { CacheDelta, InformerCacheChanged } from '#protocol/cache'
-import { NETWORK_POLICIES, type NetworkPolicyTable } from '#protocol/cni'
+import { NETWORK_POLICIES, type NetworkPolicyTable, VENDOR_POLICY_RESOURCES } from '#protocol/cni'
 import type { ApiObject, Pod } from '#protocol/objects'
 import { type Effect, type SpawnEffect, stop } from '#runtime/actor/contract'
 import { SortedMap } from '#runtime/base/sorted-map'
 import { indexPodByIp } from './workload-endpoints.ts'
-
-const VENDOR_POLICY_RESOURCES = [
-  'ciliumnetworkpolicies.cilium.io',
-  'ciliumclusterwidenetworkpolicies.cilium.io',
-  'networkpolicies.projectcalico.org',
-  'globalnetworkpolicies.projectcalico.org',
-  'networkpolicies.crd.projectcalico.org',
-  'globalnetworkpolicies.crd.projectcalico.org',
-]
 
 /** A part of a table is absent until its informer has synced. */
 export const isPolicyTableSynced = (table: Partial<NetworkPolicyTable>): table is NetworkPolicyTable =>

@@ -67,6 +67,8 @@ export interface ProbeResponse {
   /** The HTTP status code. */
   readonly statusCode?: number
   readonly body?: string
+  /** The `Location` header of an HTTP response. */
+  readonly location?: string
   /** The gRPC health status: SERVING succeeds. */
   readonly serving?: 'SERVING' | 'NOT_SERVING' | 'SERVICE_UNKNOWN' | 'UNIMPLEMENTED'
   /** For how long the same probe would get the same response, unless the container exits. Undefined if unknown. */

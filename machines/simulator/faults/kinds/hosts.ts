@@ -18,6 +18,7 @@ import { type Duration, formatElapsedTime, isDuration, toMilliseconds } from '#r
 import { HOST_FIELDS } from '#runtime/base/options/faults'
 import { durationSchema } from '#runtime/base/options/parse'
 import { UsageError } from '#runtime/base/options/usage-error'
+import { reportMissingHandover } from '../assumptions.ts'
 import {
   afterLastFault,
   defineFault,
@@ -143,7 +144,11 @@ export const HOST_FAULTS = {
           if (context.system.isUp(host)) context.system.operate({ op: 'powerOff', host })
           powerOn(context, host)
         }
-        return [{ ...planPowerLoss(host), apply: ({ system }) => system.send(hostActor.at(host), event), revert }]
+        const apply: FaultEffect['apply'] = (context) => {
+          reportMissingHandover(context, host)
+          context.system.send(hostActor.at(host), event)
+        }
+        return [{ ...planPowerLoss(host), apply, revert }]
       },
       findRandomSkipReason: findWorkerSkipReason,
       pickRandom: ({ pick, workers }) => ({ host: pick('worker', workers) }),

@@ -3,6 +3,7 @@
  * handlers.
  */
 
+import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { getFeatures, isEnabled } from '#api/versions/features'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { isPodReady } from '#client/controller/pod-utils'
@@ -77,6 +78,7 @@ export function monitorNodeHealth(
     effects.push(send(nodeHealthActor.under(self, node), event))
   }
   let { heartbeats, zones } = context
+  let hasUnreachableNode = false
   const counts = new Map<string, NodeReadinessCounts>()
   context.nodes.forEach((node, name) => {
     const previous = heartbeats.get(name)
@@ -94,6 +96,7 @@ export function monitorNodeHealth(
       notify(name, { type: 'pods.markNotReady', pods: pods() })
     // Before 1.34, taints follow the condition from before this pass, unless the node has never posted one.
     const isUnreachable = overdue && (usesCurrentCondition || getNodeReadyStatus(node) === undefined)
+    hasUnreachableNode ||= isUnreachable
     const [next, event] = processTaintBaseEviction(zone, node, name, isUnreachable)
     if (next !== zone) {
       zone = next
@@ -105,6 +108,9 @@ export function monitorNodeHealth(
   context.deletedNodes.forEach((_, name) => notify(name, { type: 'node.removed' }))
   const [after, transition] = handleZoneDisruption(zones, counts, at)
   if (transition === 'lost') context.nodes.forEach((node, name) => notify(name, { type: 'node.reachable', node }))
+  // Upstream's worker may taint a node that this pass has queued before the pass stops all evictions.
+  if (transition === 'lost' && hasUnreachableNode)
+    effects.push(recordSimulatorAssumption({ feature: 'full-disruption', object: 'Cluster', field: 'nodes' }))
   if (transition === 'back') heartbeats = resetHeartbeats(heartbeats, at)
   let waiting = after
   after.forEach((zone, key) => {

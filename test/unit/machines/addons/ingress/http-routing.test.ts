@@ -350,3 +350,14 @@ describe('the cause of a failure', () => {
     expect(sendRequest(objects, 'x.io')).toMatchObject({ answer, reason: expect.stringContaining(reason) })
   })
 })
+
+test('routes that compete only because their Gateways share an address are reported', () => {
+  const listAssumptions = (spec: object) =>
+    sendRequest([EDGE, gateway([HTTP], 'app/inner'), route('a'), route('b', spec)], 'x.io').assumptions
+  const parentRefs = [{ name: 'inner' }]
+  expect(listAssumptions({ parentRefs })).toEqual([
+    'shared-gateway HTTPRoute/app/a spec.parentRefs also Gateway app/inner',
+  ])
+  expect(listAssumptions({ parentRefs, hostnames: ['x.io'] })).toEqual([])
+  expect(listAssumptions({})).toEqual([])
+})

@@ -192,3 +192,17 @@ test.each([
 ])('the path %s without a class assumes %j', (path, assumptions) => {
   expect(sendRequest([ingress('a', path)], 'x.io/p')).toMatchObject({ answer: 'app/a', assumptions })
 })
+
+test.each([
+  ['//api', true],
+  ['/%61pi', true],
+  ['/api//a%20b', false],
+  ['//other', false],
+])('the path %s is reported, because nginx would choose another rule: %s', (path, isReported) => {
+  const paths = [{ path: '/api', pathType: 'Prefix', backend: { service: { name: 'a', port: { number: 80 } } } }]
+  const { assumptions } = sendRequest(
+    [store(INGRESSES, 'app/a', { spec: { rules: [{ http: { paths } }] } })],
+    `x.io${path}`,
+  )
+  expect(assumptions).toEqual(isReported ? ['ingress-path Ingress/app/a spec.rules /api'] : [])
+})

@@ -86,6 +86,16 @@ test('redispatches a refused request once, then resets it', () => {
   expect(singleBackend.effects).toEqual([{ do: 'reset', to: 'kubelet/node-1', call: 7 }])
 })
 
+test('reports a server that has been unhealthy for 70 s without a break', () => {
+  const channel = 'probe kube-apiserver/cp-1'
+  const unhealthy = { type: 'api.healthResponse', ok: false }
+  const failing = start().on(unhealthy, { channel, at: 0 })
+  expect(failing.on(unhealthy, { channel, at: 69_000 }).effects).toEqual([])
+  expect(failing.on(unhealthy, { channel, at: 70_000 }).effects).toMatchObject([{ topic: 'apiserver-liveness' }])
+  const recovered = failing.on({ ...unhealthy, ok: true }, { channel })
+  expect(recovered.on(unhealthy, { channel, at: 70_000 }).effects).toEqual([])
+})
+
 test('redispatches a refused watch once', () => {
   const refused = { type: 'stream.ended', channel: '7', reason: 'refused' }
   const redispatched = start().on(watch, kubelet).on(refused)

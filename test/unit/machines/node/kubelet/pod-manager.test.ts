@@ -68,7 +68,11 @@ test('forwards every observed status change to the status manager', () => {
 test('starts a replacement pod after the pod of the same name has terminated', () => {
   const [first, second] = [namedPod('web', 'u1'), namedPod('web', 'u2')]
   const [waiting, effects] = applyDelta(stateWithPod(), first, second)
-  expect(effects).toMatchObject([{ event: { type: 'status.remove' } }, { event: { type: 'pod.removed' } }])
+  expect(effects).toMatchObject([
+    { event: { type: 'status.remove' } },
+    { event: { type: 'pod.removed' } },
+    { topic: 'replaced-pod' },
+  ])
   const [, startEffects] = handlePodTerminated(waiting, 'default/web', 'u1', KUBELET_DEPENDENCIES, NODE)
   expect(startEffects).toMatchObject([{ do: 'spawn', input: { pod: { metadata: { uid: 'u2' } } } }])
   const [withoutReplacement] = applyDelta(waiting, second, undefined)

@@ -222,4 +222,15 @@ test('keeps ticking while the clock is before the start of the container, and th
   expect(skipped.after('next probe tick', { ...atSeconds(4), skewMs: 0 }).state).toBe('probing')
 })
 
+test('a redirect is followed within the same timeout, and the next probe starts at the declared path', () => {
+  const probe = { exec: undefined, httpGet: { port: 80, path: '/a' } } as unknown as core.Probe
+  const redirected = startProbeWorker('liveness', probe)
+    .on(statusEvent(containerStatus('a')))
+    .after('next probe tick', atSeconds(2))
+    .on({ type: 'probe.response', statusCode: 301, location: 'https://10.0.0.1/b' })
+  expect(redirected.effects).toMatchObject([{ do: 'call', event: { scheme: 'HTTPS', port: 443, path: '/b' } }])
+  const next = redirected.after('probe timeout').after('next probe tick', atSeconds(4))
+  expect(next.effectsOfType('call')).toMatchObject([{ event: { port: 80, path: '/a' } }])
+})
+
 expectFullCoverage(probeWorkerMachine)

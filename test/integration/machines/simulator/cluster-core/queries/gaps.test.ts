@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { SIMULATION_GAPS, type SimulationGapId } from '#api/assumptions/features'
 import { FIDELITY_DOC_URL } from '#cli/dev/generate/fidelity'
-import { type Cluster, createCluster } from '#machines/index'
+import { type Cluster, createCluster, type Fault } from '#machines/index'
 
 const base = createCluster({ nodes: 1, ingress: true, images: [{ image: 'busy', cpuMillis: 200 }] })
 const listFeatures = ({ assumptions }: Cluster) => assumptions.map(({ feature }) => feature)
@@ -31,6 +31,17 @@ const script = (text: string) =>
   `image: busybox, command: [sh, -c, '${text}'], volumeMounts: [{name: v, mountPath: /v}]`
 const SECRET = manifest('v1', 'Secret', 'stringData: {k: v}')
 const PRIVATE_FILES = 'volumes: [{name: v, secret: {secretName: a, defaultMode: 256}}]'
+const hostPod = (name: string, path: string, text: string, spec = '') =>
+  pod(`restartPolicy: Never, volumes: [{name: v, hostPath: {path: ${path}}}], ${spec}`, script(text), `name: ${name}`)
+const LATE_START = "initContainers: [{name: i, image: busybox, command: [sleep, '8']}]"
+const customObject = (group: string, kind: string, plural: string) =>
+  manifest(
+    'apiextensions.k8s.io/v1',
+    'CustomResourceDefinition',
+    `spec: {group: ${group}, scope: Namespaced, names: {plural: ${plural}, kind: ${kind}}, versions: [{name: v1,
+      served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {spec: {type: object}}}}}]}`,
+    `name: ${plural}.${group}, annotations: {api-approved.kubernetes.io: unapproved}`,
+  ) + manifest(`${group}/v1`, kind, 'spec: {}')
 const LOCAL_PROFILE = 'Localhost, localhostProfile: p'
 
 test('a new cluster assumes nothing', () => {
@@ -52,6 +63,15 @@ test.each<[feature: SimulationGapId, reported: string, unreported: string, templ
     'runAsGroup',
     'fsGroup',
     SECRET + pod(`${PRIVATE_FILES}, securityContext: {runAsUser: 7, %: 7}`, script('cat /v/k')),
+  ],
+  ['host-path', '/mnt/data', '/var/log', pod('volumes: [{name: v, hostPath: {path: %, type: Directory}}]')],
+  ['host-path', 'File', 'FileOrCreate', pod('volumes: [{name: v, hostPath: {path: /etc/a, type: %}}]')],
+  ['nested-path', '/data', '/data/a', hostPod('a', '/data/a', 'sleep 5; touch /v/f') + hostPod('b', '%', 'sleep 99')],
+  [
+    'nested-path',
+    '/data/a',
+    '/data/b',
+    hostPod('a', '/data', 'mkdir /v/a; touch /v/a/f') + hostPod('b', '%', 'ls /v', LATE_START),
   ],
   ['image-file', '..data/k', 'k', SECRET + pod(PRIVATE_FILES, script('cat /v/%'))],
   ['block-device', '{name: v, devicePath: /dev/v}', '', pod(CLAIMED, 'image: nginx, volumeDevices: [%]')],
@@ -194,6 +214,102 @@ function deploy(manifests: string) {
   cluster.run('20s')
   return listFeatures(cluster)
 }
+
+test.each([
+  ['CiliumNetworkPolicy', ['unenforced-policy'], 'cilium.io', 'ciliumnetworkpolicies'],
+  ['AdminNetworkPolicy', ['unenforced-policy'], 'policy.networking.k8s.io', 'adminnetworkpolicies'],
+  ['GRPCRoute', ['route-kind'], 'gateway.networking.k8s.io', 'grpcroutes'],
+  ['HTTPRoute', [], 'gateway.networking.k8s.io', 'httproutes'],
+])('a %s assumes %j', (kind, features, group, plural) => {
+  expect(deploy(customObject(group, kind, plural))).toEqual([...features, 'operator'])
+})
+
+test.each([
+  ['--force --grace-period=0', ['replaced-pod']],
+  ['', []],
+])('a pod that is created again after a deletion with "%s" assumes %j', (flags, features) => {
+  const cluster = base.fork()
+  const sleeper = pod('', 'image: busybox, command: [sleep, infinity]')
+  cluster.apply(sleeper)
+  cluster.waitForReady()
+  cluster.kubectl(`delete pod a ${flags}`)
+  cluster.apply(sleeper)
+  cluster.run('5s')
+  expect(listFeatures(cluster)).toEqual(features)
+})
+
+test.each([
+  ['', ['apply-migration'], 'v'],
+  ['--server-side', [], ''],
+])('a server-side apply after an apply with "%s" assumes %j', (flags, features, leftover) => {
+  const cluster = base.fork()
+  cluster.kubectl(`apply ${flags} -f -`, { stdin: manifest('v1', 'ConfigMap', 'data: {a: v, b: v}') })
+  cluster.kubectl('apply --server-side -f -', { stdin: manifest('v1', 'ConfigMap', 'data: {a: v}') })
+  expect(cluster.kubectl('get configmap a -o jsonpath={.data.b}')).toBe(leftover)
+  expect(listFeatures(cluster)).toEqual(features)
+})
+
+const CLUSTERS = {
+  small: base,
+  older: createCluster({ nodes: 1, kubernetesVersion: '1.35' }),
+  redundant: createCluster({ nodes: 2, controlPlanes: 3 }),
+}
+const stopEtcd = (duration: '50s' | '100s', ...hosts: string[]): Fault[] =>
+  hosts.map((host) => ({ kind: 'stop', process: `etcd/${host}`, duration }))
+
+test.each<[keyof typeof CLUSTERS, Fault[], SimulationGapId[]]>([
+  ['small', stopEtcd('100s', 'cp-1'), ['apiserver-liveness']],
+  ['small', stopEtcd('50s', 'cp-1'), []],
+  [
+    'redundant',
+    [
+      { kind: 'power', host: 'cp-1' },
+      { kind: 'power', host: 'cp-2' },
+    ],
+    ['apiserver-liveness'],
+  ],
+  ['redundant', stopEtcd('50s', 'cp-1', 'cp-2'), []],
+  ['redundant', [{ kind: 'power', host: 'cp-1', duration: '80s' }], []],
+  ['redundant', [{ kind: 'shutdown', host: 'cp-1' }], ['leader-handover']],
+  ['redundant', [{ kind: 'shutdown', host: 'node-1' }], []],
+  [
+    'redundant',
+    [
+      { kind: 'power', host: 'node-1' },
+      { kind: 'power', host: 'node-2' },
+    ],
+    ['full-disruption'],
+  ],
+  ['redundant', [{ kind: 'power', host: 'node-1' }], []],
+  ['small', [{ kind: 'hold-watch', resource: 'pods' }], ['stale-controller']],
+  ['small', [{ kind: 'drop-watch', resource: 'pods' }], ['stale-controller']],
+  ['small', [{ kind: 'stale-cache', address: 'kube-apiserver/cp-1', duration: '5s' }], ['stale-controller']],
+  ['small', [{ kind: 'hold-watch', resource: 'deployments.apps' }], []],
+  ['older', [{ kind: 'hold-watch', resource: 'pods' }], []],
+])('the %s cluster under %j assumes %j', (name, faults, features) => {
+  const cluster = CLUSTERS[name].fork()
+  cluster.apply(deployment('1'))
+  for (const fault of faults) cluster.faults.inject(fault)
+  cluster.run('100s')
+  expect([...new Set(listFeatures(cluster))]).toEqual(features)
+})
+
+test.each([
+  ['/v', true],
+  ['/tmp', false],
+])('a write to %s without a connection to the storage is reported: %s', (directory, isReported) => {
+  const cluster = base.fork()
+  cluster.apply(
+    pod(
+      'volumes: [{name: v, nfs: {server: a, path: /a}}]',
+      script(`touch /v/a; sleep 20; touch ${directory}/b; sleep 999`),
+    ),
+  )
+  cluster.run('15s')
+  cluster.faults.inject({ kind: 'partition', from: 'node-1', to: 'network' })
+  cluster.run('1m')
+  expect(listFeatures(cluster).includes('unreachable-storage')).toBe(isReported)
+})
 
 const REQUEST = btoa('-----BEGIN CERTIFICATE REQUEST-----\nAAAA\n-----END CERTIFICATE REQUEST-----\n')
 

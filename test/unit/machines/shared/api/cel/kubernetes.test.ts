@@ -68,3 +68,11 @@ test.each([
   const object = { items: [{ n: 2n }, { n: 1n }] }
   expect('problem' in program ? program : program.run({ object })).toEqual({ value: true })
 })
+
+test.each([
+  ['cel.bind(x, 1, x == 1)', "undeclared reference to 'bind'"],
+  ["b'a'.hex()", "undeclared reference to 'hex'"],
+  ["b'a'.string()", "found no matching overload for 'string' applied to 'bytes.()'"],
+])('%s does not compile, although cel-js has the method', (expression, problem) => {
+  expect(getKubernetesCelEnvironment().compile(expression)).toEqual({ problem: expect.stringContaining(problem) })
+})

@@ -129,3 +129,51 @@ test('skips CEL rules when the object has blocking schema errors', () => {
     expect.stringMatching(/^<nil>: Invalid value: "null": some validation rules were not checked/),
   ])
 })
+
+describe('set and map lists', () => {
+  const integer: Schema = { type: 'integer' }
+  const s: Schema = { type: 'array', 'x-kubernetes-list-type': 'set', items: integer }
+  const m: Schema = {
+    type: 'array',
+    'x-kubernetes-list-type': 'map',
+    'x-kubernetes-list-map-keys': ['k'],
+    items: { type: 'object', properties: { k: integer, v: integer } },
+  }
+  const items: Schema = { type: 'object', properties: { s, m, atomic: { type: 'array', items: integer } } }
+  const a = { k: 1, v: 1 }
+  const b = { k: 2, v: 2 }
+  const spec = [
+    { s: [1, 2], m: [a, b] },
+    { s: [2, 1], m: [b, a] },
+    { s: [2, 3], m: [a, { k: 2, v: 9 }] },
+  ]
+
+  // The results are those of kube-apiserver 1.34.3.
+  test.each([
+    ['self[0].s == self[1].s', true],
+    ['self[0].s == [2, 1]', true],
+    ['[2, 1] == self[0].s', false],
+    ['self[0].s != self[1].s', false],
+    ['self[0].s == self[2].s', false],
+    ['self[0].m == self[1].m', true],
+    ['self[0].m == self[2].m', false],
+    ['self[0] == self[1]', true],
+    ['self[0] == self[2]', false],
+    ['self[0].s + self[2].s == [3, 2, 1]', true],
+    ['(self[0].m + self[2].m).map(e, e.v) == [1, 9]', true],
+    ['self[1] in [self[0]]', true],
+  ])('%s is %s', (rule, holds) => {
+    const errors = validate(rootSchema(schemaWithRules('array', [{ rule }], { items })), { spec })
+    expect(errors).toEqual(holds ? [] : [`spec: Invalid value: "array": failed rule: ${rule}`])
+  })
+
+  test.each([
+    ['s', [2, 1], 0],
+    ['s', [1, 3], 1],
+    ['atomic', [1, 2], 0],
+    ['atomic', [2, 1], 1],
+  ])('an immutable object whose list %s goes from [1, 2] to %j has %d errors', (field, list, count) => {
+    const schema = rootSchema(schemaWithRules('object', [{ rule: 'self == oldSelf' }], items))
+    expect(validate(schema, { spec: { [field]: list } }, { spec: { [field]: [1, 2] } })).toHaveLength(count)
+  })
+})

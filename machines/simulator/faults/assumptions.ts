@@ -1,0 +1,48 @@
+/** Records the assumptions of faults to which a real component reacts differently. */
+
+import { recordSimulatorAssumption, type SimulationGapOccurrence } from '#api/assumptions/assumption'
+import { type Feature, isEnabled, resolveFeatures } from '#api/versions/features'
+import { kubeControllerManagerActor } from '#client/leader-election/leader-elected-process'
+import { readContext } from '#cluster-core/queries/actor-context'
+import type { ClusterHosts } from '#cluster-core/topology/node-membership'
+import { type Address, getAddressHost } from '#runtime/actor/contract'
+import { performAs } from '#runtime/actor-system/fault-operations'
+import { getRole, isRunning } from './targets.ts'
+
+/** A replay injects the fault again, so its assumption must not become a recorded operation. */
+function record({ system }: ClusterHosts, actor: Address, use: SimulationGapOccurrence): void {
+  performAs(system, actor, [recordSimulatorAssumption(use)], system.internals.cause)
+}
+
+/** The caches whose staleness a controller detects if the gate is on. */
+const CONSISTENCY_GATES: readonly (readonly [gate: Feature, resources: readonly string[]])[] = [
+  ['StaleControllerConsistencyDaemonSet', ['pods', 'daemonsets.apps']],
+  ['StaleControllerConsistencyJob', ['pods', 'jobs.batch']],
+  ['StaleControllerConsistencyReplicaSet', ['pods', 'replicasets.apps']],
+  ['StaleControllerConsistencyStatefulSet', ['pods', 'statefulsets.apps']],
+  ['StaleControllerConsistencyHPA', ['horizontalpodautoscalers.autoscaling']],
+]
+
+/** @param watcher An actor from which a fault keeps watch events. */
+export function reportStaleController(cluster: ClusterHosts, watcher: Address): void {
+  const { system, options } = cluster
+  const manager = kubeControllerManagerActor.at(getAddressHost(watcher))
+  // A controller manager watches the API server of its own host.
+  const stale = getRole(watcher) === 'kube-apiserver' ? system.addresses : [watcher]
+  for (const address of stale) {
+    if (system.machineId(address) !== 'reflector' || system.incarnation(address)?.process !== manager) continue
+    const resource = readContext<'reflector'>(system, address)?.resource ?? ''
+    const features = resolveFeatures(options)
+    if (CONSISTENCY_GATES.some(([gate, resources]) => resources.includes(resource) && isEnabled(features, gate)))
+      record(cluster, address, { feature: 'stale-controller', object: 'kube-controller-manager', field: resource })
+  }
+}
+
+/** @param host A host that is about to shut down gracefully. */
+export function reportMissingHandover(cluster: ClusterHosts, host: string): void {
+  for (const role of ['etcd', 'kube-scheduler']) {
+    const hosts = cluster.system.hosts.filter((each) => isRunning(cluster, `${role}/${each}`))
+    if (hosts.length > 1 && hosts.includes(host))
+      record(cluster, `${role}/${host}`, { feature: 'leader-handover', object: `Node/${host}`, field: role })
+  }
+}
