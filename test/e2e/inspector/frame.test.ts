@@ -153,3 +153,21 @@ test('a command without a quorum shows its error, both stops and the remaining m
   expect(await readInSight(page, '.why .row')).toMatch(/stop etcd\/cp-2.*stop etcd\/cp-1/s)
   await expectText(page.locator('.subject h3')).toBe('etcd/cp-3: Pre-candidate')
 })
+
+const FULL_DISK = `import { scenario } from 'kube-orrery'
+export default scenario('disk', { nodes: 1 }, ({ kubectl, faults, run }) => {
+  kubectl('create deployment web --image=nginx')
+  run('1s')
+  faults.fillDisk('cp-1')
+  run('30s')
+  kubectl('create configmap b')
+})
+`
+
+test('a failure opens on the component that is down, and a command on the one that reacts to it', async (context) => {
+  const page = await open(context, await createReport(runCommand(), 'disk.ts', FULL_DISK))
+  expect(await readSubject(page)).toBe('etcd/cp-1')
+  await page.locator('.entry').first().click()
+  expect(await readSubject(page)).toMatch(/^deployment-controller.*web/)
+  expect(await page.locator('.subject h3').textContent()).not.toContain('starts at')
+})

@@ -82,3 +82,18 @@ test('a host that comes or goes is no outage, and only one side of a partition i
   expect(lanes['kubelet/node-2']?.at(-1)).toBe('registered, cut off')
   expect(getComponentStatus(trace, 'kube-scheduler/cp-1', trace.steps.length - 1).health).toBe('healthy')
 })
+
+test("a user's controller stands by with its manager, and its successor has a lane", () => {
+  const controller = defineController({ for: { group: 'example.com', kind: 'Database' }, reconcile() {} })
+  const cluster = createCluster({ nodes: 1, controlPlanes: 3, controllers: [controller] })
+  const host = ['cp-1', 'cp-2', 'cp-3'].find((name) => cluster.system.snapshot(`database-controller/${name}`))
+  const trace = recordTrace(cluster, () => {
+    cluster.run('1s')
+    cluster.faults.inject({ kind: 'stop', process: `kube-controller-manager/${host}`, duration: '25s' })
+    cluster.run('35s')
+  })
+  const lanes = readLanes(trace)
+  const replicas = Object.keys(lanes).filter((address) => address.startsWith('database-controller/'))
+  expect(lanes[`database-controller/${host}`]).toEqual(['running', 'stopped', 'standby'])
+  expect(replicas.map((address) => lanes[address]?.at(-1)).sort()).toEqual(['running', 'standby'])
+})

@@ -4,6 +4,7 @@ import { traceCluster } from '#cli/inspector/report'
 import { toRecordedFailure } from '#cli/runs/recording-setup'
 import { formatFailure } from '#cli/runs/verdict'
 import type { Cluster } from '#cluster/cluster'
+import { createCluster } from '#cluster/create'
 import { listChanges } from '#inspection/changes/changes'
 import { explainObject } from '#inspection/explanations/explain'
 import { listFaultsAt } from '#inspection/explanations/faults'
@@ -111,4 +112,16 @@ test('the faults are redacted', () => {
     expect(JSON.stringify(output)).toContain('fail ')
     expect(JSON.stringify(output)).not.toContain(password)
   }
+})
+
+test('a load balancer that waits for a stopped manager lists that fault, and does not ask for a cloud', () => {
+  const cluster = createCluster({ nodes: 1, cloud: 'aws' })
+  cluster.kubectl('create deployment web --image=nginx')
+  cluster.run('30s')
+  cluster.faults.stop('cloud-controller-manager/cp-1')
+  cluster.kubectl('expose deployment web --port=80 --type=LoadBalancer')
+  cluster.run('5s')
+  const text = formatExplanation(cluster.why('service/web'))
+  expect(text).toMatch(/no controller provides a load balancer.*stop cloud-controller-manager/s)
+  expect(text).not.toContain('option')
 })

@@ -39,14 +39,26 @@ export function findActorOfChange(trace: ClusterTrace, change: Change): string |
   )
 }
 
-/** Returns the first actor that acts, or is struck by a fault, in a range of steps. */
-export function findFirstActor(trace: ClusterTrace, from: number, to: number): string | undefined {
-  for (const change of trace.isCluster ? listChanges(trace) : []) {
-    if (change.isBackground || change.step < from || change.step >= to) continue
-    const address = findActorOfChange(trace, change)
-    if (address !== undefined) return address
+/** Lists the changes that a command has led to, directly or not. */
+function listConsequences(changes: readonly Change[], command: Change): Change[] {
+  const ids = new Set([command.id])
+  for (const { id, cause } of changes) if (ids.has(cause)) ids.add(id)
+  return changes.filter(({ id }) => ids.has(id))
+}
+
+/**
+ * Returns the first actor that reacts to the command at `from`. Without one, it returns the first that acts, or is
+ * struck by a fault, before `to`.
+ */
+export function findFirstActor(trace: ClusterTrace, from: number, to: number): Subject | undefined {
+  const later = trace.isCluster ? listChanges(trace).filter(({ step }) => step >= from) : []
+  const command = later.find(({ kind, step }) => kind === 'command' && step === from)
+  const candidates = [...(command ? listConsequences(later, command) : []), ...later.filter(({ step }) => step < to)]
+  for (const change of candidates) {
+    const address = change.isBackground ? undefined : findActorOfChange(trace, change)
+    if (address !== undefined) return { address, step: change.decisionStep }
   }
-  return findExplainedActor(trace, from)
+  return undefined
 }
 
 /** A stopped process is in no state, so a replica that suffers from its loss has more to show. */
@@ -74,7 +86,9 @@ export function findExplainedActor(trace: ClusterTrace, step: number): string | 
   const beginsWithStruckProcess = causes[faultIndex]?.outage?.process !== undefined
   if (first && !beginsWithStruckProcess) return findActorOfChange(trace, first)
 
-  const faultSteps = listFaultsAt(trace, step).map((fact) => fact.step)
+  const facts = listFaultsAt(trace, step)
+  const inEffect = facts.filter(({ endedAtMs }) => endedAtMs === undefined)
+  const faultSteps = (inEffect.length > 0 ? inEffect : facts).map((fact) => fact.step)
   const fault =
     causes[faultIndex] ?? changes.findLast((change) => change.kind === 'fault' && faultSteps.includes(change.step))
   const struck = fault && (findDegradedReplica(trace, fault, step) ?? findActorOfChange(trace, fault))

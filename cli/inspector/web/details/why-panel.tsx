@@ -48,11 +48,11 @@ function explainIfUnhealthy(trace: ClusterTrace, address: string, step: number):
 
 function explain({ trace, subject }: WhyProps, question: Question, step: number): Explanation | undefined {
   if (!trace.isCluster) return undefined
-  if (question.about === 'run')
-    return explainRun(trace, step) ?? (subject && explainIfUnhealthy(trace, subject.address, step))
-  return question.about === 'step'
-    ? explainStep(trace, question.step, question.change)
-    : explainObject(trace, question.reference, step)
+  if (question.about === 'object') return explainObject(trace, question.reference, step)
+  // A command has no cause, so a question about one is answered by what became of it.
+  if (question.about === 'step' && listChanges(trace)[question.change]?.kind !== 'command')
+    return explainStep(trace, question.step, question.change)
+  return explainRun(trace, step) ?? (subject && explainIfUnhealthy(trace, subject.address, step))
 }
 
 export function WhyPanel(props: WhyProps) {

@@ -1,6 +1,7 @@
 import { useMemo, useState } from 'preact/hooks'
 import { listChanges } from '#inspection/changes/changes'
-import { findLastAtMost } from '#inspection/trace/trace'
+import { getComponentStatus } from '#inspection/summaries/component-status'
+import { type ClusterTrace, findLastAtMost } from '#inspection/trace/trace'
 import { formatRoundedDuration } from '#runtime/base/options/duration'
 import { findActorOfChange, findExplainedActor, findFirstActor } from '../details/subject.ts'
 import { type FrameProps, useScrollToCurrent } from '../frame.tsx'
@@ -14,6 +15,20 @@ import { Failure, SourceLocation, SourceText } from './failure.tsx'
 const VISIBLE_ENTRIES = 200
 const CHANGES_PER_PAGE = 50
 
+/** Returns the step to which a click on an entry leads, and the actor whose statechart matters to the entry. */
+function findView(trace: ClusterTrace, entries: readonly Entry[], entry: Entry) {
+  const target = entry.resultStep ?? entry.step
+  if (entry.kind === 'model') return { target, suggested: undefined }
+  const isResult = getEntryStatus(entry) !== undefined || entry.kind === 'chapter'
+  // What a command or fault sets off happens during the waits that follow it.
+  const next = entries.find(({ kind, step }) => step > entry.step && (kind === 'command' || kind === 'fault'))
+  const first = isResult ? undefined : findFirstActor(trace, entry.step, next?.step ?? Infinity)
+  if (first === undefined) return { target, suggested: findExplainedActor(trace, target) }
+  // The worker for a new object has no state to show before the command has created that object.
+  const startsLater = entry.kind === 'command' && getComponentStatus(trace, first.address, target).actor < 0
+  return { target: startsLater ? first.step : target, suggested: first.address }
+}
+
 export function StepList(props: FrameProps) {
   const { trace, step, select, config, runner } = props
   const entries = useMemo(() => listEntries(trace, config), [trace, trace.steps.length, config.model])
@@ -21,19 +36,11 @@ export function StepList(props: FrameProps) {
   const [clicked, setClicked] = useState<{ index: number; step: number }>()
   const current = clicked?.step === step ? clicked.index : findLastAtMost(entries, step, (entry) => entry.step)
   const getEnd = (index: number) => entries[index + 1]?.step ?? trace.steps.length
-  const suggestActor = (entry: Entry) => {
-    if (entry.kind === 'model') return undefined
-    const isResult = getEntryStatus(entry) !== undefined || entry.kind === 'chapter'
-    if (isResult) return findExplainedActor(trace, entry.resultStep ?? entry.step)
-    // What a command or fault sets off happens during the waits that follow it.
-    const next = entries.find(({ kind, step: start }) => start > entry.step && (kind === 'command' || kind === 'fault'))
-    return findFirstActor(trace, entry.step, next?.step ?? Infinity)
-  }
   const open = (entry: Entry, index: number) => {
-    const target = entry.resultStep ?? entry.step
+    const { target, suggested } = findView(trace, entries, entry)
     setClicked({ index, step: target })
     // Why explains the failure only while nothing is selected.
-    select({ ...(entry.failure && NO_TARGET), step: String(target), why: undefined, suggested: suggestActor(entry) })
+    select({ ...(entry.failure && NO_TARGET), step: String(target), why: undefined, suggested })
   }
   const [reach, setReach] = useState(VISIBLE_ENTRIES / 2)
   const renderMore = (side: string, hidden: number) =>

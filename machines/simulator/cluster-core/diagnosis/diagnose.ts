@@ -74,9 +74,9 @@ export function diagnoseEviction(reader: DiagnosisReader, { metadata }: Pod): Bl
 function diagnoseLoadBalancer(reader: DiagnosisReader, object: Service): Blocker[] {
   if (object.spec?.type !== 'LoadBalancer' || object.status?.loadBalancer?.ingress?.length) return []
   const event = describeEvent(reader, [object]) ?? describeEvent(reader, [object], () => true)
-  const message =
-    event ??
-    `no controller provides a load balancer for ${formatName(object)} (a simulated one needs the \`cloud\` option)`
+  const hasCloud = reader.list('nodes').some(({ spec }) => spec?.providerID)
+  const hint = hasCloud ? '' : ' (a simulated one needs the `cloud` option)'
+  const message = event ?? `no controller provides a load balancer for ${formatName(object)}${hint}`
   return [{ reason: 'NoLoadBalancer', object, message }]
 }
 

@@ -4,6 +4,7 @@ import type { TimelineLane, TimelineTone } from '#runtime/diagrams/timeline/type
 import { shortenAddress } from '../recording/labels.ts'
 import {
   type ComponentHealth,
+  findManager,
   formatStatus,
   getComponentStatus,
   getLeadership,
@@ -89,7 +90,10 @@ const isCutOffKubelet = (trace: ClusterTrace, process: TracedProcess): boolean =
   trace.topologies.some(({ step }) => isCutOff(trace, process.host, step) && isInstalled(trace, process, step))
 
 function listProgramLanes(trace: ClusterTrace, replicas: readonly [TracedProcess, ...TracedProcess[]]): TimelineLane[] {
-  const [{ program }] = replicas
+  const [{ program, address }] = replicas
+  // A user's controller gets a second replica only when another controller manager takes over.
+  const hasMoved = replicas.length > 1 && findManager(trace, address) !== undefined
+  if (hasMoved) return replicas.map((replica) => createActorLane(trace, replica.address))
   const leadership = replicas.some(isElected) ? createLeadershipLane(trace, program) : undefined
   const hasNewLeader = leadership !== undefined && changesLeader(leadership)
   const lanes = replicas.flatMap((replica) => {

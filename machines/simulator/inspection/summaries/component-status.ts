@@ -4,7 +4,14 @@ import { isWithinState } from '#runtime/diagrams/statechart/model'
 import { listEtcdVoters } from '../trace/etcd-voters.ts'
 import { getStateLabel } from '../trace/state-names.ts'
 import { type ClusterTrace, findAtStep, type TracedActor } from '../trace/trace.ts'
-import { getProgram, listIncarnations, listReplicas, skipOpeningSteps, type TracedProcess } from './processes.ts'
+import {
+  getBoxAddress,
+  getProgram,
+  listIncarnations,
+  listReplicas,
+  skipOpeningSteps,
+  type TracedProcess,
+} from './processes.ts'
 
 export type ComponentHealth = 'healthy' | 'standby' | 'degraded' | 'stopped'
 
@@ -64,11 +71,21 @@ export function getComponentStatus(trace: ClusterTrace, address: string, atStep:
   // A service is meant to keep running, but a worker or a spawned actor may have completed its work.
   const isService = HEALTH_BY_STATE.has(traced.machine) || trace.actors[traced.parent]?.machine === 'unit'
   if (!isService && hasFinished(trace, actor, step)) return { ...status, health: 'standby' }
-  if (step >= traced.stoppedAt) return { label: 'stopped', health: 'stopped', actor }
+  if (step >= traced.stoppedAt) {
+    const manager = findManager(trace, address)
+    const standsBy = manager !== undefined && getComponentStatus(trace, manager, step).health === 'standby'
+    return standsBy ? { label: 'standby', health: 'standby', actor } : { label: 'stopped', health: 'stopped', actor }
+  }
   if (findAtStep(trace.topologies, step)?.pausedProcesses.includes(traced.process))
     return { label: 'paused', health: 'stopped', actor }
   const problem = findProblem(trace, traced, step)
   return problem === undefined ? status : { ...status, health: 'degraded', problem }
+}
+
+/** Returns the controller manager of a user's controller, which runs only while that manager leads. */
+export function findManager(trace: ClusterTrace, address: string): string | undefined {
+  const actor = trace.actors[listIncarnations(trace, address)[0] ?? -1]
+  return actor && actor.process !== address && getBoxAddress(actor) === address ? actor.process : undefined
 }
 
 function findProblem(trace: ClusterTrace, { machine, host }: TracedActor, step: number): ComponentStatus['problem'] {
@@ -153,7 +170,8 @@ export function getLeadership(trace: ClusterTrace, program: string, atStep: numb
 /** Lists the steps at which the status of one of the addresses may change, in ascending order. */
 export function listStatusSteps(trace: ClusterTrace, addresses: readonly string[]): number[] {
   const members = addresses.map(getProgram).includes('kube-apiserver') ? listReplicas(trace, 'etcd') : []
-  const sources = [...addresses, ...members.map(({ address }) => address)]
+  const managers = addresses.flatMap((address) => findManager(trace, address) ?? [])
+  const sources = [...addresses, ...managers, ...members.map(({ address }) => address)]
   const changes = new Set(trace.topologies.map(({ step }) => step))
   for (const actor of sources.flatMap((address) => listIncarnations(trace, address))) {
     const { steps = [], firstStep = 0, stoppedAt = Infinity } = trace.actors[actor] ?? {}
