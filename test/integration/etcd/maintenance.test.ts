@@ -157,7 +157,7 @@ test('raft messages that were under way during a restore do not affect the resto
   })
   cluster.etcd.restore(snapshot)
   cluster.run('15s')
-  expect(started.sort()).toEqual(listEtcdMembers(cluster.options))
+  expect(started.sort()).toEqual(['etcd/cp-1', 'etcd/cp-2', 'etcd/cp-3'])
   expect(
     cluster.etcd
       .status()

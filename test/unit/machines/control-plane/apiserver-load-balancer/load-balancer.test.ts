@@ -135,4 +135,10 @@ test('servers get no clients after three failed probes and return after two succ
   expect(actor.state).toBe('proxying.balancing, probing.idle')
 })
 
+test('a client moves on when its server is taken out of the configuration', () => {
+  const connected = start().on(get, kubelet).on({ type: 'api.response', code: 200 }, { channel: '7' })
+  const reloaded = connected.on({ type: 'backends.set', backends: ['kube-apiserver/cp-3'] })
+  expect(reloaded.on(get, { ...kubelet, call: 8 }).effects).toMatchObject([{ to: 'kube-apiserver/cp-3' }])
+})
+
 expectFullCoverage(loadBalancerMachine)
