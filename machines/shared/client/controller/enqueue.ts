@@ -76,6 +76,7 @@ export function enqueueAffectedKeys(
   let next = queue
   for (const delta of deltas) {
     const isRedundant = controller.isRedundantChange?.(resource, delta, view)
+    if (isRedundant && queue.failures.size === 0) continue
     for (const request of controller.mapToKeys(resource, delta, view, environment)) {
       if (isRedundant && numRequeues(queue, typeof request === 'string' ? request : request.key) === 0) continue
       if (typeof request === 'string') next = addWorkQueueKey(next, request)
