@@ -1,5 +1,7 @@
 /** Decides what happens to a queue item when it is due: delivery, deferral or loss. */
+
 import type { EventObject } from 'xstate'
+import type { RefusalTracking } from '../actor/contract.ts'
 import { type Address, getAddressHost } from '../actor/contract.ts'
 import { syncDiskUpTo } from '../actor/disk.ts'
 import type { ChannelTable, OpenChannel } from './channel-table.ts'
@@ -108,6 +110,8 @@ function refuseMessage(state: ActorSystemState, item: EventQueueItem): void {
   const host = state.hosts.get(getAddressHost(to))
   if (host?.up === false) return handlePoweredOffHost(state, item, host)
   if (number > 0 && state.externalChannels.has(number)) return failExternalChannel(state, number, 'refused')
+  const { ifRefused } = event as RefusalTracking
+  if (ifRefused !== undefined) return sendRuntimeEvent(state, to, ifRefused.notify, ifRefused.event)
   const sender = state.actors.get(from)
   const channel = number > 0 ? sender?.channels.getByNumber(number) : undefined
   if (channel !== undefined) return failChannel(state, from, channel, 'refused')

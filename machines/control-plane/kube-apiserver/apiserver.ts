@@ -44,6 +44,7 @@ export const kubeApiserverMachine = kubeApiserverSetup.createMachine({
   on: {
     'message.lost': { actions: 'retry policy agent at next write' },
     'send.refused': { actions: 'retry policy agent at next write' },
+    packet: { actions: 'accept connection', description: 'A pod connects. Its API requests follow as calls.' },
     'api.route': { actions: 'reset connection', description: 'Without a watch cache, no token can be verified.' },
     'api.discover': { actions: 'reset connection', description: 'Without a watch cache, the CRDs are unknown.' },
     'storage.waitForReady': [
@@ -56,6 +57,7 @@ export const kubeApiserverMachine = kubeApiserverSetup.createMachine({
       description: 'Until the watch cache is filled, /readyz fails and requests are rejected.',
       initial: 'dialling',
       on: {
+        packet: { actions: 'refuse connection' },
         'api.request': { actions: 'respond ServiceUnavailable' },
         'api.health': { actions: 'respond unhealthy' },
       },
@@ -92,7 +94,7 @@ export const kubeApiserverMachine = kubeApiserverSetup.createMachine({
               target: '#kube-apiserver.ready',
               actions: [
                 'fill watch cache',
-                'start bootstrap and compactor',
+                'start housekeeping',
                 'update served custom resources',
                 'start APIService controller if needed',
                 'start policy agent if needed',

@@ -122,7 +122,11 @@ export const inClusterRequestMachine = setup({
     'request is a watch': when(({ route }) => route.actionType === 'watch'),
     'watch was rejected': when('watch.failed', ({ hasHeaders }, { status }) => !hasHeaders && status.code !== 410),
     'data is unsent': when(({ unsent }) => unsent.length > 0),
-    'packet was answered': when('packet.reply', (_, { outcome }) => outcome.kind === 'response'),
+    // The host of a server that has exited refuses the packet, which also shows that the path is open.
+    'packet was answered': when(
+      'packet.reply',
+      (_, { outcome }) => outcome.kind === 'response' || (outcome.kind === 'refused' && outcome.hop === 'container'),
+    ),
   },
   actions: {
     'send HTTP request': effect(({ apiserver, request: { method, path, headers, body } }) =>

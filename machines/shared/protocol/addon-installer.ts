@@ -6,6 +6,8 @@ import type { ApiRequest, ApiServerAddress } from './api.ts'
 export interface AddonInstallerInput {
   readonly apiserver: ApiServerAddress
   readonly requests: readonly ApiRequest[]
+  /** A Deployment waits for this many nodes to start, or all its pods would go to the first. Default 0. */
+  readonly nodeCount?: number
   /** Recorded, with the server's message, when an object is rejected. */
   readonly rejection?: { readonly feature: 'invalid-profile'; readonly object: string; readonly field: string }
 }

@@ -204,7 +204,10 @@ test('traffic through an Ingress is named by its host, and by its path if the ho
 
 test('the built-in ingress controller is drawn only on request', () => {
   const cluster = createCluster({ nodes: 1, ingress: true })
-  const recorded = trace(() => cluster.run('20s'), cluster)
+  const recorded = trace(() => {
+    cluster.kubectl('scale deployment/ingress-nginx-controller -n ingress-nginx --replicas=3')
+    cluster.run('20s')
+  }, cluster)
   const object = 'ingress-nginx/deployment/ingress-nginx-controller'
   expect(selectTimeline(recorded).sections.map(({ title }) => title)).toEqual(['Nodes'])
   expect(selectTimeline(recorded, { object }).sections).toHaveLength(2)

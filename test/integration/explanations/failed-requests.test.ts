@@ -18,6 +18,8 @@ const base = createCluster({
     { image: 'slow', readyAfterMs: 20_000 },
   ],
 })
+base.kubectl('scale deployment/ingress-nginx-controller -n ingress-nginx --replicas=1')
+base.runUntil(() => base.get('pods', 'ingress-nginx').length === 1)
 // Each explanation replays all that follows, so the setup waits no longer than it must.
 base.waitForReady({ stableFor: 0 })
 // The server gets a node of its own, so that its faults hit neither the client nor the ingress controller.

@@ -33,11 +33,16 @@ export function readTokenUser(token: string): UserInfo | undefined {
   return toTokenUser({ namespace, serviceaccount: { name }, ...bound }, claims['jti'] as string | undefined)
 }
 
-/** The result has the status 200 or 403, or none if the API server did not decide. */
+/**
+ * The result has the status 200 or 403, or none if the API server did not decide.
+ *
+ * @param host The IP address of the server, if the script has already reached one.
+ */
 export function awaitAccessReview(
   invocation: ShellCommandInvocation,
   user: UserInfo,
   access: ApiAccess,
+  host = 'kubernetes.default.svc',
 ): ProcessBlockReason {
   const resourceAttributes = Object.fromEntries(Object.entries(access).filter(([, value]) => value !== undefined))
   const body = {
@@ -47,7 +52,7 @@ export function awaitAccessReview(
     spec: { resourceAttributes },
   }
   const review = { type: 'api.request', user, verb: 'create', resource: REVIEWS, body } as const
-  return awaitRequest(invocation, { host: 'kubernetes.default.svc', review }, REVIEW_TIMEOUT_MS)
+  return awaitRequest(invocation, { host, review }, REVIEW_TIMEOUT_MS)
 }
 
 /** Returns the API server's message. That nothing outside the cluster's objects grants the access is recorded. */

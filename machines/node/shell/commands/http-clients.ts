@@ -142,7 +142,7 @@ export function listAttempts(
   const rest = [...results]
   for (let result = rest.shift(); result !== undefined; result = rest.shift()) {
     const review = result.failure === undefined ? rest.shift() : result
-    if (review === undefined) return awaitAccessReview(invocation, call.user, call.access)
+    if (review === undefined) return awaitAccessReview(invocation, call.user, call.access, result.server)
     if (review === result || review.status === 200) attempts.push(result)
     else if (review.status === undefined)
       attempts.push({

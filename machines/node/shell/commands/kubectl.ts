@@ -97,6 +97,9 @@ function listImpersonations({ flags: { as, asGroup = [] } }: ParsedCommandLine):
   return [subject, ...groups].map((each) => ({ verb: 'impersonate', group: '', ...each }))
 }
 
+/** These verbs open their watch again when it breaks, and may then reach another API server. */
+const RECONNECTING_VERBS = ['wait', 'rollout status']
+
 function awaitCommand(invocation: ShellCommandInvocation, line: ParsedCommandLine, user: UserInfo) {
   const { variables } = invocation.process
   const argv = invocation.argv.slice(1)
@@ -117,6 +120,7 @@ function awaitCommand(invocation: ShellCommandInvocation, line: ParsedCommandLin
     payload: { kind: 'connect' },
     connectTimeoutMs: CONNECT_TIMEOUT_MS,
     kubectl: { user, command },
+    mayReconnect: RECONNECTING_VERBS.includes(line.name),
   } as const
   return awaitRequest(invocation, request, invocation.run.isClusterPartial ? PARTIAL_CLUSTER_LIMIT_MS : LIMIT_MS)
 }

@@ -19,7 +19,7 @@ export interface RequestSource {
   readonly firstHop: Recipient<Packet>
   /** The node whose node port an outside client uses. It replaces the host of the traffic's request. */
   readonly nodeIp?: string
-  /** Where access reviews and the requests of kubectl go. */
+  /** The control plane endpoint, for API requests that are not tied to one server. */
   readonly apiserver?: ApiServerAddress | undefined
 }
 export interface NetworkRequest {
@@ -43,10 +43,12 @@ export interface NetworkRequest {
   readonly keepAlive?: boolean
   /** A call from a `dependsOn` starts without a timer, and its owner gets `request.stalled`. */
   readonly isDependencyCall?: true
-  /** A SelfSubjectAccessReview to send instead. It goes directly to the API server, which is not on the data path. */
+  /** A SelfSubjectAccessReview to send instead. It goes directly to the API server whose IP address is `host`. */
   readonly review?: ApiRequest
   /** A command to run once the connection is open. */
   readonly kubectl?: Pick<KubectlInput, 'user' | 'command' | 'container'>
+  /** The command outlasts the loss of its server, so it uses `RequestSource.apiserver`. */
+  readonly mayReconnect?: boolean
 }
 
 /** Where and why a request failed. */

@@ -38,7 +38,7 @@ function spawnNodeProcess(container: Container, shell: ShellState, wait: NodePro
     pod: network?.pod ?? '',
     containerName: config.metadata.name,
     origin: config.origin && { object: config.origin.object, field: config.origin.field },
-    source: { ip, firstHop: getNetfilterAddress(container), apiserver: config.apiserver },
+    source: { ip, firstHop: getNetfilterAddress(container) },
     files,
     faults,
     faultOrigins,

@@ -1,7 +1,10 @@
 /** The DNS queries, connections and requests of a program. Each query and each connection has a `network-client`. */
+
+import { findApiEndpoint } from '#protocol/api-endpoints'
 import { nodeNetworkActor } from '#protocol/cni'
 import type { PacketPayload } from '#protocol/packet'
 import type { ProgramEffect, SocketId, SocketMessage } from '#protocol/program'
+import type { Address } from '#runtime/actor/contract'
 import { getAddressHost, hashString, monitor, send, spawn } from '#runtime/actor/contract'
 import { isLoopback } from '../network/resolver.ts'
 import type {
@@ -13,7 +16,7 @@ import type {
 } from '../network/types.ts'
 import { toEphemeralPort } from './incoming.ts'
 import { restartKeepAlive, sendProbe } from './keep-alive.ts'
-import { isApiServer, startApiRequest } from './kubernetes-api.ts'
+import { startApiRequest } from './kubernetes-api.ts'
 import {
   failSocket,
   getClientAddress,
@@ -102,10 +105,11 @@ function finishConnecting(
   })
   if (peer !== undefined) return openStream(step, id, socket, peer)
   const isExternal = hops.at(-1)?.hop === 'external'
-  const isApi = isApiServer(destination, result)
+  const apiserver = endpoint && findApiEndpoint({ protocol: 'TCP', destinationIp: endpoint.ip, port: endpoint.port })
+  const isApi = apiserver !== undefined
   setSocket(step, id, {
     kind: 'outgoing',
-    ...(endpoint !== undefined && (isApi || !isExternal) && watchServerHost(step, endpoint, isApi)),
+    ...(endpoint !== undefined && (isApi || !isExternal) && watchServerHost(step, endpoint, apiserver)),
     earlySegments: {},
     destination,
     isExternal,
@@ -115,16 +119,16 @@ function finishConnecting(
   })
 }
 
-/** The API server is not on the data path, so its connections depend on the host to which its requests go. */
+/** The host of an API server may have no netfilter tables, so the server itself is monitored. */
 function watchServerHost(
   step: ProcessStep,
   { server, ip, port }: NonNullable<RequestFinished['endpoint']>,
-  isApi: boolean,
+  apiserver: Address | undefined,
 ) {
-  const monitored = (isApi && step.context.source.apiserver) || nodeNetworkActor.at(getAddressHost(server))
+  const monitored = apiserver ?? nodeNetworkActor.at(getAddressHost(server))
   step.effects.push(monitor(monitored))
   const peer = { process: nodeNetworkActor.at(getAddressHost(monitored)), socket: -1, ip, port }
-  return { monitored, peer, server: isApi ? monitored : server }
+  return { monitored, peer, server: apiserver ?? server }
 }
 
 /** Handles what the program writes to a server that takes only whole requests. */

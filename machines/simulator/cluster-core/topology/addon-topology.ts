@@ -70,17 +70,28 @@ export function withAddons(hosts: readonly Host[], options: ResolvedClusterOptio
     if (unknown !== undefined)
       throw InvalidOptionsError.at([option], `there is no node "${unknown}"; choose from ${[...nodes].join(', ')}`)
   }
-  const planned = hosts.map(({ name, input }) => {
+  const extended = hosts.map(({ name, input }) => {
     if (nodes.has(name))
       return { name, input: { ...input, units: withNodeAddons(input.units, name, options, processes) } }
     return { name, input: options.systemPods ? { ...input, units: withoutStandaloneDns(input.units) } : input }
   })
+  const planned = extended.map((host) => withNodeCount(host, nodes.size))
   if (!options.logging) return planned
   const name = getAddressHost(LOG_STORE_ADDRESS)
   return [
     ...planned,
     { name, input: { bootMs: options.bootMs, units: [createUnit(LOG_STORE_ADDRESS, 'log-store', LOG_STORE)] } },
   ]
+}
+
+/** Tells the installers on a host how many nodes to wait for. */
+function withNodeCount({ name, input }: Host, nodeCount: number): Host {
+  const units = input.units.map((unit) =>
+    unit.machine === 'addon-installer'
+      ? { ...unit, input: { ...(unit.input as AddonInstallerInput), nodeCount } }
+      : unit,
+  )
+  return { name, input: { ...input, units } }
 }
 
 const withoutStandaloneDns = (units: Units): Units =>

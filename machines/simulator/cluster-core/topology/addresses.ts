@@ -1,4 +1,5 @@
 /** Host IP addresses: control plane hosts start at 192.168.0.10, workers at 192.168.1.1. */
+import { getControlPlaneIp } from '#protocol/api-endpoints'
 import type { ApiObject } from '#protocol/objects'
 import { getNodesFromClusterDump } from './dump.ts'
 
@@ -15,6 +16,6 @@ export function getHostIp(host: string, objects: readonly ApiObject[] = []): str
   if (ordinal !== undefined) return getHostIp(`node-${ordinal}`)
   const dash = host.lastIndexOf('-')
   const number = Number(host.slice(dash + 1))
-  if (host.startsWith('cp-')) return `192.168.0.${9 + number}`
+  if (host.startsWith('cp-')) return getControlPlaneIp(number)
   return host.startsWith('node-') ? `192.168.${1 + Math.floor(number / 250)}.${number % 250}` : KWOK_HOST_IP
 }

@@ -5,6 +5,7 @@ import { listZones } from '#cluster-core/options/cloud-options'
 import { PreconditionError } from '#cluster-core/precondition'
 import { readContext } from '#cluster-core/queries/actor-context'
 import { readEtcdStatus } from '#cluster-core/queries/etcd-status'
+import { getHostIp } from '#cluster-core/topology/addresses'
 import {
   getControlPlaneZone,
   getNextControlPlane,
@@ -23,6 +24,7 @@ import {
 import type { PlacementOptions } from '#cluster-core/topology/node-placement'
 import { createProcessInputFactories } from '#cluster-core/topology/processes'
 import { type HostBootPlan, LOAD_BALANCER_ADDRESS, planClusterHosts } from '#cluster-core/topology/topology'
+import { endpointReconcilerActor } from '#control-plane/kube-apiserver/endpoint-reconciler'
 import { kubeApiserverActor } from '#control-plane/kube-apiserver/setup'
 import { unitActor } from '#protocol/host'
 import { TEST_ADDRESS } from '#runtime/actor-system/scheduling'
@@ -41,6 +43,8 @@ const START_TIMEOUT_MS = 240_000
 const POLL_INTERVAL_MS = 100
 /** How long a host stays after its servers were told to stop. */
 const SHUTDOWN_MS = 1_000
+/** The time that a real API server needs to leave the `kubernetes` Service. */
+const WITHDRAWAL_MS = 200
 
 /** Adds the next control plane and returns its name. A join that fails after adding the learner leaves it and its host. */
 export function joinControlPlane(cluster: ManagedCluster, request: AddNodeOptions): string {
@@ -83,11 +87,14 @@ export function resetControlPlane(
     if (drain && options.systemPods) drainNode(cluster, host, limit)
     const hasLeftEtcd = leaveEtcd(cluster, host)
     setBackends(cluster, remaining)
+    withdrawEndpoint(cluster, host)
     if (system.isUp(host)) stopServers(cluster, host)
     destroyHost(cluster, host)
     // An etcd that cannot remove a member cannot delete a Node either.
     if (!hasLeftEtcd) return
     etcd.awaitLeader()
+    // The first withdrawal is lost if the removed member was the leader.
+    withdrawEndpoint(cluster, host)
     if (options.systemPods) deleteNode(cluster, host, limit)
   })
 }
@@ -131,6 +138,16 @@ function leaveEtcd({ system, etcd }: ManagedCluster, host: string): boolean {
     if (system.isUp(host) || !(error instanceof PreconditionError)) throw error
     return false
   }
+}
+
+/** Has the other API servers take a host out of the `kubernetes` Service. If they cannot, its lease expires. */
+function withdrawEndpoint({ system, options, clock }: ManagedCluster, host: string): void {
+  for (const peer of listCurrentControlPlanes(system, options)) {
+    const reconciler = endpointReconcilerActor.at(peer)
+    if (peer === host || system.snapshot(reconciler) === undefined) continue
+    system.send(reconciler, { type: 'endpoint.withdrawn', ip: getHostIp(host) })
+  }
+  clock.run(WITHDRAWAL_MS)
 }
 
 /** The servers end before their host does, so that their clients' connections are reset instead of timing out. */

@@ -82,6 +82,18 @@ describe('the Kubernetes API', () => {
     },
   )
 
+  test('a watch depends on exactly one of the API servers, and not on their load balancer', async () => {
+    const cluster = await start('watcher', { controlPlanes: 3, logging: true })
+    const processes = ['load-balancer/lb', 'kube-apiserver/cp-1', 'kube-apiserver/cp-2', 'kube-apiserver/cp-3']
+    const needed = processes.filter((process) => {
+      const fork = cluster.fork()
+      fork.faults.crash(process)
+      fork.run('15s')
+      return fork.searchLogs({ pod: 'app' }).length > 2
+    })
+    expect(needed).toEqual([expect.stringContaining('kube-apiserver')])
+  })
+
   test('serves @kubernetes/client-node', async () => {
     const cluster = await start('client-node')
     expect(readLines(cluster).sort()).toEqual(['MODIFIED é', 'list report', 'secrets 403'])

@@ -74,7 +74,7 @@ export const BUILT_IN_SAMPLE_RUNS: readonly BuiltInSampleRun[] = [
   { machines: /^host|\/node-|pod-(eviction|garbage)/, run: runNodeFailureScenario },
   { machines: /^kube-scheduler/, options: SCHEDULING_OPTIONS, run: runSchedulingScenario },
   {
-    machines: /^(etcd|client-go)|apiserver(-load|\/kube|\/api-health)/,
+    machines: /^(etcd|client-go)|endpoint-reconciler|apiserver(-load|\/kube|\/api-health)/,
     options: { nodes: 1, controlPlanes: 3 },
     run: runControlPlaneChangesScenario,
   },
@@ -97,7 +97,7 @@ export const BUILT_IN_SAMPLE_RUNS: readonly BuiltInSampleRun[] = [
     run: runNodePressureScenario,
   },
   {
-    machines: /^(cni|logging|coredns)|pod-unit|mirror-pod|\/container$/,
+    machines: /^(cni|logging|coredns)|addon-installer|pod-unit|mirror-pod|\/container$/,
     options: { nodes: 1, systemPods: true, logging: true, cni: 'calico', runtime: 'cri-o', proxyMode: 'ipvs' },
     run: runSystemPodsScenario,
   },

@@ -24,4 +24,25 @@ test('retries the same object after a failure', () => {
     expect(failed.after('retry period').effectsOfType('call')).toMatchObject([{ event: { name: 'one' } }])
 })
 
+test('a Deployment waits until all nodes have started, but not forever', () => {
+  const input = { apiserver: 'a/b', requests: [{ resource: 'deployments.apps' }], nodeCount: 2 }
+  const listing = startMachine(addonInstallerMachine, input)
+  const list = (...items: object[]) =>
+    listing.on({
+      type: 'api.response',
+      code: 200,
+      list: { objects: SortedMap.of(items.map((node, i) => [`node-${i}`, node] as const)) },
+    })
+  const tainted = (key: string) => ({ spec: { taints: [{ key }] } })
+  expect(list({}, tainted('dedicated')).state).toBe('creating')
+  for (const waiting of [
+    list({}),
+    list({}, tainted('node.kubernetes.io/not-ready')),
+    listing.on({ type: 'call.lost' }),
+  ]) {
+    expect(waiting.after('retry period').effectsOfType('call')).toMatchObject([{ event: { resource: 'nodes' } }])
+    expect(waiting.after('node startup timeout').state).toBe('creating')
+  }
+})
+
 expectFullCoverage(addonInstallerMachine)

@@ -60,6 +60,13 @@ const getPushedStreams = (actor: ServerHarness): readonly number[] =>
   actor.effectsOfType('push').map(({ stream }) => stream)
 
 describe('startup', () => {
+  test('accepts connections only once it has reached etcd', () => {
+    const packet = { type: 'packet', client: 'client/node-1', payload: { kind: 'connect' }, hops: [] }
+    expect(startServer().on(packet).effectsOfType('send')).toMatchObject([{ event: { outcome: { kind: 'refused' } } }])
+    expect(startReadyServer().on(packet).effectsOfType('send')).toMatchObject([
+      { event: { outcome: { kind: 'response' } } },
+    ])
+  })
   test('dials etcd, lists all keys and watches from the next revision', () => {
     const dialling = startServer()
     expect(dialling.effectsOfType('call')[0]).toMatchObject({ to: 'etcd/cp-1', event: { key: '/registry/health' } })
