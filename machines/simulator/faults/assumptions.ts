@@ -2,9 +2,11 @@
 
 import { recordSimulatorAssumption, type SimulationGapOccurrence } from '#api/assumptions/assumption'
 import { type Feature, isEnabled, resolveFeatures } from '#api/versions/features'
-import { kubeControllerManagerActor } from '#client/leader-election/leader-elected-process'
+import { kubeControllerManagerActor, type leadingProcessMachine } from '#client/leader-election/leader-elected-process'
 import { readContext } from '#cluster-core/queries/actor-context'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
+import { etcdMemberActor, isRaftLeader } from '#control-plane/etcd/context'
+import { isInState } from '#protocol/states'
 import { type Address, getAddressHost } from '#runtime/actor/contract'
 import { performAs } from '#runtime/actor-system/fault-operations'
 import { getRole, isRunning } from './targets.ts'
@@ -38,11 +40,19 @@ export function reportStaleController(cluster: ClusterHosts, watcher: Address): 
   }
 }
 
+function isLeader({ system }: ClusterHosts, role: string, host: string): boolean {
+  if (role !== 'etcd')
+    return isInState<typeof leadingProcessMachine>(system.snapshot(`${role}/${host}`)?.value, 'leading')
+  const member = readContext(system, etcdMemberActor.at(host))
+  return member !== undefined && isRaftLeader(member)
+}
+
 /** @param host A host that is about to shut down gracefully. */
 export function reportMissingHandover(cluster: ClusterHosts, host: string): void {
   for (const role of ['etcd', 'kube-scheduler']) {
-    const hosts = cluster.system.hosts.filter((each) => isRunning(cluster, `${role}/${each}`))
-    if (hosts.length > 1 && hosts.includes(host))
+    if (!isLeader(cluster, role, host)) continue
+    const hasSuccessor = cluster.system.hosts.some((other) => other !== host && isRunning(cluster, `${role}/${other}`))
+    if (hasSuccessor)
       record(cluster, `${role}/${host}`, { feature: 'leader-handover', object: `Node/${host}`, field: role })
   }
 }

@@ -9,6 +9,8 @@ base.kubectl('create configmap pages --from-literal=page=hello')
 test.each([
   ['nginx', '/indexed', undefined],
   ['nginx', '/bare', 'statuscode: 403'],
+  ['nginx', 'bare', 'statuscode: 403'],
+  ['app', '10', 'stopped after 10 redirects'],
   ['app', '/9', undefined],
   ['app', '/10', 'stopped after 10 redirects'],
   ['app', '/to/?../0', undefined],

@@ -7,7 +7,7 @@ import { type ProbeKind, RUNTIME_REQUEST_TIMEOUT_MS } from '#protocol/kubelet'
 import type { core } from '#protocol/objects'
 import type { ContainerProtocol } from '#protocol/workload'
 import { type ActorAddress, call, type Effect } from '#runtime/actor/contract'
-import { resolveContainerPort } from '../pod/start-container.ts'
+import { resolveContainerPort, withLeadingSlash } from '../pod/start-container.ts'
 import { formatGrpcError } from '../pod/sync-pod.ts'
 
 export interface ProbeTarget {
@@ -63,7 +63,7 @@ export function sendProbeRequest(
   return call(to.container, request, 'probe')
 }
 const toHttpRequestFields = ({ path = '/', scheme = 'HTTP', host, httpHeaders }: core.HTTPGetAction) => ({
-  path,
+  path: withLeadingSlash(path),
   scheme: scheme as 'HTTP' | 'HTTPS',
   ...(host === undefined ? {} : { host }),
   ...(httpHeaders === undefined ? {} : { headers: httpHeaders }),
@@ -110,7 +110,7 @@ const formatHostPort = ({ probe, container, podIP }: ProbeTarget): string => {
 }
 export const formatProbeUrl = (target: ProbeTarget): string => {
   const { path = '/', scheme = 'HTTP' } = target.probe.httpGet ?? {}
-  return `${scheme.toLowerCase()}://${formatHostPort(target)}${path}`
+  return `${scheme.toLowerCase()}://${formatHostPort(target)}${withLeadingSlash(path)}`
 }
 
 function formatDialError(target: ProbeTarget, error: string): string {

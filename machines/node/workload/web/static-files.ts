@@ -28,7 +28,7 @@ export interface WebRequest {
   readonly target: string
   /** The host name that the client used, with the port unless that is 80. */
   readonly authority?: string
-  /** The kubelet follows a redirect to the same host. */
+  /** Whether the request comes from a probe. */
   readonly isProbe?: boolean
 }
 
@@ -63,7 +63,6 @@ export function serveStaticFile(server: FileServer, files: ContainerFileSystem, 
   const wantsIndex = /(?:^|\/)\.{0,2}$/.test(path)
   if (isDirectory && !wantsIndex) {
     const withSlash = `${encodedPath}/${target.slice(encodedPath.length)}`
-    if (request.isProbe) return serveStaticFile(server, files, { ...request, target: withSlash })
     return createRedirect(server, request, withSlash)
   }
 

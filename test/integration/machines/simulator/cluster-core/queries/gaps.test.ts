@@ -270,8 +270,6 @@ test.each<[keyof typeof CLUSTERS, Fault[], SimulationGapId[]]>([
   ],
   ['redundant', stopEtcd('50s', 'cp-1', 'cp-2'), []],
   ['redundant', [{ kind: 'power', host: 'cp-1', duration: '80s' }], []],
-  ['redundant', [{ kind: 'shutdown', host: 'cp-1' }], ['leader-handover']],
-  ['redundant', [{ kind: 'shutdown', host: 'node-1' }], []],
   [
     'redundant',
     [
@@ -292,6 +290,17 @@ test.each<[keyof typeof CLUSTERS, Fault[], SimulationGapId[]]>([
   for (const fault of faults) cluster.faults.inject(fault)
   cluster.run('100s')
   expect([...new Set(listFeatures(cluster))]).toEqual(features)
+})
+
+test.each(['cp-1', 'cp-2', 'cp-3', 'node-1'])('a shutdown of %s reports only the leadership that it holds', (host) => {
+  const cluster = CLUSTERS.redundant.fork()
+  const leaders = {
+    etcd: cluster.etcd.status().find(({ role }) => role === 'leader')?.member,
+    'kube-scheduler': cluster.kubectl('get lease kube-scheduler -n kube-system -o jsonpath={.spec.holderIdentity}'),
+  }
+  const held = Object.entries(leaders).filter(([, leader]) => leader?.includes(host))
+  cluster.faults.inject({ kind: 'shutdown', host })
+  expect(cluster.assumptions).toMatchObject(held.map(([field]) => ({ feature: 'leader-handover', field })))
 })
 
 test.each([
