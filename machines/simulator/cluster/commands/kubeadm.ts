@@ -26,8 +26,7 @@ import { createProcessInputFactories } from '#cluster-core/topology/processes'
 import { type HostBootPlan, LOAD_BALANCER_ADDRESS, planClusterHosts } from '#cluster-core/topology/topology'
 import { endpointReconcilerActor } from '#control-plane/kube-apiserver/endpoint-reconciler'
 import { kubeApiserverActor } from '#control-plane/kube-apiserver/setup'
-import { unitActor } from '#protocol/host'
-import { TEST_ADDRESS } from '#runtime/actor-system/scheduling'
+import { KUBEADM_ADDRESS, unitActor } from '#protocol/host'
 import { UsageError } from '#runtime/base/options/usage-error'
 import type { ObservedControlPlane } from '../waits/waiting.ts'
 import { runAsCommand } from './announce.ts'
@@ -152,10 +151,8 @@ function withdrawEndpoint({ system, options, clock }: ManagedCluster, host: stri
 
 /** The servers end before their host does, so that their clients' connections are reset instead of timing out. */
 function stopServers({ system, clock }: ManagedCluster, host: string): void {
-  for (const program of ['kube-apiserver', 'etcd']) {
-    const to = unitActor.at(host, program)
-    system.operate({ op: 'send', to, event: { type: 'unit.stop' }, from: TEST_ADDRESS, isPlanned: true })
-  }
+  for (const program of ['kube-apiserver', 'etcd'])
+    system.send(unitActor.at(host, program), { type: 'unit.stop' }, KUBEADM_ADDRESS)
   clock.run(SHUTDOWN_MS)
 }
 

@@ -5,6 +5,7 @@ import { WORKLOAD_LOAD_ANNOTATION } from '#addons/metrics-server/load'
 import { formatCloudCommand } from '#cloud/provider/messages'
 import { getAnnouncement } from '#faults/announcement'
 import type { ApiRequest, ApiResponse, WatchEvents } from '#protocol/api'
+import { KUBEADM_ADDRESS } from '#protocol/host'
 import type { CommandPurpose, KubectlCommand } from '#protocol/kubectl'
 import type { ExternalOperation } from '#runtime/actor-system/actor-system'
 import type { TraceRecord } from '#runtime/actor-system/trace'
@@ -113,7 +114,8 @@ export function formatKubectlCommand(command: KubectlCommand): string {
 
 export const formatSkip = (durationMs: number): string => `skipped ${formatRoundedDuration(durationMs)} of idle time`
 
-export const isPlanned = (operation: ExternalOperation): boolean => 'isPlanned' in operation
+export const isPlanned = (operation: ExternalOperation): boolean =>
+  operation.op === 'send' ? operation.from === KUBEADM_ADDRESS : 'isPlanned' in operation
 
 /** Labels a fault or a recovery, for example `power off node-2`. Returns undefined for other operations. */
 export const formatFaultOperation = (operation: ExternalOperation): string | undefined =>
