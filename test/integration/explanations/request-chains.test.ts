@@ -14,6 +14,9 @@ import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scen
 import { web } from './questions.ts'
 
 const base = createCluster({ nodes: 2, cni: 'calico', ingress: true })
+// The faults of node-2 must hit only the database, and not the ingress controller.
+base.kubectl('drain node-2')
+base.kubectl('uncordon node-2')
 
 function deploy(cluster: Cluster, name: string, dependsOn: string, container = ''): void {
   const pod = `nodeSelector: { kubernetes.io/hostname: ${name === 'db' ? 'node-2' : 'node-1'} },`
