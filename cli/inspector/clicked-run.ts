@@ -1,5 +1,6 @@
 /** A run of a model that waits after its last step, until the user clicks another event or ends the path. */
 import type { Cluster } from '#cluster/cluster'
+import type { Simulation } from '#runtime/simulation/simulation'
 import { RunAbandonedError } from '#testing/engine/errors'
 import { runTaskAsync } from '#testing/engine/task'
 import type { PlannedPath, PlannedStep } from '#testing/model/path'
@@ -60,8 +61,8 @@ export class ClickedRun implements PathController {
     }
   }
 
-  beforeStep(cluster: Cluster | undefined): void {
-    this.tracer.beginStep(cluster)
+  beforeStep(source: Cluster | Simulation | undefined): void {
+    this.tracer.beginStep(source)
   }
 
   async afterStep(taken: PlannedPath, logged: LoggedStep): Promise<PlannedStep | undefined> {

@@ -4,7 +4,7 @@ import { MAX_TRACE_STEPS } from '#cluster/control/live-session'
 import { createdClusters } from '#cluster/create'
 import { TraceRecorder } from '#inspection/recording/recorder'
 import { findLastAtMost, type TraceChunk, type TracedModelStep } from '#inspection/trace/trace'
-import { createSimulation } from '#runtime/simulation/simulation'
+import { createSimulation, type Simulation } from '#runtime/simulation/simulation'
 import type { RecordedModelStep } from '../runs/types.ts'
 import type { TestOutcome } from './report.ts'
 
@@ -16,9 +16,9 @@ export class StepTracer {
   /** One chunk for each step that has ended. */
   chunks: readonly TraceChunk[] = []
   private readonly caveat: TestOutcome | undefined
-  private readonly recorders = new Map<Cluster | undefined, TraceRecorder>()
+  private readonly recorders = new Map<Cluster | Simulation | undefined, TraceRecorder>()
   private readonly stopFollowingSetup: () => void
-  private cluster: Cluster | undefined
+  private source: Cluster | Simulation | undefined
 
   /** @param caveat A verdict that is marked after each step, if it is known beforehand that the model cannot pass. */
   constructor(caveat: TestOutcome | undefined) {
@@ -27,24 +27,24 @@ export class StepTracer {
     this.stopFollowingSetup = createdClusters.subscribe((cluster) => this.record(cluster).addModelStep(PENDING_STEP))
   }
 
-  beginStep(cluster: Cluster | undefined): void {
-    this.cluster = cluster
+  beginStep(source: Cluster | Simulation | undefined): void {
+    this.source = source
     this.stopFollowingSetup()
-    for (const [other, recorder] of this.recorders) if (other !== cluster) recorder.stop()
-    const hasBegunInSetup = this.chunks.length === 0 && this.recorders.has(cluster)
+    for (const [other, recorder] of this.recorders) if (other !== source) recorder.stop()
+    const hasBegunInSetup = this.chunks.length === 0 && this.recorders.has(source)
     if (hasBegunInSetup) return
-    const recorder = this.recorders.get(cluster) ?? this.record(cluster)
+    const recorder = this.recorders.get(source) ?? this.record(source)
     recorder.addModelStep(PENDING_STEP)
   }
 
   endStep(step: RecordedModelStep): void {
-    const recorder = this.recorders.get(this.cluster) as TraceRecorder
+    const recorder = this.recorders.get(this.source) as TraceRecorder
     if (recorder.stepCount <= MAX_TRACE_STEPS) {
       this.chunks = [...this.chunks, this.takeChunk(recorder, step)]
       return
     }
     recorder.stop()
-    const restarted = this.record(this.cluster)
+    const restarted = this.record(this.source)
     restarted.mark('note', `Earlier history was dropped after ${MAX_TRACE_STEPS} steps.`)
     this.chunks = [...this.chunks.flatMap(({ modelSteps }) => modelSteps), step].map((each) => {
       restarted.addModelStep(PENDING_STEP)
@@ -57,11 +57,11 @@ export class StepTracer {
     for (const recorder of this.recorders.values()) recorder.stop()
   }
 
-  private record(cluster: Cluster | undefined): TraceRecorder {
-    const recorder = new TraceRecorder(cluster ?? createSimulation())
-    this.recorders.set(cluster, recorder)
+  private record(source: Cluster | Simulation | undefined): TraceRecorder {
+    const recorder = new TraceRecorder(source ?? createSimulation())
+    this.recorders.set(source, recorder)
     // A single step, such as a timer of a day, could otherwise fill the memory.
-    const unsubscribe = cluster?.system.observers.trace.subscribe(() => {
+    const unsubscribe = source?.system.observers.trace.subscribe(() => {
       if (recorder.stepCount <= MAX_TRACE_STEPS) return
       recorder.stop()
       unsubscribe?.()

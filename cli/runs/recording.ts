@@ -10,6 +10,7 @@ import { type ActorSystem, MachineCrashedError } from '#runtime/actor-system/act
 import { timeOrderedDriver } from '#runtime/actor-system/drivers/time-ordered'
 import {
   RECORDING_VERSION,
+  type Recording,
   type ReplayBreakpoint,
   replayRecording as replay,
 } from '#runtime/actor-system/replay/record'
@@ -24,7 +25,7 @@ import { decodeReplayToken, InvalidReplayTokenError } from './token.ts'
 /** @throws {InvalidInputError} When the run does not match the recording. */
 export function replayRecording(
   system: ActorSystem,
-  recording: RunRecording,
+  recording: Recording & Pick<RunRecording, 'failure'>,
   until?: number,
   beforeStep?: () => void,
   breakpoints?: readonly ReplayBreakpoint[],

@@ -7,6 +7,7 @@ import { KubectlError } from '#cluster/commands/kubectl-result'
 import { redactCommandLine } from '#inspection/redaction/redact-command-line'
 import type { ApiRequest } from '#protocol/api'
 import type { KubectlCommandLine, ManifestObject } from '#protocol/kubectl'
+import { isSendToSpawnedActor } from '#runtime/handles/spawned'
 import { RunEndedError } from '#testing/engine/errors'
 import type { TestRun } from '#testing/engine/run'
 import type { Diagnostic } from '#testing/engine/verdict'
@@ -52,7 +53,7 @@ interface SourceLine {
 }
 
 /**
- * Observes the commands, faults, waits and conditions of a run.
+ * Observes the commands, calls on actors, faults, waits and conditions of a run.
  *
  * @returns A function that lists them, once the run has ended.
  */
@@ -94,6 +95,10 @@ export function recordScript(run: TestRun): () => ScriptStep[] {
   const faultMethods = Object.getOwnPropertyNames(Object.getPrototypeOf(cluster.faults))
   observe(cluster.kubectl.runner, 'command', ['start', 'run', 'attempt', 'request'])
   observe(cluster, 'command', ['addNode', 'removeNode'])
+  observe(cluster, 'actor', ['spawn'])
+  cluster.system.observers.operations.subscribe((operation) => {
+    if (depth === 0 && isSendToSpawnedActor(cluster.system, operation)) begin('actor')
+  })
   observe(cluster.etcd, 'command', ['removeMember'])
   observe(
     cluster.faults,

@@ -16,7 +16,7 @@ export interface TestLine {
 
 /** One call that a scenario made. */
 export interface ScriptStep extends TestLine {
-  readonly kind: 'command' | 'fault' | 'wait' | 'condition'
+  readonly kind: 'command' | 'actor' | 'fault' | 'wait' | 'condition'
   /** The virtual times of the call and of its return. */
   readonly startMs: number
   readonly endMs: number

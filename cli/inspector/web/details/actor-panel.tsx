@@ -195,7 +195,9 @@ function ActorMessages({ trace, step, select, id }: PanelProps & { id: number })
             {label}{' '}
             {actor !== sender && sender >= 0 && (
               <span class="muted">
-                {actor === id ? `from ${trace.actors[sender]?.address}` : `to ${trace.actors[actor]?.address}`}
+                {actor === id
+                  ? `from ${trace.actors[sender]?.address}`
+                  : `to ${trace.actors[actor]?.address ?? trace.getDetails(message).undeliveredTo}`}
               </span>
             )}
           </span>

@@ -68,7 +68,8 @@ export function WhyPanel(props: WhyProps) {
   const changes = trace.isCluster ? listChanges(trace) : []
   const links = lines.flatMap(({ change = -1 }) => changes[change] ?? [])
   const result = links.at(-1)
-  const lastMessage = question.about === 'step' ? question.step : (result?.revision?.cause ?? result?.step)
+  const lastMessage =
+    question.about === 'step' ? findLastMessage(props, question.step) : (result?.revision?.cause ?? result?.step)
   const object =
     question.about === 'object' ? question.reference : links.findLast(({ key }) => trace.objects.has(key))?.key
   const hasFault = links.some(({ kind }) => kind === 'fault')
@@ -177,6 +178,12 @@ function Blockers({ lines, ...props }: FrameProps & Pick<Explanation, 'lines'>) 
   )
 }
 
+/** A simulation's trace may end with a verdict or with idle time. Neither has causes, so its last message is shown. */
+function findLastMessage({ trace }: PanelProps, step: number): number {
+  if (trace.isCluster || step < trace.steps.length - 1) return step
+  return trace.steps.findLastIndex(({ actor, sender }) => actor >= 0 || sender >= 0)
+}
+
 interface MessagesProps extends PanelProps {
   readonly last: number
   readonly isOpenAtFirst: boolean
@@ -213,7 +220,7 @@ function Messages({ trace, step, last, isOpenAtFirst, onVisit }: MessagesProps) 
             {label}{' '}
             <span class="muted">
               {sender && sender.component !== actor?.component
-                ? `${sender.component} → ${actor?.component}`
+                ? `${sender.component} → ${actor?.component ?? trace.getDetails(id).undeliveredTo}`
                 : actor?.address}
             </span>
           </span>

@@ -5,7 +5,7 @@ import type { ClusterTrace, TimelineMarker } from '#inspection/trace/trace'
 import type { ScriptStep } from '../../../runs/types.ts'
 import type { InspectorPageConfig } from '../../protocol.ts'
 
-const LISTED_MARKERS = new Set<TimelineMarker['kind']>(['command', 'fault', 'note'])
+const LISTED_MARKERS = new Set<TimelineMarker['kind']>(['command', 'actor', 'fault', 'note'])
 
 type FailureStatus = 'failed' | 'inconclusive'
 
@@ -23,12 +23,28 @@ export interface Entry {
   readonly failure?: FailureStatus | undefined
 }
 
+/** Replaces the operations with which one fault starts or ends by one marker that names the fault. */
+function foldFaultMarkers({ faults }: ClusterTrace, markers: readonly TimelineMarker[]): TimelineMarker[] {
+  const firstSteps = new Set(markers.map(({ partOf }) => partOf))
+  const findChange = (step: number | undefined) => faults.findLast((each) => each.step === step && each.period)
+  return markers.flatMap((marker) => {
+    if (marker.kind !== 'fault') return marker
+    if (findChange(marker.partOf) !== undefined) return []
+    const change = findChange(marker.step)
+    if (change?.period === undefined || !firstSteps.has(marker.step)) return marker
+    const isStart = change === faults.find(({ id }) => id === change.id)
+    return { ...marker, text: `${isStart ? '' : 'end: '}${change.period.text}` }
+  })
+}
+
 function listMarkerEntries(trace: ClusterTrace): Entry[] {
   const errors = collectCommandFailures(trace)
-  const markers = listSummaryMarkers(trace)
+  const markers = foldFaultMarkers(trace, listSummaryMarkers(trace))
     .filter(({ kind, verdict }) => LISTED_MARKERS.has(kind) && !verdict)
     // The recorder's note on the start of the trace is not something that was done.
     .filter(({ text }) => text !== 'Trace starts')
+    // The cloud stops an instance as soon as a fault tells it to, and that fault is listed.
+    .filter(({ outage }) => outage?.instance !== 'stopped')
   return markers.map(({ kind, step, text, outage }) => {
     const [line = ''] = text.split('\n')
     if (outage?.kind === 'stop' && !outage.isOver) {

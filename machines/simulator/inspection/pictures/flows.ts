@@ -209,7 +209,8 @@ export function getMessageFlow(trace: ClusterTrace, step: number): Flow {
   const hops = isPacket ? listPacketHops(trace, step) : [step]
   const stops = [locateSender(trace, hops[0] ?? step), ...hops.map((hop) => locateReceiver(trace, hop))]
   const legs = connect(stops)
-  const [from, to] = [sender, actor].map((id) => formatActor(trace, id, step))
+  const from = formatActor(trace, sender, step)
+  const to = formatActor(trace, actor, step) ?? trace.getDetails(step).undeliveredTo
   const marker = actor < 0 ? trace.markers.findLast((candidate) => candidate.step === step) : undefined
   const route = from === undefined || from === to ? to : `${from} → ${to}`
   const isSetback = marker?.kind === 'failure' || (marker?.kind === 'fault' && !isRecovery(marker))

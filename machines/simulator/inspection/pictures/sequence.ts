@@ -295,15 +295,19 @@ function selectMessages(
 function toActorMessages(trace: ClusterTrace, id: number): SequenceMessage[] {
   const { atMs, actor, sender, label, states } = trace.steps[id] as TraceStep
   const toRow = (from: string, to: string, text: string) => ({ step: id, atMs, from, to, label: text })
+  const senderLane = trace.actors[sender]?.address ?? OUTSIDE_LANE
   const receiver = trace.actors[actor]
   if (receiver === undefined) {
-    const isFault = findAtStep(trace.markers, id)?.kind === 'fault'
+    const { undeliveredTo } = trace.getDetails(id)
+    if (undeliveredTo !== undefined) return [{ ...toRow(senderLane, undeliveredTo, label), isFailure: true }]
+    const marker = findAtStep(trace.markers, id)
+    const isFault = marker?.step === id && marker.kind === 'fault'
     return isFault ? [toRow(OUTSIDE_LANE, OUTSIDE_LANE, label)] : []
   }
   // The steps before the first marker only list the actors that were already running.
   if (id < (trace.markers[0]?.step ?? 0)) return []
   const to = receiver.address
-  const from = receiver.firstStep === id ? to : (trace.actors[sender]?.address ?? OUTSIDE_LANE)
+  const from = receiver.firstStep === id ? to : senderLane
   const previous = trace.getStates(actor, id - 1)
   const entered = states.filter((state) => !previous.includes(state))
   if (entered.length === 0) return [toRow(from, to, label)]

@@ -76,6 +76,8 @@ export interface TraceStepDetails {
   readonly crash?: ProgramCrashNote
   /** @internal Set when a command of `kubectl exec` changes the files of a container. */
   readonly isFileEdit?: true
+  /** @internal The address that a lost or held message of a simulation has not reached. */
+  readonly undeliveredTo?: string
 }
 
 /** One stored version of an API object. */
@@ -122,7 +124,8 @@ export interface ConflictingOperation {
 
 export interface TimelineMarker {
   readonly step: number
-  readonly kind: 'command' | 'fault' | 'event' | 'warning' | 'failure' | 'assumption' | 'note' | 'skip'
+  /** `actor` marks where the test spawns an actor, or sends it an event. */
+  readonly kind: 'command' | 'actor' | 'fault' | 'event' | 'warning' | 'failure' | 'assumption' | 'note' | 'skip'
   readonly text: string
   /** What a command is for. */
   readonly purpose?: CommandPurpose | undefined
@@ -147,6 +150,8 @@ export interface TimelineMarker {
   readonly outage?: Outage
   /** Set at the end of a fault that is not an outage. */
   readonly endsFault?: boolean
+  /** @internal If a fault starts or ends with several operations, each later one has the step of the first. */
+  readonly partOf?: number
   /** The zone whose outage begins. */
   readonly failedZone?: string
   /** @internal The announced fault that ends here. */
@@ -162,7 +167,7 @@ export interface FaultPeriod {
   /** For example `power off node-1 for 5s`. */
   readonly text: string
   readonly atMs: number
-  /** Absent while the fault is in effect. It equals `atMs` for an instantaneous fault, such as a crash. */
+  /** Absent while the fault is in effect. It equals `atMs` for an instantaneous fault, such as a reset. */
   readonly endedAtMs?: number
 }
 

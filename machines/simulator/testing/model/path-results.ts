@@ -4,7 +4,7 @@ import type { PlannedPath } from './path.ts'
 import type { PathSearchResult } from './path-faults.ts'
 import type { PathOutcome } from './path-run.ts'
 
-export type SerializedOutcome = Omit<PathOutcome, 'path' | 'cluster' | 'error'>
+export type SerializedOutcome = Omit<PathOutcome, 'path' | 'cluster' | 'simulation' | 'error'>
 
 /** The result of a path's run without faults, or of its fault search. */
 export interface PathResult {
@@ -14,7 +14,8 @@ export interface PathResult {
   readonly search?: Omit<PathSearchResult, 'failed'> & { readonly failed: readonly SerializedOutcome[] }
 }
 
-export const serializeOutcome = ({ path, cluster, error, ...outcome }: PathOutcome): SerializedOutcome => outcome
+export const serializeOutcome = ({ path, cluster, simulation, error, ...outcome }: PathOutcome): SerializedOutcome =>
+  outcome
 
 export const deserializeOutcome = (outcome: SerializedOutcome, planned: PlannedPath): PathOutcome => ({
   ...outcome,

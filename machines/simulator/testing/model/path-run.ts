@@ -5,6 +5,7 @@ import { Cluster } from '#cluster/cluster'
 import type { WaitOptions } from '#cluster/waits/waiting'
 import type { Fault } from '#faults/kinds'
 import { withCheckedMatches } from '#runtime/handles/checked-matches'
+import { Simulation } from '#runtime/simulation/simulation'
 import type { RunNames } from '../engine/names.ts'
 import type { Task } from '../engine/task.ts'
 import type { RunResult } from '../engine/verdict.ts'
@@ -27,6 +28,8 @@ export interface PathOutcome {
   /** The index of the last step after whose action the model's code has returned a promise, or else -1. */
   readonly lastAsyncIndex?: number
   readonly cluster?: Cluster
+  /** A copy of the system's simulation from before `teardown`. */
+  readonly simulation?: Simulation
   /** The object and actor names that the run used. They are checked for misspellings after all paths have run. */
   readonly names?: RunNames | undefined
   /** The sites of the user's code, if the run has listed them. */
@@ -66,6 +69,11 @@ export interface StateCondition {
 export function findCluster(system: unknown): Cluster | undefined {
   const { cluster } = (system ?? {}) as { readonly cluster?: unknown }
   return [system, cluster].find((each) => each instanceof Cluster)
+}
+
+export function findSimulation(system: unknown): Simulation | undefined {
+  const { simulation } = (system ?? {}) as { readonly simulation?: unknown }
+  return [system, simulation].find((each) => each instanceof Simulation)
 }
 
 /** Selects the entries of a test's `states` or `assertions` that apply in a snapshot. */

@@ -6,6 +6,7 @@ import { getRedactor } from '#inspection/redaction/cluster-redactor'
 import { getErrorMessage } from '#runtime/base/error-message'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { withCheckedMatches } from '#runtime/handles/checked-matches'
+import type { Simulation } from '#runtime/simulation/simulation'
 import { formatStateValue } from '#runtime/statechart/state-value'
 import { withoutSoftAssertions } from '../engine/assertions.ts'
 import { isAuthoringError, RunAbandonedError, RunEndedError } from '../engine/errors.ts'
@@ -22,14 +23,14 @@ import {
   type PlannedPath,
   type PlannedStep,
 } from './path.ts'
-import { findCluster, type PathOutcome, type PathRun, selectActive } from './path-run.ts'
+import { findCluster, findSimulation, type PathOutcome, type PathRun, selectActive } from './path-run.ts'
 import { SimulatedRun, type SimulatedRunOptions } from './simulated-run.ts'
 import type { LoggedStep } from './step-log.ts'
 import type { ParsedModelTest } from './test-options.ts'
 
 /** Follows a run step by step, and may extend its path, as the clicks in the inspector do. An exception ends the run. */
 export interface PathController {
-  beforeStep(cluster: Cluster | undefined): void
+  beforeStep(source: Cluster | Simulation | undefined): void
   /** Called unless the step has ended the run. The run waits for the result, which is a step to add to its path. */
   afterStep(taken: PlannedPath, logged: LoggedStep): Awaitable<PlannedStep | undefined>
 }
@@ -86,7 +87,7 @@ function* runSteps(
     taken = [...taken, step]
     run.log.begin(step, { onlyWaits: isTimerEvent(step.event) && !Object.hasOwn(test.events, step.event.type) })
     try {
-      options.controller?.beforeStep(cluster)
+      options.controller?.beforeStep(cluster ?? findSimulation(system))
       if (i === 0) run.start()
       const interruptedAfterMs = path[i + 1]?.overlap && overlapDelayMs
       const hasAction = i !== options.omission?.index
@@ -173,7 +174,7 @@ function addTeardownError(outcome: PathOutcome, error: unknown): PathOutcome {
   }
   if (isAuthoringError(error) || error instanceof RealClusterError) throw error
   const message = `teardown failed: ${getErrorMessage(error)}`
-  const position = { seed: result.seed, atMs: outcome.cluster?.now ?? 0 }
+  const position = { seed: result.seed, atMs: (outcome.cluster ?? outcome.simulation)?.now ?? 0 }
   const isInconclusive = error instanceof RunEndedError && error.outcome === 'inconclusive'
   const diagnostic = createDiagnostic({ kind: 'assertion', property: TEARDOWN, message, ...position })
   return { ...outcome, error, result: { ...result, [isInconclusive ? 'inconclusive' : 'failures']: [diagnostic] } }
