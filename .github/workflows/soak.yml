@@ -16,7 +16,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # Every part of test/soak/main.ts, except `real-api` and `real-cluster`, which need real Kubernetes servers.
+        # Every part of test/soak/main.ts, except `real-api`, `real-controllers` and `real-cluster`, which need real Kubernetes servers.
         parts:
           - test-files
           - operators

@@ -11,6 +11,7 @@ const DEFAULTS = {
   seeds: { full: 200, quick: 1 },
   cases: { full: 100_000, quick: 100 },
   'real-cases': { full: 50_000, quick: 200 },
+  'real-sequences': { full: 100, quick: 3 },
   'oracle-cases': { full: 5_000, quick: 4 },
   'oracle-models': { full: 500, quick: 2 },
   'cause-cases': { full: 300, quick: 2 },

@@ -16,7 +16,7 @@ interface ObjectIdentity {
   }
 }
 const getIdentity = (history: ObjectHistory): ObjectIdentity => history[0]?.object as unknown as ObjectIdentity
-const RANDOM_SUFFIX = '[bcdfghjklmnpqrstvwxz2456789]{5}'
+export const RANDOM_SUFFIX = '[bcdfghjklmnpqrstvwxz2456789]{5}'
 /** Matches the generated name of a pod whose creation was rejected, and which therefore has no history. */
 const REJECTED_POD_NAME = new RegExp(`(pods \\\\?"[a-z0-9-]+-)${RANDOM_SUFFIX}(?=\\\\?")`, 'g')
 

@@ -1,11 +1,8 @@
 /** A real control plane with four nodes and scripted kubelets. It keeps every watch event and audited request. */
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import type { IncomingMessage } from 'node:http'
-import { get } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CRD_RESOURCE } from '#api/crd/crd'
 import { getEstablishedCrdResources } from '#api/crd/served-resources'
@@ -17,7 +14,8 @@ import { type RealApiServer, startRealApiServer } from '#test/support/real-kuber
 import { POD_METRICS_RESOURCE } from '../pod-metrics.ts'
 import { ADMIN_USER, ScriptedKubelets } from '../scripted-kubelets.ts'
 import { buildKwokNode } from '../statuses.ts'
-import type { JsonObject, ObjectVersion } from '../trace.ts'
+import type { JsonObject } from '../trace.ts'
+import { encodeRequest, getCollectionPath, type WatchEvent, watchResource } from './http.ts'
 
 /** The resources that are watched, and that steps can name. */
 export const RESOURCES_BY_KIND: Readonly<Record<string, string>> = {
@@ -44,16 +42,6 @@ export const RESOURCES_BY_KIND: Readonly<Record<string, string>> = {
   ServiceAccount: 'serviceaccounts',
   StatefulSet: 'statefulsets.apps',
 }
-const VERSIONS_BY_GROUP: Readonly<Record<string, string>> = {
-  autoscaling: 'v2',
-  [POD_METRICS_RESOURCE.group]: POD_METRICS_RESOURCE.version,
-}
-const METHODS: Readonly<Record<string, string>> = { create: 'POST', update: 'PUT', patch: 'PATCH', delete: 'DELETE' }
-const PATCH_FORMATS: Readonly<Record<string, string>> = {
-  json: 'json-patch+json',
-  merge: 'merge-patch+json',
-  strategic: 'strategic-merge-patch+json',
-}
 const CLIENT_LIMITS = ['--kube-api-qps=500', '--kube-api-burst=500']
 const AUDIT_POLICY = {
   apiVersion: 'audit.k8s.io/v1',
@@ -62,11 +50,9 @@ const AUDIT_POLICY = {
   rules: [{ level: 'Metadata', verbs: ['create', 'update', 'patch', 'delete', 'deletecollection'] }],
 }
 
-export interface WatchedChange {
+export interface WatchedChange extends WatchEvent {
   /** Wall-clock time of arrival, in ms. */
   readonly at: number
-  readonly type: ObjectVersion['type']
-  readonly object: ApiObject
 }
 export interface AuditEvent {
   readonly requestReceivedTimestamp: string
@@ -156,14 +142,7 @@ export class RecordedControlPlane {
   }
 
   async send(request: ApiRequest): Promise<{ readonly code: number; readonly body: JsonObject }> {
-    const { verb, resource, namespace, name, subresource, patchType } = request
-    const objectPath = verb === 'create' && subresource === undefined ? [] : [name, subresource ?? []].flat()
-    const { code, body } = await this.server.send({
-      method: METHODS[verb] as string,
-      path: [getCollectionPath(resource, namespace), ...objectPath].join('/'),
-      headers: { 'content-type': `application/${PATCH_FORMATS[patchType ?? ''] ?? 'json'}` },
-      body: JSON.stringify(request.body ?? request.options ?? {}),
-    })
+    const { code, body } = await this.server.send(encodeRequest(request))
     return { code, body: JSON.parse(body.toString()) as JsonObject }
   }
 
@@ -176,18 +155,8 @@ export class RecordedControlPlane {
     return completeLines.map((line) => JSON.parse(line) as AuditEvent)
   }
 
-  private async watch(resource: string): Promise<void> {
-    const { config } = this.server
-    const url = `${config.getCurrentCluster()?.server}${getCollectionPath(resource)}?watch=true`
-    const headers = { authorization: `Bearer ${config.getCurrentUser()?.token}` }
-    const input = await new Promise<IncomingMessage>((resolve, reject) => {
-      get(url, { headers, rejectUnauthorized: false, agent: false }, resolve).on('error', reject)
-    })
-    const lines = createInterface({ input })
-    lines.on('line', (line) => this.handleChange({ ...(JSON.parse(line) as WatchedChange), at: Date.now() }))
-    lines.on('close', () => {
-      throw new Error(`the watch of ${resource} ended`)
-    })
+  private watch(resource: string): Promise<void> {
+    return watchResource(this.server, resource, (event) => this.handleChange({ ...event, at: Date.now() }))
   }
 
   private watchCustomResource(crd: ApiObject): void {
@@ -213,13 +182,6 @@ export class RecordedControlPlane {
     if (type === 'DELETED') this.kubelets.podDeleted(object as Pod)
     else this.kubelets.syncPod(object as Pod)
   }
-}
-
-function getCollectionPath(resource: string, namespace?: string): string {
-  const [plural, ...groupParts] = resource.split('.')
-  const group = groupParts.join('.')
-  const root = group === '' ? '/api/v1' : `/apis/${group}/${VERSIONS_BY_GROUP[group] ?? 'v1'}`
-  return namespace === undefined ? `${root}/${plural}` : `${root}/namespaces/${namespace}/${plural}`
 }
 
 function buildPodMetricsCrd() {
