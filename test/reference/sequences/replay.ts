@@ -1,6 +1,7 @@
 /** Plays recorded sequences on the simulator. */
 import { formatRfc3339Micro } from '#base/time/time'
 import { buildPatchRequest } from '#client/requests'
+import { QUOTA_RESYNC_PERIOD_MS } from '#control-plane/kube-controller-manager/controllers/resourcequota/resource-quota'
 import { createCluster } from '#machines/index'
 import { Client } from '#test/support/api-server/fuzz-client'
 import { ADMIN_USER } from '../controllers/scripted-kubelets.ts'
@@ -11,7 +12,6 @@ import { play } from './play.ts'
 import type { Recording, Sequence } from './types.ts'
 
 const BOOT_MS = 30_000
-const QUOTA_RESYNC_MS = 300_000
 /** Its multiples spread evenly over a second, the volume binder's period of 15 s and the resync of quotas. */
 const PHASE_STEP_MS = 110_382
 const LEASE_PERIOD_MS = 30_000
@@ -61,7 +61,7 @@ function startControlPlane(seed: number): ControlPlane {
     seed,
   })
   // Each seed meets the periodic loops in another phase.
-  cluster.run(BOOT_MS + ((seed * PHASE_STEP_MS) % QUOTA_RESYNC_MS))
+  cluster.run(BOOT_MS + ((seed * PHASE_STEP_MS) % QUOTA_RESYNC_PERIOD_MS))
   const client = new Client(cluster)
   let leasesRenewedAt = 0
   const controlPlane: ControlPlane = {

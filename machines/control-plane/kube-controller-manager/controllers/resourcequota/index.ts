@@ -13,13 +13,14 @@ import type { DiscoveredResource } from '#client/discovery'
 import type { CacheDelta, InformerCaches } from '#protocol/cache'
 import type { ApiObject, Pod, ResourceName } from '#protocol/objects'
 import { listQuotaInformerConfigs } from './kinds.ts'
-import { resourceQuotaMachine } from './resource-quota.ts'
+import { QUOTA_RESYNC_PERIOD_MS, resourceQuotaMachine } from './resource-quota.ts'
 
 export const resourceQuotaController: ControllerDefinition = {
   name: 'resourcequota',
   resource: 'resourcequotas',
   object: 'resource-quota',
   workers: 5,
+  resyncPeriodMs: QUOTA_RESYNC_PERIOD_MS,
   caches: listQuotaInformerConfigs(DEFAULT_KUBERNETES_VERSION),
   mapToKeys: (resource, delta, view, environment) => [
     ...(resource === 'resourcequotas' && hardLimitsChanged(delta) ? [delta.key] : []),

@@ -32,7 +32,7 @@ interface Context extends ObjectReconcilerInput {
 type Events = SyncRequested | InformerCacheResponse | ApiResponse | CallLostEvent
 
 /** The default of `--resource-quota-sync-period`. */
-const RESYNC_MS = 300_000
+export const QUOTA_RESYNC_PERIOD_MS = 300_000
 
 const { update, effect, when } = createActionHelpers<Context, Events>()
 
@@ -77,8 +77,9 @@ export const resourceQuotaMachine = setup({
       return call(apiserver, buildUpdateRequest(user, toObjectRequestTarget('resourcequotas', quota, 'status'), quota))
     }),
     'cancel request': effect(() => closeChannel()),
-    'finish sync': effect((context) => finishSync(context, 'done', RESYNC_MS)),
-    'requeue with backoff': effect((context) => finishSync(context, 'failed', RESYNC_MS)),
+    // The work queue extends the delay to the controller's next resync.
+    'finish sync': effect((context) => finishSync(context, 'done', 0)),
+    'requeue with backoff': effect((context) => finishSync(context, 'failed', QUOTA_RESYNC_PERIOD_MS)),
     'report object deleted': effect((context) => finishSync(context, 'gone')),
     'clear sync state': update(() => ({
       quota: undefined,

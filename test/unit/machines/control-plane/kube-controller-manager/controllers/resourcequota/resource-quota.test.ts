@@ -30,7 +30,7 @@ test('reads the latest caches, computes usage and updates the status', () => {
     body: { status: { hard, used: { pods: '1' } } },
   })
   const done = written.on(okResponse())
-  expect(done.effectsOfType('send')).toMatchObject([{ event: { outcome: 'done', requeueAfterMs: 300_000 } }])
+  expect(done.effectsOfType('send')).toMatchObject([{ event: { outcome: 'done', requeueAfterMs: 0 } }])
   expect([done.state, done.context.cachesByResource]).toEqual(['idle', {}])
 })
 test('does not write an up-to-date status', () => {
