@@ -7,8 +7,10 @@ const CATCH_UP_MS = 30_000
 
 /** If a fault has only delayed a change, and there has been time to catch up, returns what called for the change. */
 export function findCauseBeforeDelay(snapshot: TraceSnapshot, change: Change): Change | undefined {
-  const original =
-    snapshot.findWaitingWrite(change) ?? findFirstRequestCause(snapshot, change) ?? findUnseenWrite(snapshot, change)
+  const firstRequestCause = findFirstRequestCause(snapshot, change)
+  // A retry that the API server itself rejects has nothing to catch up with, however recent it is.
+  if (firstRequestCause !== undefined && change.topic === 'rejection') return firstRequestCause
+  const original = snapshot.findWaitingWrite(change) ?? firstRequestCause ?? findUnseenWrite(snapshot, change)
   const elapsedMs = snapshot.trace.getTimeMs(snapshot.step) - change.atMs
   return original && elapsedMs > Math.min(change.atMs - original.atMs, CATCH_UP_MS) ? original : undefined
 }
