@@ -1,5 +1,7 @@
 import { type Cluster, type ClusterOptions, createCluster } from 'kube-orrery'
 import { expect, test } from 'vitest'
+import { readContext } from '#cluster-core/queries/actor-context'
+import { LOAD_BALANCER_ADDRESS } from '#cluster-core/topology/topology'
 import { createActorLane } from '#inspection/pictures/component-lanes'
 import { listNodeLanes } from '#inspection/pictures/object-lanes'
 import { getComponentStatus, getLeadership } from '#inspection/summaries/component-status'
@@ -16,7 +18,7 @@ test('all control planes are replaced under random faults', () => checkControlPl
 test.each<[ClusterOptions, (cluster: Cluster) => unknown, string]>([
   [{ controlPlanes: 1 }, join, 'no load balancer'],
   [{ controlPlanes: 1 }, (c) => c.removeNode('cp-1'), 'no load balancer'],
-  [{ controlPlanes: 1 }, (c) => c.etcd.removeMember('cp-1'), 'the last member'],
+  [{ controlPlanes: 1 }, (c) => c.etcd.removeMember('cp-1'), 'the last voting member'],
   [{ etcd: 1 }, join, 'not each of them runs an etcd member'],
   [{}, (c) => join(c, 'moon'), 'no zone "moon"'],
   [{}, (c) => c.addNode({ role: 'control-plane', pool: 'default' }), 'only to workers'],
@@ -54,8 +56,28 @@ test('a fault in the joining host leaves a learner, which blocks the next join',
   fault.end()
   expect(() => join(cluster)).toThrow('too many learner members')
   expect(cluster.etcd.status().at(-1)).toMatchObject({ member: 'etcd/cp-4', role: 'learner' })
+  cluster.removeNode('cp-3')
+  const servers = readContext(cluster.system, LOAD_BALANCER_ADDRESS)?.backends.servers
+  expect(servers?.map(({ address }) => address)).toEqual(['kube-apiserver/cp-1', 'kube-apiserver/cp-2'])
   cluster.removeNode('cp-4')
   expect(join(cluster)).toBe('cp-5')
+})
+
+test('the host of the last member stays, even if it is dead', () => {
+  const cluster = createCluster(API_ONLY)
+  for (const host of ['cp-2', 'cp-3']) cluster.etcd.removeMember(host)
+  cluster.faults.powerOff('cp-1')
+  expect(() => cluster.removeNode('cp-1')).toThrow('the last voting member')
+  expect(cluster.system.hosts).toContain('cp-1')
+})
+
+test('a dead host whose member has left goes without a quorum, and its Node stays', () => {
+  const cluster = createCluster({ nodes: 1, controlPlanes: 3, systemPods: true })
+  cluster.etcd.removeMember('cp-2')
+  for (const host of ['cp-2', 'cp-3']) cluster.faults.powerOff(host)
+  cluster.removeNode('cp-2')
+  expect(cluster.system.hosts).not.toContain('cp-2')
+  expect(cluster.exists('nodes', 'cp-2')).toBe(true)
 })
 
 test('dead hosts go without a quorum, and a restore forms a cluster of the survivor', () => {

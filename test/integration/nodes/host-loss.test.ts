@@ -159,7 +159,7 @@ describe('the kubernetes Service', () => {
     cluster.waitForReady()
     cluster.faults.powerOff('lb')
     cluster.run('20s')
-    expect(cluster.searchLogs({ pod: 'client' }).length).toBeGreaterThan(5)
+    expect(cluster.searchLogs({ pod: 'client', contains: 'pod/client', since: '10s' })).not.toEqual([])
   })
 })
 

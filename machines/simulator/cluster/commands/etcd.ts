@@ -8,6 +8,7 @@ import {
   ETCD_SNAPSHOT_PREFIX,
   type EtcdMemberStatus,
   listConfiguredEtcdMembers,
+  listVotingHosts,
   readEtcdMembership,
   readEtcdStatus,
 } from '#cluster-core/queries/etcd-status'
@@ -186,13 +187,23 @@ export class EtcdMaintenance {
   removeMember(name: string): void {
     this.requireSimulatedEtcd()
     const host = getMemberName(name)
-    const members = this.listMembers()
-    requireNamed('etcd member', host, members)
-    if (members.length === 1) throw new UsageError(`etcd.removeMember: ${host} is the last member`)
+    requireNamed('etcd member', host, this.listMembers())
+    this.requireOtherVoter('etcd.removeMember', host)
     runAsCommand(this.cluster.system, `etcdctl member remove ${host}`, () => {
       this.ensureRemoved(host)
       this.awaitLeader()
     })
+  }
+
+  /**
+   * Refuses a removal after which no host would have a voting member, so that not even a restore could help.
+   *
+   * @internal
+   */
+  requireOtherVoter(method: string, host: string): void {
+    const voters = listVotingHosts(this.cluster.system, this.cluster.options)
+    if (voters.length === 1 && voters[0] === host)
+      throw new UsageError(`${method}: ${host} has the last voting member of etcd`)
   }
 
   /** @internal */

@@ -4,14 +4,13 @@ import { deepEqual } from '#base/collections/equality'
 import { listZones } from '#cluster-core/options/cloud-options'
 import { PreconditionError } from '#cluster-core/precondition'
 import { readContext } from '#cluster-core/queries/actor-context'
-import { readEtcdStatus } from '#cluster-core/queries/etcd-status'
+import { listConfiguredEtcdMembers, listVotingHosts, readEtcdStatus } from '#cluster-core/queries/etcd-status'
 import { getHostIp } from '#cluster-core/topology/addresses'
 import {
   getControlPlaneZone,
   getNextControlPlane,
   hasStackedEtcd,
   type JoinedControlPlaneInput,
-  listCurrentApiServers,
   listCurrentControlPlanes,
 } from '#cluster-core/topology/control-planes'
 import {
@@ -33,6 +32,7 @@ import { runAsCommand } from './announce.ts'
 import { awaitPrecondition } from './command-retry.ts'
 import type { EtcdMaintenance } from './etcd.ts'
 import type { Kubectl } from './kubectl.ts'
+import { KubectlError } from './kubectl-result.ts'
 import { deleteNode, drainNode, type RemoveNodeOptions } from './node-removal.ts'
 
 type ManagedCluster = ObservedControlPlane & { readonly etcd: EtcdMaintenance; readonly kubectl: Kubectl }
@@ -63,7 +63,7 @@ export function joinControlPlane(cluster: ManagedCluster, request: AddNodeOption
     etcd.promote(host)
     const isServing = () => (readContext(system, kubeApiserverActor.at(host))?.cache.revision ?? 0) > 0
     waitFor(cluster, isServing, `addNode: the API server of ${host} did not start`)
-    setBackends(cluster, listCurrentApiServers(system, options))
+    updateBackends(cluster)
   })
   return host
 }
@@ -79,22 +79,29 @@ export function resetControlPlane(
   const present = listCurrentControlPlanes(system, options).map((name) => ({ name }))
   requireNamed('control plane', host, present)
   if (present.length === 1) throw new UsageError(`removeNode: ${host} is the last control plane; add another one first`)
-  const remaining = listCurrentApiServers(system, options).filter((server) => server !== kubeApiserverActor.at(host))
+  etcd.requireOtherVoter('removeNode', host)
   runAsCommand(system, `kubeadm reset ${host}`, () => {
     waitForLoadBalancer(cluster)
     // Without system pods, a control plane has no Node.
     if (drain && options.systemPods) drainNode(cluster, host, limit)
     const hasLeftEtcd = leaveEtcd(cluster, host)
-    setBackends(cluster, remaining)
+    updateBackends(cluster, host)
     withdrawEndpoint(cluster, host)
-    if (system.isUp(host)) stopServers(cluster, host)
+    const wasUp = system.isUp(host)
+    if (wasUp) stopServers(cluster, host)
     destroyHost(cluster, host)
     // An etcd that cannot remove a member cannot delete a Node either.
     if (!hasLeftEtcd) return
     etcd.awaitLeader()
     // The first withdrawal is lost if the removed member was the leader.
     withdrawEndpoint(cluster, host)
-    if (options.systemPods) deleteNode(cluster, host, limit)
+    try {
+      if (options.systemPods) deleteNode(cluster, host, limit)
+    } catch (error) {
+      // The member of a dead host may have been removed earlier, and the quorum lost since.
+      const hasLeader = readEtcdStatus(system, options).some(({ role }) => role === 'leader')
+      if (wasUp || hasLeader || !(error instanceof KubectlError)) throw error
+    }
   })
 }
 
@@ -118,7 +125,7 @@ function chooseZone({ system, options }: ManagedCluster): string | undefined {
 }
 
 function planHost({ system, options }: ManagedCluster, grown: PlacementOptions, host: string): JoinedControlPlaneInput {
-  const members = readEtcdStatus(system, options).map(({ member }) => member)
+  const members = listConfiguredEtcdMembers(system, options)
   const processes = createProcessInputFactories(grown)
   const plans = planClusterHosts(grown, {
     ...processes,
@@ -156,8 +163,12 @@ function stopServers({ system, clock }: ManagedCluster, host: string): void {
   clock.run(SHUTDOWN_MS)
 }
 
-function setBackends(cluster: ManagedCluster, backends: ReturnType<typeof listCurrentApiServers>): void {
-  const { system, clock } = cluster
+/** Gives the load balancer the API servers whose etcd members vote. That of a failed join could not serve. */
+function updateBackends(cluster: ManagedCluster, leavingHost?: string): void {
+  const { system, options, clock } = cluster
+  const backends = listVotingHosts(system, options)
+    .filter((host) => host !== leavingHost)
+    .map((host) => kubeApiserverActor.at(host))
   const isConfigured = (): boolean => {
     const servers = readContext(system, LOAD_BALANCER_ADDRESS)?.backends.servers.map(({ address }) => address)
     return deepEqual(servers, backends)
