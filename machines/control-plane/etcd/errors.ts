@@ -74,6 +74,7 @@ export const ERR_TIMEOUT_DUE_TO_LEADER_FAIL = etcdServerError(
   UNAVAILABLE,
   'request timed out, possibly due to previous leader failure',
 )
+export const ERR_STOPPED = etcdServerError(UNAVAILABLE, 'server stopped')
 export const ERR_LEADER_CHANGED = etcdServerError(UNAVAILABLE, 'leader changed')
 
 export const isEtcdError = (reply: object): reply is EtcdErrorResponse =>

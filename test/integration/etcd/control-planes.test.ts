@@ -22,7 +22,13 @@ test.each<[ClusterOptions, (cluster: Cluster) => unknown, string]>([
   [{ etcd: 1 }, join, 'not each of them runs an etcd member'],
   [{}, (c) => join(c, 'moon'), 'no zone "moon"'],
   [{}, (c) => c.addNode({ role: 'control-plane', pool: 'default' }), 'only to workers'],
-  [{}, (c) => c.addNode({ role: 'master' as never }), 'choose from worker, control-plane'],
+  [{}, (c) => c.addNode({ role: 'master' as never }), 'control-plane'],
+  [{}, (c) => c.addNode('control-plane' as never), 'addNode'],
+  [{}, (c) => c.addNode({ name: 'cp-9' } as never), 'name'],
+  [{}, (c) => c.removeNode('cp-1', { within: 'soon' }), 'within'],
+  [{}, (c) => c.removeNode('cp-1', { force: true } as never), 'force'],
+  [{}, (c) => c.etcd.removeMember(2 as never), 'choose from cp-1'],
+  [{}, (c) => c.faults.inject({ kind: 'stop', process: 'apiserver/cp-4', start: { after: '1s' } }), 'kube-apiserver'],
   [{}, (c) => c.removeNode('cp-4'), 'choose from cp-1, cp-2, cp-3'],
   [{}, (c) => c.faults.powerOff('cp-4'), 'no host "cp-4"'],
   [{}, (c) => c.faults.inject({ kind: 'power', host: 'cp-5', start: { after: '1s' } }), 'no host "cp-5"'],
@@ -137,4 +143,23 @@ test('in a cloud, a replacement takes the zone of the oldest, and pictures show 
   cluster.runUntil(() => cluster.node('cp-5').ready)
   cluster.faults.inject({ kind: 'zone-outage', zone: 'eu-west-1c' })
   expect(listMembers(cluster).filter((host) => cluster.system.isUp(host))).toEqual(['cp-2', 'cp-4'])
+})
+
+test('a replacement avoids the zone that is out', () => {
+  const cluster = createCluster({ nodes: 1, controlPlanes: 3, zones: 3, cloud: 'aws' })
+  cluster.faults.zoneOutage(cluster.zones[1] as string)
+  cluster.removeNode('cp-2')
+  expect(join(cluster)).toBe('cp-4')
+})
+
+test('a kubelet leaves an API server without etcd when the liveness probe would restart that server', () => {
+  const cluster = createCluster({ nodes: 1, controlPlanes: 3 })
+  const server = readContext(cluster.system, LOAD_BALANCER_ADDRESS)?.backends.backendByClient.get('node-1')
+  cluster.faults.stop(String(server).replace('kube-apiserver', 'etcd'))
+  cluster.run('30s')
+  cluster.kubectl('run web --image=nginx')
+  cluster.run('30s')
+  expect(cluster.pod('web').ready).toBe(false)
+  cluster.run('45s')
+  expect(cluster.pod('web').ready).toBe(true)
 })

@@ -96,8 +96,9 @@ export const etcdActions = {
   ),
   'accept leadership transfer': update(candidate.acceptLeaderTransfer),
   'reject request: too large': effect((_, __, { from, call }) => respond(from, call, errors.ERR_REQUEST_TOO_LARGE)),
-  'reject request: member is a learner': effect((_, __, { from, call }) =>
-    respond(from, call, errors.ERR_NOT_SUPPORTED_FOR_LEARNER),
+  // A removed member has no vote either, in the moment before it stops.
+  'reject request: member is a learner': effect(({ membershipStatus }, _, { from, call }) =>
+    respond(from, call, membershipStatus === 'removed' ? errors.ERR_STOPPED : errors.ERR_NOT_SUPPORTED_FOR_LEARNER),
   ),
   'raise NOSPACE alarm': updateWithEffects((context, request, delivery) =>
     proposals.raiseNoSpaceAlarm(context, request as RaftWriteRequest, delivery),

@@ -24,7 +24,7 @@ export const RECOVERY_GAPS = {
   'apiserver-liveness': {
     category: 'assumed',
     assumed:
-      'An API server keeps running without etcd. With kubeadm, its liveness probe restarts it after about 80 s, which ends its watches.',
+      'An API server keeps running without etcd. With kubeadm, its liveness probe restarts it after about 80 s. Here, only the watches that the load balancer can move to another server end then.',
     override: 'Also inject the fault `crash` into the API server.',
   },
   'leader-handover': {

@@ -20,7 +20,7 @@ export const getQuotaScopeSelectors = ({ scopes, scopeSelector }: QuotaSpec): re
 export const podMatchesQuotaScopes = (spec: QuotaSpec, pod: Pod): boolean =>
   getQuotaScopeSelectors(spec).every((scope) => podMatchesScope(scope, pod))
 
-const hasDeadline = ({ spec }: Pod): boolean => (spec.activeDeadlineSeconds ?? -1) >= 0
+const hasDeadline = ({ spec }: Partial<Pod>): boolean => (spec?.activeDeadlineSeconds ?? -1) >= 0
 
 /** Whether an update moves a pod between the scopes `NotTerminating` and `Terminating`. */
 export const changesQuotaScope = (previous: ApiObject, current: ApiObject): boolean =>

@@ -2,7 +2,7 @@
 import type { MvccKeyChange, MvccStore } from '#control-plane/etcd/mvcc/store'
 import { findLogEntry } from './live-list.ts'
 
-const HEARTBEAT_KEY_PATTERN = /^\/registry\/(leases|events)\/|^\/masterleases\//
+const HEARTBEAT_KEY_PATTERN = /^\/registry\/(leases|events|masterleases)\/|^\/masterleases\//
 
 export const isHeartbeat = ({ kv }: MvccKeyChange): boolean => HEARTBEAT_KEY_PATTERN.test(kv.key)
 

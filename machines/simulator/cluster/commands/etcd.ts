@@ -186,7 +186,7 @@ export class EtcdMaintenance {
    */
   removeMember(name: string): void {
     this.requireSimulatedEtcd()
-    const host = getMemberName(name)
+    const host = getMemberName(String(name))
     requireNamed('etcd member', host, this.listMembers())
     this.requireOtherVoter('etcd.removeMember', host)
     runAsCommand(this.cluster.system, `etcdctl member remove ${host}`, () => {

@@ -25,6 +25,7 @@ import { createProcessInputFactories } from '#cluster-core/topology/processes'
 import { type HostBootPlan, LOAD_BALANCER_ADDRESS, planClusterHosts } from '#cluster-core/topology/topology'
 import { endpointReconcilerActor } from '#control-plane/kube-apiserver/endpoint-reconciler'
 import { kubeApiserverActor } from '#control-plane/kube-apiserver/setup'
+import { listScheduledFaults } from '#faults/schedule'
 import { KUBEADM_ADDRESS, unitActor } from '#protocol/host'
 import { UsageError } from '#runtime/base/options/usage-error'
 import type { ObservedControlPlane } from '../waits/waiting.ts'
@@ -59,7 +60,11 @@ export function joinControlPlane(cluster: ManagedCluster, request: AddNodeOption
     waitForLoadBalancer(cluster)
     etcd.addLearner(host)
     startHost(cluster, grown, host, planHost(cluster, grown, host))
-    waitFor(cluster, () => system.isUp(host), `addNode: the host ${host} did not start`)
+    waitFor(
+      cluster,
+      () => system.isUp(host),
+      `addNode: the host ${host} did not start; removeNode removes it and its learner`,
+    )
     etcd.promote(host)
     const isServing = () => (readContext(system, kubeApiserverActor.at(host))?.cache.revision ?? 0) > 0
     waitFor(cluster, isServing, `addNode: the API server of ${host} did not start`)
@@ -117,11 +122,15 @@ function requireChangeableControlPlanes({ options }: ManagedCluster, method: str
     )
 }
 
-/** Returns the zone with the fewest control planes; among equals, that of the oldest, which is replaced next. */
+/** Returns the working zone with the fewest control planes; among equals, that of the oldest, which is replaced next. */
 function chooseZone({ system, options }: ManagedCluster): string | undefined {
   const used = listCurrentControlPlanes(system, options).map((host) => getControlPlaneZone(system, options, host))
   const count = (zone: string): number => used.filter((each) => each === zone).length
-  return listZones(options).toSorted((a, b) => count(a) - count(b) || used.indexOf(a) - used.indexOf(b))[0]
+  const failed = listScheduledFaults(system).flatMap(({ fault, status }) =>
+    fault.kind === 'zone-outage' && status === 'active' ? fault.zone : [],
+  )
+  const working = listZones(options).filter((zone) => !failed.includes(zone))
+  return working.toSorted((a, b) => count(a) - count(b) || used.indexOf(a) - used.indexOf(b))[0]
 }
 
 function planHost({ system, options }: ManagedCluster, grown: PlacementOptions, host: string): JoinedControlPlaneInput {

@@ -1,4 +1,5 @@
 /** Removes workers as an administrator does, with kubectl. */
+import * as v from 'valibot'
 import { isNotFound } from '#client/errors'
 import { MAX_NODE_POOL_SIZE } from '#cluster-core/options/node-options'
 import {
@@ -12,8 +13,9 @@ import {
 } from '#cluster-core/topology/node-membership'
 import { listNodePools } from '#cluster-core/topology/node-placement'
 import { toForcedDrain } from '#protocol/kubectl'
+import { booleanSchema, closedObject } from '#runtime/base/options/schema'
 import { UsageError } from '#runtime/base/options/usage-error'
-import type { LimitOptions } from '../waits/waiting.ts'
+import { type LimitOptions, waitEntries } from '../waits/waiting.ts'
 import type { Kubectl } from './kubectl.ts'
 
 type ClusterWithKubectl = ClusterHosts & { readonly kubectl: Kubectl }
@@ -22,6 +24,8 @@ export interface RemoveNodeOptions extends LimitOptions {
   /** Whether the pods are evicted first. Default true. */
   readonly drain?: boolean
 }
+
+export const removeNodeSchema = closedObject({ drain: v.optional(booleanSchema), within: waitEntries.within })
 
 export function removeWorker(
   cluster: ClusterWithKubectl,
