@@ -39,8 +39,11 @@ describe('comparison', () => {
     expect(findDivergence(sequence, simulated, record([pod, pod, pod, pod]))?.round).toBe(round)
   })
 
-  test.each(['[]string{"None"}', '["None"]', 'core.Spec{...}', '[]string(nil)', 'null'])('keeps the field and reason around %s', (value) => {
-    const rest = ': field is immutable, spec.b: Invalid value: "x": too short'
-    expect(normalizeRefusal(`spec.a: Invalid value: ${value}${rest}`)).toBe(`spec.a: Invalid value: <value>${rest}`)
-  })
+  test.each(['[]string{"None"}', '["None"]', 'core.Spec{...}', '[]string(nil)', 'null'])(
+    'keeps the field and reason around %s',
+    (value) => {
+      const rest = ': field is immutable, spec.b: Invalid value: "x": too short'
+      expect(normalizeRefusal(`spec.a: Invalid value: ${value}${rest}`)).toBe(`spec.a: Invalid value: <value>${rest}`)
+    },
+  )
 })
