@@ -6,5 +6,10 @@ export class PreconditionError extends UsageError {
   override name = 'PreconditionError'
 }
 
+/** A command such as `kubeadm join` has run and failed, perhaps halfway. This fails a test, as a failure of kubectl does. */
+export class FailedCommandError extends PreconditionError {
+  override name = 'FailedCommandError'
+}
+
 /** Returns the result of `call`, which is repeated while a random fault may explain its `PreconditionError`. */
 export type AwaitPrecondition = <T>(call: () => T) => T

@@ -171,3 +171,21 @@ test('a failure opens on the component that is down, and a command on the one th
   expect(await readSubject(page)).toMatch(/^deployment-controller.*web/)
   expect(await page.locator('.subject h3').textContent()).not.toContain('starts at')
 })
+
+const OWN_ACTOR = `import { scenario } from 'kube-orrery'
+import { createMachine } from 'xstate'
+export default scenario('door', { nodes: 1, controlPlanes: 3 }, ({ cluster, eventually }) => {
+  const door = cluster.spawn(createMachine({ id: 'door', initial: 'shut', states: { shut: {}, open: {} } }), { host: 'node-1' })
+  cluster.addNode({ role: 'control-plane' })
+  eventually('open', () => door.getSnapshot().matches('open'), { within: '1s' })
+})
+`
+
+test('a failure opens on the actor that it has read, and a join shows the new member', async (context) => {
+  const page = await open(context, await createReport(runCommand(), 'door.ts', OWN_ACTOR))
+  expect(await readSubject(page)).toBe('door/node-1')
+  await page.locator('.entry').nth(1).click()
+  expect(await readSubject(page)).toBe('etcd/cp-4')
+  await page.locator('.entry').first().click()
+  expect(await readSubject(page)).toBe('door/node-1')
+})

@@ -7,6 +7,7 @@ import { listNodeLanes } from '#inspection/pictures/object-lanes'
 import { getComponentStatus, getLeadership } from '#inspection/summaries/component-status'
 import { collectCommandFailures } from '#inspection/trace/command-failures'
 import { recordTrace } from '#machines/diagrams'
+import { runScenario, scenario } from '#testing/scenario/scenario'
 import { checkControlPlaneRoll } from './control-plane-roll.ts'
 
 const API_ONLY = { apiOnly: true, controlPlanes: 3 }
@@ -162,4 +163,20 @@ test('a kubelet leaves an API server without etcd when the liveness probe would 
   expect(cluster.pod('web').ready).toBe(false)
   cluster.run('45s')
   expect(cluster.pod('web').ready).toBe(true)
+})
+
+test('a refused join fails a scenario, and the fault of a removed host has ended', () => {
+  const replacement = scenario('join', API_ONLY, ({ cluster, faults }) => {
+    faults.powerOff('cp-1')
+    cluster.removeNode('cp-1')
+    join(cluster)
+    faults.stop('etcd/cp-2')
+    join(cluster)
+  })
+  const [failure] = runScenario(replacement).failures
+  expect(failure).toMatchObject({ kind: 'command', message: expect.stringMatching(/^kubeadm join cp-5: .*unhealthy/) })
+  expect(failure?.recentFaults?.map(({ text, endedAtMs }) => [text, endedAtMs])).toEqual([
+    ['stop etcd/cp-2', undefined],
+    ['power off cp-1', expect.any(Number)],
+  ])
 })

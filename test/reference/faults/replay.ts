@@ -14,6 +14,14 @@ const REQUESTS_PER_SECOND = 5
 const PHASE_STEP_MS = 7_640
 const PHASE_PERIOD_MS = 20_000
 
+/** The collector's own phase is random, so the seeds cover its period evenly only if they count from its next check. */
+function getTimeToCollectionMs({ system }: Cluster): number {
+  const collector = system.addresses.find((address) => system.machineId(address) === 'pod-garbage-collector-controller')
+  const timer = system.internals.actors.get(collector ?? '')?.timers[0]
+  if (timer === undefined) throw new Error('the pod garbage collector is not waiting for its next check')
+  return timer.due - system.now
+}
+
 function prepareCluster(experiment: Experiment, seed: number): Cluster {
   const { controlPlanes = 1, age = 0 } = experiment
   const cluster = createCluster({ nodes: 3, controlPlanes, kubernetesVersion: '1.34', seed })
@@ -22,7 +30,7 @@ function prepareCluster(experiment: Experiment, seed: number): Cluster {
     const pods = cluster.get('pods', 'default')
     return pods.length >= MIN_POD_COUNT && pods.every(isPodReady)
   })
-  cluster.run(age * 1_000 + ((seed * PHASE_STEP_MS) % PHASE_PERIOD_MS))
+  cluster.run(age * 1_000 + ((getTimeToCollectionMs(cluster) + seed * PHASE_STEP_MS) % PHASE_PERIOD_MS))
   // This Job ends about 20 s into the experiment, while most faults are active.
   cluster.apply([buildJob(experiment, 'short', 30)])
   cluster.run('10s')

@@ -39,6 +39,20 @@ export function findActorOfChange(trace: ClusterTrace, change: Change): string |
   )
 }
 
+/** Returns the spawned actor that a step starts or sends to, or that the failure at that step names. */
+function findSpawnedActor({ markers }: ClusterTrace, step: number): string | undefined {
+  const failure = markers.find((marker) => marker.kind === 'failure' && marker.step === step)
+  const words = new Set(failure?.text.split(/[.:,]?(?:\s|$)/))
+  return markers.find(({ address, step: calledAt }) => address && (calledAt === step || words.has(address)))?.address
+}
+
+/** Returns the etcd member that a command adds or removes, if it has ever started. */
+function findChangedMember(trace: ClusterTrace, { label }: Change): Subject | undefined {
+  const host = /^(?:kubeadm|etcdctl member) \w+ (\S+)/.exec(label)?.[1]
+  const member = listReplicas(trace, 'etcd').find((replica) => replica.host === host)
+  return member && { address: member.address, step: member.firstStep }
+}
+
 /** Lists the changes that a command has led to, directly or not. */
 function listConsequences(changes: readonly Change[], command: Change): Change[] {
   const ids = new Set([command.id])
@@ -51,8 +65,12 @@ function listConsequences(changes: readonly Change[], command: Change): Change[]
  * struck by a fault, before `to`.
  */
 export function findFirstActor(trace: ClusterTrace, from: number, to: number): Subject | undefined {
+  const spawned = findSpawnedActor(trace, from)
+  if (spawned !== undefined) return { address: spawned, step: from }
   const later = trace.isCluster ? listChanges(trace).filter(({ step }) => step >= from) : []
   const command = later.find(({ kind, step }) => kind === 'command' && step === from)
+  const member = command && findChangedMember(trace, command)
+  if (member !== undefined) return member
   const candidates = [...(command ? listConsequences(later, command) : []), ...later.filter(({ step }) => step < to)]
   for (const change of candidates) {
     const address = change.isBackground ? undefined : findActorOfChange(trace, change)
@@ -76,9 +94,11 @@ function findStoppedComponent(trace: ClusterTrace, step: number): string | undef
   })?.address
 }
 
-/** Returns the first component in Why, or else the target of the latest fault. */
+/** Returns the user's actor that a failure names, the first component in Why, or else the target of the latest fault. */
 export function findExplainedActor(trace: ClusterTrace, step: number): string | undefined {
   if (!trace.isCluster) return findDefaultSelection(trace, step, true).actor
+  const spawned = findSpawnedActor(trace, step)
+  if (spawned !== undefined) return spawned
   const changes = listChanges(trace)
   const causes = explainRun(trace, step)?.lines.flatMap(({ change = -1 }) => changes[change] ?? []) ?? []
   const faultIndex = causes.findIndex(({ kind }) => kind === 'fault')

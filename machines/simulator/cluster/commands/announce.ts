@@ -1,4 +1,5 @@
 /** Tells pictures about a command that has no actor of its own, such as `kubeadm join`. */
+import { FailedCommandError, PreconditionError } from '#cluster-core/precondition'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { UsageError } from '#runtime/base/options/usage-error'
 
@@ -10,6 +11,7 @@ export function runAsCommand(system: ActorSystem, line: string, run: () => void)
   } catch (error) {
     if (error instanceof UsageError)
       system.operate({ op: 'note', text: error.message, target: {}, failedCommand: line })
+    if (error instanceof PreconditionError) throw new FailedCommandError(`${line}: ${error.message}`)
     throw error
   }
 }

@@ -84,8 +84,10 @@ export class EtcdMaintenance {
     const { system, options } = this.cluster
     this.requireSimulatedEtcd()
     system.idle.noteTimeRead()
-    reportOtherRead(system, 'etcd status', () => 'the status of etcd')
-    return readEtcdStatus(system, options)
+    const members = readEtcdStatus(system, options)
+    const formatRoles = () => members.map(({ member, role }) => `${member} = ${role}`).join(', ')
+    reportOtherRead(system, 'etcd status', () => `the status of etcd: ${formatRoles()}`)
+    return members
   }
 
   /**

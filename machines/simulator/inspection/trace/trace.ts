@@ -150,6 +150,8 @@ export interface TimelineMarker {
   readonly outage?: Outage
   /** Set at the end of a fault that is not an outage. */
   readonly endsFault?: boolean
+  /** @internal The actor that is spawned or sent to. */
+  readonly address?: string
   /** @internal If a fault starts or ends with several operations, each later one has the step of the first. */
   readonly partOf?: number
   /** The zone whose outage begins. */

@@ -60,7 +60,9 @@ function countPeakPods(trace: ClusterTrace, showsPlumbing: boolean): Map<string,
   return peaks
 }
 
-function findRole(processes: readonly TracedProcess[], isNode: boolean): HostPlan['role'] {
+function findRole(name: string, processes: readonly TracedProcess[], isNode: boolean): HostPlan['role'] {
+  // A host whose join has failed may never have started a process.
+  if (/^cp-\d+$/.test(name)) return 'control-plane'
   if (processes.some(({ program }) => CONTROL_PLANE_PROGRAMS.includes(program))) return 'control-plane'
   return isNode || processes.some(({ program }) => program === 'kubelet') ? 'node' : 'other'
 }
@@ -74,7 +76,7 @@ export function planMap(trace: ClusterTrace, showsPlumbing: boolean): MapPlan {
   const names = [...new Set([...processesByHost.keys(), ...lanes.keys()])].sort(compareNumberedNames)
   const hosts = names.map((name): HostPlan => {
     const processes = processesByHost.get(name) ?? []
-    const role = findRole(processes, trace.objects.has(`nodes//${name}`))
+    const role = findRole(name, processes, trace.objects.has(`nodes//${name}`))
     const programs = role === 'control-plane' ? CONTROL_PLANE_PROGRAMS : NODE_PROGRAMS
     const columns = programs.flatMap((program) => processes.filter((process) => process.program === program))
     const isShown = (process: TracedProcess): boolean => {
