@@ -11,6 +11,7 @@ export interface FaultScheduler<System> {
   handle(system: System, event: EventObject): void
   /** Called after a step of the actor `parent`, or an operation, in which an actor started. */
   onActorStart(system: System, parent?: string): void
+  onHostRemoved(system: System, host: string): void
   /** Called for each message that crosses no link, while `ActorSystemState.interceptsMessages` is set. */
   onLocalMessage(system: System, item: EventQueueItem): void
   /**

@@ -166,9 +166,11 @@ test('a kubelet leaves an API server without etcd when the liveness probe would 
 })
 
 test('a refused join fails a scenario, and the fault of a removed host has ended', () => {
+  let removedAtMs = 0
   const replacement = scenario('join', API_ONLY, ({ cluster, faults }) => {
     faults.powerOff('cp-1')
     cluster.removeNode('cp-1')
+    removedAtMs = cluster.system.recordedOperations.find(({ operation }) => operation.op === 'removeHost')?.at ?? 0
     join(cluster)
     faults.stop('etcd/cp-2')
     join(cluster)
@@ -177,6 +179,6 @@ test('a refused join fails a scenario, and the fault of a removed host has ended
   expect(failure).toMatchObject({ kind: 'command', message: expect.stringMatching(/^kubeadm join cp-5: .*unhealthy/) })
   expect(failure?.recentFaults?.map(({ text, endedAtMs }) => [text, endedAtMs])).toEqual([
     ['stop etcd/cp-2', undefined],
-    ['power off cp-1', expect.any(Number)],
+    ['power off cp-1', removedAtMs],
   ])
 })

@@ -60,14 +60,10 @@ export function joinControlPlane(cluster: ManagedCluster, request: AddNodeOption
     waitForLoadBalancer(cluster)
     etcd.addLearner(host)
     startHost(cluster, grown, host, planHost(cluster, grown, host))
-    waitFor(
-      cluster,
-      () => system.isUp(host),
-      `addNode: the host ${host} did not start; removeNode removes it and its learner`,
-    )
+    waitFor(cluster, () => system.isUp(host), `the host ${host} did not start; removeNode removes it and its learner`)
     etcd.promote(host)
     const isServing = () => (readContext(system, kubeApiserverActor.at(host))?.cache.revision ?? 0) > 0
-    waitFor(cluster, isServing, `addNode: the API server of ${host} did not start`)
+    waitFor(cluster, isServing, `the API server of ${host} did not start`)
     updateBackends(cluster)
   })
   return host
