@@ -187,3 +187,9 @@ export function runKubectlScenario(cluster: Cluster): void {
   cluster.kubectl.runner.start(createCommandLine(['get', 'pods']))
   cluster.run('1s')
 }
+
+/** Only an API server without a local member moves on to another member. */
+export function runEtcdFailoverScenario(cluster: Cluster): void {
+  for (const { member } of cluster.etcd.status()) cluster.faults.crash(member)
+  cluster.run('1s')
+}

@@ -119,6 +119,7 @@ export function runSystemPodsScenario(cluster: Cluster): void {
   runNetworkPolicyScenario(cluster)
   cluster.kubectl.rolloutRestart('deployment/coredns', { namespace: 'kube-system' })
   cluster.kubectl.delete('pod/etcd-cp-1', { namespace: 'kube-system', wait: false })
+  cluster.kubectl('delete pods -n kube-system -l k8s-app=kube-proxy --wait=false')
   cluster.run('20s')
 }
 

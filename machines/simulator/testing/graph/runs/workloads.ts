@@ -179,4 +179,5 @@ export function runPodResourcesScenario(cluster: Cluster): void {
     cluster.run('6s')
   }
   cluster.kubectl.delete('pod/trainer')
+  cluster.run('1s')
 }
