@@ -97,7 +97,8 @@ test('a standby shows the last cycle of its leader, and an API server its last w
     ({ label, actor }) => label.includes('pods/binding') && trace.actors[actor]?.machine === 'kube-apiserver',
   )
   await openComponent(page, trace.actors[write?.actor ?? -1]?.address ?? '')
-  await expectText(getBox(page, 'api-request')).toMatch(/\(\w+ (?!leases).*\), which ended at/)
+  // Where a line wraps, the text has no space.
+  await expectText(getBox(page, 'api-request')).toMatch(/\((?![^)]*leases)[^)]+\), ?which ?ended ?at/)
   await expectText(page.locator('.canvas .active')).toContain('Respond')
   await getBox(page, 'api-request').click()
   await expectText(page.locator('.subject h3')).toContain('stopped at')
