@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { selectFaults } from '#inspection/explanations/faults'
-import { listSimulationFaults } from '#inspection/recording/simulation-faults'
+import { listSimulationFaults, SimulationFaultTracker } from '#inspection/recording/simulation-faults'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 
 /** The index of an operation is its time. */
@@ -43,4 +43,11 @@ test('an instant has the faults in effect, oldest first, and then the last that 
     ['power off a: on', 'pause p/a: 2'],
     ['power off a: 3'],
   ])
+})
+
+test('a tracker reports each change once', () => {
+  const system = { recordedOperations: [{ operation: on('pause'), at: 0 }] } as unknown as ActorSystem
+  const tracker = new SimulationFaultTracker()
+  expect(tracker.takeChanges(system, 1)).toHaveLength(1)
+  expect(tracker.takeChanges(system, 2)).toEqual([])
 })
