@@ -85,7 +85,7 @@ test.for([
 ] as const)('load balancers: %i health checks have contradicted the health of a target', ([count, expected]) => {
   for (const delay of ['probe interval', 'probe timeout']) {
     const backends = { servers: [{ contraryProbes: 0 }, { contraryProbes: count }] }
-    expect(computeIdleForMs(loadBalancerMachine, delay, { backends })).toBe(expected)
+    expect(computeIdleForMs(loadBalancerMachine, delay, { backends, unhealthySince: SortedMap.of() })).toBe(expected)
   }
   for (const delay of ['health check timeout', 'rest of the interval']) {
     const targets = [{ streak: 0 }, { streak: count }]
@@ -120,4 +120,14 @@ describe('autoscaler', () => {
     const scaleUpEvents = [{ replicaChange: 1, at: NOW_MS - ageMs }]
     expect(getTimeToHistoryExpiryMs({ ...EMPTY_HPA_HISTORY, scaleUpEvents }, behavior, NOW_MS)).toBe(expected)
   })
+})
+
+test.for([
+  ['a', 0],
+  ['b', Infinity],
+] as const)('the load balancer with an unhealthy server a, and a watch on %s', ([backend, expected]) => {
+  const servers = ['a', 'b'].map((address) => ({ address, up: address === 'b', contraryProbes: 0 }))
+  const watches = SortedMap.of([['1', { backend }]])
+  const context = { backends: { servers }, watches, unhealthySince: SortedMap.of([['a', 0]]) }
+  expect(computeIdleForMs(loadBalancerMachine, 'probe interval', context)).toBe(expected)
 })
