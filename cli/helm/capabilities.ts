@@ -43,10 +43,28 @@ export function reportTemplateCapabilities(
   reportMissingAddons(chart, checks, 'name them with --api-versions (the option apiVersions of loadManifests)')
 }
 
-/** Reports the checks of a chart that Helm installs or upgrades. Helm then asks the cluster for its APIs. */
-export function reportReleaseCapabilities(chart: string, files: readonly string[], profile: ApiProfile): void {
-  reportMissingAddons(chart, listUnmetChecks(files, listServedApis(profile)), 'apply their CRDs before the chart')
+/**
+ * Reports the checks of a chart that Helm installs or upgrades. Helm then asks the cluster for its APIs. Most checks
+ * belong to features that the values leave off, and are not reported.
+ *
+ * @param listKinds Returns the API versions and kinds of the release on a cluster with the given APIs, if they are known.
+ */
+export function reportReleaseCapabilities(
+  chart: string,
+  files: readonly string[],
+  profile: ApiProfile,
+  listKinds: (apis: readonly string[]) => string | undefined,
+): void {
+  const served = listServedApis(profile)
+  const checks = listUnmetChecks(files, served).filter(({ api }) => isAddonApi(api))
+  if (checks.length === 0) return
+  const kinds = listKinds(served)
+  if (kinds !== undefined && kinds === listKinds([...served, ...checks.map(({ api }) => api)])) return
+  reportMissingAddons(chart, checks, 'apply their CRDs before the chart')
 }
+
+/** Lists the APIs that a chart's templates ask for, as `GROUP/VERSION` or `GROUP/VERSION/KIND`. */
+export const listCheckedApis = (files: readonly string[]): string[] => listUnmetChecks(files, []).map(({ api }) => api)
 
 function reportMissingAddons(chart: string, checks: readonly ApiCheck[], cure: string): void {
   const apis = [...new Set(checks.map(({ api }) => api).filter(isAddonApi))].sort()

@@ -4,11 +4,13 @@ import type { Cluster } from '#cluster/cluster'
 import {
   formatSimulationGapOccurrence,
   formatSimulatorAssumptions,
+  isMissingAddress,
   isUnmodelledBehaviour,
 } from '#cluster-core/queries/assumptions'
 import { createDiagnostic, type Verdict } from '#testing/engine/verdict'
 import { EXIT_CODES } from '../common/errors.ts'
 import { onExit } from './on-exit.ts'
+import { formatWarning } from './sections.ts'
 import { colorize, printErrorLine, printLine } from './terminal.ts'
 
 export interface StrictModeFlag {
@@ -56,19 +58,42 @@ export function printSimulatorAssumptions(assumptions: readonly SimulatorAssumpt
 export const formatAssumedLine = (advice: string): string =>
   `The behaviour of your images and other software is assumed. To list these assumptions, ${advice}`
 
-/** Chooses the assumptions to print for each test of a file, given that the files come one after another. */
-export class TestAssumptionFormatter {
+type Notes = Pick<Verdict, 'ok' | 'assumptions' | 'warnings'>
+
+/** Whether a warning says the same. The detail of this assumption begins with the ID of the written object. */
+function isWarnedOf({ feature, detail = '' }: SimulatorAssumption, { warnings }: Notes): boolean {
+  return feature === 'written-object' && warnings.some(({ id }) => id === `written-object:${detail.split(' ')[0]}`)
+}
+
+/** Leaves out what a warning says too, and after a pass the missing addresses that nothing has needed. */
+export function listRelevantAssumptions(verdict: Notes): readonly SimulatorAssumption[] {
+  return verdict.assumptions.filter((assumption) => {
+    const isUnneeded = verdict.ok && isMissingAddress(assumption) && !assumption.isAwaited
+    return !isUnneeded && !isWarnedOf(assumption, verdict)
+  })
+}
+
+/** Chooses the assumptions and warnings to print for each test of a file, given that the files come one after another. */
+export class TestNoteSelector {
   private file = ''
   private readonly shown = new Set<string>()
 
-  /** Lists all assumptions of a test that has not passed, and otherwise the unmodelled behaviour that is new to its file. */
-  format({ ok, assumptions }: Pick<Verdict, 'ok' | 'assumptions'>, file: string): readonly string[] {
+  /** Keeps all notes of a test that has not passed, and otherwise the warnings and unmodelled behaviour that are new to its file. */
+  select(verdict: Notes, file: string): Omit<Notes, 'ok'> {
     if (file !== this.file) this.shown.clear()
     this.file = file
-    const isNew = (assumption: SimulatorAssumption): boolean => !this.shown.has(getSimulatorAssumptionKey(assumption))
-    const listed = ok ? assumptions.filter(isUnmodelledBehaviour).filter(isNew) : assumptions
-    for (const assumption of listed) this.shown.add(getSimulatorAssumptionKey(assumption))
-    return formatAssumptionSummary(listed)
+    const isNew = (key: string): boolean => {
+      const wasShown = this.shown.has(key)
+      this.shown.add(key)
+      return !wasShown || !verdict.ok
+    }
+    const assumptions = listRelevantAssumptions(verdict)
+      .filter((each) => !verdict.ok || isUnmodelledBehaviour(each))
+      .filter((each) => isNew(getSimulatorAssumptionKey(each)))
+    // The later cases of a model come without the warnings that an earlier one has printed.
+    for (const each of verdict.assumptions)
+      if (isWarnedOf(each, verdict)) this.shown.add(getSimulatorAssumptionKey(each))
+    return { assumptions, warnings: verdict.warnings.filter((each) => isNew(formatWarning(each))) }
   }
 }
 

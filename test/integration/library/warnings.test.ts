@@ -96,7 +96,7 @@ export default scenario('s', { nodes: 0 }, ${endsWithAction})`
 const MODEL = `import { createMachine } from 'xstate'
 export const model = { machine: createMachine({ id: 'm', initial: 'idle', states: { idle: { on: { stay: {} } } } }),
   setup: () => ({}), events: { stay() {} }, states: { idle: () => true }, within: '1s' }`
-const CRON_JOB = `{apiVersion: batch/v1, kind: CronJob, metadata: {name: report}, spec: {schedule: '0 0 1 6 *',
+const CRON_JOB = `{apiVersion: batch/v1, kind: CronJob, metadata: {name: report}, spec: {schedule: '0 0 1 6 *', suspend: true,
   jobTemplate: {spec: {template: {spec: {restartPolicy: Never, containers: [{name: a, image: busybox}]}}}}}}`
 
 test.each([
@@ -119,6 +119,12 @@ test.each([
   const recording = /orrery replay (\S+)/.exec(failed.out)?.[1] as string
   const replayed = await runCliCommand(replayCommand(), recording, ...(text === FILE ? [file] : []))
   expect(replayed.code, replayed.out + replayed.err).toBe(1)
+})
+
+test('orrery run lists a CronJob beyond the look-ahead as an assumption, and does not warn', async () => {
+  const { out } = await runCliCommand(runCommand(), write('yearly.yaml', CRON_JOB.replace('suspend: true,', '')))
+  expect(out).toMatch(/assumed: The first scheduled run.*\n +CronJob\/default\/report/)
+  expect(out).not.toContain('WARN')
 })
 
 test.each(['junit', 'markdown'])('a report of --%s shows the ID', async (format) => {

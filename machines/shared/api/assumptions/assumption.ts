@@ -8,7 +8,14 @@ import type { SimulationGapId } from './features.ts'
 export type SimulationGapOccurrence = GapOccurrence<SimulationGapId>
 
 /** A use of a feature, with what the simulator assumed and how to override it. Plain JSON data. */
-export interface SimulatorAssumption extends Assumption<SimulationGapId> {}
+export interface SimulatorAssumption extends Assumption<SimulationGapId> {
+  /**
+   * Set in a verdict if a wait, a condition or a request has needed the address that the object lacks.
+   *
+   * @internal
+   */
+  readonly isAwaited?: true
+}
 
 /** Equal for two reports of the same assumption. */
 export const getSimulatorAssumptionKey = ({ feature, object, field, detail = '' }: SimulationGapOccurrence): string =>

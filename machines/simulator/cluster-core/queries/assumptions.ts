@@ -113,11 +113,20 @@ export const isModelledWithOptions = (
   (feature === 'network-policy' && cni !== 'flannel')
 
 /** Combines the assumptions of several runs, keeping each once. */
-export const mergeSimulatorAssumptions = (
+export function mergeSimulatorAssumptions(
   ...lists: readonly (readonly SimulatorAssumption[])[]
-): readonly SimulatorAssumption[] => [
-  ...new Map(lists.flat().map((assumption) => [getSimulatorAssumptionKey(assumption), assumption])).values(),
-]
+): readonly SimulatorAssumption[] {
+  const byKey = new Map<string, SimulatorAssumption>()
+  for (const assumption of lists.flat()) {
+    const key = getSimulatorAssumptionKey(assumption)
+    if (!byKey.get(key)?.isAwaited) byKey.set(key, assumption)
+  }
+  return [...byKey.values()]
+}
+
+/** Whether an assumption says that no controller gives an Ingress or a Service its external address. */
+export const isMissingAddress = ({ feature }: SimulationGapOccurrence): boolean =>
+  feature === 'ingress' || feature === 'load-balancer' || feature === 'load-balancer-controller'
 
 export const isUnmodelledBehaviour = ({ category }: SimulatorAssumption): boolean => category === 'unmodelled'
 

@@ -85,7 +85,7 @@ export const WARNINGS = {
   'short-look-ahead': {
     group: 'Conditions',
     meaning:
-      'A busy cluster ended the look-ahead within ten minutes, or before a timer that was already pending when it began.',
+      'A busy cluster ended the look-ahead within ten minutes, or before a timer that was already pending when it began, other than that of a CronJob.',
     cure: "Set `lookAhead` to the time that matters, such as `'24h'`. It is then followed in full.",
   },
   'unread-traffic': {
@@ -320,7 +320,7 @@ export const WARNINGS = {
   },
   'untested-object': {
     group: 'Command line',
-    meaning: '`orrery run` or `orrery check` could not test an object, such as a CronJob that has not fired.',
+    meaning: '`orrery run` or `orrery check` could not test an object, such as a workload without pods.',
     cure: 'The warning gives the reason.',
   },
   'missing-object': {

@@ -39,6 +39,7 @@ import { containerActor } from '#protocol/workload'
 import { getAddressHost } from '#runtime/actor/contract'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { UsageError } from '#runtime/base/options/usage-error'
+import { noteAwaitedAddresses } from '../waits/awaited-addresses.ts'
 
 /** The part of a `Cluster` that traffic needs. */
 export interface TrafficCluster {
@@ -166,17 +167,21 @@ function findSenderPod(system: ActorSystem, pod: Pod): SenderPod | undefined {
   return container?.network && toSenderPod(container.network, readResolverConfig(container.shell.files))
 }
 
-/** Stands in for public DNS: the name of a node or Service means its address, and any other the ingress controller. */
+/**
+ * Stands in for public DNS: the name of a node or Service means its address, and any other the ingress controller. So
+ * does the host of a route that is also the name of a Service.
+ */
 function resolveOutsideDestination(cluster: TrafficCluster, url: ParsedUrl, namespace: string): Partial<TrafficSource> {
   const { host } = url
-  const services = cluster.get('services') as readonly Service[]
+  const services = cluster.reader.list('services') as readonly Service[]
   const isLoadBalancer = services.some((service) => isLoadBalancerName(service, host))
   if (isLoadBalancer || parseIpv4(host) !== undefined) return { destination: { host, port: url.port } }
   const nodeIp = getNodeIp(findByName(listNodes(cluster), host))
   if (nodeIp !== undefined) return { destination: { host: nodeIp, port: url.port } }
   const findService = (name: string) =>
     services.find(({ metadata }) => `${metadata.name}.${metadata.namespace}` === name)
-  const named = findService(`${host}.${namespace}`) ?? findService(host)
+  const isRouted = cluster.options.ingress && isDeclaredHost(cluster.reader, host)
+  const named = isRouted ? undefined : (findService(`${host}.${namespace}`) ?? findService(host))
   const port = named ? url.port : getProxyPort(cluster.reader, url)
   const service = named ?? findService(`${INGRESS_CONTROLLER_NAME}.${INGRESS_NAMESPACE}`)
   if (service === undefined)
@@ -190,6 +195,7 @@ function resolveOutsideDestination(cluster: TrafficCluster, url: ParsedUrl, name
     throw new PreconditionError(
       `the load balancer of Service ${service.metadata.name} is pending; advance time until it has an address, or check the Service's Events`,
     )
+  noteAwaitedAddresses(cluster.system, [service])
   const nodePort = service.spec.ports?.find((entry) => entry.port === port)?.nodePort
   if (nodePort === undefined)
     throw new UsageError(

@@ -61,10 +61,12 @@ export interface LookAheadResult {
   /** The timers that were left, earliest first. */
   readonly pending: readonly UnreachedTimer[]
   readonly isOutOfSteps: boolean
-  /** Whether the steps ran out within ten minutes, or before a timer that was already pending at the beginning. */
+  /** Whether the steps ran out within ten minutes, or before a timer that was already pending, other than a CronJob's. */
   readonly isCutShort: boolean
   /** The last of the timers that were already pending at the beginning, and that the steps did not suffice for. */
   readonly missed?: UnreachedTimer | undefined
+  /** One for each CronJob whose first run was still to come. */
+  readonly assumptions?: readonly SimulatorAssumption[]
 }
 
 /** One problem that a fault has caused. The fields other than `message` identify the problem across runs. */

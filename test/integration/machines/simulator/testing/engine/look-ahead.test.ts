@@ -215,17 +215,29 @@ describe('the budget of steps', () => {
     expect(run).toMatchObject({ warnings: [], coverage: { pending: [{}] } })
   })
 
-  test('causes no warning for a timer that the look-ahead would not have reached anyway', () => {
-    expect(runBody(besideCronJob('0 0 * * 0')).warnings).toEqual([])
-  })
+  test.each([
+    ['0 23 * * *', [{ object: 'CronJob/default/report', category: 'assumed' }]],
+    ['*/5 * * * *', []],
+  ])(
+    'causes no warning for a CronJob with the schedule %s, but an assumption unless it has run',
+    (schedule, assumed) => {
+      const { warnings, result } = runBody(besideCronJob(schedule))
+      expect(warnings).toEqual([])
+      expect(result.assumptions.filter(({ feature }) => feature === 'later-schedule')).toMatchObject(assumed)
+    },
+  )
 
   test('causes one warning for all runs that stop before a timer which was pending at the start', () => {
-    const run = runBody(besideCronJob('0 23 * * *'))
+    const run = runBody((context) => {
+      const spec = { activeDeadlineSeconds: 23 * 3_600, containers: [{ name: 'app', image: 'nginx' }] }
+      context.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'report' }, spec })
+      besideCronJob('30 23 * * *')(context)
+    })
     const { warnings } = judge([run.result, runBody(forEver, { lookAhead: 0 }).result, { ...run.result, seed: 2 }])
     expect(warnings).toMatchObject([
       {
         message: expect.stringMatching(
-          /steps in 2 of 3 runs \(held until .*not reached: CronJob.*report runs at 23h.*lookAhead/,
+          /steps in 2 of 3 runs \(held until .*not reached: Pod.*report reaches .* at 23h.*lookAhead/,
         ),
       },
     ])

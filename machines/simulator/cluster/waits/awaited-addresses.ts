@@ -1,0 +1,42 @@
+/** Notes the Ingresses and Services whose external address a test has needed. Nothing in the simulation depends on it. */
+
+import { formatObjectId, type SimulatorAssumption } from '#api/assumptions/assumption'
+import { isMissingAddress } from '#cluster-core/queries/assumptions'
+import { getClusterObservers } from '#faults/observers'
+import type { ApiObject, Service } from '#protocol/objects'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
+
+function lacksAddress(object: ApiObject): boolean {
+  const { kind, spec, status } = object as Service
+  const needsAddress = object.kind === 'Ingress' || (kind === 'Service' && spec?.type === 'LoadBalancer')
+  return needsAddress && !status?.loadBalancer?.ingress?.length
+}
+
+/** @param objects What a wait or a request was for. Those that need no address, or have one, are ignored. */
+export function noteAwaitedAddresses(system: ActorSystem, objects: readonly ApiObject[]): void {
+  for (const { kind, metadata } of objects.filter(lacksAddress))
+    getClusterObservers(system).awaitedAddresses.add(formatObjectId(kind, metadata))
+}
+
+/** Returns an equal object for a condition. If its address is missing, a read of its `status` counts as a wait. */
+export function watchAddress(system: ActorSystem, object: ApiObject): ApiObject {
+  if (!lacksAddress(object)) return object
+  return Object.freeze({
+    ...object,
+    get status() {
+      noteAwaitedAddresses(system, [object])
+      return (object as Service).status
+    },
+  })
+}
+
+/** Sets `isAwaited` in the assumptions about the addresses that were needed. */
+export function markAwaitedAddresses(
+  system: ActorSystem,
+  assumptions: readonly SimulatorAssumption[],
+): SimulatorAssumption[] {
+  const { awaitedAddresses } = getClusterObservers(system)
+  return assumptions.map((each) =>
+    isMissingAddress(each) && awaitedAddresses.has(each.object) ? { ...each, isAwaited: true } : each,
+  )
+}
