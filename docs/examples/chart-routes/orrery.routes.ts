@@ -32,6 +32,7 @@ export function listRoutes(cluster: Cluster) {
     return ['http', 'https'].map((scheme) => {
       const url = `${scheme}://${exampleHost}${toExamplePath(path ?? '/')}${query}`
       const answers = (c: Cluster): boolean => {
+        if (isLoadBalancerPending(c)) return false
         for (let i = 0; i < (isSplit ? REQUESTS_PER_SPLIT : 1); i++) {
           const { status } = c.request(url, options)
           if (status === undefined || status >= 500) return false
@@ -41,6 +42,12 @@ export function listRoutes(cluster: Cluster) {
       return { url, answers }
     })
   })
+}
+
+/** In a simulated cloud, the ingress controller gets its address a while after it has started. */
+function isLoadBalancerPending(cluster: Cluster): boolean {
+  const services = cluster.get('services', 'ingress-nginx')
+  return services.some(({ spec, status }) => spec.type === 'LoadBalancer' && !status?.loadBalancer?.ingress)
 }
 
 function listIngressTargets(cluster: Cluster): Target[] {

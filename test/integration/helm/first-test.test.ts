@@ -239,6 +239,14 @@ describe('the routes of a chart', () => {
     expect(formatDiagnostics({ ...result, warnings: [] })).toContain('Service other/web does not exist')
   })
 
+  test('are tried in a cloud, once the ingress controller has its address', async (context) => {
+    useHelm(context, 3)
+    const chart = writeChartOf(directory, [...WEB, createMatchingRoute('web', {}, GOOD)])
+    writeFileSync(join(chart, 'values.yaml'), 'type: LoadBalancer')
+    const result = await initAndRun(chart)
+    expect([result.status, result.cluster.options.cloud], formatDiagnostics(result)).toEqual(['passed', 'azure'])
+  })
+
   const ROUTE = JSON.stringify(createIngress('web', { defaultBackend: toIngressBackend(GOOD) }))
   const CLASS = `---\n${JSON.stringify(INGRESS_CLASS)}`
   const disable = (template: string) => `{{ if .Values.enabled }}\n${template}\n{{ end }}`
