@@ -12,8 +12,10 @@ export interface ReadListener {
   onSystemRead?(system: object): void
   /** Collects what a condition reads from actors. */
   readonly actorReads?: ActorReads
-  /** Collects what an invariant cannot see of those actors. */
+  /** Collects what a condition cannot see of those actors. */
   readonly blindSpots?: BlindSpots | undefined
+  /** Makes a stopped actor show its last state, to find out whether a condition depends on the stop. */
+  readonly showsLastStates?: boolean
   /**
    * Returns what a condition receives in place of an API object or of an actor's context.
    *

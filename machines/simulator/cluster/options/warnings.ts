@@ -26,7 +26,8 @@ export const WARNINGS = {
   },
   'stopped-actor': {
     group: 'Conditions',
-    meaning: 'An `always` ended while an actor that it read was not running. Such an actor matches no state.',
+    meaning:
+      'An `always` ended while an actor that it read was not running, or an `eventually` held only for that reason. Such an actor matches no state.',
     cure: "Look the actor up inside the condition, or read the snapshot's `status` if it may be stopped.",
     subject: CONDITION,
   },
@@ -78,7 +79,8 @@ export const WARNINGS = {
   },
   'late-crash': {
     group: 'Conditions',
-    meaning: 'A container that had been running crashed for the first time after the script had ended.',
+    meaning:
+      'A container that had been running crashed for the first time after the script had ended. Or, in a run without faults, a liveness probe killed a container during a stability window that held.',
     cure: 'Fix the crash. To fail on it, add an `always` on the restarts.',
     subject: 'the workload, such as `Deployment/default/web`',
   },
@@ -102,12 +104,12 @@ export const WARNINGS = {
     cure: 'Keep the traffic running, or end the condition before that action.',
     subject: CONDITION,
   },
-  'traffic-gap': {
+  'timing-gap': {
     group: 'Conditions',
     meaning:
-      'Traffic paused for over a minute, because the workload that sends it had no running pod. Or its `requests` ran out while an action waited for a stability window.',
-    cure: 'Send it from a workload that keeps running. Start traffic with `requests` directly before the action.',
-    subject: 'the host of the URL',
+      'A command, a fault or a change of traffic waited for the stability window of an `eventually`, and meanwhile a workload that the condition read changed, or traffic went on or ran out. Or traffic paused for over a minute, because the workload that sends it had no running pod.',
+    cure: 'To act at once, give the `eventually` the option `stableFor: 0`. To keep the window, give its length as `stableFor`. Send traffic from a workload that keeps running.',
+    subject: 'the name of the condition or, for traffic, the host of the URL',
   },
   'redirected-traffic': {
     group: 'Conditions',

@@ -1,18 +1,21 @@
-/** Warns of a container that first crashes in the look-ahead, which no condition may be there to notice. */
+/** Warns of crashes that no condition may notice: the first one in the look-ahead, and kills in a stability window. */
 import { formatObjectId } from '#api/assumptions/assumption'
 import type { Cluster } from '#cluster/cluster'
 import { RECOVERY_MS } from '#cluster/waits/default-limits'
 import { listWorkloads } from '#cluster/waits/readiness'
 import { MIN_WINDOW_MS } from '#cluster/waits/waiting'
+import { findKillingProbe } from '#cluster-core/diagnosis/pods'
 import { describeTimer } from '#cluster-core/queries/pending-timers'
 import { getContainerStatuses, getController } from '#cluster-core/queries/workloads'
 import { listScheduledFaults } from '#faults/schedule'
 import type { Event, Pod } from '#protocol/objects'
 import type { PendingTimer } from '#runtime/actor-system/actor-system'
 import { formatVirtualTime } from '#runtime/base/options/duration'
+import type { Goal } from '../goal.ts'
 import { listExits } from '../late-failures.ts'
 import { canLookAhead, lookAhead } from '../look-ahead.ts'
 import type { RunContext } from '../run-context.ts'
+import { countStartedFaults } from '../settle-period.ts'
 import { withoutConsoleOutput } from '../silence.ts'
 import { prepareTrafficForLookAhead } from '../traffic.ts'
 import { listUnsupportedCalls, type WarningInput } from '../verdict.ts'
@@ -110,6 +113,39 @@ function listCrashedContainers({ system }: Cluster, pod: Pod): string[] {
       return restartCount + Number(isDown) > hits
     })
     .map(({ name }) => name)
+}
+
+/**
+ * Warns of each workload with a container that its liveness probe has killed during the stability window of a goal that
+ * has held. The first restarts of such a loop are too quick to show in the workload's status.
+ */
+export function listLivenessKills({ cluster }: RunContext, goal: Goal): WarningInput[] {
+  const { reader, real, now } = cluster
+  const { trueSinceRevision = Infinity } = goal
+  // On a real cluster, reading the Events would take time.
+  if (real !== undefined || !reader.isReadable || reader.revision <= trueSinceRevision) return []
+  // A probe is meant to kill a container that a fault has disabled.
+  if (countStartedFaults(cluster) > 0) return []
+  const isInWindow = ({ metadata }: Event): boolean => Number(metadata.resourceVersion) > trueSinceRevision
+  const events = reader.list('events') as Event[]
+  const kills = events.filter((event) => isInWindow(event) && findKillingProbe(event) === 'liveness')
+  if (kills.length === 0) return []
+  return listWorkloads(cluster).flatMap(({ id: object, pods }): WarningInput[] => {
+    const isAboutWorkload = (event: Event): boolean =>
+      pods.some(({ metadata }) => metadata.uid === event.involvedObject.uid)
+    const kill = kills.find(isAboutWorkload)
+    if (kill === undefined) return []
+    const { uid, fieldPath, name } = kill.involvedObject
+    const message =
+      `${object}: a liveness probe killed a container of Pod ${name} during the stability window of ` +
+      `"${goal.condition.name}", which held all the same. To fail on that, wait for workloads().ready, or add an always on its restarts.`
+    const failure = events.findLast(
+      ({ reason, involvedObject }) =>
+        reason === 'Unhealthy' && involvedObject.uid === uid && involvedObject.fieldPath === fieldPath,
+    )
+    const details = [failure, kill].flatMap((event) => (event ? `Event ${event.reason}: ${event.message}` : []))
+    return [{ id: `late-crash:${object}`, property: 'late crash', object, atMs: now, message, details }]
+  })
 }
 
 /**

@@ -226,3 +226,51 @@ describe('what an always cannot see', () => {
     expect(warnings).toEqual(expected)
   })
 })
+
+describe('an eventually that reads a stopped actor', () => {
+  const worker = createMachine({
+    id: 'worker',
+    context: { jobs: 1 },
+    initial: 'busy',
+    states: { busy: { tags: 'working' }, failed: {} },
+  })
+  type Snapshot = Pick<AnyMachineSnapshot, 'status' | 'value' | 'context' | 'matches' | 'hasTag'>
+
+  test.each<[string, (stopped: () => Snapshot, running: () => Snapshot) => boolean, boolean]>([
+    ['has left its state', (stopped) => !stopped().matches('busy'), true],
+    ['has lost its tag', (stopped) => !stopped().hasTag('working'), true],
+    ['has another value', (stopped) => stopped().value !== 'busy', true],
+    ['is not in some other state', (stopped) => !stopped().matches('failed'), true],
+    ['has left its state, beside a running actor', (a, b) => !a().matches('busy') && b().matches('busy'), true],
+    ['is known to have stopped', (stopped) => stopped().status === 'stopped' && !stopped().matches('busy'), false],
+    ['has a context', (stopped) => stopped().context.jobs === 1, false],
+    ['is replaced by a running actor', (a, b) => a().matches('busy') || b().matches('busy'), false],
+  ])('that %s', (_, condition, isWarned) => {
+    const { status, warnings } = runBody(
+      (s) => {
+        const stopped = s.spawn(worker, { host: 'node-1' })
+        const running = s.spawn(worker, { host: 'cp-1' })
+        s.run('1s')
+        s.faults.crash(stopped.id)
+        s.eventually('x', () =>
+          condition(
+            () => stopped.getSnapshot(),
+            () => running.getSnapshot(),
+          ),
+        )
+      },
+      { stableFor: '1s', lookAhead: 0 },
+    )
+    expect(status).toBe('passed')
+    expect(warnings.map(({ id }) => id)).toEqual(isWarned ? ['stopped-actor:x'] : [])
+  })
+
+  test('gets no warning if the actor restarts within the window, and the condition still holds', () => {
+    const verdict = runBody((s) => {
+      const kubelet = s.cluster.actor('kubelet/node-1')
+      s.faults.crash(kubelet.id)
+      s.eventually('x', () => !kubelet.getSnapshot().matches({ node: 'backingOff' }))
+    })
+    expect(verdict).toMatchObject({ status: 'passed', warnings: [] })
+  })
+})

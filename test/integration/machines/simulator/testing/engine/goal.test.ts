@@ -115,7 +115,7 @@ describe('the window', () => {
   })
 
   test.each([
-    ['warns if it uses up earlier traffic', 4, ['traffic-gap:absent']],
+    ['warns if it uses up earlier traffic', 4, ['timing-gap:absent']],
     ['does not warn of traffic that had already ended', 2, []],
     ['does not warn of traffic that outlasts it', 30, []],
   ])('%s', (_, count, ids) => {
@@ -124,7 +124,7 @@ describe('the window', () => {
       s.eventually('two have failed', () => requests.failed >= 2, { stableFor: '10s' })
       s.apply(configMap('a'))
     })
-    expect(warnings.map(({ id }) => id).filter((id) => id.startsWith('traffic-gap'))).toEqual(ids)
+    expect(warnings.map(({ id }) => id).filter((id) => id.startsWith('timing-gap'))).toEqual(ids)
   })
 
   test('is completed before traffic stops, so that a condition on its totals can still fail', () => {

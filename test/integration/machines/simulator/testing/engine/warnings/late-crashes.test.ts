@@ -1,10 +1,10 @@
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { checkScenario, runModel } from '#machines/testing'
 import type { Verdict } from '#testing/engine/verdict'
 import { type ScenarioBody, scenario } from '#testing/scenario/scenario'
-import { deployed, getSeconds, runBody } from '../fixtures.ts'
+import { deployed, getSeconds, runBody, webDeployment } from '../fixtures.ts'
 
 const pod = (behaviour: string, container = ''): string => `{apiVersion: v1, kind: Pod,
   metadata: {name: db, labels: {app: db}, annotations: {'orrery.dev/behaviour': '${behaviour}'}},
@@ -104,4 +104,62 @@ test("a model's look-ahead warns too", async () => {
     states: { absent: (c) => !c.exists('pod', 'db'), present: (c) => c.exists('pod', 'db') },
   })
   expect(listCrashes(verdict)).toHaveLength(1)
+})
+
+describe('a kill by a liveness probe in a stability window', () => {
+  const breakProbe: ScenarioBody = (s) => s.apply(webDeployment('livenessProbe: {httpGet: {port: 81}}'))
+  const isRolledOut = (c: Cluster): boolean => c.deployment('web').rolledOut
+  const countRestarts = (c: Cluster) => c.deployment('web').pods[0]?.status?.containerStatuses?.[0]?.restartCount
+
+  test('is reported with the failure of the probe, also if the script then tidies up', () => {
+    const { status, warnings } = runBody((s) => {
+      breakProbe(s)
+      s.eventually('it rolls out', isRolledOut)
+      s.kubectl('delete deployment web')
+      s.eventually('it is gone', (c) => !c.exists('deployment', 'web'), { stableFor: 0 })
+    })
+    expect(status).toBe('passed')
+    expect(warnings).toMatchObject([
+      {
+        id: 'late-crash:Deployment/default/web',
+        message: expect.stringContaining('during the stability window of "it rolls out"'),
+        details: [expect.stringMatching(/Liveness probe failed: .*:81/), expect.stringContaining('Event Killing')],
+      },
+    ])
+  })
+
+  test('is reported for the state of a model', async () => {
+    const verdict = await runModel({
+      machine: createMachine({ initial: 'old', states: { old: { on: { upgrade: 'new' } }, new: { type: 'final' } } }),
+      setup: () => deployed.fork(),
+      events: { upgrade: (c) => void c.apply(webDeployment('livenessProbe: {httpGet: {port: 81}}')) },
+      states: { old: isRolledOut, new: isRolledOut },
+    })
+    expect(listCrashes(verdict)).toMatchObject([{ message: expect.stringContaining('a liveness probe killed') }])
+  })
+
+  test('is not reported after a fault', () => {
+    const verdict = runBody((s) => {
+      s.faults.crash('kube-proxy/node-1')
+      breakProbe(s)
+      s.eventually('it rolls out', isRolledOut)
+    })
+    expect(verdict).toMatchObject({ status: 'passed', warnings: [] })
+  })
+
+  test.each([
+    ['a kill that precedes the window', 'livenessProbe', (c: Cluster) => countRestarts(c) === 1],
+    ['a kill by a startup probe', 'startupProbe', (c: Cluster) => c.deployment('web').pods.length > 0],
+  ])('%s is not reported', (_, probe, isDone) => {
+    const { status, warnings } = runBody(
+      (s) => {
+        s.kubectl('delete deployment web')
+        s.run('5s')
+        s.apply(webDeployment(`${probe}: {httpGet: {port: 81}}`))
+        s.eventually('x', isDone, { stableFor: probe === 'startupProbe' ? '1m' : '10s' })
+      },
+      { lookAhead: 0 },
+    )
+    expect({ status, warnings }).toEqual({ status: 'passed', warnings: [] })
+  })
 })

@@ -1,0 +1,104 @@
+import { describe, expect, test } from 'vitest'
+import type { Cluster } from '#cluster/cluster'
+import type { Verdict } from '#testing/engine/verdict'
+import type { ScenarioContext } from '#testing/scenario/context'
+import type { ScenarioBody } from '#testing/scenario/scenario'
+import { configMap, getSeconds, runBody, START_MS } from '../fixtures.ts'
+
+const listGaps = ({ warnings }: Verdict) => warnings.filter(({ id }) => id.startsWith('timing-gap'))
+const hasBegun = (c: Cluster): boolean => c.job('migrate').pods.length > 0
+
+/** Starts a Job that runs for `seconds`, waits with `wait`, and then acts. */
+const interruptJob =
+  (seconds: number, wait: ScenarioBody): ScenarioBody =>
+  (s) => {
+    s.kubectl(`create job migrate --image=busybox -- sleep ${seconds}`)
+    wait(s)
+    s.apply(configMap('a'))
+  }
+
+describe('a workload that changes while an action waits', () => {
+  test('is named, with the delay and the option that avoids it', () => {
+    const verdict = runBody(interruptJob(45, (s) => s.eventually('it has begun', hasBegun)))
+    expect(listGaps(verdict)).toMatchObject([
+      {
+        id: 'timing-gap:it has begun',
+        object: 'Job/default/migrate',
+        message: expect.stringMatching(/delayed by 1m00\.000s.*from 0 to 1 succeeded pods.*\{ stableFor: 0 \}/),
+      },
+    ])
+  })
+
+  test('is found in a list, and is reported once', () => {
+    const verdict = runBody((s) => {
+      s.kubectl('rollout restart deployment/web')
+      s.eventually('the rollout has begun', (c) => c.get('replicasets', 'default').length === 2)
+      s.kubectl('cordon node-1')
+    })
+    expect(listGaps(verdict)).toMatchObject([{ object: expect.stringMatching(/^ReplicaSet\//) }])
+  })
+
+  test('is reported although another condition has a short window of its own', () => {
+    const wait: ScenarioBody = (s) => {
+      s.eventually('it has begun', hasBegun)
+      s.eventually('web is up', (c) => c.deployment('web').available, { stableFor: '5s' })
+    }
+    expect(listGaps(runBody(interruptJob(45, wait)))).toHaveLength(1)
+  })
+
+  const lapses = (c: Cluster): boolean => hasBegun(c) && Math.floor(getSeconds(c) / 5) !== 1
+  test.each<[string, number, ScenarioBody]>([
+    ['the Job is still running', 300, (s) => s.eventually('x', hasBegun)],
+    ['the window has a given length', 45, (s) => s.eventually('x', hasBegun, { stableFor: '1m' })],
+    ['there is no window', 45, (s) => s.eventually('x', hasBegun, { stableFor: 0 })],
+    ['the window has begun again', 45, (s) => s.eventually('x', lapses)],
+    ['the condition has read another workload', 45, (s) => s.eventually('x', (c) => c.deployment('web').available)],
+    ['the condition has listed all pods', 45, (s) => s.eventually('x', (c) => c.get('pods', 'default').length === 2)],
+  ])('is not reported if %s', (_, seconds, wait) => {
+    const verdict = runBody(interruptJob(seconds, wait))
+    expect(verdict.failures).toEqual([])
+    expect(listGaps(verdict)).toEqual([])
+  })
+
+  test('is not reported after a generated fault', () => {
+    const fault = {
+      kind: 'delay',
+      from: 'workstation',
+      to: 'node-1',
+      latency: 1,
+      start: START_MS + 500,
+      duration: 100,
+    } as const
+    const wait: ScenarioBody = (s) => {
+      s.run('1s')
+      s.eventually('x', hasBegun)
+    }
+    expect(listGaps(runBody(interruptJob(45, wait), { faults: [fault] }))).toEqual([])
+  })
+})
+
+describe('traffic that goes on while a call waits', () => {
+  type Act = (s: ScenarioContext, requests: { stop(): void }) => unknown
+  const stop: Act = (_, requests) => requests.stop()
+  const startAnother: Act = (s) => s.traffic('http://other', { requests: 1 })
+  const command: Act = (s) => s.apply(configMap('a'))
+
+  test.each<[string, string, Act, { requests?: number; stableFor?: string }, RegExp | undefined]>([
+    ['has failures, and is stopped', 'absent', stop, {}, /went from \d requests, of which \d had failed, to 6\d/],
+    ['has failures, and is joined by other traffic', 'absent', startAnother, {}, /had failed/],
+    ['has failures, before a command', 'absent', command, {}, undefined],
+    ['has failures, in a window of a given length', 'absent', stop, { stableFor: '10s' }, undefined],
+    ['has no failures', 'web', stop, {}, undefined],
+    ['runs out before other traffic starts', 'web', startAnother, { requests: 8, stableFor: '10s' }, /last of its 8/],
+  ])('and %s', (_, host, act, { requests: limit, stableFor }, expected) => {
+    const verdict = runBody((s) => {
+      s.kubectl('expose deployment web --port=80')
+      s.run('2s')
+      const requests = s.traffic(`http://${host}`, { perSecond: 1, ...(limit && { requests: limit }) })
+      s.eventually('some are sent', () => requests.sent > 2, stableFor === undefined ? {} : { stableFor })
+      act(s, requests)
+    })
+    const gaps = expected === undefined ? [] : [{ id: `timing-gap:${host}`, message: expect.stringMatching(expected) }]
+    expect(listGaps(verdict)).toMatchObject(gaps)
+  })
+})
