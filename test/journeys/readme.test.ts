@@ -1,7 +1,8 @@
 /** Runs the README's examples of the three uses on the starter's manifests. */
-import { appendFileSync, cpSync, readFileSync } from 'node:fs'
+import { appendFileSync, cpSync, readFileSync, symlinkSync, unlinkSync } from 'node:fs'
 import { join } from 'node:path'
-import { beforeEach, expect, test } from 'vitest'
+import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
+import { importModule } from '#cli/input/import-module'
 import { type CliResult, createTempDirectory, runCliCommand } from '#test/support/cli'
 import { loadCommand } from '#test/support/commands'
 import { extractExamples } from '#test/support/guides'
@@ -33,6 +34,17 @@ test.each([
   const { code, err } = await orrery(line)
   expect(code, err).toBe(0)
   expect(readFileSync(file, 'utf8')).toContain(label)
+})
+
+test('the script about a built-in actor prints what its comments say', async () => {
+  symlinkSync(join(root, 'node_modules'), 'node_modules', 'junction')
+  onTestFinished(() => unlinkSync(join(project, 'node_modules')))
+  const log = vi.spyOn(console, 'log').mockReturnValue()
+  onTestFinished(() => log.mockRestore())
+  await importModule(join(project, 'health.ts'))
+  const quoted = [...readme.matchAll(/^console\.log\(.* \/\/ (.*)$/gm)].map(([, output]) => output)
+  expect(quoted).toHaveLength(2)
+  expect(log.mock.calls.flat()).toEqual(quoted)
 })
 
 test('the model passes, and its paths cover it', async () => {
