@@ -18,6 +18,22 @@ test('the host restarts a crashed process', () => {
   expect(cluster.state('kube-scheduler/cp-1')).toBe('leading')
 })
 
+test.each<[string, unknown[]]>([
+  ['powerOff', ['node-1', { duration: '1m' }]],
+  ['pause', ['kubelet/node-1', '1m']],
+  ['delay', ['node-1', 'cp-1', '5ms', { start: { after: '1m' } }]],
+])('%s refuses a time that it would ignore', (method, args) => {
+  const { faults } = base.fork()
+  expect(() => Reflect.apply(Reflect.get(faults, method), faults, args)).toThrow(
+    `faults.${method} starts its fault at once`,
+  )
+  expect(faults.list()).toEqual([])
+})
+
+test('partition refuses an unknown option', () => {
+  expect(() => base.fork().faults.partition('node-1', 'cp-1', { oneway: true } as never)).toThrow('oneWay')
+})
+
 test('a stopped process stays down until it is started', () => {
   const cluster = base.fork()
   cluster.faults.stop('kubelet/node-1')
