@@ -9,6 +9,8 @@ export interface GivenName {
   readonly namespace: string | undefined
   /** Undefined unless the settings state the kind, as in `--secret-name=tls`. */
   readonly resource: 'secrets' | 'configmaps' | undefined
+  /** Whether the setting or the command that has the name also says secret or configmap. */
+  readonly mentionsKind: boolean
 }
 
 interface NameScope {
@@ -27,7 +29,7 @@ const API_PATH = '/api/v1/'
 const OPTION = /(?<![\w.-])(?:(-[\w.-]+)[ \t]+(?!-)|([\w.-]+)"?[=:][ \t]?)("[^"]*"|'[^']*'|[^\s"']+)/g
 const OTHER_SUBJECT =
   /(?:host|domain|service|webhook|namespace|address|(?<![a-z])(?:svc|dns|san|cn|common|addr|server|app|release|instance|chart))s?[-_.]?(?:names?)?$/i
-const OBJECT_SUBJECT = /secret|config-?map/i
+const OBJECT_SUBJECT = /secret|config[-_]?map/i
 const OBJECT_NAMESPACE = /^-*(?:secret|config-?map)[-_]?namespace$/i
 const TASK_NAMESPACE = /^-*namespace$/i
 const FURTHER_NAMESPACE =
@@ -107,14 +109,15 @@ export function listGivenNames(allSettings: readonly NamedText[], scope: NameSco
   const statedKinds = listStatedKinds(settings.flatMap((each) => expand(each).map((text) => `${each.name} ${text}`)))
   return settings
     .filter(({ kind, name }) => kind === 'file' || !namesOtherSubject(name))
-    .flatMap(expand)
-    .flatMap((text) => {
+    .flatMap((setting) => expand(setting).map((text) => ({ key: setting.name, text })))
+    .flatMap(({ key, text }) => {
+      const mentionsKind = OBJECT_SUBJECT.test(`${key} ${text}`)
       const namespace = findNamespace([...sharedOptions, ...listOptions(text)], scope)
       const paths = omitLocations(omitOtherSubjects(text)).match(/[\w./-]+/g) ?? []
       return paths.flatMap((path) =>
         path.split('/').map((name, i, parts) => {
           const qualifier = scope.namespaces.find((each) => each === parts[i - 1])
-          return { name, namespace: qualifier ?? namespace, resource: statedKinds.get(name) }
+          return { name, namespace: qualifier ?? namespace, resource: statedKinds.get(name), mentionsKind }
         }),
       )
     })

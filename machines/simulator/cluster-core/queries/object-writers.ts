@@ -104,6 +104,17 @@ export function isGivenName(
   return rules.some(namesObject) || names.some((each) => each.name === name && (each.resource ?? resource) === resource)
 }
 
+/** Whether the name is given as that of a Secret or ConfigMap. A database or a Deployment often has the same name. */
+export function isNamedAsObject(
+  names: readonly GivenName[],
+  rules: readonly rbac.PolicyRule[],
+  manifest: ManifestObject,
+): boolean {
+  const { namespace: ownNamespace } = manifest.object.metadata
+  const uses = names.filter(({ mentionsKind, namespace = ownNamespace }) => mentionsKind && namespace === ownNamespace)
+  return isGivenName(uses, rules, manifest)
+}
+
 /** Whether the name is in a command line or a literal variable of a manifest, which may not be valid. */
 export function declaresName(workload: ApiObject, name: string): boolean {
   const spec = findPodSpec(workload)

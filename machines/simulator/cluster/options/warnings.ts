@@ -153,7 +153,7 @@ export const WARNINGS = {
   'written-object': {
     group: 'Setup',
     meaning:
-      'A missing Secret or ConfigMap got a placeholder, because a workload that is no hook [may have written it](inputs.md#objects-that-a-program-writes). That workload may also only read it.',
+      'A missing Secret or ConfigMap got a placeholder, because a workload [may have written it](inputs.md#objects-that-a-program-writes). A workload that is no hook may also only read it. A hook may have the name for something else, if the setting or command with the name says neither secret nor configmap.',
     cure: 'If the program writes the object, list it under `creates` in its profile. Otherwise add the object to the test.',
     subject: 'the object, such as `Secret/default/tls`',
   },

@@ -1,4 +1,7 @@
-/** Warns of a placeholder whose assumed writer is no hook. Such a workload may only read the object. */
+/**
+ * Warns of a placeholder whose assumed writer may not write it. A workload that is no hook may only read the object, and
+ * a hook may have the name for something else, such as a database.
+ */
 import { getKeys } from '#manifests/placeholders'
 import { getManifestId } from '#manifests/source-position'
 import type { ApiObject } from '#protocol/objects'
@@ -9,12 +12,13 @@ export function monitorWrittenObjects({ cluster, options, diagnostics }: RunCont
   if (options.scope === 'matcher') return undefined
   return {
     finish() {
-      for (const { placeholder, writer, isHook } of cluster.assumedWrites.list()) {
-        if (isHook) continue
+      for (const { placeholder, writer, isHook, isNamedAsObject } of cluster.assumedWrites.list()) {
+        if (isHook && isNamedAsObject) continue
         const object = getManifestId(placeholder)
+        const alternative = isHook ? 'the name means something else there' : 'it only reads the object'
         const message =
           `${object} was missing, and got a placeholder because ${writer} is given its name and may create it. ` +
-          `If that program does so, ${suggestProfile(placeholder.object, writer)}. If it only reads the object, supply the object.`
+          `If that program does so, ${suggestProfile(placeholder.object, writer)}. If ${alternative}, supply the object.`
         diagnostics.warn({ id: `written-object:${object}`, property: `${object} is written`, object, message })
       }
     },

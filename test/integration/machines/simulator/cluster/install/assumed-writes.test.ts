@@ -135,6 +135,23 @@ test.each([
   expect(warnings).toMatchObject([{ id: `written-object:${kind}/default/tls`, message }])
 })
 
+const MIGRATION = createWriterJob({ ...WRITER, args: ['migrate'], env: [{ name: 'DB_NAME', value: 'tls' }] })
+const STRAY_NAME_WARNING = {
+  id: 'written-object:Secret/default/tls',
+  message: expect.stringContaining('something else'),
+}
+
+test.each([
+  ['warns', [CREATE_RULE], [STRAY_NAME_WARNING]],
+  ['is trusted if resourceNames has it', [CREATE_RULE, NAMING_RULE], []],
+])('under apply, a hook that has the name for its database %s', (_, rules, expected) => {
+  const { warnings } = run((cluster) => {
+    cluster.apply([...toHooks([...createRights(rules), MIGRATION]), createGate()])
+    cluster.waitForReady()
+  })
+  expect(warnings).toMatchObject(expected)
+})
+
 describe('under Helm', () => {
   beforeEach((context) => useHelm(context, 4))
   const writer = [...createRights(), createWriterJob()]
@@ -152,6 +169,18 @@ describe('under Helm', () => {
       ['ca', 'crt'].map((key) => `Job/default/certs Secret/default/tls with the key ${key}`),
     )
     expect(cluster.get('events').filter(({ reason }) => reason === 'FailedMount')).toEqual([])
+  })
+
+  test.each([
+    ['the installation', MIGRATION, createGate(), [STRAY_NAME_WARNING]],
+    ['only an upgrade', MIGRATION, createWorkload('web'), [STRAY_NAME_WARNING]],
+    ['only an upgrade', createWriterJob(), createWorkload('web'), []],
+  ])('when %s needs the Secret, only a hook with a stray name warns (%#)', (_, hook, first, expected) => {
+    const hooks = toHooks([...createRights(), hook], 'pre-install')
+    const { warnings } = run(({ helm }) => {
+      for (const workload of [first, createGate()]) helm(release(...hooks, workload))
+    })
+    expect(warnings).toMatchObject(expected)
   })
 
   test.each([

@@ -8,6 +8,7 @@ import {
   hasRunUnknownCode,
   hasToken,
   isGivenName,
+  isNamedAsObject,
   listExpectedWrites,
   type StartedContainer,
 } from '#cluster-core/queries/object-writers'
@@ -211,6 +212,26 @@ test.each([
   [{ args: 1, env: 'tls' }, false],
 ])('the container %j declares the name: %s', (container, expected) => {
   expect(declaresName(createWriterJob(container), 'tls')).toBe(expected)
+})
+
+test.each([
+  [{ '--secret-name': 'tls' }, true],
+  [{ '--out': 'secret/tls' }, true],
+  [{ OUT: '{"secrets":["tls"]}' }, true],
+  [{ CONFIG_MAP: 'tls' }, true],
+  [{ '': 'sh -c oc create secret generic tls' }, true],
+  [{ DB_NAME: 'tls', SECRET_NAME: 'tls' }, true],
+  [{ DB_NAME: 'tls' }, false],
+  [{ DB_NAME: 'tls', SOURCE_SECRET: 'other/tls' }, false],
+  [{ DATABASE_URL: 'postgres://db.example.com/tls' }, false],
+  [{ '--secret-name': 'tls-2', '--organization': 'tls' }, false],
+  [{ '': 'sh -c echo Migrating tls; rotate-secrets' }, false],
+  [{ '': 'pause deployment/tls' }, false],
+])('the settings %j give the name as that of the object: %s', (values, expected) => {
+  const secret = { ...SECRET, object: withMetadata(SECRET.object, { namespace: 'default' }) }
+  expect(isGivenName(listNames(values), [CREATE_RULE], secret)).toBe(true)
+  expect(isNamedAsObject(listNames(values), [CREATE_RULE], secret)).toBe(expected)
+  expect(isNamedAsObject(listNames(values), [NAMING_RULE], secret)).toBe(true)
 })
 
 test('a rule gives the name only for its own resource', () => {
