@@ -17,6 +17,19 @@ const ORDINARY_WORDS = new Set(['basalt', 'bypass', 'compass', 'hotkey', 'monkey
 /** A name that ends with one of these only describes a credential, as `SECRET_NAME` and `TOKEN_TTL` do. */
 const DESCRIBING_WORDS = new Set(['domain', 'enabled', 'length', 'name', 'port', 'seconds', 'timeout', 'ttl', 'type'])
 
+/** The maps of built-in kinds whose keys users choose. */
+export const USER_MAP_FIELDS: readonly string[] = [
+  'annotations',
+  'binaryData',
+  'data',
+  'driverData',
+  'extra',
+  'labels',
+  'options',
+  'parameters',
+  'volumeAttributes',
+]
+
 /**
  * Whether a variable, flag or key is likely to hold a credential. Use it only for names that users choose: Kubernetes'
  * own fields, such as the `key` of a toleration, hold none.

@@ -1,6 +1,6 @@
 /** Finds the fields that a failed condition reads from an API object or from an actor's context. */
 import { isBuiltInGroup } from '#api/versions/other-releases'
-import { hasCredentials, isCredentialName } from '#base/credentials'
+import { hasCredentials, isCredentialName, USER_MAP_FIELDS } from '#base/credentials'
 import { isPlainObject } from '../external-systems/copy-data.ts'
 
 const MAX_FIELDS = 4
@@ -8,9 +8,8 @@ const MAX_FIELDS = 4
 const MAX_STRING_LENGTH = 80
 /** Whether these hold a credential depends on a neighbouring field or argument. */
 const UNNAMED_VALUE_PATH = /\]\.value$|\.(args|command)\[\d+\]$/
-/** The maps of built-in kinds whose keys users choose. All other fields of those kinds are Kubernetes' own. */
-const USER_MAP_PATH =
-  /(^|\.)(annotations|binaryData|data|driverData|extra|labels|options|parameters|volumeAttributes)\b/
+/** All other fields of the built-in kinds are Kubernetes' own. */
+const USER_MAP_PATH = new RegExp(String.raw`(^|\.)(${USER_MAP_FIELDS.join('|')})\b`)
 /** A report names the object anyway, so these are shown only if nothing else was read. */
 const NAME_PATHS = ['metadata.name', 'metadata.namespace']
 

@@ -98,7 +98,7 @@ export class ProgramActorRecorder {
   private redact(data: unknown): unknown {
     const json = JSON.stringify(data ?? null, (key, value: unknown) => {
       if (isCredentialName(key)) return REDACTED
-      return typeof value === 'string' ? this.redactor.redactText(value) : value
+      return typeof value === 'string' ? this.redactor.redactField(key, value) : value
     })
     return JSON.parse(json)
   }

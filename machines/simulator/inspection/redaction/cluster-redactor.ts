@@ -11,7 +11,7 @@ import type { KubectlCommand, KubectlInput } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
 import type { ActorSystem, ExternalOperation } from '#runtime/actor-system/actor-system'
 import { SortedMap } from '#runtime/base/sorted-map'
-import { findTestRedactor, SecretRedactor } from './redact.ts'
+import { findTestRedactor, SecretRedactor, type SecretValues } from './redact.ts'
 
 /** What a redactor has already read. Forks share most of it. */
 interface Progress {
@@ -61,9 +61,13 @@ export function learnOperation(redactor: SecretRedactor, operation: ExternalOper
 
 /** Learns the values that a command gives to a Secret, which an error or a dry run may print. */
 export function learnCommand(redactor: SecretRedactor, command: KubectlCommand): void {
-  for (const secret of listSentSecrets(command)) redactor.learnObject(secret)
+  const secrets = listSentSecrets(command)
+  for (const secret of secrets) redactor.learnObject(secret)
   if (command.command === 'apply') for (const { object } of command.objects) redactor.learnNames(object)
-  if (command.command === 'line') for (const text of listSecretSuffixes(command)) redactor.addValue(text)
+  if (command.command !== 'line') return
+  // The value of a pair has already been judged by its key, which says whether it is a port.
+  const values = secrets.flatMap((secret) => Object.values((secret as SecretValues).stringData ?? {}))
+  for (const text of listSecretSuffixes(command)) if (!values.includes(text)) redactor.addValue(text)
 }
 
 /** Returns the Secret data and the credentials of Helm in a request, as Secrets without names. */

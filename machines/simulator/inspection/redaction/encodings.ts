@@ -1,10 +1,15 @@
 /** Lists the forms in which programs, templates and test runners print a value. */
 import { encodeBase64, encodeUtf8 } from '#base/encoding/base64'
+import { splitServiceUrl } from '#base/net/service-url'
 
 /** No format escapes these characters. */
 const PLAIN_TEXT = /^[\w.-]*$/
 /** The base64 of a shorter value would occur in other base64 by chance. */
 const MIN_EMBEDDED_BYTES = 6
+/** Matches the host at the start of an address, and then its port. */
+const HOST = /^([\w.-]*\w)\.?(:\d+)?(?=[/?#;,]|$)/
+/** A setting such as `WARNING` or `Always` would hide an ordinary word in lower case. */
+const CAPITALIZED_WORD = /^[A-Z]([a-z]*|[A-Z]*)$/
 
 const escapeJson = (text: string): string => JSON.stringify(text).slice(1, -1)
 const toHex = (character: string): string => character.charCodeAt(0).toString(16)
@@ -40,6 +45,21 @@ export function listEncodings(line: string): string[] {
   const escaped = PLAIN_TEXT.test(line) ? [] : [...listQuotedForms(line), ...listUrlForms(line)]
   // `echo $VALUE | base64` encodes a line break too.
   return [line, encodeBase64(line), encodeBase64(`${line}\n`), ...escaped]
+}
+
+/**
+ * Lists what becomes of a host name with capital letters, which DNS and URL parsers change to lower case. Such a host
+ * is the name of no Service, so it is also hidden without the rest of its URL.
+ */
+export function listHostForms(line: string): string[] {
+  const { scheme, address } = splitServiceUrl(line)
+  const [, host = '', port] = HOST.exec(address) ?? []
+  const lowerCase = host.toLowerCase()
+  if (host === lowerCase) return []
+  if (scheme !== '' || port !== undefined)
+    return [host, lowerCase, line.replace(address, () => lowerCase + address.slice(host.length))]
+  const isBareHost = line === host || line === `${host}.`
+  return isBareHost && !CAPITALIZED_WORD.test(host) ? [lowerCase] : []
 }
 
 /**

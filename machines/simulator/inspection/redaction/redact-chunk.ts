@@ -2,6 +2,9 @@ import type { TimelineMarker, TraceChunk } from '../trace/trace.ts'
 import { filterMarkerText } from './filter-marker.ts'
 import type { SecretRedactor } from './redact.ts'
 
+/** The inspector tells messages apart by these fields. Any `name` in a message is only shown, as that of a DNS query is. */
+const MESSAGE_FIELDS = new Set(['kind', 'type'])
+
 /** Redacts the payloads and the free text of a trace. The keys and addresses that link its parts stay intact. */
 export function redactChunk(chunk: TraceChunk, redactor: SecretRedactor): TraceChunk {
   const redactFields = <T extends object>(items: readonly T[], ...fields: (keyof T)[]): T[] =>
@@ -18,7 +21,7 @@ export function redactChunk(chunk: TraceChunk, redactor: SecretRedactor): TraceC
   }
   return {
     ...chunk,
-    details: chunk.details.map((json) => redactor.redactJson(json)),
+    details: chunk.details.map((json) => redactor.redactJson(json, MESSAGE_FIELDS)),
     revisions: redactFields(chunk.revisions, 'redactedFields').map((each) =>
       each.json ? { ...each, json: redactor.redactJson(each.json) } : each,
     ),

@@ -5,8 +5,10 @@ import { MIN_INDEXED_LENGTH, SubstringIndex, type TextRange } from '#base/collec
 import { encodeBase64 } from '#base/encoding/base64'
 import type { ApiObject } from '#protocol/objects'
 import { listInlineCredentials, listJsonCredentials } from './credential-values.ts'
-import { listEmbeddedBase64, listEncodings } from './encodings.ts'
+import { listEmbeddedBase64, listEncodings, listHostForms } from './encodings.ts'
+import { findSettingValues, formatSetting, isOrdinaryWord, isPortSetting } from './ordinary-settings.ts'
 import { isApplication, listPublicNames } from './public-names.ts'
+import { trackUserFields } from './user-fields.ts'
 
 export const REDACTED = '<redacted>'
 
@@ -39,10 +41,9 @@ const MIN_FRAGMENT_LENGTH = 8
 const SHORT_WORD = /^[a-z]{1,7}$/
 /** A line such as `spec:` in a file that is kept in a Secret. */
 const YAML_SECTION = /^[a-zA-Z]+:$/
-/** The keys of a ServiceAccount token Secret that hold public information. */
-const PUBLIC_KEYS = new Set(['namespace', 'ca.crt'])
+const NAMESPACE_NAME = /^[a-z\d-]{1,63}$/
 /** The inspector finds objects and their states by these fields, so an identifier in one of them stays intact. */
-const IDENTIFYING_FIELDS = new Set([
+const IDENTIFYING_FIELDS: ReadonlySet<string> = new Set([
   'name',
   'namespace',
   'generateName',
@@ -57,6 +58,8 @@ const IDENTIFYING_FIELDS = new Set([
 ])
 const IDENTIFIER = /^[\w.:/-]+(@sha256:\w+)?$/
 
+/** Under such a key, even a single word is a host name. */
+const HOST_KEY = /host(name)?$/i
 /** A key such as `password:abc` is a pair with the wrong separator. The API server quotes it as an invalid key. */
 const VALUE_IN_KEY = /(?<=[:=\s]).+/s
 
@@ -64,6 +67,7 @@ const VALUE_IN_KEY = /(?<=[:=\s]).+/s
 export interface RedactorState {
   readonly secrets: readonly string[]
   readonly names: readonly string[]
+  readonly settings: readonly string[]
 }
 
 let source = (): SecretRedactor | undefined => undefined
@@ -80,6 +84,8 @@ export class SecretRedactor {
   private readonly values = new SubstringIndex()
   /** The values, in base64, whose encodings are all known. */
   private readonly learned = new Set<string>()
+  /** The entries of Secrets, as `key=value`, whose values are hidden only beside their keys. */
+  private readonly settings: Set<string>
   private readonly publicNames = new SubstringIndex()
   /** The names of workloads and accounts. A value that is a part of one becomes a public name itself. */
   private readonly applicationNames: Set<string>
@@ -89,6 +95,7 @@ export class SecretRedactor {
   /** @param parent The new redactor starts with a copy of what this one knows. */
   constructor(parent?: SecretRedactor) {
     this.applicationNames = new Set(parent?.applicationNames)
+    this.settings = new Set(parent?.settings)
     for (const name of parent?.publicNames.all ?? [...BUILT_IN_NAMES, REDACTED]) this.addPublicName(name)
     for (const value of parent?.values.all ?? []) this.addValue(value)
   }
@@ -96,16 +103,17 @@ export class SecretRedactor {
   /** The values, and the public names that contain one. */
   get state(): RedactorState {
     const names = [...this.publicNames.all].filter((name) => this.values.find(name).length > 0)
-    return { secrets: [...this.values.all], names }
+    return { secrets: [...this.values.all], names, settings: [...this.settings] }
   }
 
-  merge({ secrets, names }: RedactorState): void {
+  merge({ secrets, names, settings }: RedactorState): void {
     for (const secret of secrets) this.addValue(secret)
     for (const name of names) this.addPublicName(name)
+    for (const setting of settings) this.settings.add(setting)
   }
 
   addValue(value: string): void {
-    if (LITERAL.test(value)) return
+    if (LITERAL.test(value) || isOrdinaryWord(value)) return
     this.values.add(value)
     if (this.isPartOfApplicationName(value)) this.addPublicName(value)
     this.fragmentCandidates.clear()
@@ -137,9 +145,19 @@ export class SecretRedactor {
     const { data, stringData } = object as SecretValues
     for (const key of Object.keys({ ...data, ...stringData })) this.addValue(VALUE_IN_KEY.exec(key)?.[0].trim() ?? '')
     for (const [key, encoded] of Object.entries(data ?? {}))
-      if (!PUBLIC_KEYS.has(key) && !isHelmRelease(key, encoded))
-        this.learnValue(decodeText(String(encoded)), String(encoded))
-    for (const [key, text] of Object.entries(stringData ?? {})) if (!PUBLIC_KEYS.has(key)) this.learnValue(String(text))
+      if (!isHelmRelease(key, encoded)) this.learnEntry(key, decodeText(String(encoded)), String(encoded))
+    for (const [key, text] of Object.entries(stringData ?? {})) this.learnEntry(key, String(text))
+  }
+
+  private learnEntry(key: string, text: string, encoded = encodeBase64(text)): void {
+    const value = text.trim()
+    if (isPublicEntry(key, value)) return
+    const isPort = isPortSetting(key, value)
+    if (isPort || isOrdinaryWord(value)) this.settings.add(formatSetting(key, value))
+    if (HOST_KEY.test(key)) this.addValue(value.toLowerCase())
+    // A port does not become a public name, because another key may have the same digits as a PIN.
+    if (isPort) this.addValue(encoded)
+    else this.learnValue(text, encoded)
   }
 
   /** Remembers a value in the encodings in which it may be printed. */
@@ -157,7 +175,7 @@ export class SecretRedactor {
     const collapsed = [...lines, text.trim()].map((each) => each.replaceAll(/[ \t\n]+/g, ' '))
     for (const line of new Set([...lines, ...collapsed])) {
       if (line.length < MIN_SEARCHED_LENGTH || (line !== text.trim() && YAML_SECTION.test(line))) continue
-      for (const form of listEncodings(line)) this.addValue(form)
+      for (const form of [...listEncodings(line), ...listHostForms(line)]) this.addValue(form)
     }
     if (!text.trim().includes('\n')) for (const form of listEmbeddedBase64(text.trim())) this.addValue(form)
   }
@@ -166,7 +184,12 @@ export class SecretRedactor {
 
   /** Returns the parts of a text that must be hidden, in no particular order. */
   findSecrets(text: string): TextRange[] {
-    return [...this.findValues(text), ...this.findFragments(text), ...findCredentialsByForm(text)]
+    return [
+      ...this.findValues(text),
+      ...this.findFragments(text),
+      ...findSettingValues(text, this.settings),
+      ...findCredentialsByForm(text),
+    ]
   }
 
   /** A value that reaches beyond a name, such as a URL with the name of a Service in it, is hidden as a whole. */
@@ -210,16 +233,28 @@ export class SecretRedactor {
     return candidates
   }
 
-  /** Redacts the strings in a JSON document. */
-  redactJson(json: string): string {
+  /** Redacts a string of JSON data. Its key counts too, because a Secret's ordinary settings are hidden beside theirs. */
+  redactField(key: string, text: string): string {
+    const isSetting = this.settings.size > 0 && this.settings.has(formatSetting(key, text.trim()))
+    return isSetting ? REDACTED : this.redactText(text)
+  }
+
+  /**
+   * Redacts the strings in a JSON document.
+   *
+   * @param keptFields An identifier under one of these keys stays intact, unless a user has chosen the key.
+   */
+  redactJson(json: string, keptFields = IDENTIFYING_FIELDS): string {
     if (this.values.all.size === 0 && !CREDENTIAL_HINT.test(json)) return json
     // Escapes can hide a match in the serialized form.
     if (!json.includes('\\') && this.findSecrets(json).length === 0) return json
-    return JSON.stringify(JSON.parse(json), (key, item: unknown) => {
+    const replacer = trackUserFields((key, item, isUserField) => {
       if (Array.isArray(item)) return item.map((each) => this.redactItemName(each))
       if (typeof item !== 'string' || OBJECT_REFERENCE.test(item)) return item
-      return IDENTIFYING_FIELDS.has(key) && IDENTIFIER.test(item) ? item : this.redactText(item)
+      const isKept = !isUserField && keptFields.has(key) && IDENTIFIER.test(item)
+      return isKept ? item : this.redactField(key, item)
     })
+    return JSON.stringify(JSON.parse(json), replacer)
   }
 
   /** The name of a list's item appears in field paths. The inspector needs only those of objects and containers. */
@@ -231,13 +266,20 @@ export class SecretRedactor {
 
   /** Redacts JSON data whose shape the user has chosen. No field is exempt, and keys and numbers are searched too. */
   redactRecord(record: Readonly<Record<string, unknown>>): Record<string, unknown> {
-    const redact = (value: unknown): unknown => {
-      if (Array.isArray(value)) return value.map(redact)
-      if (isRecord(value)) return this.redactRecord(value)
-      const redacted = this.redactText(String(value))
-      return redacted === String(value) ? value : redacted
-    }
-    return Object.fromEntries(Object.entries(record).map(([key, value]) => [this.redactText(key), redact(value)]))
+    const entries = Object.entries(record).map(([key, value]) => [
+      this.redactText(key),
+      this.redactUserData(value, key),
+    ])
+    return Object.fromEntries(entries)
+  }
+
+  /** Like {@link redactRecord}, for JSON data of any type. */
+  redactUserData(value: unknown, key = ''): unknown {
+    if (Array.isArray(value)) return value.map((item) => this.redactUserData(item))
+    if (isRecord(value)) return this.redactRecord(value)
+    if (typeof value === 'string') return this.redactField(key, value)
+    const redacted = this.redactText(String(value))
+    return redacted === String(value) ? value : redacted
   }
 
   /** Redacts the strings in JSON data. */
@@ -267,7 +309,11 @@ export function omitSecretValues(object: ApiObject): ApiObject {
   } as ApiObject
 }
 
-type SecretValues = Partial<Record<'data' | 'stringData', Readonly<Record<string, unknown>>>>
+export type SecretValues = Partial<Record<'data' | 'stringData', Readonly<Record<string, unknown>>>>
+
+/** A ServiceAccount token Secret has these entries. */
+const isPublicEntry = (key: string, value: string): boolean =>
+  key === 'ca.crt' || (key === 'namespace' && NAMESPACE_NAME.test(value))
 
 /** Each write of a release has a new value of up to a megabyte, so it is recognized by its form instead of being kept. */
 const isHelmRelease = (key: string, encoded: unknown): boolean =>

@@ -39,5 +39,5 @@ export function formatWithoutSecrets(field: unknown, secrets: readonly ApiObject
     const entries = listSecretEntries(secret).filter(([, value]) => hideText(String(value)) !== value)
     redactor.learnObject({ ...secret, data: {}, stringData: Object.fromEntries(entries) } as ApiObject)
   }
-  return JSON.stringify(redactor.redactData(field))
+  return JSON.stringify(redactor.redactUserData(field))
 }

@@ -14,6 +14,7 @@ import {
   toSanitizedJson,
 } from '#cli/output/filter'
 import { getResultPath, saveResultFile } from '#cli/output/results'
+import { LiveSession } from '#cluster/control/live-session'
 import { createCluster } from '#cluster/create'
 import type { ApiObject } from '#protocol/objects'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
@@ -136,8 +137,8 @@ test('learns a Secret that a fork creates and deletes', () => {
 })
 
 test('keeps JSON and XML well-formed, whatever the values are', () => {
-  learnSecret('true', '1234', 'error', 'name', 'a<b&"c"')
-  const value = { ok: true, ms: 1234, level: 'error', token: 'orrery1.1234', text: 'error 1234 \u202e' }
+  learnSecret('true', '1234', 'fatal', 'name', 'a<b&"c"')
+  const value = { ok: true, ms: 1234, level: 'fatal', token: 'orrery1.1234', text: 'fatal 1234 \u202e' }
   expect(JSON.parse(toSanitizedJson(value))).toEqual({ ...value, text: '<redacted> <redacted> \\u202e' })
   expect(filterDocument('<error name="a&lt;b&amp;&quot;c&quot;">1234</error>', 'xml')).toBe(
     '<error name="&lt;redacted&gt;">&lt;redacted&gt;</error>',
@@ -167,6 +168,32 @@ test('no output of a check has a Secret value that a probe prints', async () => 
     expect(/login with (<|&lt;)redacted/.test(text)).toBe(true)
     expect(text.includes('hunter2')).toBe(false)
   }
+})
+
+test('JSON keeps an enumeration, but not a label of the same name or the setting of a Secret', () => {
+  registerManifestWithFilter(toSecret({ mode: 'walrus', PORT: '8080' }) as ApiObject)
+  const create = (type: string, PORT: string) => ({ type: 'walrus', labels: { type }, PORT, url: 'http://web:8080' })
+  expect(JSON.parse(toSanitizedJson(create('walrus', '8080')))).toEqual(create('<redacted>', '<redacted>'))
+})
+
+test("a trace shows the port of a probe, but no Secret's data or host", () => {
+  const cluster = createCluster({ nodes: 1 })
+  const session = new LiveSession(cluster, () => undefined)
+  const literals = ['PORT=8080', 'SCHEME=http', 'PIN=739184', 'DB=Walrus.Example', 'USER=Walrus']
+  cluster.kubectl(['create', 'secret', 'generic', 'db', ...literals.map((each) => `--from-literal=${each}`)])
+  const pod = toPod({
+    command: ['sh', '-c', 'env; wget http://$DB; nslookup $DB; sleep 9999'],
+    envFrom: [{ secretRef: { name: 'db' } }],
+    readinessProbe: { httpGet: { port: 8080 } },
+  })
+  const configMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' }, data: { name: 'Walrus' } }
+  cluster.apply([pod, configMap])
+  cluster.kubectl('label configmap settings type=Walrus')
+  cluster.run('20s')
+  const trace = JSON.stringify(session.takeChunk())
+  expect(trace.match(/http:\/\/[\d.]+:8080/)).not.toBeNull()
+  expect(trace.match(/PORT=<redacted>/)).not.toBeNull()
+  expect(trace.match(/walrus|739184|PORT=8080|SCHEME=http|ODA4MA/gi)).toBeNull()
 })
 
 test('an invalid Secret is reported without its value', async () => {
