@@ -223,9 +223,10 @@ test.each([
     const spec = { selector: map, nodeSelector: map, peer: { matchLabels: map }, type: 'walrus' }
     return [
       { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: map },
-      ...['v1', 'apps/v1', 'networking.k8s.io/v1'].map((apiVersion) => ({ apiVersion, metadata, spec })),
+      ...['v1', 'apps/v1', 'networking.k8s.io/v1beta1'].map((apiVersion) => ({ apiVersion, metadata, spec })),
       { apiVersion: 'acme.io/v1', kind: 'walrus', metadata, spec: { ...map, items: [{ kind: 'A', ...map }] } },
       { apiVersion: 'cluster.x-k8s.io/v1', metadata, status: map, type: value },
+      { apiVersion: 'v1.acme.io/v1', metadata, spec: map },
       { apiVersion: 'acme.io/v1', kind: 'Owner', uid: 'walrus' },
       { event: { body: { spec: map }, args: [map], result: map }, patches: [[['user'], map]] },
     ]
