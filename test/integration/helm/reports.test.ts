@@ -14,7 +14,7 @@ import { ClusterTimeline } from '#inspection/recording/timeline'
 import { drawSequence, drawTimeline, recordTrace } from '#machines/diagrams'
 import { formatExplanation } from '#machines/index'
 import { createTempDirectory } from '#test/support/cli'
-import { isHelmInstalled } from '#test/support/helm'
+import { isHelmInstalled, writeChartOf } from '#test/support/helm'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { executeScenario, runScenario, scenario } from '#testing/scenario/scenario'
@@ -22,6 +22,7 @@ import { executeScenario, runScenario, scenario } from '#testing/scenario/scenar
 enableHelm()
 const directory = createTempDirectory()
 const routeChart = createTempDirectory()
+const charts = createTempDirectory()
 const booted = createCluster({ nodes: 1 })
 beforeEach((context) => skipUnlessInstalled(context, 'helm', isHelmInstalled()))
 
@@ -92,6 +93,21 @@ test('a chart that needs an add-on gets one notice, and with the CRD its Externa
   expect(notices).toEqual([expect.stringMatching(/out: external-secrets\.io\/v1\. .* apply their CRDs/)])
   expect(cluster.object('secrets', 'db')?.data).toEqual({ x: btoa('placeholder') })
   cluster.kubectl('wait externalsecret/db --for=condition=Ready --timeout=1s')
+})
+
+test('a missing API is named only if the values make the release depend on it', () => {
+  const chart = writeChartOf(charts, [])
+  const monitor = 'apiVersion: monitoring.coreos.com/v1\nkind: ServiceMonitor\nmetadata: { name: web }\n'
+  const template = `{{ if and .Values.metrics (.Capabilities.APIVersions.Has "monitoring.coreos.com/v1") }}\n${monitor}{{ end }}`
+  writeFileSync(join(chart, 'templates/a.yaml'), template)
+  const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+  const cluster = booted.fork()
+  cluster.helm(['install', 'app', chart])
+  const countWhileOff = stderr.mock.calls.length
+  cluster.helm(['upgrade', 'app', chart, '--set', 'metrics=true'])
+  const notices = stderr.mock.calls.map(([text]) => text)
+  stderr.mockRestore()
+  expect([countWhileOff, notices]).toEqual([0, [expect.stringContaining('out: monitoring.coreos.com/v1')]])
 })
 
 test('a wait that times out is explained by its workload, and by what has happened to its dependency', () => {

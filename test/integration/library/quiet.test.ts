@@ -3,7 +3,6 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { scenario } from 'kube-orrery'
-import { runScenario } from 'kube-orrery/testing'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createMachine } from 'xstate'
 import { testCommand } from '#cli/commands/test'
@@ -16,7 +15,7 @@ import { mergeSimulatorAssumptions, toSimulatorAssumption } from '#cluster-core/
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
 import { useHelm, writeChartOf } from '#test/support/helm'
 import { createWarning, type UnreachedTimer } from '#testing/engine/verdict'
-import type { ScenarioBody } from '#testing/scenario/scenario'
+import { executeScenario, type ScenarioBody } from '#testing/scenario/scenario'
 
 const POD = `
 apiVersion: v1
@@ -163,7 +162,7 @@ const OBJECTS = [
 ]
 
 function listPrintedFeatures(body: ScenarioBody): string[] {
-  const verdict = runScenario(scenario('test', { nodes: 1 }, body))
+  const verdict = executeScenario(scenario('test', { nodes: 1 }, body))
   expect(verdict.status).toBe('passed')
   return new TestNoteSelector().select(verdict, 'a.test.ts').assumptions.map(({ feature }) => feature)
 }

@@ -60,16 +60,16 @@ describe('orrery run', () => {
   })
 
   test.each([
-    ['a Job that succeeds', cronJob('true'), 'ready'],
-    ['a stand-in', pod('', script('sleep 3600')), 'late exit'],
+    ['a Job that succeeds', cronJob('true'), []],
+    ['a stand-in', pod('', script('sleep 3600')), [{ property: 'late exit' }]],
     [
       'a sidecar that is a stand-in',
       pod('', {}, { initContainers: [{ name: 'side', restartPolicy: 'Always', ...script('sleep 3600') }] }),
-      'late exit',
+      [{ property: 'late exit' }],
     ],
-  ] as const)('passes %s, and keeps its time', async (_, manifest, property) => {
+  ] as const)('passes %s, and keeps its time', async (_, manifest, expected) => {
     const { status, warnings, virtualMs } = await run(manifest)
-    expect([status, warnings, virtualMs < 100_000]).toMatchObject(['passed', [{ property }], true])
+    expect([status, warnings, virtualMs < 100_000]).toMatchObject(['passed', expected, true])
   })
 
   test('records the limit for a replay', async () => {

@@ -147,7 +147,7 @@ test('a Job that runs every hour gets no warning, although it uses up the steps'
 
 test('no request is skipped while a condition reads the servers', () => {
   const body: ScenarioBody = ({ apply, run, traffic, always }) => {
-    apply(joinDocuments(service('web'), cronJob('0 3 * * *')))
+    apply(joinDocuments(service('web'), pod('', {}, { activeDeadlineSeconds: 3 * 3_600 })))
     run('5s')
     const requests = traffic('http://web', { perSecond: 2 })
     always('web serves most requests', () => (Object.values(requests.servers)[0] ?? 0) >= requests.succeeded / 2)
