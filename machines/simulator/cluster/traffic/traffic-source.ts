@@ -173,7 +173,7 @@ function findSenderPod(system: ActorSystem, pod: Pod): SenderPod | undefined {
  */
 function resolveOutsideDestination(cluster: TrafficCluster, url: ParsedUrl, namespace: string): Partial<TrafficSource> {
   const { host } = url
-  const services = cluster.reader.list('services') as readonly Service[]
+  const services = cluster.reader.list('services') as Service[]
   const isLoadBalancer = services.some((service) => isLoadBalancerName(service, host))
   if (isLoadBalancer || parseIpv4(host) !== undefined) return { destination: { host, port: url.port } }
   const nodeIp = getNodeIp(findByName(listNodes(cluster), host))

@@ -48,7 +48,7 @@ describe('a condition that reads nothing present', () => {
   ] as const)('%s warns once about a constant; negated: %s', (matcher, isNot) => {
     const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined)
     onTestFinished(() => warn.mockRestore())
-    const state = { isNot, currentTestName: `${matcher} ${isNot}` } as never
+    const state = { isNot, testPath: `${matcher} ${isNot}` } as never
     const options = { stableFor: 0, ...(isNot && { within: 0 }) }
     const cluster = base.fork()
     const match = matchers[matcher] as typeof matchers.toEventuallySatisfy
