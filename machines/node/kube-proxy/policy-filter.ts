@@ -14,7 +14,7 @@ interface FilteringNode extends Pick<NetfilterTables, 'policy' | 'nodeIP' | 'clu
 }
 
 /** Stands for CoreDNS in a cluster without system pods, where the DNS address is not translated to a pod IP. */
-const CLUSTER_DNS_POD: PodIdentity = {
+export const CLUSTER_DNS_POD: PodIdentity = {
   metadata: { namespace: 'kube-system', name: 'coredns', labels: { 'k8s-app': 'kube-dns' } },
   spec: {
     containers: [
@@ -102,7 +102,10 @@ export function filterPacket(
   if (egress.denial !== undefined || !isLocal) return egress
   const ingress = applyPolicies(node, packet, 'ingress')
   if (ingress.denial !== undefined) return ingress
-  return { assumptions: [...(egress.assumptions ?? []), ...(ingress.assumptions ?? [])] }
+  return {
+    assumptions: [...(egress.assumptions ?? []), ...(ingress.assumptions ?? [])],
+    doubtfulGuesses: [...(egress.doubtfulGuesses ?? []), ...(ingress.doubtfulGuesses ?? [])],
+  }
 }
 
 function filterEgress(node: FilteringNode, received: Packet, packet: Packet, isLocal: boolean): PolicyVerdict {

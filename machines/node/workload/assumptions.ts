@@ -1,7 +1,11 @@
 /** Attributes what a container assumes to the manifest that declared it. */
 
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
-import { getBehaviourAnnotation, listBehaviourAnnotationErrors } from '#api/meta/behaviour-annotation'
+import {
+  getBehaviourAnnotation,
+  listBehaviourAnnotationErrors,
+  mayDropDependency,
+} from '#api/meta/behaviour-annotation'
 import { parseQuantityValue } from '#api/meta/quantity'
 import { getOwnProperty } from '#base/collections/own-property'
 import { hasUnreadableFile } from '#node/shell/permissions'
@@ -12,6 +16,7 @@ import type { ContainerUsage } from '#protocol/node-pressure'
 import type { ContainerInput } from '#protocol/workload'
 import type { RecordDiagnosticNoteEffect } from '#runtime/actor/contract'
 import type { CpuSettings } from './cpu/types.ts'
+import type { UnknownAddresses } from './dependencies/types.ts'
 import { UNKNOWN_CONTENT_KEY, type VolumeFileChange } from './files.ts'
 import type { ContainerProgram } from './program.ts'
 import { listUncountedUsage } from './stress.ts'
@@ -43,9 +48,7 @@ export function recordContainerSimulationGap(
 type Container = Pick<ContainerInput, 'config' | 'network'> & { readonly program: ContainerProgram }
 
 /** Lists the assumptions that are known when the container starts. */
-export function listStartupGaps(
-  container: Container & { readonly unknownAddresses?: readonly string[] },
-): readonly ContainerSimulationGap[] {
+export function listStartupGaps(container: Container & UnknownAddresses): readonly ContainerSimulationGap[] {
   const { origin, annotations, metadata, image, command = [], args = [] } = container.config
   const { assumption, behaviour, profile } = container.program
   const errors = listBehaviourAnnotationErrors(getBehaviourAnnotation(annotations, metadata.name))
@@ -68,6 +71,35 @@ export function listStartupGaps(
     if (hasUnreadableFile(settings, mount))
       gaps.push({ feature: 'file-ownership', detail: `a mode in the volume ${mount.volume} forbids reading` })
   return [...gaps, ...(origin?.undeclaredServicePorts ?? []).flatMap((port) => listPortGaps(container, port))]
+}
+
+/** The topic of the notes about the calls in `dependsOn` that are left out because of their format. */
+export const DROPPED_CALL_TOPIC = 'dropped-call'
+
+export interface DroppedCallNote {
+  /** The workload, as `Kind/namespace/name`. */
+  readonly object: string
+  readonly container: string
+  /** What is wrong, and what to write. */
+  readonly problem: string
+}
+
+/** The assumptions alone do not tell such a call from one to a placeholder, or from another invalid part of a profile. */
+export function noteDroppedCalls({
+  config: { origin, annotations, metadata },
+  formatProblems = [],
+}: Container & UnknownAddresses): readonly RecordDiagnosticNoteEffect[] {
+  if (origin === undefined) return []
+  const problems = [...formatProblems]
+  const annotation = getBehaviourAnnotation(annotations, metadata.name)
+  if (mayDropDependency(annotation)) {
+    const errors = new Set(listBehaviourAnnotationErrors(annotation))
+    problems.push(`a part of its annotation orrery.dev/behaviour is ignored: ${[...errors].join('; ')}.`)
+  }
+  return problems.map((problem) => {
+    const value: DroppedCallNote = { object: origin.object, container: metadata.name, problem }
+    return { do: 'note', topic: DROPPED_CALL_TOPIC, key: `${origin.object} ${metadata.name} ${problem}`, value }
+  })
 }
 
 /** Reports the throttling of a container that has no requests for it to slow down. */

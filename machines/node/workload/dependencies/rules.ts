@@ -8,27 +8,37 @@ import type { DependencyCall, DependencyFailure, FailureCause } from '#protocol/
 import { type ContainerDependency, DEPENDENCY_VARIABLE } from '#protocol/workload'
 import type { RequestFailure, RequestFinished, RequestResult } from '../network/types.ts'
 import type { LoggedRequest } from '../web/access-log.ts'
-import type { CallSummary, ResolvedDependency } from './types.ts'
+import type { CallSummary, ResolvedDependency, UnknownAddresses } from './types.ts'
 
 const DEFAULT_TIMEOUT_MS = 5_000
+const PLAIN_ADDRESS = /^[\w.:-]+$/
+/** A reference to a variable as a shell or Spring writes it: `$NAME`, `${NAME}` or `${NAME:default}`. */
+const SHELL_VARIABLE = /\$\{?(\w+)/
 
 /** Resolves a container's `dependsOn`, and sets apart the entries whose host or port the simulator has made up or cannot read. */
 export function resolveDependencies(
   dependsOn: readonly (string | ContainerDependency)[],
   variables: Readonly<Record<string, string>>,
   { runsToCompletion = false, hasUnknownVariables = false }: Partial<ContainerManifestSource> = {},
-): { readonly declared: ResolvedDependency[]; readonly unknownAddresses: string[] } {
+): Required<UnknownAddresses> & { readonly declared: ResolvedDependency[] } {
   const declared: ResolvedDependency[] = []
   const unknownAddresses: string[] = []
+  const formatProblems: string[] = []
   for (const entry of dependsOn) {
     const url = typeof entry === 'string' ? entry : entry.url
     const names = listVariables(url)
     const values = hasUnknownVariables ? fillWithPlaceholders(names, variables) : variables
-    const isMadeUp = !hasPlaceholderAddress(url) && hasPlaceholderAddress(expandVariables(url, values))
-    if (isMadeUp || hasUnknownFormat(url, values)) unknownAddresses.push(formatVariables(names))
+    const expanded = expandVariables(url, values)
+    const isMadeUp = !hasPlaceholderAddress(url) && hasPlaceholderAddress(expanded)
+    const isUnreadable = hasUnknownFormat(url, values)
+    if (isMadeUp || isUnreadable) unknownAddresses.push(formatVariables(names))
     else declared.push(resolveDependency(entry, values, runsToCompletion))
+    // The real value of a placeholder may supply what is missing, but cannot repair `host=db password=placeholder`.
+    const mayBecomeReadable = isMadeUp && PLAIN_ADDRESS.test(getHostAndPort(expanded))
+    if (isUnreadable && !mayBecomeReadable)
+      formatProblems.push(`the address in ${formatVariables(names)} ${describeFormatProblem(expanded, variables)}`)
   }
-  return { declared, unknownAddresses }
+  return { declared, unknownAddresses, formatProblems }
 }
 
 const listVariables = (url: string): string[] =>
@@ -67,6 +77,23 @@ function hasUnknownFormat(url: string, variables: Readonly<Record<string, string
   // For a Service `redis`, the kubelet sets REDIS_PORT to `tcp://10.96.0.7:6379`, which no program takes for a port.
   const hasServiceLinkAsPort = /^[\w.-]+:tcp:$/.test(hostAndPort)
   return !hasUnsetVariable && !isHostAndPort && !hasServiceLinkAsPort
+}
+
+/** Returns the end of a sentence, and what to write. No part of the address is quoted, because it may be a password. */
+function describeFormatProblem(url: string, variables: Readonly<Record<string, string>>): string {
+  const hostAndPort = getHostAndPort(url)
+  const name = SHELL_VARIABLE.exec(hostAndPort)?.[1]
+  // In a value such as `host=db password=a$b`, the dollar sign is probably no reference.
+  if (name !== undefined && !hostAndPort.includes('=')) {
+    const reference = `$(${getOwnProperty(variables, name) === undefined ? 'NAME' : name})`
+    return (
+      `refers to a variable in the syntax of a shell, which Kubernetes does not expand. Write ${reference}, and define that variable earlier in env. ` +
+      "If the program expands it, write the host and the port in dependsOn, such as 'db:5432'."
+    )
+  }
+  if (/^[\w.-]+$/.test(hostAndPort))
+    return "has no port. Write the host and the port in dependsOn, such as '$(DB_HOST):5432' or 'db:5432'."
+  return "is not one host with its port. Write each host and its port in dependsOn, such as 'db:5432', or remove the entry if the program uses no network for it."
 }
 
 /** @param runsToCompletion Whether the container is that of a Job, an init container, or another that runs once. */

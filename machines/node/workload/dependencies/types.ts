@@ -21,6 +21,14 @@ export interface ResolvedDependency {
   readonly timeoutMs: number
 }
 
+/** The entries of `dependsOn` that are not called. */
+export interface UnknownAddresses {
+  /** The variables of each entry whose address is a placeholder, or has an unknown format. */
+  readonly unknownAddresses?: readonly string[]
+  /** For each entry with an unknown format, what is wrong and what to write. */
+  readonly formatProblems?: readonly string[]
+}
+
 /** What the calls for a request add to its response. */
 export interface CallSummary {
   /** Set if a call has failed. */

@@ -89,6 +89,21 @@ export function listBehaviourAnnotationErrors(annotation: string): readonly stri
   return shown.map((error) => `${error} (the URLs of dependsOn are separated by spaces)`)
 }
 
+/** The value of an entry that is really a URL: `cache:6379`, `cache:$(PORT)`, `redis://cache`, or `$(URL)`, which has none. */
+const REST_OF_URL = /^(\d+\b|\$|$)|\/\//
+
+/** Whether an ignored entry is a `dependsOn`, a misspelling of it, or a URL that a comma has separated from it. */
+export function mayDropDependency(annotation: string): boolean {
+  let previousKey = ''
+  for (const entry of splitEntries(annotation)) {
+    const [key, value] = entry
+    const continuesList = previousKey === 'dependsOn' && !FORMATS.has(key) && REST_OF_URL.test(value)
+    if (continuesList || (/^depend/i.test(key) && findEntryError(entry) !== undefined)) return true
+    previousKey = key
+  }
+  return false
+}
+
 /** Parses an `orrery.dev/behaviour` annotation, ignoring invalid entries. */
 export function parseBehaviourAnnotation(annotation: string): Partial<ImageBehaviour> {
   if (annotation === '') return {}

@@ -20,10 +20,17 @@ import {
   selectsPeerNamespace,
   selectsPeerPod,
 } from './network-policy-rules.ts'
-import { matchesLabelSelector } from './selector.ts'
+import { formatLabelSelector, matchesLabelSelector } from './selector.ts'
 
 type Label = readonly [key: string, value: string]
-type PlatformPeer = 'ingress proxy' | 'cluster DNS' | 'API server' | 'external host' | 'pod' | 'node' | 'outside client'
+export type PlatformPeer =
+  | 'ingress proxy'
+  | 'cluster DNS'
+  | 'API server'
+  | 'external host'
+  | 'pod'
+  | 'node'
+  | 'outside client'
 
 /** Contains the addresses that `getHostIp` gives to control plane hosts. */
 const CONTROL_PLANE_CIDR = '192.168.0.0/24'
@@ -65,7 +72,10 @@ export const isDnsPod = ({ metadata }: PodIdentity): boolean =>
   metadata.namespace === 'kube-system' && metadata.labels?.['k8s-app'] === 'kube-dns'
 
 /** The built-in proxy does the work of an ingress controller that the user has installed. */
-const isProxyPod = ({ spec }: Pod): boolean => spec.containers.some(({ image = '' }) => PROXY_IMAGE.test(image))
+const isProxyPod = ({ spec }: PodIdentity): boolean =>
+  spec?.containers.some(({ image = '' }) => PROXY_IMAGE.test(image)) === true
+
+const isSystemPod = ({ metadata }: PodIdentity): boolean => metadata.namespace === 'kube-system'
 
 /** Returns what the other end of a connection stands for, if its name or address is invented. */
 export function findPlatformPeer(flow: PolicyFlow, direction: PolicyDirection): PlatformPeer | undefined {
@@ -99,6 +109,19 @@ export function mayAllowOnPlatform(
     if (target === 'cluster DNS') return maySelectDns(table, rule.policy, peer)
     return target === 'ingress proxy' && maySelectProxy(table, rule.policy, peer, flow)
   })
+}
+
+/**
+ * Whether a guess is about as likely to hide a mistake as to be right. The other guesses are what correct policies need.
+ *
+ * @param rules All rules that may allow the connection on their platform.
+ */
+export function isDoubtfulGuess(rules: readonly PolicyRule[], flow: PolicyFlow, target: PlatformPeer): boolean {
+  // A rule that is meant for DNS nearly always lists its port.
+  if (target === 'cluster DNS') return rules.every(({ ports }) => ports.length === 0)
+  const pod = rules[0]?.direction === 'egress' ? flow.destination : flow.source
+  // Only an `ipBlock` is ever guessed to mean a pod.
+  return target === 'pod' && pod !== undefined && !isSystemPod(pod) && !isProxyPod(pod)
 }
 
 /** Lists the labels that a peer asks of a pod by their values. */
@@ -168,14 +191,20 @@ function mayContain(block: networking.IPBlock, rule: PolicyRule, flow: PolicyFlo
   }
 }
 
-/** CoreDNS does not count, so that a selector for `kube-system` means the same with and without system pods. */
-const isUnmatchedSelector = (
+/**
+ * CoreDNS does not count, so that a selector means the same with and without system pods. For a peer that selects whole
+ * namespaces, no pod in `kube-system` counts, because the platform has further pods there, such as the proxy of k3s.
+ */
+function isUnmatchedSelector(
   table: NetworkPolicyTable,
   policy: NetworkPolicyObject,
   peer: networking.NetworkPolicyPeer,
-): boolean =>
-  peer.namespaceSelector !== undefined &&
-  !selectsSomePod(table, policy, peer, (pod) => !pod.spec.hostNetwork && !isDnsPod(pod))
+): boolean {
+  if (peer.namespaceSelector === undefined) return false
+  const selectsAllPods = formatLabelSelector(peer.podSelector ?? {}) === ''
+  const isIgnored = selectsAllPods ? isSystemPod : isDnsPod
+  return !selectsSomePod(table, policy, peer, (pod) => !pod.spec.hostNetwork && !isIgnored(pod))
+}
 
 function selectsSomePod(
   table: NetworkPolicyTable,

@@ -98,7 +98,7 @@ export function isUnknownHost(client: Pod, host: string, known: KnownHosts): boo
 }
 
 /** Returns `db-0` for `db-0.db`, and undefined for a name of the Service itself. */
-function findPodHostname(host: string, { metadata }: Service): string | undefined {
+export function findPodHostname(host: string, { metadata }: Service): string | undefined {
   const [label] = host.split('.')
   return label === metadata.name ? undefined : label
 }

@@ -146,9 +146,16 @@ export const WARNINGS = {
   'undeclared-dependency': {
     group: 'Setup',
     meaning:
-      'A container without `dependsOn` answered a request of the test, or completed a Job, while a Service that its settings name was absent or had no ready endpoint. Or the `paths` of a dependency had no effect: the test requested only paths below one of them, or an exec probe passes one to a program that is not simulated.',
-    cure: 'Add the profile, or change the path or the probe, as the warning says. If the program needs no Service, give it `dependsOn: []`.',
+      'A container without `dependsOn` answered a request of the test, or completed a Job, while a Service that its settings name was absent or had no ready endpoint, or a NetworkPolicy kept the pod from reaching it. Or a call in `dependsOn` was left out because of its format. Or the `paths` of a dependency had no effect: the test requested only paths below one of them, or an exec probe passes one to a program that is not simulated.',
+    cure: 'Add the profile, or change the policy, the address, the path or the probe, as the warning says. If the program needs no Service, give it `dependsOn: []`.',
     subject: 'the workload, such as `Deployment/default/api`',
+  },
+  'guessed-peer': {
+    group: 'Setup',
+    meaning:
+      "A NetworkPolicy admitted a connection only by [a guess](network.md#policies-for-another-platform) that often hides a mistake: that an `ipBlock` contains an application's pod, or that a rule without ports covers DNS.",
+    cure: 'Select pods by their labels, and give DNS a rule for port 53. If the rule is right for your cluster, turn the warning off for that policy.',
+    subject: 'the policy, such as `NetworkPolicy/default/web`',
   },
   'written-object': {
     group: 'Setup',

@@ -1,7 +1,7 @@
 /** The JSON-serializable results of runs, and `judge`, which combines them into the verdict of a test. */
 
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
-import { getWarningLevel, type WarningId, type WarningLevels } from '#cluster/options/warnings'
+import { getWarningLevel, parseWarningId, type WarningId, type WarningLevels } from '#cluster/options/warnings'
 import { mergeSimulatorAssumptions } from '#cluster-core/queries/assumptions'
 import type { ConditionReads } from '#cluster-core/queries/read-log'
 import { describeFault, type Fault } from '#faults/kinds'
@@ -196,7 +196,7 @@ const isWarningInput = (input: DiagnosticInput | WarningInput): input is Warning
 
 /** Completes the result of a run. The defaults are those of a run that had no simulated cluster. */
 export const createRunResult = (fields: Partial<RunResult>): RunResult =>
-  applyUnsupportedCalls(addProgramWarnings({ ...EMPTY_RUN_RESULT, ...fields }))
+  addGuessesToFailures(applyUnsupportedCalls(addProgramWarnings({ ...EMPTY_RUN_RESULT, ...fields })))
 
 const EMPTY_RUN_RESULT: RunResult = {
   seed: 0,
@@ -224,6 +224,24 @@ function addProgramWarnings(result: RunResult): RunResult {
       }),
     )
   return { ...result, warnings: [...result.warnings, ...warnings] }
+}
+
+const addGuessesToFailures = (result: RunResult): RunResult => ({
+  ...result,
+  failures: result.failures.map((failure) => addGuesses(failure, result.assumptions)),
+})
+
+/** Names the rules of NetworkPolicies that have admitted a connection only by a guess. They need not be the cause. */
+function addGuesses(failure: Diagnostic, assumptions: readonly SimulatorAssumption[]): Diagnostic {
+  const guesses = assumptions.filter(({ feature }) => feature === 'policy-peer')
+  if (guesses.length === 0 || failure.kind === 'internal') return failure
+  const lines = guesses.map(
+    ({ object, field, detail }) =>
+      `${object} ${field} admitted a connection only because the simulator guesses that it covers the ${detail}.`,
+  )
+  // The error of a matcher in a scenario already has these lines.
+  const text = [failure.message, ...failure.details].join('\n')
+  return { ...failure, details: [...failure.details, ...lines.filter((line) => !text.includes(line))] }
 }
 
 export const listUnsupportedCalls = ({ assumptions }: Pick<RunResult, 'assumptions'>): SimulatorAssumption[] =>
@@ -295,6 +313,7 @@ export function judge(
   const inconclusive = [...results.flatMap((result) => result.inconclusive), ...(test.inconclusive ?? [])]
   const warnings = [...results.flatMap((result) => result.warnings), ...(test.warnings ?? [])]
   const endedEarly = failures.length + inconclusive.length > 0
+  const assumptions = mergeSimulatorAssumptions(results.flatMap((result) => result.assumptions))
   const unmet: Warning[] = []
   let unreached = 0
   for (const { outcome, diagnostic } of listUnmetRequirements(results)) {
@@ -302,7 +321,7 @@ export function judge(
     if (endedEarly && diagnostic.kind !== 'name') continue
     if (outcome === 'warning') unmet.push(diagnostic)
     else if (outcome === 'inconclusive') inconclusive.push(diagnostic)
-    else if (!isSample) failures.push(diagnostic)
+    else if (!isSample) failures.push(addGuesses(diagnostic, assumptions))
     else {
       unmet.push({ ...diagnostic, id: `unreached-sometimes:${diagnostic.property}` })
       unreached++
@@ -319,11 +338,13 @@ export function judge(
     inconclusive: removeDuplicates(inconclusive),
     warnings: [],
     coverage,
-    assumptions: mergeSimulatorAssumptions(results.flatMap(({ assumptions }) => assumptions)),
+    assumptions,
     ...summarizeRealCluster(results),
   }
   const levels = results[0]?.warningLevels
-  const judged = addWarnings<Verdict>(verdict, removeDuplicates(warnings), levels)
+  // A failure already names the guesses of its run.
+  const relevant = warnings.filter(({ id }) => failures.length === 0 || parseWarningId(id).name !== 'guessed-peer')
+  const judged = addWarnings<Verdict>(verdict, removeDuplicates(relevant), levels)
   if (!isExcerpt) return judged
   const shown = unmet.filter(({ id }) => getWarningLevel(levels, id) !== 'off')
   return { ...judged, warnings: removeDuplicates([...judged.warnings, ...shown]) }

@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest'
-import { listBehaviourAnnotationErrors, parseBehaviourAnnotation } from '#api/meta/behaviour-annotation'
+import {
+  listBehaviourAnnotationErrors,
+  mayDropDependency,
+  parseBehaviourAnnotation,
+} from '#api/meta/behaviour-annotation'
 import {
   addToSummary,
   findCallFailure,
@@ -112,6 +116,25 @@ test.each([
   expect(listBehaviourAnnotationErrors(`dependsOn: ${value}`)).toEqual([expect.not.stringContaining('hunter2')])
 })
 
+test.each([
+  ['dependsOn: db', true],
+  ['dependsOn: db:5432 timeout=soon', true],
+  ['depends_on: db:5432', true],
+  ['DependsOn: db:5432', true],
+  ['dependsOn:\n  - db:5432', true],
+  ['dependsOn: db:5432, cache:6379', true],
+  ['dependsOn: db:5432, cache:$(PORT)', true],
+  ['dependsOn: db:5432; jdbc:mysql://orders', true],
+  ['dependsOn: $(DB_URL), $(CACHE_URL)', true],
+  ['dependsOn: [db:5432, cache:6379]', false],
+  ['dependsOn: db:5432, exitCode: 1', false],
+  ['dependsOn: db:5432, startAftr: 10s', false],
+  ['dependsOn: db:5432, cpu: 1, exitcode: 1', false],
+  ['independent: true', false],
+])('the annotation %j drops a call: %s', (annotation, expected) => {
+  expect(mayDropDependency(annotation)).toBe(expected)
+})
+
 test.each(['dependson', 'needs'])('the unknown key %s shows no credentials', (key) => {
   expect(listBehaviourAnnotationErrors(`${key}: postgres://u:a,hunter2@db`)).toEqual([
     expect.not.stringContaining('hunter2'),
@@ -163,4 +186,26 @@ test('a placeholder makes an address unknown as its host, but not in its path', 
     unknownAddresses: ['$(NAME)'],
     declared: [{ destination: 'db:1', atStart: false }, { destination: '$(UNSET)' }],
   })
+})
+
+test.each([
+  [`postgres://me:secret@\${HOST}:5432/shop`, 'Write $(HOST), and define'],
+  ['redis://$HOST', 'Write $(HOST), and define'],
+  [`db:\${PORT:-5432}`, 'Write $(NAME), and define'],
+  ['db', 'has no port'],
+  ['clickhouse://db/shop', 'has no port'],
+  ['a:9092,b:9092', 'is not one host'],
+  ['http://{{ .Values.host }}', 'is not one host'],
+  ['postgres:///shop?host=/run/postgresql', 'is not one host'],
+  ['host=db password=a$secret', 'is not one host'],
+  ['host=db password=placeholder', 'is not one host'],
+  ['placeholder', undefined],
+  ['db:placeholder', undefined],
+  ['postgres://placeholder', undefined],
+  [`postgres://me:\${PASSWORD}@db`, undefined],
+  ['postgres://$(UNSET)', undefined],
+])('the format of %s: %s', (A, problem) => {
+  const { formatProblems } = resolveDependencies(['$(A)'], { A, HOST: 'db' })
+  expect(formatProblems).toEqual(problem === undefined ? [] : [expect.stringContaining(problem)])
+  expect(formatProblems.join()).not.toContain('secret')
 })

@@ -106,6 +106,11 @@ test.each([
   [{ ...namespaces('other'), ...pods('b') }, [appPod('a', 'other')], 'ingress proxy'],
   [{ ...namespaces('other'), ...pods('b') }, ['a', 'b', 'c'].map((app) => appPod(app, 'other')), 'denied'],
   [namespaces('kube-system'), [coredns, appPod('kube-proxy', 'kube-system', { hostNetwork: true })], 'ingress proxy'],
+  [namespaces('kube-system'), [appPod('a', 'kube-system')], 'ingress proxy'],
+  [{ ...namespaces('kube-system'), podSelector: {} }, [appPod('a', 'kube-system')], 'ingress proxy'],
+  [{ ...namespaces('kube-system'), ...pods('a') }, [appPod('a', 'kube-system')], 'denied'],
+  [{ ...namespaces('kube-system'), ...pods('kube-dns', 'k8s-app') }, [coredns], 'ingress proxy'],
+  [namespaces('other'), [appPod('a', 'other', { hostNetwork: true })], 'ingress proxy'],
   [namespaces('other'), [withImage('docker.io/traefik:v3'), appPod('b', 'other')], 'ingress proxy'],
   [namespaces('other'), [withImage('traefik/whoami')], 'denied'],
   [namespaces('other'), [withImage('hongkong')], 'denied'],
@@ -115,6 +120,38 @@ test.each([
   const table = buildPolicyTable(ingressPolicy({ from: [peer] }), ...knownPods)
   expect(summarize(table, { ...FLOW, standIn: 'proxy' }, 'ingress')).toBe(expected)
   expect(summarize(table, FLOW, 'ingress')).toBe('denied')
+})
+
+const VPC = { to: [block('10.0.0.0/16')] }
+const NODE_LOCAL_DNS = { to: [block('169.254.20.10/32')], ports: [{ port: 53 }] }
+test.each<[string, Partial<PolicyFlow>, object[], guessed: number[], isDoubtful: boolean]>([
+  ['a pod', {}, [NODE_LOCAL_DNS, VPC], [1], true],
+  ['a pod, on its port', {}, [{ ...VPC, ports: [{ port: 80 }] }], [0], true],
+  ['a pod that a selector admits', {}, [VPC, { to: [pods('web')] }], [], false],
+  ['a system pod', TARGETS['system pod'], [VPC], [0], false],
+  ['a proxy', { destination: withImage('traefik') }, [VPC], [0], false],
+  ['DNS without ports', TARGETS.dns, [VPC, { to: [namespaces('other')] }], [0, 1], true],
+  ['DNS with a port', TARGETS.dns, [NODE_LOCAL_DNS], [0], false],
+  ['DNS with and without ports', TARGETS.dns, [VPC, NODE_LOCAL_DNS], [0, 1], false],
+  ['DNS from the default client', { ...TARGETS.dns, standIn: 'default-client' }, [VPC], [], false],
+  ['an external host', TARGETS.external, [VPC], [0], false],
+])('the guesses for egress to %s', (_, target, rules, guessed, isDoubtful) => {
+  const verdict = evaluatePolicies(buildPolicyTable(egressPolicy(...rules)), { ...FLOW, ...target }, 'egress')
+  const guesses = (verdict.assumptions ?? []).filter(({ feature }) => feature === 'policy-peer')
+  expect(guesses.map(({ field }) => field)).toEqual(guessed.map((index) => `spec.egress[${index}]`))
+  expect(verdict.doubtfulGuesses).toEqual(isDoubtful ? guesses : undefined)
+})
+
+test.each<[string, Partial<PolicyFlow>, boolean]>([
+  ['a pod', {}, true],
+  ['a system pod', { source: appPod('a', 'kube-system') }, false],
+  ['the proxy', SOURCES.proxy, false],
+])('a guess for ingress from %s', (_, source, isDoubtful) => {
+  const policy = ingressPolicy({ from: [block('10.42.0.0/16')] })
+  const flow = { ...FLOW, ...source }
+  const { assumptions, doubtfulGuesses } = evaluatePolicies(buildPolicyTable(policy), flow, 'ingress')
+  expect(assumptions).toMatchObject([{ feature: 'policy-peer' }])
+  expect(doubtfulGuesses).toEqual(isDoubtful ? assumptions : undefined)
 })
 
 test('an assumption names its rule, and is made only if no other rule suffices', () => {

@@ -173,11 +173,12 @@ test.each(['', `command: [sh, -c, 'migrate up && echo done']`])(
 
 test('the run is the same without the warning', () => {
   const [observed, plain] = [booted.fork(), booted.fork()]
-  play(API, [sendTraffic], { cluster: observed })
-  play(API, [sendTraffic], { cluster: plain, warnings: { 'undeclared-dependency': 'off' } })
-  expect([observed.now, observed.recording, observed.get('pods')]).toEqual([
+  play(API + admitPort(5432), [sendTraffic], { cluster: observed })
+  play(API + admitPort(5432), [sendTraffic], { cluster: plain, warnings: { 'undeclared-dependency': 'off' } })
+  expect([observed.now, observed.recording, observed.assumptions, observed.get('pods')]).toEqual([
     plain.now,
     plain.recording,
+    plain.assumptions,
     plain.get('pods'),
   ])
 })
@@ -201,6 +202,134 @@ test('a Service that was up is only mentioned', () => {
   const api = createApp('api', { container: `${VARIABLE}, args: ['--cache=cache:80']` })
   const [warning] = listWarnings(play(api + createApp('cache'), [stopDatabase, request]))
   expect(warning?.message).toContain("dependsOn: ['$(DATABASE_URL)'] }. Its settings also name cache:80.")
+})
+
+test('of several Services that were down, only the one in the message is proposed', () => {
+  const api = createApp('api', { container: `${VARIABLE}, args: ['--cache=cache:80']` })
+  const [warning] = listWarnings(play(api + createApp('cache', { replicas: 0 }), [stopDatabase, request]))
+  expect(warning?.message).toMatch(/Service\/default\/db, .* dependsOn: \['\$\(DATABASE_URL\)'\] }/)
+})
+
+const createPolicy = (app: string, rules: string) => `
+{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: guard}, spec: {podSelector: {matchLabels: {app: ${app}}}, ${rules}}}
+---`
+const admit = (rule: string, app = 'db') => createPolicy(app, `ingress: [{${rule}}]`)
+const admitPort = (port: number | string, app = 'db') => admit(`ports: [{port: ${port}}]`, app)
+const allowEgress = (...rules: string[]) =>
+  createPolicy('api', `policyTypes: [Egress], egress: [${rules.map((rule) => `{${rule}}`).join()}]`)
+const DNS = 'ports: [{port: 53, protocol: UDP}]'
+const selectApp = (app: string) => `podSelector: {matchLabels: {app: ${app}}}`
+const selectNamespace = (name: string) => `namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: ${name}}}`
+const createAlias = (spec: string, name = 'alias') => `
+{apiVersion: v1, kind: Service, metadata: {name: ${name}}, spec: {${spec}}}
+---`
+const createClient = (url: string, pod = '') => createApp('api', { container: setVariable('DB_HOST', url), pod })
+const createStore = (name: string) => `
+{apiVersion: v1, kind: Pod, metadata: {name: ${name}, labels: {app: ${name}, role: store}},
+  spec: {hostname: ${name}, subdomain: alias, containers: [{name: main, image: example/store, ports: [{name: sql, containerPort: 5432}]}]}}
+---`
+const STORES = createStore('store-0') + createStore('store-1')
+const HEADLESS = STORES + createAlias('clusterIP: None, selector: {role: store}, ports: [{port: 80, targetPort: 5432}]')
+const NAMED_PORT = createStore('store-0') + createAlias('selector: {role: store}, ports: [{port: 80, targetPort: sql}]')
+const TWO_PORTS = createAlias('selector: {app: db}, ports: [{name: metrics, port: 9187}, {name: sql, port: 5432}]')
+
+test('the warning for a denied address names the policy, and the profile that it proposes finds the denial', () => {
+  const [warning] = listWarnings(play(API + admitPort(6379), [request]))
+  expect(warning?.message.replaceAll(/(api|db)-\w+-\w+/g, '$1-x')).toBe(
+    'Deployment/default/api answered a request while Service/default/db, which the variable DATABASE_URL names, was out of its reach, ' +
+      'because no ingress rule of NetworkPolicy default/guard allows 5432/TCP from pod default/api-x to pod default/db-x (allowed: 6379/TCP from anywhere). ' +
+      "The simulator assumes that it calls nothing. If it needs that Service, allow the connection, and add to images: { image: 'example/api', dependsOn: ['$(DATABASE_URL)'] }. " +
+      'If it needs no Service, write dependsOn: [].',
+  )
+  const declared = createApp('api', { container: VARIABLE, behaviour: 'dependsOn: $(DATABASE_URL) timeout=500ms' })
+  expect(listIds(play(declared + admitPort(6379), [requestTo('http://api', 503)]))).toEqual([])
+})
+
+test.each<[string, shared: string, broken: string, correct: string]>([
+  ['a label', API, admit(`from: [{${selectApp('web')}}]`), admit(`from: [{${selectApp('api')}}]`)],
+  ['a namespace', API, admit(`from: [{${selectNamespace('x')}}]`), admit(`from: [{${selectNamespace('default')}}]`)],
+  ['egress', API, allowEgress(DNS, `to: [{${selectApp('web')}}]`), allowEgress(DNS, `to: [{${selectApp('db')}}]`)],
+  [
+    'DNS',
+    allowEgress('ports: [{port: 5432}]'),
+    API,
+    createClient('db', 'hostAliases: [{ip: 10.0.0.1, hostnames: [db]}]'),
+  ],
+  ['a target port', createClient('alias:80') + NAMED_PORT, admitPort(80, 'store-0'), admitPort('sql', 'store-0')],
+  [
+    'the host name of a pod',
+    HEADLESS + admitPort(80, 'store-0'),
+    createClient('store-0.alias:5432'),
+    createClient('store-1.alias:5432'),
+  ],
+  [
+    'all endpoints',
+    HEADLESS + admitPort(80, 'store-0'),
+    createClient('alias:5432') + admitPort(80, 'store-1').replace('guard', 'second'),
+    createClient('alias:5432'),
+  ],
+  [
+    'the port of a headless Service',
+    HEADLESS + admitPort(5432, 'store-0'),
+    createClient('store-0.alias:80'),
+    createClient('store-0.alias'),
+  ],
+  ['a port that is not stated', createClient('alias') + TWO_PORTS, admitPort(80), admitPort(5432)],
+  ['the port of a scheme', createClient('postgres://alias') + TWO_PORTS, admitPort(9187), admitPort(5432)],
+  [
+    'an alias',
+    createClient('alias:5432') + createAlias('type: ExternalName, externalName: db.default.svc.cluster.local'),
+    admitPort(80),
+    admitPort(5432),
+  ],
+  [
+    'an external host',
+    createClient('alias:5432') + createAlias('type: ExternalName, externalName: db.example.com'),
+    allowEgress(DNS),
+    allowEgress(DNS, 'ports: [{port: 5432}]'),
+  ],
+  ['the host network', allowEgress(), API, createClient('db', 'hostNetwork: true, dnsPolicy: ClusterFirstWithHostNet')],
+])('a denial depends on %s', (_, shared, broken, correct) => {
+  const warnings = listWarnings(play(shared + broken, [request]))
+  expect(warnings).toMatchObject([{ id: WARNING, message: expect.stringContaining('of NetworkPolicy default/guard') }])
+  expect(listIds(play(shared + correct, [request]))).toEqual([])
+})
+
+test('a denial counts from the first success under the policy, also for a Job', () => {
+  const deny: ScenarioBody = (s) => void s.apply(admitPort(80))
+  expect(listIds(play(API, [request, deny, command('delete networkpolicy guard'), request]))).toEqual([])
+  expect(listIds(play(API, [request, deny, request, command('delete networkpolicy guard')]))).toEqual([WARNING])
+  const job = createHook('db', '').replace(/, annotations: {.*?}/, '')
+  expect(listIds(play(admitPort(80) + job, []))).toEqual(['undeclared-dependency:Job/default/migrate'])
+})
+
+test.each([
+  ['calico', [WARNING]],
+  ['flannel', []],
+] as const)('a denial with %s', (cni, expected) => {
+  const cluster = createCluster({ nodes: 2, cni })
+  expect(listIds(play(API + createApp('db', { port: 5432 }) + admitPort(80), [request], { cluster }))).toEqual(expected)
+})
+
+test('a connection that is only imagined records no guess', () => {
+  const verdict = play(API + admit('from: [{ipBlock: {cidr: 10.42.0.0/16}}]'), [request])
+  expect(verdict.warnings.map(({ id }) => id)).toEqual(['unused-profile:example/lone'])
+  expect(verdict.assumptions.filter(({ feature }) => feature === 'policy-peer')).toEqual([])
+})
+
+test.each([
+  ['$(URL)', 'postgres://app:hunter22@$(HOST)', undefined],
+  ['$(URL)', 'placeholder', undefined],
+  ['$(URL)', `postgres://app:hunter22@\${HOST}`, 'the address in $(URL) refers to a variable in the syntax of a shell'],
+  [`\${HOST}:5432`, '', 'a part of its annotation orrery.dev/behaviour is ignored: dependsOn: the address'],
+])('dependsOn: %s with the URL "%s" warns: %s', (entry, url, problem) => {
+  const container = `env: [{name: HOST, value: db}, {name: URL, value: '${url}'}]`
+  const warnings = listWarnings(play(createApp('api', { container, behaviour: `dependsOn: ${entry}` }), [request]))
+  const message = expect.stringContaining(
+    `Deployment/default/api leaves out a call of its dependsOn, because ${problem}`,
+  )
+  expect(warnings).toMatchObject(problem === undefined ? [] : [{ id: WARNING, message }])
+  expect(JSON.stringify(warnings)).not.toContain('hunter22')
 })
 
 const directory = createTempDirectory()

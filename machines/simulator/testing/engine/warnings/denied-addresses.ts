@@ -1,0 +1,116 @@
+/** Decides whether NetworkPolicies would deny a pod's connection to a Service. It sends no packet, and records nothing. */
+import { getPodDnsConfig } from '#api/meta/pod-dns'
+import { evaluatePolicies } from '#api/selectors/network-policy'
+import type { PolicyFlow } from '#api/selectors/network-policy-rules'
+import { getSchemePort } from '#base/net/service-url'
+import { type ConfigurationText, listPortMentions } from '#cluster-core/queries/configuration'
+import { type Dependency, findServiceByHost } from '#cluster-core/queries/dependencies'
+import type { ObjectReader } from '#cluster-core/queries/object-reader'
+import { findPodHostname } from '#cluster-core/references/hosts'
+import { CLUSTER_DNS_POD } from '#node/kube-proxy/policy-filter'
+import type { NetworkPolicyTable } from '#protocol/cni'
+import { EXTERNAL_HOST_IP, isPublicName } from '#protocol/external-hosts'
+import type { EndpointSlice, Pod, Service } from '#protocol/objects'
+import { CLUSTER_DNS_IP } from '#protocol/packet'
+import { POD_CIDR } from '#protocol/pod-network'
+
+export type ServiceDependency = Dependency & { readonly service: Service }
+
+export interface PolicyClient {
+  readonly reader: ObjectReader
+  /** The rules that the pod's node enforces. */
+  readonly table: NetworkPolicyTable
+  readonly pod: Pod
+  readonly ip: string
+  readonly texts: readonly ConfigurationText[]
+}
+
+/** Where a connection goes after Service translation. */
+interface Target {
+  readonly ip: string
+  readonly port: number
+  readonly pod?: Pod | undefined
+}
+
+/** Returns why the lookup is denied, or else why the connection is, if it is denied to every ready endpoint. */
+export function findPolicyDenial(client: PolicyClient, dependency: ServiceDependency): string | undefined {
+  const { host, service } = dependency
+  const { hostAliases = [] } = client.pod.spec
+  if (hostAliases.some(({ hostnames }) => hostnames?.includes(host))) return undefined
+  const lookupDenial = findLookupDenial(client)
+  if (lookupDenial !== undefined) return lookupDenial
+  const targets = listTargets(client.reader, host, service, findStatedPort(client, dependency))
+  const denials = targets.map((target) => findConnectionDenial(client, target))
+  return denials.includes(undefined) ? undefined : denials[0]
+}
+
+function findLookupDenial(client: PolicyClient): string | undefined {
+  const { pod, table } = client
+  if (pod.spec.hostNetwork || !getPodDnsConfig(pod).servers.includes(CLUSTER_DNS_IP)) return undefined
+  const query = createFlow(client, { ip: CLUSTER_DNS_IP, port: 53 })
+  return evaluatePolicies(table, { ...query, protocol: 'UDP', destination: CLUSTER_DNS_POD }, 'egress').denial?.reason
+}
+
+/** Returns undefined if neither the settings nor the scheme give the port, so that the program may use any. */
+function findStatedPort({ texts }: PolicyClient, { scheme = '', address }: Dependency): number | undefined {
+  const port = Number(address.split(':')[1])
+  const isMentioned = texts.some(({ text }) => listPortMentions(text).some((each) => each.port === port))
+  return isMentioned || getSchemePort(scheme) === port ? port : undefined
+}
+
+function listTargets(reader: ObjectReader, host: string, service: Service, port: number | undefined): Target[] {
+  const { type, externalName = '' } = service.spec
+  if (type !== 'ExternalName') return listEndpoints(reader, host, service, port)
+  const aliased = findServiceByHost(externalName, undefined, reader.list('services') as Service[])
+  if (aliased !== undefined) return listEndpoints(reader, externalName, aliased, port)
+  return isPublicName(externalName) && port !== undefined ? [{ ip: EXTERNAL_HOST_IP, port }] : []
+}
+
+function listTargetPorts({ spec }: Service, slice: EndpointSlice, port: number | undefined): number[] {
+  // Without a cluster IP, a client connects directly to the ports of the server.
+  if (spec.clusterIP === 'None' && port !== undefined) return [port]
+  const names = (spec.ports ?? [])
+    .filter((each) => each.protocol === 'TCP' && (port === undefined || each.port === port))
+    .map(({ name = '' }) => name)
+  return (slice.ports ?? []).filter(({ name = '' }) => names.includes(name)).flatMap((each) => each.port ?? [])
+}
+
+function listEndpoints(reader: ObjectReader, host: string, service: Service, port: number | undefined): Target[] {
+  const { name, namespace } = service.metadata
+  const hostname = findPodHostname(host, service)
+  return (reader.list('endpointslices') as EndpointSlice[])
+    .filter(({ metadata }) => metadata.namespace === namespace)
+    .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === name)
+    .flatMap((slice) =>
+      (slice.endpoints ?? [])
+        .filter((each) => each.conditions?.ready !== false && (hostname === undefined || each.hostname === hostname))
+        .flatMap(({ addresses: [ip = ''], targetRef }) => {
+          const pod = reader.find('pods', targetRef?.name ?? '', namespace) as Pod | undefined
+          return listTargetPorts(service, slice, port).map((targetPort) => ({ ip, port: targetPort, pod }))
+        }),
+    )
+}
+
+function findConnectionDenial(client: PolicyClient, target: Target): string | undefined {
+  const { table, pod } = client
+  const flow = createFlow(client, target)
+  // A node can always reach its own pods.
+  if (pod.spec.hostNetwork && pod.spec.nodeName === target.pod?.spec.nodeName) return undefined
+  const egress = flow.source && evaluatePolicies(table, flow, 'egress').denial
+  const denial = egress ?? (flow.destination && evaluatePolicies(table, flow, 'ingress').denial)
+  return denial?.reason
+}
+
+/** Policies neither select nor recognize a pod on the host network. */
+const identify = (pod: Pod | undefined): Pod | undefined => (pod?.spec.hostNetwork ? undefined : pod)
+
+const createFlow = (client: PolicyClient, target: Target): PolicyFlow => ({
+  protocol: 'TCP',
+  sourceIp: client.ip,
+  destinationIp: target.ip,
+  port: target.port,
+  source: identify(client.pod),
+  destination: identify(target.pod),
+  standIn: undefined,
+  clusterCIDR: POD_CIDR,
+})

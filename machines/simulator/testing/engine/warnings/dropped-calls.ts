@@ -1,0 +1,16 @@
+/** Warns of a call that `dependsOn` declares, and that is not made because of its format. */
+import { DROPPED_CALL_TOPIC, type DroppedCallNote } from '#node/workload/assumptions'
+import type { Monitor, RunContext } from '../run-context.ts'
+
+export function monitorDroppedCalls({ options, names, diagnostics }: RunContext): Monitor | undefined {
+  if (options.isBuiltIn) return undefined
+  return {
+    finish() {
+      const notes = names.clusters.flatMap(({ system }) => system.notes.get(DROPPED_CALL_TOPIC)?.values() ?? [])
+      for (const { object, container, problem } of notes as DroppedCallNote[]) {
+        const message = `The container ${container} of ${object} leaves out a call of its dependsOn, because ${problem}`
+        diagnostics.warn({ id: `undeclared-dependency:${object}`, property: message, object, message })
+      }
+    },
+  }
+}
