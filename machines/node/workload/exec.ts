@@ -32,7 +32,7 @@ import {
 } from './container-context.ts'
 import { isCallingAtStart } from './dependencies/start.ts'
 import { findServerProgram } from './images.ts'
-import { formatRuncExecError, isUnsplitCommand, runsInShell } from './program.ts'
+import { formatRuncExecError, namesNoExecutable, runsInShell } from './program.ts'
 import { KEEP_PROBING, type PendingContainerCaller } from './responses.ts'
 
 export function execInContainer(
@@ -48,7 +48,7 @@ export function execInContainer(
     return [{}, respond(caller.from, caller.call, FAILED_PROBE_RESPONSE)]
   const [name = ''] = command
   const isDenied = isExecutionDenied(context.shell, name, config.workingDir)
-  if (!faults.isPaused && (isDenied || isUnsplitCommand(name)))
+  if (!faults.isPaused && (isDenied || namesNoExecutable(name)))
     return [
       {},
       respond(caller.from, caller.call, createExecError(formatRuncExecError(name, isDenied), seed + caller.call)),

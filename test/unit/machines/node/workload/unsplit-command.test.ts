@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { isUnsplitCommand } from '#node/workload/program'
+import { namesNoExecutable } from '#node/workload/program'
 
 test.each([
   'make all',
@@ -14,11 +14,16 @@ test.each([
   '/bin/sh run.sh',
   '/bin/sh -c foo',
   '/bin/app -v',
-])('%j names no executable', (name) => expect(isUnsplitCommand(name)).toBe(true))
+  '-c',
+  '--',
+  '--config=/etc/app',
+])('%j names no executable', (name) => expect(namesNoExecutable(name)).toBe(true))
 
 test.each([
   '',
   'make',
+  'redis-server',
+  './-v',
   '/opt/my app/run',
   './my app',
   'my app/run',
@@ -26,4 +31,4 @@ test.each([
   '/opt/node app/run',
   'shop app/run',
   '/bin/sh',
-])('%j may name an executable', (name) => expect(isUnsplitCommand(name)).toBe(false))
+])('%j may name an executable', (name) => expect(namesNoExecutable(name)).toBe(false))
