@@ -261,7 +261,7 @@ export const QUESTIONS: Readonly<Record<string, Question>> = {
   'a pod with an unbound claim': {
     script: askAboutPod({ pod: USES_CLAIM }, claim('fast')),
     question: /Pending\?$/,
-    lines: [/unbound immediate PersistentVolumeClaims/, /there is no StorageClass fast/],
+    lines: [/waits for a volume/, /there is no StorageClass fast/],
   },
   'a pod with a scheduling gate': {
     script: askAboutPod({ pod: 'schedulingGates: [{ name: example.com/approval }],' }),

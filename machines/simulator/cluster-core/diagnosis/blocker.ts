@@ -69,6 +69,8 @@ export type ObjectOf<R> = R extends keyof ObjectTypeByResource ? ObjectTypeByRes
 
 /** A cluster at one instant: a live one, or a step of a trace. Resources are given by their full names. */
 export interface DiagnosisReader {
+  /** The instant, since the Unix epoch. */
+  readonly nowMs: number
   get<R extends string>(resource: R, name: string | undefined, namespace?: string): ObjectOf<R> | undefined
   /** @param namespace Default: all namespaces. */
   list<R extends string>(resource: R, namespace?: string): ObjectOf<R>[]

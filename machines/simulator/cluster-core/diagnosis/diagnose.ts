@@ -11,7 +11,7 @@ import {
 } from '#protocol/objects'
 import { isAwaitingPods } from '../queries/unrun-workloads.ts'
 import { getObjectCondition } from '../queries/views.ts'
-import { findPodProblem, getController } from '../queries/workloads.ts'
+import { getController } from '../queries/workloads.ts'
 import {
   type Blocker,
   type Dependents,
@@ -21,8 +21,8 @@ import {
   formatName,
   toDetails,
 } from './blocker.ts'
-import { diagnoseClaim } from './pods.ts'
-import { diagnosePod, diagnoseService, diagnoseWorkload } from './workloads.ts'
+import { diagnoseClaim } from './claims.ts'
+import { diagnosePod, diagnoseService, diagnoseWorkload, findBlockingPod } from './workloads.ts'
 
 const WORKLOAD_KINDS = /^(Job|Deployment|ReplicationController|(Replica|Stateful|Daemon)Set)$/
 
@@ -60,9 +60,10 @@ export function diagnoseEviction(reader: DiagnosisReader, { metadata }: Pod): Bl
     .flatMap((object): Blocker[] => {
       const { disruptionsAllowed = 0, currentHealthy = 0, desiredHealthy = 0 } = object.status ?? {}
       const counts = `it needs ${desiredHealthy} healthy pods and has ${currentHealthy}`
-      const awaited = reader
+      const covered = reader
         .list('pods', metadata.namespace)
-        .find((pod) => matchesLabelSelector(object.spec?.selector, pod.metadata.labels) && findPodProblem(pod))
+        .filter((pod) => matchesLabelSelector(object.spec?.selector, pod.metadata.labels))
+      const awaited = findBlockingPod(covered)
       const message = `${formatName(object)} allows ${disruptionsAllowed} disruptions: ${counts}`
       return [
         { reason: 'DisruptionBudget', object, awaited, message },

@@ -27,6 +27,7 @@ export function createLiveReader({ system, reader, options, now }: DiagnosedClus
   const get = <R extends string>(resource: R, name: string | undefined, namespace?: string) =>
     (name && isServed(resource) ? reader.find(resource, name, namespace) : undefined) as ObjectOf<R> | undefined
   return {
+    nowMs: options.epochMs + now,
     get,
     list,
     isHidden: (namespace) => reader.mirror !== undefined && namespace !== 'default',

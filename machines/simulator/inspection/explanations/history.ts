@@ -53,6 +53,7 @@ const from = (...changes: readonly (Change | undefined)[]): Partial<History> => 
 function traceBlocker(snapshot: TraceSnapshot, blocker: Blocker, all: readonly Blocker[]): Partial<History> {
   const { reason, object, awaited = object, missingKey = '' } = blocker
   const pod = object as Pod
+  const awaitsClaim = all.some((each) => /^(Claim|StorageClass)/.test(each.reason))
   switch (reason) {
     case 'Terminating':
       return object.kind === 'Pod' ? tracePodTermination(snapshot, pod) : traceDeletion(snapshot, blocker)
@@ -60,13 +61,11 @@ function traceBlocker(snapshot: TraceSnapshot, blocker: Blocker, all: readonly B
     case 'ResourceClaimMissing':
       return traceScheduling(snapshot, pod, 'spec')
     case 'NotScheduled':
-      return traceScheduling(snapshot, pod, 'attempt')
+      return traceScheduling(snapshot, pod, awaitsClaim ? 'other' : 'attempt')
     case 'SchedulerError':
       return traceScheduling(snapshot, pod, 'other')
-    case 'Unschedulable': {
-      const awaitsClaim = all.some((each) => /^(Claim|StorageClass)/.test(each.reason))
+    case 'Unschedulable':
       return traceScheduling(snapshot, pod, awaitsClaim ? 'other' : 'room')
-    }
     case 'ClaimMissing':
     case 'ServiceMissing':
       return from(snapshot.findDeletion(missingKey))

@@ -2,9 +2,9 @@
 
 import { matchesLabelSelector } from '#api/selectors/selector'
 import { findEvent } from '#cluster-core/diagnosis/blocker'
-import { findUnreadyContainer, STARTING_REASONS } from '#cluster-core/diagnosis/pods'
+import { STARTING_REASONS } from '#cluster-core/diagnosis/pods'
 import { getObjectCondition, isReady } from '#cluster-core/queries/views'
-import { getContainerStatuses } from '#cluster-core/queries/workloads'
+import { getContainerStatuses, listBlockingContainers } from '#cluster-core/queries/workloads'
 import type { ApiObject, ObjectTypeByResource, Pod, Service } from '#protocol/objects'
 import type { Change } from '../changes/types.ts'
 import { listNodeBlockers, listNodeExclusions } from './nodes.ts'
@@ -212,12 +212,12 @@ export function listOverloads(snapshot: TraceSnapshot, object: ApiObject): Chang
 export function findUnhealthyStart(snapshot: TraceSnapshot, change: Change): Change | undefined {
   const pod = change.topic === 'start' ? (snapshot.read(change.key) as Pod | undefined) : undefined
   if (pod === undefined || findEvent(snapshot, [pod])?.reason !== 'Unhealthy') return undefined
-  const name = findUnreadyContainer(pod)?.name
+  const name = listBlockingContainers(pod)[0]?.name
   return snapshot.findChange(pod, ({ topic, container }) => topic === 'start' && container === name)
 }
 
 export function traceContainer(snapshot: TraceSnapshot, pod: Pod): History {
-  const status = findUnreadyContainer(pod)
+  const [status] = listBlockingContainers(pod)
   const latest = snapshot.findChange(pod, (change) => {
     const isOtherContainer = change.container !== undefined && change.container !== status?.name
     const isOutcome =

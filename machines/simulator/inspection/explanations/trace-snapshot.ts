@@ -78,6 +78,10 @@ export class TraceSnapshot implements DiagnosisReader {
     this.changes = changes.slice(0, findLastAtMost(changes, step, (change) => change.step) + 1)
   }
 
+  get nowMs(): number {
+    return this.trace.epochMs + this.trace.getTimeMs(this.step)
+  }
+
   read(key: string): ApiObject | undefined {
     const revision = findAtStep(this.trace.objects.get(key) ?? [], this.step)
     const object = revision && parseRevision(revision)
@@ -271,7 +275,7 @@ export class TraceSnapshot implements DiagnosisReader {
 
   findPendingConnection(container: string): PendingConnection | undefined {
     const connection = this.findDetail(this.findDetail(container, 'awaitedClient'), 'pendingConnection')
-    return keepIfOverdue(connection, this.trace.epochMs + this.trace.getTimeMs(this.step))
+    return keepIfOverdue(connection, this.nowMs)
   }
 
   /** Finds the latest value of a detail among the steps of an actor. */
