@@ -11,6 +11,7 @@ import {
   REQUEST_TIMEOUT_MS,
   toObjectRequestTarget,
 } from '#client/requests'
+import { getPlaceholderReason } from '#manifests/placeholders'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { ApplyFlow, KubectlInput, ManifestObject } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
@@ -192,7 +193,7 @@ function requireLiveObject({ live: object }: KubectlApplyContext): ApiObject {
 /** Without the annotation, the patch cannot remove the fields that the manifest has dropped. */
 function formatMissingAnnotationWarning(context: KubectlApplyContext, live: ApiObject | undefined): string {
   const { flags } = context.command
-  // Only a command line has flags and prints warnings.
+  // Only a command line has flags, and prints kubectl's own warnings.
   if (flags === undefined || flags.dryRun === 'client') return ''
   if (live === undefined || live.metadata.annotations?.[LAST_APPLIED_ANNOTATION] !== undefined) return ''
   const [plural] = requireCurrentManifest(context).resource.split('.')
@@ -206,8 +207,14 @@ function getTarget(context: KubectlApplyContext): ObjectRequestTarget {
   return { ...toObjectRequestTarget(resource, object), apiVersion }
 }
 
-function sendWrite({ apiserver, command: { flags } }: KubectlApplyContext, request: ApiRequest): Effects {
-  if (flags === undefined) return call(apiserver, request)
+function sendWrite(context: KubectlApplyContext, request: ApiRequest): Effects {
+  const { apiserver } = context
+  const { flags } = context.command
+  if (flags === undefined) {
+    // The user has not written a placeholder, such as a TLS Secret without a certificate, and cannot correct it.
+    const isPlaceholder = getPlaceholderReason(requireCurrentManifest(context).object) !== undefined
+    return call(apiserver, isPlaceholder ? request : { ...request, wantsWarnings: true })
+  }
   if (flags.dryRun === 'client') return []
   const options = { ...request.options, dryRun: flags.dryRun === 'server' }
   return call(apiserver, { ...request, options, wantsWarnings: true })

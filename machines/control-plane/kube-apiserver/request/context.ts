@@ -31,7 +31,7 @@ import {
   isDryRun,
   isEvictionRequest,
 } from '../registry/subresources/eviction.ts'
-import { findServedResource, getServedResources, type ServedApi } from '../served-resources.ts'
+import { findRequestedResource, findServedResource, getServedResources, type ServedApi } from '../served-resources.ts'
 import { newAlreadyExists, newGenerateNameConflict, newObjectBeingDeletedError } from '../statuses.ts'
 import { toEtcdKey } from '../storage/etcd-keys.ts'
 import { getObjectFromEtcdResponse } from '../storage/etcd-requests.ts'
@@ -199,7 +199,9 @@ export function withResponseWarnings(context: WriteRequestContext, response: Api
   const { request, current } = context
   const hasObject = current !== undefined || (request.verb === 'create' && response.object !== undefined)
   const validatesFields = hasObject && request.options?.fieldValidation === 'Warn'
+  const deprecation = findRequestedResource(context.servedApi, request)?.deprecationWarning
   const warnings = [
+    ...(deprecation === undefined ? [] : [deprecation]),
     ...(validatesFields ? getUnknownFieldWarnings(getRequestedResourceOrThrow(context), request, current) : []),
     ...getObjectWarnings(context),
     ...getOutcomeWarnings(context.step),

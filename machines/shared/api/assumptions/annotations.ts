@@ -39,9 +39,13 @@ export function detectAnnotationGaps(object: ApiObject, previous?: ApiObject): r
   return [...gaps, ...late].map((gap) => ({ ...gap, object: formatObjectId(kind, metadata) }))
 }
 
-/** The prefix tells the reader that a real API server would not send this warning. */
+/** The prefix tells the reader that a real API server would not send a warning. */
+const WARNING_PREFIX = 'kube-orrery: '
+
+export const isAnnotationWarning = (warning: string): boolean => warning.startsWith(WARNING_PREFIX)
+
 export const formatAnnotationWarning = ({ feature, detail }: SimulationGapOccurrence): string =>
-  `kube-orrery: ${detail}: ${SIMULATION_GAPS[feature].assumed} ${SIMULATION_GAPS[feature].override}`
+  `${WARNING_PREFIX}${detail}: ${SIMULATION_GAPS[feature].assumed} ${SIMULATION_GAPS[feature].override}`
 
 function findAnnotationError(key: string, value: string, kind: string, spec?: core.PodSpec): string | undefined {
   if (key === 'orrery.dev/load') {

@@ -3,6 +3,7 @@
  * advance time synchronously, or asynchronously when etcd is external.
  */
 
+import { isAnnotationWarning } from '#api/assumptions/annotations'
 import type { SimulationGapOccurrence } from '#api/assumptions/assumption'
 import { CRD_RESOURCE, type CustomResourceDefinition } from '#api/crd/crd'
 import { type ApiProfile, findResourceByKind, findResourceByName } from '#api/schema/schema'
@@ -377,6 +378,9 @@ function* applyObjects(
     const secretValues = [...new Set(pending.flatMap(({ source }) => source?.secretValues ?? []))]
     const command = { command: 'apply', objects, ...(secretValues.length > 0 && { secretValues }) } as const
     const result = yield* runCommand(cluster, command, within)
+    // The result of a test already lists the simulator's own remarks, as assumptions.
+    const warnings = result.warnings.filter((warning) => !isAnnotationWarning(warning))
+    cluster.kubectl.runner.recordWarnings('kubectl', 'apply', warnings)
     if (result.exitCode === 0) return yield* reportGeneratedSecrets(cluster, manifests)
     // A test may have completed a stability window before the first attempt was sent.
     deadlineMs ??= cluster.now + WEBHOOK_TIMEOUT_MS

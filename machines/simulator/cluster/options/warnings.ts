@@ -182,7 +182,7 @@ export const WARNINGS = {
   kubectl: {
     group: 'Setup',
     meaning:
-      'A kubectl or Helm command printed a warning, as for a deprecated API. Or the selector of a kubectl command matched no object, or a wait or test of Helm checked nothing.',
+      '`apply`, kubectl or Helm printed a warning, as for a deprecated API or `memory: 256m`. Or the selector of a kubectl command matched no object, or a wait or test of Helm checked nothing.',
     cure: 'Correct the command or the manifest.',
     subject: 'the verb, such as `apply` or `install`',
   },

@@ -45,7 +45,8 @@ export function toHttpResponse(
     ...(code < 300 || code === 409 || code === 422 ? decodeWarnings : []),
     ...(decodeWarnings.length > 0 || code >= 422 ? listFieldReleaseHints(resourceInfo, request.body) : []),
     ...(status?.releaseHint === undefined ? [] : [status.releaseHint]),
-    ...(apiResponse.warnings ?? []),
+    // The response to a write has the deprecation too, for the clients that do not use HTTP.
+    ...(apiResponse.warnings ?? []).filter((warning) => warning !== resourceInfo.deprecationWarning),
   ]
   if (code === 503 && resourceInfo.servedBy !== undefined) return SERVICE_UNAVAILABLE_RESPONSE
   if (apiResponse.response !== undefined) return createProxyResponse(code, apiResponse.response)
