@@ -34,6 +34,13 @@ describe('manifests', () => {
     })
   })
 
+  test('get the warnings of the API server, once', async () => {
+    const endpoints = writeFixture('endpoints.yaml', '{apiVersion: v1, kind: Endpoints, metadata: {name: db}}')
+    const { out, err, code } = await run(web, endpoints, '--until', 'deployment/web=Available')
+    expect(code).toBe(0)
+    expect((out + err).match(/v1 Endpoints is deprecated.*\[kubectl:apply\]/g)).toHaveLength(1)
+  })
+
   test('rejected by the API server exit with 2 and report source positions', async () => {
     const bad = writeFixture('bad.yaml', WEB_DEPLOYMENT_YAML.replace(/image: \S+/, 'imagePullPolicy: Sometimes'))
     const { err, code } = await run(bad)

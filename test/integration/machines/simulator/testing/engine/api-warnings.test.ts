@@ -1,4 +1,7 @@
 import { expect, test } from 'vitest'
+import { createMachine } from 'xstate'
+import type { Cluster } from '#machines/index'
+import { runModel } from '#machines/testing'
 import type { ScenarioBody } from '#testing/scenario/scenario'
 import { configMap, deployed, runBody, webDeployment } from './fixtures.ts'
 
@@ -92,6 +95,20 @@ test('a test on a fork gets the warnings of the setup, unless a test has reporte
   expect(listMessages(() => {}, prepared.fork())).toHaveLength(1)
   expect(listMessages(() => {}, prepared)).toHaveLength(1)
   expect(listMessages(() => {}, prepared.fork())).toEqual([])
+})
+
+test('a model gets the warning of its setup once', async () => {
+  const { warnings } = await runModel({
+    machine: createMachine({ initial: 'a', states: { a: { on: { left: 'b', right: 'c' } }, b: {}, c: {} } }),
+    setup() {
+      const cluster = deployed.fork()
+      cluster.apply(MILLIBYTES)
+      return cluster
+    },
+    events: { left: (cluster) => cluster.apply(configMap('b')), right: (cluster) => cluster.apply(configMap('c')) },
+    states: { '*': (cluster: Cluster) => cluster.get('nodes').length > 0 },
+  })
+  expect(warnings.filter(({ id }) => id === 'kubectl:apply')).toHaveLength(1)
 })
 
 test.each([
