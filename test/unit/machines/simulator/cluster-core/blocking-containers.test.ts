@@ -43,8 +43,21 @@ test.each<[string, string, State[], State[], string[]]>([
   },
 )
 
+test('an init container that has failed its pod is blamed, and not the sidecar before it', () => {
+  const pod = buildPod('Never', 'Failed', ['queued'], ['completed', 'failed'])
+  const initContainers = [{ name: 'sidecar completed', restartPolicy: 'Always' }, { name: 'sidecar failed' }]
+  const [blocking] = listBlockingContainers({ ...pod, spec: { ...pod.spec, initContainers } } as Pod)
+  expect(blocking?.name).toBe('sidecar failed')
+})
+
+test('a sidecar that has exited with 0 is restarted, so it has not completed', () => {
+  const pod = buildPod('Never', 'Running', ['ready'], ['completed'])
+  expect(listBlockingContainers(pod).map(({ name }) => name)).toEqual(['sidecar completed'])
+})
+
 test.each([
   ['CrashLoopBackOff', true],
+  ['PreStartHookError', true],
   ['RunContainerError', true],
   ['PostStartHookError', true],
   ['ImagePullBackOff', false],
