@@ -39,7 +39,8 @@ test.each([false, true])('traffic moves to the next pod of its workload (keepAli
 test.each(['powerOff', 'partition'] as const)('traffic leaves a node after %s', (fault) => {
   const cluster = base.fork()
   const traffic = cluster.traffic('http://web', { ...FROM_CLIENT, perSecond: 0.2 })
-  cluster.faults[fault]('node-2', '*')
+  if (fault === 'powerOff') cluster.faults.powerOff('node-2')
+  else cluster.faults.partition('node-2', '*')
   cluster.run('7m')
   const { succeeded } = traffic
   cluster.run('20s')

@@ -83,7 +83,7 @@ describe('traffic that goes on while a call waits', () => {
   const startAnother: Act = (s) => s.traffic('http://other', { requests: 1 })
   const command: Act = (s) => s.apply(configMap('a'))
 
-  test.each<[string, string, Act, { requests?: number; stableFor?: string }, RegExp | undefined]>([
+  test.each<[string, string, Act, { requests?: number; stableFor?: '10s' }, RegExp | undefined]>([
     ['has failures, and is stopped', 'absent', stop, {}, /went from \d requests, of which \d had failed, to 6\d/],
     ['has failures, and is joined by other traffic', 'absent', startAnother, {}, /had failed/],
     ['has failures, before a command', 'absent', command, {}, undefined],

@@ -2,7 +2,8 @@ import { expect, test } from 'vitest'
 import type { ApiObject } from '#protocol/objects'
 import { countProgress, describeProgress } from '#testing/engine/warnings/window-delay'
 
-const count = (kind: string, status?: object) => countProgress({ kind, metadata: { name: 'a' }, status } as ApiObject)
+const count = (kind: string, status?: object) =>
+  countProgress({ apiVersion: 'v1', kind, metadata: { name: 'a' }, status } as ApiObject)
 const REPLICAS = { replicas: 4, readyReplicas: 2, updatedReplicas: 3 }
 const BOTH = ['from 0 to 2 ready pods', 'from 0 to 3 updated pods']
 
