@@ -13,6 +13,8 @@ const adviseOnSuccessor = (): string =>
 interface MatchOptions {
   /** Says how to check the transient state at a dotted path instead. If it returns undefined, the state is not refused. */
   readonly advise?: (path: string) => string | undefined
+  /** Is called if the result of `matches` or `hasTag` is true. */
+  readonly onMatch?: () => void
   /** Receives the states that `matches` or `hasTag` has asked for, if its result is false. */
   readonly onMismatch?: (nodes: readonly AnyStateNode[]) => void
   /** Lists the machines in which an error looks for a state that this machine lacks. */
@@ -28,7 +30,7 @@ const MAX_SUGGESTED_MACHINES = 3
  */
 export function withCheckedMatches<S extends Pick<AnyMachineSnapshot, 'machine' | 'matches' | 'hasTag'>>(
   snapshot: S,
-  { advise = adviseOnSuccessor, onMismatch, listMachines }: MatchOptions = {},
+  { advise = adviseOnSuccessor, onMatch, onMismatch, listMachines }: MatchOptions = {},
 ): S {
   const { machine } = snapshot
   const refuseTransient = (call: string, node: AnyStateNode): void => {
@@ -39,7 +41,10 @@ export function withCheckedMatches<S extends Pick<AnyMachineSnapshot, 'machine' 
     throw new UsageError(`${call}: ${problem}. ${advice}`)
   }
   const matches = (value: StateValue): boolean => {
-    if (snapshot.matches(value)) return true
+    if (snapshot.matches(value)) {
+      onMatch?.()
+      return true
+    }
     const nodes = resolveStateNodes(machine, value, 'matches', listMachines)
     const transient = nodes.find(isAlwaysTransient)
     if (transient !== undefined) refuseTransient('matches', transient)
@@ -47,7 +52,10 @@ export function withCheckedMatches<S extends Pick<AnyMachineSnapshot, 'machine' 
     return false
   }
   const hasTag = (tag: string): boolean => {
-    if (snapshot.hasTag(tag)) return true
+    if (snapshot.hasTag(tag)) {
+      onMatch?.()
+      return true
+    }
     const tagged = listStateNodes(machine).filter(({ tags }) => tags.includes(tag))
     const [first] = tagged
     if (first === undefined) throw createUnknownTagError(machine, tag)

@@ -14,8 +14,6 @@ export interface ReadListener {
   readonly actorReads?: ActorReads
   /** Collects what a condition cannot see of those actors. */
   readonly blindSpots?: BlindSpots | undefined
-  /** Makes a stopped actor show its last state, to find out whether a condition depends on the stop. */
-  readonly showsLastStates?: boolean
   /**
    * Returns what a condition receives in place of an API object or of an actor's context.
    *

@@ -80,7 +80,7 @@ export const WARNINGS = {
   'late-crash': {
     group: 'Conditions',
     meaning:
-      'A container that had been running crashed for the first time after the script had ended. Or, in a run without faults, a liveness probe killed a container during a stability window that held.',
+      'A container that had been running crashed for the first time after the script had ended. Or, before any fault, a liveness probe killed a container during a stability window that held.',
     cure: 'Fix the crash. To fail on it, add an `always` on the restarts.',
     subject: 'the workload, such as `Deployment/default/web`',
   },
@@ -108,7 +108,7 @@ export const WARNINGS = {
     group: 'Conditions',
     meaning:
       'A command, a fault or a change of traffic waited for the stability window of an `eventually`, and meanwhile a workload that the condition read changed, or traffic went on or ran out. Or traffic paused for over a minute, because the workload that sends it had no running pod.',
-    cure: 'To act at once, give the `eventually` the option `stableFor: 0`. To keep the window, give its length as `stableFor`. Send traffic from a workload that keeps running.',
+    cure: 'To act at once, give the `eventually` the option `stableFor: 0`. To keep the window, give its length as `stableFor`, and start traffic with `requests` after it. Send traffic from a workload that keeps running.',
     subject: 'the name of the condition or, for traffic, the host of the URL',
   },
   'redirected-traffic': {

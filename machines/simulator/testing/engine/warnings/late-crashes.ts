@@ -135,15 +135,17 @@ export function listLivenessKills({ cluster }: RunContext, goal: Goal): WarningI
       pods.some(({ metadata }) => metadata.uid === event.involvedObject.uid)
     const kill = kills.find(isAboutWorkload)
     if (kill === undefined) return []
-    const { uid, fieldPath, name } = kill.involvedObject
+    const { uid, fieldPath = '', name } = kill.involvedObject
+    // The path has the form `spec.containers{web}`.
+    const container = fieldPath.slice(fieldPath.indexOf('{') + 1, -1)
     const message =
-      `${object}: a liveness probe killed a container of Pod ${name} during the stability window of ` +
+      `${object}: a liveness probe killed container ${container} of Pod ${name} during the stability window of ` +
       `"${goal.condition.name}", which held all the same. To fail on that, wait for workloads().ready, or add an always on its restarts.`
     const failure = events.findLast(
       ({ reason, involvedObject }) =>
         reason === 'Unhealthy' && involvedObject.uid === uid && involvedObject.fieldPath === fieldPath,
     )
-    const details = [failure, kill].flatMap((event) => (event ? `Event ${event.reason}: ${event.message}` : []))
+    const details = failure ? [`Its last Unhealthy Event: ${failure.message?.trim()}`] : []
     return [{ id: `late-crash:${object}`, property: 'late crash', object, atMs: now, message, details }]
   })
 }

@@ -1,22 +1,26 @@
 /** Warns of what a call of the script misses while it waits for the stability window of an `eventually`. */
 import { formatObjectId } from '#api/assumptions/assumption'
+import { findResourceByKind } from '#api/schema/schema'
 import { readTrafficContext } from '#cluster/traffic/traffic'
+import type { LoadChange } from '#faults/observers'
 import { getRequestedHost } from '#node/workload/network/request-names'
 import type { TrafficContext } from '#node/workload/network/traffic'
 import type { ApiObject, DaemonSet, Deployment, Job, Pod } from '#protocol/objects'
 import type { Address } from '#runtime/actor/contract'
 import { formatVirtualTime } from '#runtime/base/options/duration'
 import type { Goal } from '../goal.ts'
+import type { Reads } from '../reads.ts'
 import type { RunContext } from '../run-context.ts'
 import { listTrafficGenerators } from '../traffic.ts'
 import type { WarningInput } from '../verdict.ts'
 
-/** An `action` is a command or a fault, and `traffic` is a call that starts or stops traffic. */
-export type DelayedCall = 'action' | 'traffic'
+/** An `action` is a command or a fault. */
+export type DelayedCall = 'action' | LoadChange
 
 const CALL_NAMES: Record<DelayedCall, string> = {
   action: 'the command or fault',
-  traffic: 'the start or stop of traffic',
+  start: 'the start of traffic',
+  stop: 'the stop of traffic',
 }
 
 const INTENDED_DELAY_ADVICE = 'If the delay is intended, give its length as stableFor.'
@@ -59,19 +63,33 @@ export const describeProgress = (before: PodCounts, after: PodCounts): string[] 
     .filter((key) => before[key] !== after[key])
     .map((key) => `from ${before[key]} to ${after[key]} ${key} pods`)
 
-/** Returns the counts of the objects that the last evaluation has read, by `Kind/namespace/name`. */
-function readProgress({ condition }: Goal): Map<string, PodCounts> {
+/** Lists the workloads that the last evaluation of a condition has read. */
+function listReadWorkloads(reads: Reads): ApiObject[] {
   // A list of pods usually includes some that the condition ignores, such as those of a hook.
-  const listed = condition.listObjects('items').filter(({ kind }) => kind !== 'Pod')
-  const objects = [...condition.listObjects('object'), ...listed]
-  return new Map(objects.map((object) => [formatObjectId(object.kind ?? '', object.metadata), countProgress(object)]))
+  const listed = reads.listObjects('items').filter(({ kind }) => kind !== 'Pod')
+  return [...reads.listObjects('object'), ...listed].filter((object) => Object.keys(countProgress(object)).length > 0)
 }
 
-/** A goal that was open at the time of the call. */
-interface OpenWindow {
-  readonly goal: Goal
-  readonly sinceMs: number | undefined
-  readonly progress: ReadonlyMap<string, PodCounts>
+interface WatchedWorkload {
+  /** The condition that has read the workload. */
+  readonly reads: Reads
+  readonly object: ApiObject
+  readonly before: PodCounts
+  /**
+   * Whether a change counts even if it is undone, as a whole rollout is. That holds if the script has waited for the
+   * condition. One that is true at once has read the status from before the last action, and marks no instant.
+   */
+  readonly countsEveryChange: boolean
+  firstChange: readonly string[]
+}
+
+/** What the script has waited for since its last action. */
+interface RecentWaits {
+  readonly goals: readonly Goal[]
+  /** Those of the goals whose windows the call has to wait for. */
+  readonly openGoals: readonly Goal[]
+  /** The conditions of `runUntil`. */
+  readonly waits: readonly Reads[]
 }
 
 /** Remembers the state at the time of a call, to compare it with the state when the call is carried out. */
@@ -79,19 +97,31 @@ export class WindowDelay {
   private readonly run: RunContext
   private readonly call: DelayedCall
   private readonly startMs: number
-  private readonly windows: readonly OpenWindow[]
+  /** The open goals, each with the beginning of its window. */
+  private readonly windowStarts: ReadonlyMap<Goal, number | undefined>
+  /** The key is `Kind/namespace/name`. */
+  private readonly workloads = new Map<string, WatchedWorkload>()
   private readonly traffic = new Map<Address, Pick<TrafficContext, 'sent' | 'failed'>>()
 
-  constructor(run: RunContext, goals: readonly Goal[], call: DelayedCall) {
+  constructor(run: RunContext, call: DelayedCall, { goals, openGoals, waits }: RecentWaits) {
     const { system, now } = run.cluster
     this.run = run
     this.call = call
     this.startMs = now
-    this.windows = goals.map((goal) => ({ goal, sinceMs: goal.trueSinceMs, progress: readProgress(goal) }))
+    this.windowStarts = new Map(openGoals.map((goal) => [goal, goal.trueSinceMs]))
+    for (const reads of waits) this.watch(reads, false)
+    for (const goal of goals) this.watch(goal.condition, !goal.wasTrueAtFirst)
     for (const address of listTrafficGenerators(system)) {
       const { sent, failed } = readTrafficContext(system, address) as TrafficContext
       this.traffic.set(address, { sent, failed })
     }
+  }
+
+  /** Notes the first change of each workload. Call it whenever the cluster's observers run. */
+  update(): void {
+    for (const workload of this.workloads.values())
+      if (workload.countsEveryChange && workload.firstChange.length === 0)
+        workload.firstChange = this.describeChange(workload)
   }
 
   /**
@@ -101,27 +131,48 @@ export class WindowDelay {
    */
   listWarnings(lastGoal: Goal | undefined): WarningInput[] {
     const isUnexpected = this.isUnexpected(lastGoal)
-    const changedWorkloads = isUnexpected ? this.windows.flatMap((window) => this.findChangedWorkload(window)) : []
-    return [...changedWorkloads, ...this.listTrafficWarnings(isUnexpected)]
+    const changedWorkload = isUnexpected ? this.findChangedWorkload() : undefined
+    return [...(changedWorkload ? [changedWorkload] : []), ...this.listTrafficWarnings(isUnexpected)]
+  }
+
+  private watch(reads: Reads, countsEveryChange: boolean): void {
+    for (const object of listReadWorkloads(reads)) {
+      const id = formatObjectId(object.kind, object.metadata)
+      const before = this.countPresentProgress(object)
+      if (before === undefined || this.workloads.get(id)?.countsEveryChange) continue
+      this.workloads.set(id, { reads, object, before, countsEveryChange, firstChange: [] })
+    }
+  }
+
+  /** Returns undefined if the object is gone. */
+  private countPresentProgress({ apiVersion, kind, metadata }: ApiObject): PodCounts | undefined {
+    const { reader } = this.run.cluster
+    const resource = findResourceByKind(reader.profile, apiVersion, kind)
+    if (resource === undefined || !reader.isReadable) return undefined
+    const present = reader.find(resource, metadata.name ?? '', metadata.namespace)
+    return present && countProgress(present)
+  }
+
+  private describeChange({ object, before }: WatchedWorkload): string[] {
+    return describeProgress(before, this.countPresentProgress(object) ?? before)
   }
 
   /** The author expects a delay that `stableFor` sets, and changes in a run that a lapse or a random fault has disturbed. */
   private isUnexpected(lastGoal: Goal | undefined): boolean {
     if (lastGoal?.hasDefaultWindow !== true || this.run.generatedFaults.fired.length > 0) return false
-    return this.windows.every(({ goal, sinceMs }) => goal.trueSinceMs === sinceMs)
+    return [...this.windowStarts].every(([goal, startMs]) => goal.trueSinceMs === startMs)
   }
 
-  /** Returns a warning about the first workload that has changed, or an empty list. */
-  private findChangedWorkload({ goal, progress }: OpenWindow): WarningInput[] {
-    const present = readProgress(goal)
-    for (const [object, before] of progress) {
-      const changes = describeProgress(before, present.get(object) ?? before)
+  private findChangedWorkload(): WarningInput | undefined {
+    for (const [object, workload] of this.workloads) {
+      const { reads, firstChange } = workload
+      let changes = this.describeChange(workload)
+      if (changes.length === 0 && firstChange.length > 0) changes = [...firstChange, 'back']
       if (changes.length === 0) continue
-      const { name } = goal.condition
       const message = `${this.describeDelay(`${object} went ${changes.join(', and ')}`)} ${INTENDED_DELAY_ADVICE}`
-      return [{ id: `timing-gap:${name}`, property: name, object, message }]
+      return { id: `timing-gap:${reads.name}`, property: reads.name, object, message }
     }
-    return []
+    return undefined
   }
 
   private listTrafficWarnings(isUnexpected: boolean): WarningInput[] {
@@ -136,8 +187,9 @@ export class WindowDelay {
         warnings.push({ id: `timing-gap:${host}`, property, message })
       }
       // The requests of the delay dilute the share of failures, and traffic that starts after it misses the outage.
-      const mayHideFailures = isUnexpected && this.call === 'traffic' && before.failed > 0
-      if (after.sent === after.input.limit)
+      const mayHideFailures = isUnexpected && this.call !== 'action' && before.failed > 0
+      // Traffic that has run out cannot observe what follows, which does not matter for a stop.
+      if (after.sent === after.input.limit && this.call !== 'stop')
         warn(`sent the last of its ${after.sent} requests`, EXHAUSTED_TRAFFIC_ADVICE)
       else if (mayHideFailures)
         warn(
@@ -150,10 +202,11 @@ export class WindowDelay {
 
   private describeDelay(change: string): string {
     const { now } = this.run.cluster
-    const names = this.windows.map(({ goal }) => `"${goal.condition.name}"`).join(' and ')
+    const names = [...this.windowStarts.keys()].map(({ condition }) => `"${condition.name}"`)
+    const target = names.length === 1 ? 'that eventually' : 'each eventually'
     return (
       `${CALL_NAMES[this.call]} at ${formatVirtualTime(now)} was delayed by ${formatVirtualTime(now - this.startMs)}, ` +
-      `for the stability window of ${names}. Meanwhile ${change}. To act at once, give the eventually { stableFor: 0 }.`
+      `for the stability window of ${names.join(' and ')}. Meanwhile ${change}. To act at once, give ${target} { stableFor: 0 }.`
     )
   }
 }

@@ -241,9 +241,19 @@ describe('an eventually that reads a stopped actor', () => {
     ['has lost its tag', (stopped) => !stopped().hasTag('working'), true],
     ['has another value', (stopped) => stopped().value !== 'busy', true],
     ['is not in some other state', (stopped) => !stopped().matches('failed'), true],
-    ['has left its state, beside a running actor', (a, b) => !a().matches('busy') && b().matches('busy'), true],
+    [
+      'is not in some other state, like a running actor',
+      (a, b) => [a, b].every((each) => !each().matches('failed')),
+      true,
+    ],
     ['is known to have stopped', (stopped) => stopped().status === 'stopped' && !stopped().matches('busy'), false],
     ['has a context', (stopped) => stopped().context.jobs === 1, false],
+    [
+      'is not counted beside a running actor',
+      (a, b) => [a, b].filter((each) => each().hasTag('working')).length === 1,
+      false,
+    ],
+    ['has another value than a running actor', (a, b) => [a, b].some((each) => each().value === 'busy'), false],
     ['is replaced by a running actor', (a, b) => a().matches('busy') || b().matches('busy'), false],
   ])('that %s', (_, condition, isWarned) => {
     const { status, warnings } = runBody(

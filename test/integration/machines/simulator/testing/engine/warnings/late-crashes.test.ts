@@ -122,8 +122,8 @@ describe('a kill by a liveness probe in a stability window', () => {
     expect(warnings).toMatchObject([
       {
         id: 'late-crash:Deployment/default/web',
-        message: expect.stringContaining('during the stability window of "it rolls out"'),
-        details: [expect.stringMatching(/Liveness probe failed: .*:81/), expect.stringContaining('Event Killing')],
+        message: expect.stringMatching(/killed container web of Pod web-.* window of "it rolls out"/),
+        details: [expect.stringMatching(/Liveness probe failed: .*:81/)],
       },
     ])
   })

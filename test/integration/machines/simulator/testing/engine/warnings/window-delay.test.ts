@@ -1,11 +1,13 @@
 import { describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
+import type { Pod } from '#protocol/objects'
 import type { Verdict } from '#testing/engine/verdict'
 import type { ScenarioContext } from '#testing/scenario/context'
 import type { ScenarioBody } from '#testing/scenario/scenario'
 import { configMap, getSeconds, runBody, START_MS } from '../fixtures.ts'
 
 const listGaps = ({ warnings }: Verdict) => warnings.filter(({ id }) => id.startsWith('timing-gap'))
+const isNew = ({ spec }: Pod): boolean => spec.containers[0]?.image === 'nginx:2'
 const hasBegun = (c: Cluster): boolean => c.job('migrate').pods.length > 0
 
 /** Starts a Job that runs for `seconds`, waits with `wait`, and then acts. */
@@ -44,6 +46,34 @@ describe('a workload that changes while an action waits', () => {
       s.eventually('web is up', (c) => c.deployment('web').available, { stableFor: '5s' })
     }
     expect(listGaps(runBody(interruptJob(45, wait)))).toHaveLength(1)
+  })
+
+  test.each<[string, ScenarioBody]>([
+    ['an eventually without a window', (s) => s.eventually('it has begun', hasBegun, { stableFor: 0 })],
+    ['runUntil', (s) => void s.runUntil(hasBegun)],
+  ])('is reported if %s has read it, while an earlier window is open', (_, waitForJob) => {
+    const wait: ScenarioBody = (s) => {
+      s.eventually('web is up', (c) => c.deployment('web').available)
+      waitForJob(s)
+    }
+    const message = expect.stringContaining('window of "web is up". Meanwhile Job/default/migrate')
+    expect(listGaps(runBody(interruptJob(45, wait)))).toMatchObject([{ message }])
+  })
+
+  test.each<[string, (c: Cluster) => boolean, object[]]>([
+    [
+      'has waited for its first pod',
+      (c) => c.deployment('web').pods.some(isNew),
+      [{ message: expect.stringContaining('from 1 to 0 updated pods, and back') }],
+    ],
+    ['has not waited', (c) => c.deployment('web').availableReplicas > 0, []],
+  ])('is a whole rollout, and the script %s', (_, condition, expected) => {
+    const verdict = runBody((s) => {
+      s.kubectl('set image deployment/web web=nginx:2')
+      s.eventually('x', condition)
+      s.apply(configMap('a'))
+    })
+    expect(listGaps(verdict)).toMatchObject(expected)
   })
 
   const lapses = (c: Cluster): boolean => hasBegun(c) && Math.floor(getSeconds(c) / 5) !== 1
@@ -88,6 +118,7 @@ describe('traffic that goes on while a call waits', () => {
     ['has failures, and is joined by other traffic', 'absent', startAnother, {}, /had failed/],
     ['has failures, before a command', 'absent', command, {}, undefined],
     ['has failures, in a window of a given length', 'absent', stop, { stableFor: '10s' }, undefined],
+    ['runs out before it is stopped', 'web', stop, { requests: 8 }, undefined],
     ['has no failures', 'web', stop, {}, undefined],
     ['runs out before other traffic starts', 'web', startAnother, { requests: 8, stableFor: '10s' }, /last of its 8/],
   ])('and %s', (_, host, act, { requests: limit, stableFor }, expected) => {
