@@ -21,11 +21,14 @@ test('the host restarts a crashed process', () => {
 test.each<[string, unknown[]]>([
   ['powerOff', ['node-1', { duration: '1m' }]],
   ['pause', ['kubelet/node-1', '1m']],
+  ['powerOn', ['node-1', { start: { after: '5m' } }]],
+  ['partition', ['node-1', 'cp-1', 60_000]],
+  ['shutdown', ['node-1', '1m']],
   ['delay', ['node-1', 'cp-1', '5ms', { start: { after: '1m' } }]],
 ])('%s refuses a time that it would ignore', (method, args) => {
   const { faults } = base.fork()
   expect(() => Reflect.apply(Reflect.get(faults, method), faults, args)).toThrow(
-    `faults.${method} starts its fault at once`,
+    new RegExp(`^faults.${method} .* use faults.inject`),
   )
   expect(faults.list()).toEqual([])
 })
