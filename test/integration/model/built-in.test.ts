@@ -2,6 +2,7 @@ import { createTestModel, getPathsFromEvents, getShortestPaths, getSimplePaths }
 import { describe, expect, it } from 'vitest'
 import { type AnyStateMachine, setup } from 'xstate'
 import { pathsCommand } from '#cli/commands/paths'
+import { renderModelCoverageRow } from '#cli/dev/generate/model-coverage'
 import { createCluster } from '#cluster/create'
 import { builtInMachines } from '#machines/catalogue'
 import { leaderElectorMachine, podLifecycleMachine } from '#machines/machines'
@@ -31,6 +32,12 @@ describe('models of built-in machines', { timeout: 120_000 }, () => {
     '%s reaches all its states on paths that replay',
     (id) => assertBuiltInModel(getModel(id)),
   )
+
+  it('the reference counts the transitions that the shortest paths take', () => {
+    const model = getModel('etcd')
+    const { reached, total } = model.getCoverage(getShortestPaths(model.logic, model.options)).transitions
+    expect(renderModelCoverageRow(model)).toContain(`| ${reached}/${total} |`)
+  })
 
   it.each(['maxDepth', 'maxStates'])('says that %s keeps a state out of reach', (limit) => {
     const { unreachedReasons, replay, getPathTo } = createMachineModel(getMachine('kubelet'), { [limit]: 1 })
