@@ -11,6 +11,7 @@ import {
   drawTimeline,
   recordTrace,
 } from '#machines/diagrams'
+import type { PersistentVolumeClaim } from '#protocol/objects'
 import { layoutStatechartView } from '#runtime/diagrams/statechart/layout'
 
 const createPod = (name: string) =>
@@ -102,6 +103,54 @@ test('an overlay', () => {
   expect(countActors({ object: 'pod/late' })).toBeLessThan(countActors())
   expect(countActors({ toMs: noteMs - 1 })).toBeLessThan(countActors())
   expect(createStatechartRunOverlay(trace, 'pod-worker', { fromMs: 1e9 }).takenTransitions).toEqual([])
+})
+
+test('an object comes with the claims and volumes of its pods, and with no others', async () => {
+  const stateful = createCluster({ nodes: 1 })
+  const run = recordTrace(stateful, () => {
+    for (const name of ['db', 'cache'])
+      stateful.apply(`
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: ${name} }
+spec:
+  selector: { matchLabels: { app: ${name} } }
+  template: { metadata: { labels: { app: ${name} } }, spec: { containers: [{ name: app, image: redis }] } }
+  volumeClaimTemplates:
+    - { metadata: { name: data }, spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } } }`)
+    stateful.waitForReady()
+  })
+  const getVolume = (claim: string) =>
+    stateful.object<PersistentVolumeClaim>('persistentvolumeclaims', claim)?.spec?.volumeName ?? expect.unreachable()
+  for (const object of ['statefulset/db', 'pod/db-0', 'pvc/data-db-0']) {
+    const sequence = drawSequence(run, { object, format: 'mermaid' })
+    expect(sequence, object).toMatch(/create.*PersistentVolumeClaim data-db-0/)
+    expect(sequence, object).toMatch(new RegExp(`create.*PersistentVolume ${getVolume('data-db-0')}`))
+    expect(sequence, object).not.toContain('data-cache-0')
+    expect(sequence, object).not.toContain(getVolume('data-cache-0'))
+  }
+  const object = 'statefulset/db'
+  expect(drawSequence(run, { object, messages: true, format: 'mermaid' })).toContain('create persistentvolumes')
+  expect(await drawLifecycle(run, 'pvc', { object, format: 'dot' })).toContain('binder-controller ×1')
+})
+
+test.each([
+  ['the claim names the volume', 'volumeName: disk', ''],
+  ['the volume names the claim', '', 'claimRef: { namespace: default, name: data }'],
+])('an unbound claim comes with a volume if %s', (_, claimField, volumeField) => {
+  const unbound = createCluster({ nodes: 1 })
+  const spec = 'accessModes: [ReadWriteOnce], storageClassName: manual'
+  // The volume is too small, so the binder never adds the reference in the other direction.
+  const run = recordTrace(unbound, () => {
+    unbound.apply(`{ apiVersion: v1, kind: PersistentVolume, metadata: { name: disk },
+      spec: { ${spec}, capacity: { storage: 1Gi }, hostPath: { path: /data }, ${volumeField} } }`)
+    unbound.apply(`{ apiVersion: v1, kind: PersistentVolumeClaim, metadata: { name: data },
+      spec: { ${spec}, resources: { requests: { storage: 2Gi } }, ${claimField} } }`)
+    unbound.run('1s')
+  })
+  const sequence = drawSequence(run, { object: 'pvc/data', format: 'mermaid' })
+  expect(sequence).toMatch(/create.*PersistentVolume disk/)
+  expect(sequence).not.toContain('Bound')
 })
 
 test('a default sequence diagram begins at the first note, and has no lane that only listens', () => {

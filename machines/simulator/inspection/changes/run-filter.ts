@@ -3,12 +3,15 @@
 import { findNearestName } from '#runtime/base/nearest'
 import { DiagramOptionsError } from '#runtime/diagrams/errors'
 import { resolveObjectKey } from '../trace/object-reference.ts'
-import { listRevisionsWithDependents } from '../trace/objects.ts'
+import { listRelatedRevisions } from '../trace/objects.ts'
 import type { ClusterTrace, TracedActor } from '../trace/trace.ts'
 import { listChanges } from './changes.ts'
 
 export interface RunFilter {
-  /** `deployment/web` or `shop/deployment/web`: keeps the object and what it owns, and what led to their changes. */
+  /**
+   * `deployment/web` or `shop/deployment/web`: keeps the object, what it owns, the claims and volumes that these use,
+   * and what led to their changes.
+   */
   readonly object?: string | undefined
   /** Keeps what these actors did or received: components such as `kubelet`, or replicas such as `etcd/cp-1`. */
   readonly actors?: readonly string[] | undefined
@@ -46,11 +49,11 @@ export function assertKnownActors(trace: ClusterTrace, actors: readonly string[]
   throw new DiagramOptionsError(`the run has no actor "${unknown}"; did you mean ${nearest}?`)
 }
 
-/** Returns the writes to an object and to what it owns, and the steps that led to each since the write before. */
+/** Returns the writes to an object and its related objects, and the steps that led to each since the write before. */
 export function collectCauses(trace: ClusterTrace, key: string): Set<number> {
   const writes = new Set([...trace.objects.values()].flat().map(({ cause }) => cause))
   const steps = new Set<number>()
-  for (const { cause: write } of listRevisionsWithDependents(trace, key)) {
+  for (const { cause: write } of listRelatedRevisions(trace, key)) {
     for (const id of trace.walkCauses(write)) {
       // An earlier write either has its own chain, or belongs to an unrelated object.
       if (steps.has(id) || (id !== write && writes.has(id))) break
@@ -70,7 +73,7 @@ export function applyRunFilter(trace: ClusterTrace, filter: RunFilter) {
   const { object } = filter
   const actors = expandActors(trace, filter.actors)
   const key = object === undefined ? undefined : resolveObjectKey(trace, object)
-  const keys = key === undefined ? undefined : new Set(listRevisionsWithDependents(trace, key).map((each) => each.key))
+  const keys = key === undefined ? undefined : new Set(listRelatedRevisions(trace, key).map((each) => each.key))
   const causes = key === undefined ? undefined : collectCauses(trace, key)
   const changes = actors === undefined ? [] : listChanges(trace)
   const writers = changes.map(({ component }) => component)

@@ -18,7 +18,7 @@ import {
 import type { Change } from '../changes/types.ts'
 import { formatSkip } from '../recording/labels.ts'
 import { resolveObjectKey } from '../trace/object-reference.ts'
-import { listRevisionsWithDependents, parseRevision } from '../trace/objects.ts'
+import { listRelatedRevisions, parseRevision } from '../trace/objects.ts'
 import { listRequestRows } from '../trace/program-requests.ts'
 import { type ClusterTrace, findAtStep, findLastAtMost, type TracedActor, type TraceStep } from '../trace/trace.ts'
 import {
@@ -261,7 +261,7 @@ function selectChanges(trace: ClusterTrace, key: string | undefined, filter: Seq
   const events = listNotableEvents(trace)
   const isShown = ({ atMs }: SequenceEvent) => isInRange(atMs, filter)
   if (key === undefined) return events.filter((event) => isShown(event) && !isNodeStartup(event))
-  const keys = new Set(listRevisionsWithDependents(trace, key).map((revision) => revision.key))
+  const keys = new Set(listRelatedRevisions(trace, key).map((revision) => revision.key))
   const related = new Set(events.filter((event) => keys.has(event.key)))
   for (const { cause } of related) if (changes[cause] !== undefined) related.add(changes[cause])
   return events.filter((event) => related.has(event) && isShown(event))

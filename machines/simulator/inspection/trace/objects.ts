@@ -2,9 +2,10 @@
 
 import { getTableColumns } from '#api/printers/columns'
 import { buildTableRow } from '#api/printers/rows'
+import { getPodClaims } from '#api/storage/pod-claims'
 import { compareStrings } from '#base/collections/compare'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
-import type { ApiObject } from '#protocol/objects'
+import type { ApiObject, PersistentVolume, PersistentVolumeClaim, Pod } from '#protocol/objects'
 import type { ClusterTrace, ObjectRevision } from './trace.ts'
 
 /** Returns the object of a revision; undefined for a deletion. */
@@ -90,8 +91,26 @@ export function findObjectKeys(trace: ClusterTrace, reference: string): string[]
   })
 }
 
-/** Lists the revisions of an object and of everything that it owns, directly or not. */
-export function listRevisionsWithDependents(trace: ClusterTrace, key: string): ObjectRevision[] {
+/** Adds the claims that the pods among `keys` use, and the volumes of all claims. Neither needs to have an owner. */
+function addStorageKeys(trace: ClusterTrace, keys: Set<string>): void {
+  for (const { key, lastObject } of listLives(trace, 'pods')) {
+    if (!keys.has(key)) continue
+    for (const { name } of getPodClaims(lastObject as Pod))
+      keys.add(`persistentvolumeclaims/${lastObject.metadata.namespace}/${name}`)
+  }
+  for (const { key, lastObject } of listLives(trace, 'persistentvolumeclaims')) {
+    const volumeName = (lastObject as PersistentVolumeClaim).spec?.volumeName
+    if (keys.has(key) && volumeName) keys.add(`persistentvolumes//${volumeName}`)
+  }
+  // A provisioned volume names its claim before the claim names the volume.
+  for (const { key, lastObject } of listLives(trace, 'persistentvolumes')) {
+    const claim = (lastObject as PersistentVolume).spec?.claimRef
+    if (claim && keys.has(`persistentvolumeclaims/${claim.namespace}/${claim.name}`)) keys.add(key)
+  }
+}
+
+/** Lists the revisions of an object, of everything that it owns, directly or not, and of their claims and volumes. */
+export function listRelatedRevisions(trace: ClusterTrace, key: string): ObjectRevision[] {
   const dependentsByUid = new Map<string | undefined, Set<string>>()
   for (const [candidate, revisions] of trace.objects) {
     const ends = [revisions[0], revisions.findLast(({ json }) => json !== undefined)]
@@ -105,5 +124,6 @@ export function listRevisionsWithDependents(trace: ClusterTrace, key: string): O
     const uids = new Set(trace.objects.get(owner)?.map((revision) => parseRevision(revision)?.metadata.uid))
     for (const uid of uids) for (const dependent of dependentsByUid.get(uid) ?? []) keys.add(dependent)
   }
+  addStorageKeys(trace, keys)
   return [...keys].flatMap((related) => trace.objects.get(related) ?? [])
 }
