@@ -20,14 +20,13 @@ stringData: { url: postgres://db:5432/shop, password: p }
 ---
 apiVersion: v1
 kind: Secret
+# The API server would warn of these stand-ins in a Secret of the type kubernetes.io/tls.
 metadata: { name: web-tls }
-type: kubernetes.io/tls
 stringData: { tls.crt: c, tls.key: k }
 ---
 apiVersion: v1
 kind: Secret
 metadata: { name: api-tls }
-type: kubernetes.io/tls
 stringData: { tls.crt: c, tls.key: k }
 ---
 apiVersion: v1
