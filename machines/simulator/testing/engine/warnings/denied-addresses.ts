@@ -1,20 +1,33 @@
-/** Decides whether NetworkPolicies would deny a pod's connection to a Service. It sends no packet, and records nothing. */
+/**
+ * Decides whether NetworkPolicies would deny a pod's connection to a Service or an external host. It sends no packet, and
+ * records nothing.
+ */
 import { getPodDnsConfig } from '#api/meta/pod-dns'
 import { evaluatePolicies } from '#api/selectors/network-policy'
 import type { PolicyFlow } from '#api/selectors/network-policy-rules'
 import { getSchemePort } from '#base/net/service-url'
 import { type ConfigurationText, listPortMentions } from '#cluster-core/queries/configuration'
-import { type Dependency, findServiceByHost } from '#cluster-core/queries/dependencies'
+import {
+  type Dependency,
+  findServiceByHost,
+  type HostMention,
+  listHostMentions,
+  mayBeDestination,
+  OPEN_DEFAULT,
+} from '#cluster-core/queries/dependencies'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
 import { findPodHostname } from '#cluster-core/references/hosts'
 import { CLUSTER_DNS_POD } from '#node/kube-proxy/policy-filter'
 import type { NetworkPolicyTable } from '#protocol/cni'
-import { EXTERNAL_HOST_IP, isPublicName } from '#protocol/external-hosts'
+import { EXTERNAL_HOST_IP, isListedHost, isPublicName } from '#protocol/external-hosts'
 import type { EndpointSlice, Pod, Service } from '#protocol/objects'
 import { CLUSTER_DNS_IP } from '#protocol/packet'
 import { POD_CIDR } from '#protocol/pod-network'
 
 export type ServiceDependency = Dependency & { readonly service: Service }
+
+/** An address in a container's settings. Only that of an external host has no `service`. */
+export type NamedAddress = Pick<Dependency, 'scheme' | 'host' | 'address' | 'origin' | 'service'>
 
 export interface PolicyClient {
   readonly reader: ObjectReader
@@ -32,16 +45,58 @@ interface Target {
   readonly pod?: Pod | undefined
 }
 
+/**
+ * Lists the external hosts that variables and arguments name with a port. A web address is left out, because it is too
+ * often the application's own URL, an issuer or a link. So are mounted files, which are full of examples.
+ */
+export function listExternalAddresses(
+  texts: readonly ConfigurationText[],
+  services: readonly Service[],
+  externalHosts: readonly string[],
+): NamedAddress[] {
+  const mentions = texts.filter(({ kind }) => kind !== 'file').flatMap(listHostMentions)
+  return mentions.flatMap((mention) => {
+    const { scheme, host, origin, name, prefix } = mention
+    const isExternal = isPublicName(host) || isListedHost(externalHosts, host)
+    if (!isExternal || findServiceByHost(host, undefined, services) !== undefined) return []
+    // The node pulls an image, so the pod does not connect to its registry.
+    if (!mayBeDestination(mention) || OPEN_DEFAULT.test(prefix) || /image/i.test(name)) return []
+    const port = findExternalPort(mention, texts)
+    const isWeb = /^https?$/i.test(scheme ?? '') || port === 80 || port === 443
+    if (port === undefined || port > 65_535 || isWeb) return []
+    return { scheme, host, address: `${host}:${port}`, origin, service: undefined }
+  })
+}
+
+/** Takes the port from the address, from `DB_PORT` beside `DB_HOST`, or from the scheme. */
+function findExternalPort({ port, name, scheme = '' }: HostMention, texts: readonly ConfigurationText[]) {
+  if (port !== undefined) return Number(port)
+  const portName = name.replace(/HOST$/, 'PORT').replace(/host$/, 'port')
+  const setting = portName === name ? undefined : texts.find((each) => each.name === portName)
+  const digits = /(?:^|=)([1-9]\d*)$/.exec(setting?.text ?? '')?.[1]
+  return digits === undefined ? getSchemePort(scheme) : Number(digits)
+}
+
 /** Returns why the lookup is denied, or else why the connection is, if it is denied to every ready endpoint. */
-export function findPolicyDenial(client: PolicyClient, dependency: ServiceDependency): string | undefined {
+export function findPolicyDenial(client: PolicyClient, dependency: NamedAddress): string | undefined {
   const { host, service } = dependency
   const { hostAliases = [] } = client.pod.spec
   if (hostAliases.some(({ hostnames }) => hostnames?.includes(host))) return undefined
   const lookupDenial = findLookupDenial(client)
   if (lookupDenial !== undefined) return lookupDenial
+  if (service === undefined) return findExternalDenial(client, dependency)
   const targets = listTargets(client.reader, host, service, findStatedPort(client, dependency))
   const denials = targets.map((target) => findConnectionDenial(client, target))
   return denials.includes(undefined) ? undefined : denials[0]
+}
+
+function findExternalDenial(client: PolicyClient, { scheme = '', address }: NamedAddress): string | undefined {
+  const flow = createFlow(client, { ip: EXTERNAL_HOST_IP, port: Number(address.split(':')[1]) })
+  if (flow.source === undefined) return undefined
+  // No Service gives the protocol, and an address without a known scheme may be that of StatsD or syslog.
+  const mayUseUdp = getSchemePort(scheme) === undefined
+  if (mayUseUdp && !evaluatePolicies(client.table, { ...flow, protocol: 'UDP' }, 'egress').denial) return undefined
+  return evaluatePolicies(client.table, flow, 'egress').denial?.reason
 }
 
 function findLookupDenial(client: PolicyClient): string | undefined {
@@ -52,7 +107,7 @@ function findLookupDenial(client: PolicyClient): string | undefined {
 }
 
 /** Returns undefined if neither the settings nor the scheme give the port, so that the program may use any. */
-function findStatedPort({ texts }: PolicyClient, { scheme = '', address }: Dependency): number | undefined {
+function findStatedPort({ texts }: PolicyClient, { scheme = '', address }: NamedAddress): number | undefined {
   const port = Number(address.split(':')[1])
   const isMentioned = texts.some(({ text }) => listPortMentions(text).some((each) => each.port === port))
   return isMentioned || getSchemePort(scheme) === port ? port : undefined

@@ -3,10 +3,13 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import { createCluster } from '#cluster/create'
+import type { ConfigurationText } from '#cluster-core/queries/configuration'
 import { runModel } from '#machines/testing'
+import type { Service } from '#protocol/objects'
 import { createTempDirectory } from '#test/support/cli'
 import { useHelm } from '#test/support/helm'
 import type { Verdict } from '#testing/engine/verdict'
+import { listExternalAddresses } from '#testing/engine/warnings/denied-addresses'
 import type { RunScenarioOptions, ScenarioBody } from '#testing/scenario/scenario'
 import { createApp, setVariable } from '../dependency-fixtures.ts'
 import { runBody } from '../fixtures.ts'
@@ -293,6 +296,45 @@ test.each<[string, shared: string, broken: string, correct: string]>([
   const warnings = listWarnings(play(shared + broken, [request]))
   expect(warnings).toMatchObject([{ id: WARNING, message: expect.stringContaining('of NetworkPolicy default/guard') }])
   expect(listIds(play(shared + correct, [request]))).toEqual([])
+})
+
+const RDS = 'orders.rds.amazonaws.com'
+const createCaller = (container: string) => createApp('api', { container })
+const HOST_AND_PORT = createCaller(`env: [{name: DB_HOST, value: ${RDS}}, {name: DB_PORT, value: '5432'}]`)
+
+test.each([
+  ['a URL', createClient(`postgres://${RDS}/shop`), allowEgress(DNS), 'ports: [{port: 5432}]'],
+  ['an argument', createCaller(`args: ['--db=${RDS}:5432']`), allowEgress(DNS), 'to: [{ipBlock: {cidr: 10.9.0.0/24}}]'],
+  ['a host and a port', HOST_AND_PORT, allowEgress(DNS), 'ports: [{port: 5432, protocol: UDP}]'],
+  ['a policy without DNS', HOST_AND_PORT, allowEgress('ports: [{port: 5432}]'), 'ports: [{port: 5432}]'],
+])('a denied external host is found with %s', (_, client, broken, rule) => {
+  const [warning] = listWarnings(play(client + broken, [request]))
+  expect(warning?.message).toMatch(/an external host, which .* default\/guard .* needs that host/)
+  expect(listIds(play(client + allowEgress(DNS, rule), [request]))).toEqual([])
+})
+
+test('the warning does not reveal an external host from a Secret', () => {
+  const secret = `\n{apiVersion: v1, kind: Secret, metadata: {name: rds}, stringData: {DSN: 'a:hunter22@tcp(${RDS}:3306)/a'}}`
+  const client = createCaller('envFrom: [{secretRef: {name: rds}}]')
+  const warnings = listWarnings(play(client + allowEgress(DNS) + secret, [request]))
+  expect(warnings).toMatchObject([{ message: expect.not.stringContaining(RDS) }])
+})
+
+test.each<[ConfigurationText['kind'], name: string, text: string, addresses: string[]]>([
+  ['variable', 'BROKERS', 'a.example.com:9092,b.example.com:9093', ['a.example.com:9092', 'b.example.com:9093']],
+  ['variable', 'DB', 'mysql://db.corp', ['db.corp:3306']],
+  ['variable', 'DB', 'mysql://other.corp', []],
+  ['variable', 'DB', 'mysql://db.internal', []],
+  ['variable', 'DB_HOST', RDS, []],
+  ['variable', 'ISSUER', 'https://example.com:8443', []],
+  ['variable', 'API', 'example.com:443 example.com:80', []],
+  ['variable', 'ALLOWED_HOSTS', 'example.com:8000', []],
+  ['variable', 'WORKER_IMAGE', 'example.com:5000/worker', []],
+  ['file', 'app.conf', `postgres://${RDS}`, []],
+])('the %s %s with %s names the external addresses %j', (kind, name, text, addresses) => {
+  const services = [{ metadata: { name: 'db', namespace: 'internal' } }] as Service[]
+  const found = listExternalAddresses([{ kind, name, text, origin: name }], services, ['db.corp'])
+  expect(found.map(({ address }) => address)).toEqual(addresses)
 })
 
 test('a denial counts from the first success under the policy, also for a Job', () => {
