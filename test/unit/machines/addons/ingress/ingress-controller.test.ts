@@ -119,4 +119,9 @@ test.each([
       .effectsOfType('note'),
   ).toMatchObject(notes)
 })
+test('TLS is an ordinary assumption', () => {
+  const ingress = { metadata, spec: { tls: [{ secretName: 'web' }], rules: [rule('web', '/', 'Prefix', 'web')] } }
+  const step = start().on(changed('ingresses.networking.k8s.io', { 'a/shop': ingress }))
+  expect(step.effectsOfType('note')).toMatchObject([{ topic: 'tls' }])
+})
 expectFullCoverage(ingressControllerMachine)

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { isUnmodelledAnnotation } from '#addons/ingress/ingress-paths'
+import { findAnnotationGap } from '#addons/ingress/ingress-paths'
 import { INGRESS_CLASSES, INGRESSES, isIngressBackendPort } from '#addons/ingress/routing'
 import { createService, sendRequest, store } from './fixtures.ts'
 
@@ -176,14 +176,18 @@ test.each([
 })
 
 test.each([
-  ['rewrite-target', '/v1/$1', false],
-  ['rewrite-target', '/$host', true],
-  ['rewrite-target', '/?q=$1', true],
-  ['rewrite-target', 'https://y.io/', true],
-  ['use-regex', 'true', false],
-  ['app-root', '/a', true],
-])('the annotation %s: %s is unmodelled: %s', (name, value, expected) => {
-  expect(isUnmodelledAnnotation(`nginx.ingress.kubernetes.io/${name}`, value)).toBe(expected)
+  ['rewrite-target', '/v1/$1', undefined],
+  ['rewrite-target', '/$host', 'ingress-feature'],
+  ['rewrite-target', '/?q=$1', 'ingress-feature'],
+  ['rewrite-target', 'https://y.io/', 'ingress-feature'],
+  ['use-regex', 'true', undefined],
+  ['app-root', '/a', 'ingress-feature'],
+  ['ssl-passthrough', 'true', 'ingress-feature'],
+  ['ssl-redirect', 'true', 'tls'],
+  ['proxy-body-size', '0', 'ingress-size'],
+  ['proxy-read-timeout', '5', 'ingress-feature'],
+])('the annotation %s: %s is reported as %s', (name, value, expected) => {
+  expect(findAnnotationGap(`nginx.ingress.kubernetes.io/${name}`, value)).toBe(expected)
 })
 
 test.each([
