@@ -21,10 +21,12 @@ const REQUESTS_PER_SPLIT = 50
 
 /**
  * Returns a check for each host and path that an Ingress or HTTPRoute leads to a Service, over HTTP and HTTPS. It holds
- * unless a request gets no answer or a 5xx, because an application may well answer 401 or 404.
+ * unless a request gets no answer or a 5xx, because an application may well answer 401 or 404. In a cloud, this
+ * function first waits for the address of the ingress controller.
  */
 export function listRoutes(cluster: Cluster) {
   const targets = [...listIngressTargets(cluster), ...listHttpRouteTargets(cluster)]
+  if (targets.length > 0 && isLoadBalancerPending(cluster)) cluster.runUntil((c) => !isLoadBalancerPending(c))
   return targets.flatMap(({ host, path, method, headers, queryParams, isSplit }) => {
     const exampleHost = (host || '*.example.com').replace('*', 'any')
     const query = queryParams?.length ? `?${new URLSearchParams(toRecord(queryParams))}` : ''
@@ -32,7 +34,6 @@ export function listRoutes(cluster: Cluster) {
     return ['http', 'https'].map((scheme) => {
       const url = `${scheme}://${exampleHost}${toExamplePath(path ?? '/')}${query}`
       const answers = (c: Cluster): boolean => {
-        if (isLoadBalancerPending(c)) return false
         for (let i = 0; i < (isSplit ? REQUESTS_PER_SPLIT : 1); i++) {
           const { status } = c.request(url, options)
           if (status === undefined || status >= 500) return false

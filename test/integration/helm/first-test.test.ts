@@ -227,6 +227,7 @@ describe('the routes of a chart', () => {
     const result = await runFirstTest(...WEB, ...create({ name: 'web', port: 81 }))
     expect(result.failures).toMatchObject([{ kind: 'eventually', property: expect.stringContaining('answers') }])
     expect(formatDiagnostics({ ...result, warnings: [] })).toContain('Service default/web has no port 81')
+    expect(formatDiagnostics(result)).toMatch(/It read: +the request to /)
   })
 
   test('are tried in another namespace, and if their template checks for the Gateway API', async () => {

@@ -39,6 +39,7 @@ import { containerActor } from '#protocol/workload'
 import { getAddressHost } from '#runtime/actor/contract'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { UsageError } from '#runtime/base/options/usage-error'
+import { withoutReportingReads } from '#runtime/handles/reads'
 import { noteAwaitedAddresses } from '../waits/awaited-addresses.ts'
 
 /** The part of a `Cluster` that traffic needs. */
@@ -62,7 +63,10 @@ const getNodeIp = (node: Node | undefined): string | undefined =>
   node?.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address
 const findByName = <T extends ApiObject>(objects: readonly T[], name: string): T | undefined =>
   objects.find(({ metadata }) => metadata.name === name)
-const listNodes = (cluster: TrafficCluster) => cluster.get('nodes') as readonly Node[]
+/** A condition that sends a request has not itself read the objects from which the request's route is found. */
+const listObjects = (cluster: TrafficCluster, resource: string, namespace?: string) =>
+  withoutReportingReads(() => cluster.get(resource, namespace))
+const listNodes = (cluster: TrafficCluster) => listObjects(cluster, 'nodes') as readonly Node[]
 
 export function resolveTrafficSource(
   cluster: TrafficCluster,
@@ -91,13 +95,13 @@ export function resolveTrafficSource(
     throw new UsageError(
       `cannot send requests from ${from} to ${url.host}: the way from inside the cluster to the public host of an Ingress or HTTPRoute is not simulated. Pass from: 'outside', use the Service's name, or list the host in externalHosts`,
     )
-  const object = findByName(resource === 'node' ? listNodes(cluster) : cluster.get(resource, namespace), name)
+  const object = findByName(resource === 'node' ? listNodes(cluster) : listObjects(cluster, resource, namespace), name)
   if (object === undefined)
     throw new PreconditionError(`cannot send requests from ${from}: not found; check the name and the namespace option`)
   if (object.kind === 'Node')
     return { ...inside, sources: [{ ip: getNodeIp(object as Node) ?? '', firstHop: nodeNetworkActor.at(name) }] }
   const workload = { kind: object.kind, namespace, name, apiserver: getControlPlaneEndpoint(cluster.options) }
-  for (const pod of cluster.get('pods', namespace) as readonly Pod[]) {
+  for (const pod of listObjects(cluster, 'pods', namespace) as readonly Pod[]) {
     const found = isSenderPod(workload, pod) ? findSenderPod(cluster.system, pod) : undefined
     if (found === undefined) continue
     const { source, resolver, ...sender } = found
