@@ -1,7 +1,8 @@
 /** Output, exit codes and errors shared by all kubectl commands. */
 
+import { formatObjectId } from '#api/assumptions/assumption'
 import type { ApiResponse, Status } from '#protocol/api'
-import type { KubectlFailure, KubectlInput, KubectlOutput } from '#protocol/kubectl'
+import type { KubectlFailure, KubectlInput, KubectlOutput, WarnedObject } from '#protocol/kubectl'
 import { type CallLostEvent, type SendEffect, type StreamEndedEvent, send } from '#runtime/actor/contract'
 
 /** A kubectl command's input and what it has printed so far. */
@@ -17,6 +18,8 @@ export const reportExit = ({ notify, output }: KubectlContext<KubectlInput['comm
 /** Returns the change of a context that prints `more`. */
 export const appendOutput = ({ output }: { readonly output: KubectlOutput }, more: Partial<KubectlOutput>) => ({
   output: {
+    ...output,
+    ...(more.warnedObjects?.length ? { warnedObjects: [...(output.warnedObjects ?? []), ...more.warnedObjects] } : {}),
     stdout: output.stdout + (more.stdout ?? ''),
     stderr: output.stderr + (more.stderr ?? ''),
     warnings: more.warnings?.length ? [...output.warnings, ...more.warnings] : output.warnings,
@@ -31,10 +34,19 @@ export const appendOutputLine = (context: Printing, line: string) => appendOutpu
 export const appendFailure = (context: Printing, failure: KubectlFailure) =>
   appendOutput(context, { stderr: `${failure.message}\n`, failures: [failure] })
 
+type WarningResponse = Pick<ApiResponse, 'warnings' | 'object'>
+
+/** Pairs each warning of a response with its object. A list and an error have none. */
+export function listWarnedObjects({ warnings = [], object }: WarningResponse): WarnedObject[] {
+  if (object?.metadata?.name === undefined) return []
+  return warnings.map((warning) => ({ warning, object: formatObjectId(object.kind, object.metadata) }))
+}
+
 /** Prints the warnings of a response. Like kubectl, it prints each only once. */
-export function appendWarnings(context: Printing, response: Pick<ApiResponse, 'warnings'>) {
+export function appendWarnings(context: Printing, response: WarningResponse) {
   const warnings = response.warnings?.filter((warning) => !context.output.warnings.includes(warning)) ?? []
-  return appendOutput(context, { warnings, stderr: warnings.map((warning) => `Warning: ${warning}\n`).join('') })
+  const stderr = warnings.map((warning) => `Warning: ${warning}\n`).join('')
+  return appendOutput(context, { warnings, stderr, warnedObjects: listWarnedObjects(response) })
 }
 
 /** An error that kubectl itself finds. */

@@ -133,8 +133,19 @@ export interface KubectlOutput {
   readonly stderr: string
   /** The warnings of the API server, such as `unknown field "spec.replica"`. */
   readonly warnings: readonly string[]
+  /**
+   * The objects that the warnings are about, which kubectl does not print.
+   *
+   * @internal
+   */
+  readonly warnedObjects?: readonly WarnedObject[]
   /** Every error, in order. A command continues after an object that it could not handle, so it can have several. */
   readonly failures: readonly KubectlFailure[]
+}
+export interface WarnedObject {
+  readonly warning: string
+  /** As `Kind/namespace/name`. */
+  readonly object: string
 }
 /** Reports the end of a kubectl command. */
 export interface KubectlFinished extends KubectlOutput {

@@ -292,7 +292,10 @@ describe.for(sampleRows([4, 3] as const, 1))('Helm %i', (major) => {
     const cluster = booted.fork()
     const { result } = runTest(cluster, () => cluster.helm(['install', 'app', chart, '--wait']))
     expect(result.warnings).toMatchObject([
-      { id: 'kubectl:install', message: expect.stringMatching(/^helm install printed a warning: .*fractional byte/) },
+      {
+        id: 'kubectl:install',
+        message: expect.stringMatching(/^helm install printed a warning for Pod\/default\/a: .*fractional byte/),
+      },
     ])
   })
 

@@ -6,7 +6,7 @@ import { isUnavailable } from '#client/errors'
 import { getRedactor, learnCommand } from '#inspection/redaction/cluster-redactor'
 import type { SecretRedactor } from '#inspection/redaction/redact'
 import type { Status } from '#protocol/api'
-import type { KubectlCommand, KubectlFailure, KubectlFinished } from '#protocol/kubectl'
+import type { KubectlCommand, KubectlFailure, KubectlFinished, WarnedObject } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
 
 /** The exit code and output of a kubectl command. The optional fields are absent on success. */
@@ -16,6 +16,8 @@ export interface KubectlResult {
   readonly stderr: string
   /** The warnings of the API server or about a likely mistake, such as `unknown field "spec.replica"`. */
   readonly warnings: readonly string[]
+  /** @internal */
+  readonly warnedObjects?: readonly WarnedObject[]
   /** Every error, in order. A command continues after an object that it could not handle, so it can have several. */
   readonly failures?: readonly KubectlFailure[]
   /** The reason of the first error that a retry cannot resolve, or else of the first error. */
@@ -42,9 +44,10 @@ export function toResult({
   stdout,
   stderr,
   warnings,
+  warnedObjects,
   failures,
 }: Omit<KubectlFinished, 'type'>): KubectlResult {
-  const output = { exitCode, stdout, stderr, warnings }
+  const output = { exitCode, stdout, stderr, warnings, ...(warnedObjects && { warnedObjects }) }
   if (exitCode === 0) return deepFreeze(output)
   const { reason = 'CommandFailed', status } = selectMainFailure(failures) ?? {}
   const details = failures?.flatMap((failure) => describeChangedFields(failure.status)) ?? []

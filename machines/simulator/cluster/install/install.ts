@@ -380,7 +380,7 @@ function* applyObjects(
     const result = yield* runCommand(cluster, command, within)
     // The result of a test already lists the simulator's own remarks, as assumptions.
     const warnings = result.warnings.filter((warning) => !isAnnotationWarning(warning))
-    cluster.kubectl.runner.recordWarnings('kubectl', 'apply', warnings)
+    cluster.kubectl.runner.recordWarnings('kubectl', 'apply', warnings, result.warnedObjects)
     if (result.exitCode === 0) return yield* reportGeneratedSecrets(cluster, manifests)
     // A test may have completed a stability window before the first attempt was sent.
     deadlineMs ??= cluster.now + WEBHOOK_TIMEOUT_MS

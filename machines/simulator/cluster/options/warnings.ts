@@ -148,7 +148,7 @@ export const WARNINGS = {
   'undeclared-dependency': {
     group: 'Setup',
     meaning:
-      'A container without `dependsOn` answered a request of the test, or completed a Job, while a Service that its settings name was absent or had no ready endpoint, or a NetworkPolicy kept the pod from reaching it. Or a call in `dependsOn` was left out because of its format. Or the `paths` of a dependency had no effect: the test requested only paths below one of them, or an exec probe passes one to a program that is not simulated.',
+      'A container without `dependsOn` answered a request of the test, or completed a Job, while a Service that its settings name was absent or had no ready endpoint, or a NetworkPolicy kept the pod from reaching it. A denial also counts for an external host that a variable or an argument names with a port, except in an HTTP(S) URL or with port 80 or 443. Or a call in `dependsOn` was left out because of its format. Or the `paths` of a dependency had no effect: the test requested only paths below one of them, or an exec probe passes one to a program that is not simulated.',
     cure: 'Add the profile, or change the policy, the address, the path or the probe, as the warning says. If the program needs no Service, give it `dependsOn: []`.',
     subject: 'the workload, such as `Deployment/default/api`',
   },
@@ -191,7 +191,7 @@ export const WARNINGS = {
   kubectl: {
     group: 'Setup',
     meaning:
-      '`apply`, kubectl or Helm printed a warning, as for a deprecated API or `memory: 256m`. Or the selector of a kubectl command matched no object, or a wait or test of Helm checked nothing.',
+      '`apply`, kubectl or Helm printed a warning, as for a deprecated API or `memory: 256m`. It appears once, with the objects that it is about. Or the selector of a kubectl command matched no object, or a wait or test of Helm checked nothing.',
     cure: 'Correct the command or the manifest.',
     subject: 'the verb, such as `apply` or `install`',
   },

@@ -7,7 +7,7 @@ import { configMap, deployed, runBody, webDeployment } from './fixtures.ts'
 
 test.each([
   [{ data: { a: 'b' } }, []],
-  [{ dta: { a: 'b' } }, ['kubectl patch printed a warning: unknown field "dta"']],
+  [{ dta: { a: 'b' } }, ['kubectl patch printed a warning for ConfigMap/default/a: unknown field "dta"']],
 ])('the patch %j gives a test the warnings %j', (patch, messages) => {
   const { warnings } = runBody((s) => {
     s.apply(configMap('a'))
@@ -86,7 +86,21 @@ test('a warning is given once, however often and by whichever route it arises', 
     s.apply(MILLIBYTES)
     s.kubectl.apply(MILLIBYTES.replace('web', 'api'))
   })
-  expect(messages).toHaveLength(1)
+  expect(messages).toEqual([expect.stringContaining('for Deployment/default/web, Deployment/default/api: ')])
+})
+
+test('a warning names the objects that it is about, which kubectl itself does not print', () => {
+  const create = (names: string[]) =>
+    names.map((name) => (name === 'ok' ? webDeployment() : MILLIBYTES).replace('web', name)).join('\n---\n')
+  const manifests = create(['a', 'ok', 'c'])
+  const messages = listMessages((s) => s.apply(manifests))
+  expect(messages).toEqual([expect.stringContaining('a warning for Deployment/default/a, Deployment/default/c: spec.')])
+  let stderr = ''
+  const many = listMessages((s) => {
+    stderr = s.kubectl.apply(create([...'abcdef'])).stderr
+  })
+  expect(many).toEqual([expect.stringContaining('Deployment/default/e and 1 more: spec.')])
+  expect(stderr).toMatch(/^Warning: spec\.[^\n]*\n$/)
 })
 
 test('a test on a fork gets the warnings of the setup, unless a test has reported them', () => {
