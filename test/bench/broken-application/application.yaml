@@ -20,14 +20,19 @@ stringData: { url: postgres://db:5432/shop, password: p }
 ---
 apiVersion: v1
 kind: Secret
-# The API server would warn of these stand-ins in a Secret of the type kubernetes.io/tls.
 metadata: { name: web-tls }
-stringData: { tls.crt: c, tls.key: k }
+type: kubernetes.io/tls
+stringData:
+  tls.crt: "-----BEGIN CERTIFICATE-----\nc3RhbmQtaW4=\n-----END CERTIFICATE-----"
+  tls.key: "-----BEGIN PRIVATE KEY-----\nc3RhbmQtaW4=\n-----END PRIVATE KEY-----"
 ---
 apiVersion: v1
 kind: Secret
 metadata: { name: api-tls }
-stringData: { tls.crt: c, tls.key: k }
+type: kubernetes.io/tls
+stringData:
+  tls.crt: "-----BEGIN CERTIFICATE-----\nc3RhbmQtaW4=\n-----END CERTIFICATE-----"
+  tls.key: "-----BEGIN PRIVATE KEY-----\nc3RhbmQtaW4=\n-----END PRIVATE KEY-----"
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim
