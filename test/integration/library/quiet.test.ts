@@ -170,7 +170,7 @@ function listPrintedFeatures(body: ScenarioBody): string[] {
 describe('a missing controller is printed only if something has needed it', () => {
   test.each<[string, string[], (context: Parameters<ScenarioBody>[0]) => unknown]>([
     [
-      'a condition on the spec',
+      'a condition on a list',
       [],
       (t) => t.eventually('spec', (c) => c.get('ingresses').every(({ spec }) => spec !== undefined), { stableFor: 0 }),
     ],
@@ -186,9 +186,9 @@ describe('a missing controller is printed only if something has needed it', () =
       (t) => t.runUntil((c) => !c.object('ingresses', 'web')?.status?.loadBalancer?.ingress),
     ],
     [
-      'a condition on the addresses of Services',
+      'a condition on the address of a Service',
       ['load-balancer'],
-      (t) => t.runUntil((c) => c.get('services').every(({ status }) => !status?.loadBalancer?.ingress)),
+      (t) => t.runUntil((c) => !c.object('services', 'web')?.status?.loadBalancer?.ingress),
     ],
     ['a request from outside', ['load-balancer'], (t) => t.request('http://web', { from: 'outside' })],
     [

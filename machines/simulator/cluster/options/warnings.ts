@@ -27,7 +27,7 @@ export const WARNINGS = {
   'stopped-actor': {
     group: 'Conditions',
     meaning:
-      'An `always` ended while an actor that it read was not running, or an `eventually` held only for that reason. Such an actor matches no state.',
+      'An `always` ended while an actor that it read was not running, or an `eventually` asked such an actor for its state, and held although no other actor matched. Such an actor matches no state.',
     cure: "Look the actor up inside the condition, or read the snapshot's `status` if it may be stopped.",
     subject: CONDITION,
   },
@@ -107,9 +107,9 @@ export const WARNINGS = {
   'timing-gap': {
     group: 'Conditions',
     meaning:
-      'A command, a fault or a change of traffic waited for the stability window of an `eventually`, and meanwhile a workload that the condition read changed, or traffic went on or ran out. Or traffic paused for over a minute, because the workload that sends it had no running pod.',
+      'A command, a fault or a change of traffic waited for the stability window of an `eventually`, and meanwhile a workload that a recent wait had read changed, or traffic went on or ran out. Or traffic paused for over a minute, because the workload that sends it had no running pod.',
     cure: 'To act at once, give the `eventually` the option `stableFor: 0`. To keep the window, give its length as `stableFor`, and start traffic with `requests` after it. Send traffic from a workload that keeps running.',
-    subject: 'the name of the condition or, for traffic, the host of the URL',
+    subject: 'the name of the `eventually` or, for traffic, the host of the URL',
   },
   'redirected-traffic': {
     group: 'Conditions',

@@ -18,18 +18,6 @@ export function noteAwaitedAddresses(system: ActorSystem, objects: readonly ApiO
     getClusterObservers(system).awaitedAddresses.add(formatObjectId(kind, metadata))
 }
 
-/** Returns an equal object for a condition. If its address is missing, a read of its `status` counts as a wait. */
-export function watchAddress(system: ActorSystem, object: ApiObject): ApiObject {
-  if (!lacksAddress(object)) return object
-  return Object.freeze({
-    ...object,
-    get status() {
-      noteAwaitedAddresses(system, [object])
-      return (object as Service).status
-    },
-  })
-}
-
 /** Sets `isAwaited` in the assumptions about the addresses that were needed. */
 export function markAwaitedAddresses(
   system: ActorSystem,

@@ -45,6 +45,9 @@ interface Target {
   readonly pod?: Pod | undefined
 }
 
+/** A setting that tells a server under which address others reach it, or where to listen. */
+const OWN_ADDRESS = /advertis|public|listen|bind/i
+
 /**
  * Lists the external hosts that variables and arguments name with a port. A web address is left out, because it is too
  * often the application's own URL, an issuer or a link. So are mounted files, which are full of examples.
@@ -61,8 +64,9 @@ export function listExternalAddresses(
     if (!isExternal || findServiceByHost(host, undefined, services) !== undefined) return []
     // The node pulls an image, so the pod does not connect to its registry.
     if (!mayBeDestination(mention) || OPEN_DEFAULT.test(prefix) || /image/i.test(name)) return []
+    if (OWN_ADDRESS.test(name)) return []
     const port = findExternalPort(mention, texts)
-    const isWeb = /^https?$/i.test(scheme ?? '') || port === 80 || port === 443
+    const isWeb = /^(?:http|ws)s?$/i.test(scheme ?? '') || port === 80 || port === 443
     if (port === undefined || port > 65_535 || isWeb) return []
     return { scheme, host, address: `${host}:${port}`, origin, service: undefined }
   })

@@ -141,11 +141,12 @@ export function listLivenessKills({ cluster }: RunContext, goal: Goal): WarningI
     const message =
       `${object}: a liveness probe killed container ${container} of Pod ${name} during the stability window of ` +
       `"${goal.condition.name}", which held all the same. To fail on that, wait for workloads().ready, or add an always on its restarts.`
+    // Only an Event's message says which probe has failed.
     const failure = events.findLast(
-      ({ reason, involvedObject }) =>
-        reason === 'Unhealthy' && involvedObject.uid === uid && involvedObject.fieldPath === fieldPath,
+      ({ message = '', involvedObject }) =>
+        message.startsWith('Liveness') && involvedObject.uid === uid && involvedObject.fieldPath === fieldPath,
     )
-    const details = failure ? [`Its last Unhealthy Event: ${failure.message?.trim()}`] : []
+    const details = failure ? [`Its Event ${failure.reason}: ${failure.message?.trim()}`] : []
     return [{ id: `late-crash:${object}`, property: 'late crash', object, atMs: now, message, details }]
   })
 }

@@ -5,7 +5,7 @@ import { readTrafficContext } from '#cluster/traffic/traffic'
 import type { LoadChange } from '#faults/observers'
 import { getRequestedHost } from '#node/workload/network/request-names'
 import type { TrafficContext } from '#node/workload/network/traffic'
-import type { ApiObject, DaemonSet, Deployment, Job, Pod } from '#protocol/objects'
+import { type ApiObject, type DaemonSet, type Deployment, isTerminating, type Job, type Pod } from '#protocol/objects'
 import type { Address } from '#runtime/actor/contract'
 import { formatVirtualTime } from '#runtime/base/options/duration'
 import type { Goal } from '../goal.ts'
@@ -23,6 +23,7 @@ const CALL_NAMES: Record<DelayedCall, string> = {
   stop: 'the stop of traffic',
 }
 
+const UNDONE_CHANGE = 'changed its numbers of pods and returned to the same ones, as in a whole rollout'
 const INTENDED_DELAY_ADVICE = 'If the delay is intended, give its length as stableFor.'
 const EXHAUSTED_TRAFFIC_ADVICE = 'Or start the traffic after the eventually, or omit its option requests.'
 
@@ -63,16 +64,24 @@ export const describeProgress = (before: PodCounts, after: PodCounts): string[] 
     .filter((key) => before[key] !== after[key])
     .map((key) => `from ${before[key]} to ${after[key]} ${key} pods`)
 
-/** Lists the workloads that the last evaluation of a condition has read. */
-function listReadWorkloads(reads: Reads): ApiObject[] {
-  // A list of pods usually includes some that the condition ignores, such as those of a hook.
-  const listed = reads.listObjects('items').filter(({ kind }) => kind !== 'Pod')
-  return [...reads.listObjects('object'), ...listed].filter((object) => Object.keys(countProgress(object)).length > 0)
+/**
+ * Lists the workloads that the last evaluation of a condition has read.
+ *
+ * @param hasWaited Whether the condition was false at first.
+ */
+function listReadWorkloads(reads: Reads, hasWaited: boolean): ApiObject[] {
+  const listed = reads.listObjects('items')
+  const objects = [...reads.listObjects('object'), ...listed.filter(({ kind }) => kind !== 'Pod')]
+  // A list of pods includes some that the condition ignores. The one that was written last has ended the wait.
+  const pods = listed.filter(({ kind }) => kind === 'Pod')
+  const lastWritten = pods.toSorted((a, b) => getRevision(a) - getRevision(b)).at(-1)
+  if (hasWaited && lastWritten !== undefined) objects.push(lastWritten)
+  return objects.filter((object) => Object.keys(countProgress(object)).length > 0)
 }
 
+const getRevision = ({ metadata }: ApiObject): number => Number(metadata.resourceVersion)
+
 interface WatchedWorkload {
-  /** The condition that has read the workload. */
-  readonly reads: Reads
   readonly object: ApiObject
   readonly before: PodCounts
   /**
@@ -80,7 +89,7 @@ interface WatchedWorkload {
    * condition. One that is true at once has read the status from before the last action, and marks no instant.
    */
   readonly countsEveryChange: boolean
-  firstChange: readonly string[]
+  hasChanged: boolean
 }
 
 /** What the script has waited for since its last action. */
@@ -117,11 +126,10 @@ export class WindowDelay {
     }
   }
 
-  /** Notes the first change of each workload. Call it whenever the cluster's observers run. */
+  /** Notes which workloads have changed. Call it whenever the cluster's observers run. */
   update(): void {
     for (const workload of this.workloads.values())
-      if (workload.countsEveryChange && workload.firstChange.length === 0)
-        workload.firstChange = this.describeChange(workload)
+      if (workload.countsEveryChange) workload.hasChanged ||= this.describeChange(workload) !== undefined
   }
 
   /**
@@ -131,30 +139,38 @@ export class WindowDelay {
    */
   listWarnings(lastGoal: Goal | undefined): WarningInput[] {
     const isUnexpected = this.isUnexpected(lastGoal)
-    const changedWorkload = isUnexpected ? this.findChangedWorkload() : undefined
+    const changedWorkload = isUnexpected && lastGoal ? this.findChangedWorkload(lastGoal) : undefined
     return [...(changedWorkload ? [changedWorkload] : []), ...this.listTrafficWarnings(isUnexpected)]
   }
 
-  private watch(reads: Reads, countsEveryChange: boolean): void {
-    for (const object of listReadWorkloads(reads)) {
+  private watch(reads: Reads, hasWaited: boolean): void {
+    for (const object of listReadWorkloads(reads, hasWaited)) {
       const id = formatObjectId(object.kind, object.metadata)
-      const before = this.countPresentProgress(object)
-      if (before === undefined || this.workloads.get(id)?.countsEveryChange) continue
-      this.workloads.set(id, { reads, object, before, countsEveryChange, firstChange: [] })
+      const present = this.findPresent(object)
+      if (present === undefined || isTerminating(present) || this.workloads.get(id)?.countsEveryChange) continue
+      this.workloads.set(id, {
+        object,
+        before: countProgress(present),
+        countsEveryChange: hasWaited,
+        hasChanged: false,
+      })
     }
   }
 
-  /** Returns undefined if the object is gone. */
-  private countPresentProgress({ apiVersion, kind, metadata }: ApiObject): PodCounts | undefined {
+  private findPresent({ apiVersion, kind, metadata }: ApiObject): ApiObject | undefined {
     const { reader } = this.run.cluster
     const resource = findResourceByKind(reader.profile, apiVersion, kind)
     if (resource === undefined || !reader.isReadable) return undefined
-    const present = reader.find(resource, metadata.name ?? '', metadata.namespace)
-    return present && countProgress(present)
+    return reader.find(resource, metadata.name ?? '', metadata.namespace)
   }
 
-  private describeChange({ object, before }: WatchedWorkload): string[] {
-    return describeProgress(before, this.countPresentProgress(object) ?? before)
+  /** Returns a phrase such as `went from 0 to 1 succeeded pods`, or undefined if the workload is as before. */
+  private describeChange({ object, before }: WatchedWorkload): string | undefined {
+    if (!this.run.cluster.reader.isReadable) return undefined
+    const present = this.findPresent(object)
+    if (present === undefined) return 'was removed'
+    const changes = describeProgress(before, countProgress(present))
+    return changes.length > 0 ? `went ${changes.join(', and ')}` : undefined
   }
 
   /** The author expects a delay that `stableFor` sets, and changes in a run that a lapse or a random fault has disturbed. */
@@ -163,14 +179,12 @@ export class WindowDelay {
     return [...this.windowStarts].every(([goal, startMs]) => goal.trueSinceMs === startMs)
   }
 
-  private findChangedWorkload(): WarningInput | undefined {
+  private findChangedWorkload({ condition: { name } }: Goal): WarningInput | undefined {
     for (const [object, workload] of this.workloads) {
-      const { reads, firstChange } = workload
-      let changes = this.describeChange(workload)
-      if (changes.length === 0 && firstChange.length > 0) changes = [...firstChange, 'back']
-      if (changes.length === 0) continue
-      const message = `${this.describeDelay(`${object} went ${changes.join(', and ')}`)} ${INTENDED_DELAY_ADVICE}`
-      return { id: `timing-gap:${reads.name}`, property: reads.name, object, message }
+      const change = this.describeChange(workload) ?? (workload.hasChanged ? UNDONE_CHANGE : undefined)
+      if (change === undefined) continue
+      const message = `${this.describeDelay(`${object} ${change}`)} ${INTENDED_DELAY_ADVICE}`
+      return { id: `timing-gap:${name}`, property: name, object, message }
     }
     return undefined
   }

@@ -128,6 +128,14 @@ describe('a kill by a liveness probe in a stability window', () => {
     ])
   })
 
+  test('quotes the liveness probe, although the readiness probe fails too', () => {
+    const verdict = runBody((s) => {
+      s.apply(webDeployment('livenessProbe: {httpGet: {port: 81}}, readinessProbe: {httpGet: {port: 82}}'))
+      s.eventually('it exists', (c) => c.exists('deployment', 'web'))
+    })
+    expect(listCrashes(verdict)).toMatchObject([{ details: [expect.stringContaining(':81')] }])
+  })
+
   test('is reported for the state of a model', async () => {
     const verdict = await runModel({
       machine: createMachine({ initial: 'old', states: { old: { on: { upgrade: 'new' } }, new: { type: 'final' } } }),

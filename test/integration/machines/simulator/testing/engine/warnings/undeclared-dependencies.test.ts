@@ -201,10 +201,11 @@ test('a model gets the warning once for all of its paths', async () => {
   expect(listIds(verdict)).toEqual([WARNING])
 })
 
-test('a Service that was up is only mentioned', () => {
+test('a Service that was up is not mentioned', () => {
   const api = createApp('api', { container: `${VARIABLE}, args: ['--cache=cache:80']` })
   const [warning] = listWarnings(play(api + createApp('cache'), [stopDatabase, request]))
-  expect(warning?.message).toContain("dependsOn: ['$(DATABASE_URL)'] }. Its settings also name cache:80.")
+  expect(warning?.message).toContain("dependsOn: ['$(DATABASE_URL)'] }.")
+  expect(warning?.message).not.toContain('cache')
 })
 
 test('of several Services that were down, only the one in the message is proposed', () => {
@@ -320,6 +321,11 @@ test('the warning does not reveal an external host from a Secret', () => {
   expect(warnings).toMatchObject([{ message: expect.not.stringContaining(RDS) }])
 })
 
+test('the cure for an external host in an argument marks where the host belongs', () => {
+  const [warning] = listWarnings(play(createCaller(`args: ['--db=${RDS}:5432']`) + allowEgress(DNS), [request]))
+  expect(warning?.message).toContain("dependsOn: ['<its host>:5432']")
+})
+
 test.each<[ConfigurationText['kind'], name: string, text: string, addresses: string[]]>([
   ['variable', 'BROKERS', 'a.example.com:9092,b.example.com:9093', ['a.example.com:9092', 'b.example.com:9093']],
   ['variable', 'DB', 'mysql://db.corp', ['db.corp:3306']],
@@ -327,6 +333,8 @@ test.each<[ConfigurationText['kind'], name: string, text: string, addresses: str
   ['variable', 'DB', 'mysql://db.internal', []],
   ['variable', 'DB_HOST', RDS, []],
   ['variable', 'ISSUER', 'https://example.com:8443', []],
+  ['variable', 'SOCKET', 'wss://example.com:8443', []],
+  ['variable', 'ADVERTISE_ADDR', 'a.example.com:7946', []],
   ['variable', 'API', 'example.com:443 example.com:80', []],
   ['variable', 'ALLOWED_HOSTS', 'example.com:8000', []],
   ['variable', 'WORKER_IMAGE', 'example.com:5000/worker', []],

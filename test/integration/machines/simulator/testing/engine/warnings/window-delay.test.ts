@@ -64,7 +64,7 @@ describe('a workload that changes while an action waits', () => {
     [
       'has waited for its first pod',
       (c) => c.deployment('web').pods.some(isNew),
-      [{ message: expect.stringContaining('from 1 to 0 updated pods, and back') }],
+      [{ message: expect.stringContaining('as in a whole rollout') }],
     ],
     ['has not waited', (c) => c.deployment('web').availableReplicas > 0, []],
   ])('is a whole rollout, and the script %s', (_, condition, expected) => {
@@ -76,14 +76,42 @@ describe('a workload that changes while an action waits', () => {
     expect(listGaps(verdict)).toMatchObject(expected)
   })
 
+  test('is reported if its time to live has removed it', () => {
+    const wait: ScenarioBody = (s) => {
+      s.kubectl(['patch', 'job', 'migrate', '-p', '{"spec":{"ttlSecondsAfterFinished":1}}'])
+      s.eventually('web is up', (c) => c.deployment('web').available)
+      s.runUntil(hasBegun)
+    }
+    const message = expect.stringContaining('Job/default/migrate was removed')
+    expect(listGaps(runBody(interruptJob(20, wait)))).toMatchObject([{ id: 'timing-gap:web is up', message }])
+  })
+
+  test('is the pod in a list that has ended the wait', () => {
+    const wait: ScenarioBody = (s) => s.eventually('x', (c) => c.get('pods', 'default').length === 2)
+    expect(listGaps(runBody(interruptJob(45, wait)))).toMatchObject([
+      { object: expect.stringMatching(/^Pod.*migrate/) },
+    ])
+  })
+
+  const waitForOtherPod: ScenarioBody = (s) => {
+    s.run('10s')
+    s.kubectl.scale('deployment/web', 2)
+    s.eventually('x', (c) => c.get('pods', 'default').filter(({ metadata }) => metadata.labels?.app).length === 2)
+  }
+  const waitInFork: ScenarioBody = (s) => {
+    s.eventually('web is up', (c) => c.deployment('web').available)
+    s.fork().runUntil(hasBegun)
+  }
   const lapses = (c: Cluster): boolean => hasBegun(c) && Math.floor(getSeconds(c) / 5) !== 1
   test.each<[string, number, ScenarioBody]>([
     ['the Job is still running', 300, (s) => s.eventually('x', hasBegun)],
     ['the window has a given length', 45, (s) => s.eventually('x', hasBegun, { stableFor: '1m' })],
     ['there is no window', 45, (s) => s.eventually('x', hasBegun, { stableFor: 0 })],
+    ['only a fork has waited for it', 45, waitInFork],
     ['the window has begun again', 45, (s) => s.eventually('x', lapses)],
     ['the condition has read another workload', 45, (s) => s.eventually('x', (c) => c.deployment('web').available)],
-    ['the condition has listed all pods', 45, (s) => s.eventually('x', (c) => c.get('pods', 'default').length === 2)],
+    ['a list of pods was enough at once', 45, (s) => s.eventually('x', (c) => c.get('pods', 'default').length > 0)],
+    ['another pod in a list has ended the wait', 45, waitForOtherPod],
   ])('is not reported if %s', (_, seconds, wait) => {
     const verdict = runBody(interruptJob(seconds, wait))
     expect(verdict.failures).toEqual([])
