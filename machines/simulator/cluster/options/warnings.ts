@@ -148,7 +148,7 @@ export const WARNINGS = {
   'undeclared-dependency': {
     group: 'Setup',
     meaning:
-      'A container without `dependsOn` answered a request of the test, or completed a Job, while a Service that its settings name was absent or had no ready endpoint, or a NetworkPolicy kept the pod from reaching it. A denial also counts for an external host that a variable or an argument names with a port, except in an HTTP(S) URL or with port 80 or 443. Or a call in `dependsOn` was left out because of its format. Or the `paths` of a dependency had no effect: the test requested only paths below one of them, or an exec probe passes one to a program that is not simulated.',
+      'A container without `dependsOn` answered a request of the test, or completed a Job, while a Service that its settings name was absent or had no ready endpoint, or a NetworkPolicy kept the pod from reaching it. A denial also counts for an external host that a variable or an argument names with a port, except for a web address, port 80 or 443, and its own address, as in `ADVERTISE_ADDR`. Or a call in `dependsOn` was left out because of its format. Or the `paths` of a dependency had no effect: the test requested only paths below one of them, or an exec probe passes one to a program that is not simulated.',
     cure: 'Add the profile, or change the policy, the address, the path or the probe, as the warning says. If the program needs no Service, give it `dependsOn: []`.',
     subject: 'the workload, such as `Deployment/default/api`',
   },

@@ -46,7 +46,7 @@ interface Target {
 }
 
 /** A setting that tells a server under which address others reach it, or where to listen. */
-const OWN_ADDRESS = /advertis|public|listen|bind/i
+const OWN_ADDRESS = /(?<![a-z])(?:advertised?|public|listen|bind)(?![a-z])/i
 
 /**
  * Lists the external hosts that variables and arguments name with a port. A web address is left out, because it is too
@@ -64,7 +64,8 @@ export function listExternalAddresses(
     if (!isExternal || findServiceByHost(host, undefined, services) !== undefined) return []
     // The node pulls an image, so the pod does not connect to its registry.
     if (!mayBeDestination(mention) || OPEN_DEFAULT.test(prefix) || /image/i.test(name)) return []
-    if (OWN_ADDRESS.test(name)) return []
+    // A URL such as `postgres://…` is meant for a client, even in `DATABASE_PUBLIC_URL`.
+    if (OWN_ADDRESS.test(name) && getSchemePort(scheme ?? '') === undefined) return []
     const port = findExternalPort(mention, texts)
     const isWeb = /^(?:http|ws)s?$/i.test(scheme ?? '') || port === 80 || port === 443
     if (port === undefined || port > 65_535 || isWeb) return []

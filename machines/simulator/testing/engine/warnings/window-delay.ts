@@ -2,6 +2,7 @@
 import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByKind } from '#api/schema/schema'
 import { readTrafficContext } from '#cluster/traffic/traffic'
+import { hasTrueCondition } from '#cluster-core/queries/views'
 import type { LoadChange } from '#faults/observers'
 import { getRequestedHost } from '#node/workload/network/request-names'
 import type { TrafficContext } from '#node/workload/network/traffic'
@@ -64,19 +65,25 @@ export const describeProgress = (before: PodCounts, after: PodCounts): string[] 
     .filter((key) => before[key] !== after[key])
     .map((key) => `from ${before[key]} to ${after[key]} ${key} pods`)
 
-/**
- * Lists the workloads that the last evaluation of a condition has read.
- *
- * @param hasWaited Whether the condition was false at first.
- */
-function listReadWorkloads(reads: Reads, hasWaited: boolean): ApiObject[] {
-  const listed = reads.listObjects('items')
-  const objects = [...reads.listObjects('object'), ...listed.filter(({ kind }) => kind !== 'Pod')]
-  // A list of pods includes some that the condition ignores. The one that was written last has ended the wait.
-  const pods = listed.filter(({ kind }) => kind === 'Pod')
+/** Lists the workloads that the last evaluation of a condition has read. A list of pods includes some that it ignores. */
+function listReadWorkloads(reads: Reads): ApiObject[] {
+  const listed = reads.listObjects('items').filter(({ kind }) => kind !== 'Pod')
+  return [...reads.listObjects('object'), ...listed].filter((object) => Object.keys(countProgress(object)).length > 0)
+}
+
+/** Returns the listed pod that was written last, which has probably ended the wait, unless it was written after that. */
+function findAwaitedPod({ condition, trueSinceRevision = 0 }: Goal): ApiObject | undefined {
+  const pods = condition.listObjects('items').filter(({ kind }) => kind === 'Pod')
   const lastWritten = pods.toSorted((a, b) => getRevision(a) - getRevision(b)).at(-1)
-  if (hasWaited && lastWritten !== undefined) objects.push(lastWritten)
-  return objects.filter((object) => Object.keys(countProgress(object)).length > 0)
+  return lastWritten && getRevision(lastWritten) <= trueSinceRevision ? lastWritten : undefined
+}
+
+/** Whether nothing is left of a workload that a call could interrupt. */
+function hasEnded(object: ApiObject): boolean {
+  if (isTerminating(object)) return true
+  if (object.kind === 'Job') return hasTrueCondition(object, 'Complete') || hasTrueCondition(object, 'Failed')
+  const phase = (object as Pod).status?.phase
+  return phase === 'Succeeded' || phase === 'Failed'
 }
 
 const getRevision = ({ metadata }: ApiObject): number => Number(metadata.resourceVersion)
@@ -85,8 +92,8 @@ interface WatchedWorkload {
   readonly object: ApiObject
   readonly before: PodCounts
   /**
-   * Whether a change counts even if it is undone, as a whole rollout is. That holds if the script has waited for the
-   * condition. One that is true at once has read the status from before the last action, and marks no instant.
+   * Whether a change counts even if it is undone, as a whole rollout is. That holds if the script has waited for an
+   * `eventually`. One that is true at once has read the status from before the last action, and marks no instant.
    */
   readonly countsEveryChange: boolean
   hasChanged: boolean
@@ -118,8 +125,12 @@ export class WindowDelay {
     this.call = call
     this.startMs = now
     this.windowStarts = new Map(openGoals.map((goal) => [goal, goal.trueSinceMs]))
-    for (const reads of waits) this.watch(reads, false)
-    for (const goal of goals) this.watch(goal.condition, !goal.wasTrueAtFirst)
+    for (const reads of waits) this.watch(listReadWorkloads(reads), false)
+    for (const goal of goals) {
+      const hasWaited = !goal.wasTrueAtFirst
+      const pod = hasWaited ? findAwaitedPod(goal) : undefined
+      this.watch([...listReadWorkloads(goal.condition), ...(pod ? [pod] : [])], hasWaited)
+    }
     for (const address of listTrafficGenerators(system)) {
       const { sent, failed } = readTrafficContext(system, address) as TrafficContext
       this.traffic.set(address, { sent, failed })
@@ -143,15 +154,15 @@ export class WindowDelay {
     return [...(changedWorkload ? [changedWorkload] : []), ...this.listTrafficWarnings(isUnexpected)]
   }
 
-  private watch(reads: Reads, hasWaited: boolean): void {
-    for (const object of listReadWorkloads(reads, hasWaited)) {
+  private watch(objects: readonly ApiObject[], countsEveryChange: boolean): void {
+    for (const object of objects) {
       const id = formatObjectId(object.kind, object.metadata)
       const present = this.findPresent(object)
-      if (present === undefined || isTerminating(present) || this.workloads.get(id)?.countsEveryChange) continue
+      if (present === undefined || hasEnded(present) || this.workloads.get(id)?.countsEveryChange) continue
       this.workloads.set(id, {
         object,
         before: countProgress(present),
-        countsEveryChange: hasWaited,
+        countsEveryChange,
         hasChanged: false,
       })
     }

@@ -25,6 +25,7 @@ test.each<[string, unknown[]]>([
   ['partition', ['node-1', 'cp-1', 60_000]],
   ['partition', ['node-1', 'cp-1', {}, { duration: '1m' }]],
   ['heal', ['node-1', 'cp-1', '1m']],
+  ['shutdown', ['node-1', {}, '1m']],
   ['shutdown', ['node-1', '1m']],
   ['delay', ['node-1', 'cp-1', '5ms', { start: { after: '1m' } }]],
 ])('%s refuses a time that it would ignore', (method, args) => {

@@ -185,6 +185,9 @@ test.each([
   ['ssl-passthrough', 'true', 'ingress-feature'],
   ['ssl-redirect', 'true', 'tls'],
   ['proxy-body-size', '0', 'ingress-size'],
+  ['proxy-buffering', 'off', 'ingress-feature'],
+  ['backend-protocol', 'HTTPS', 'tls'],
+  ['backend-protocol', 'GRPC', 'ingress-feature'],
   ['proxy-read-timeout', '5', 'ingress-feature'],
 ])('the annotation %s: %s is reported as %s', (name, value, expected) => {
   expect(findAnnotationGap(`nginx.ingress.kubernetes.io/${name}`, value)).toBe(expected)

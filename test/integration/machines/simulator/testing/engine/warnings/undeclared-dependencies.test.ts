@@ -335,6 +335,8 @@ test.each<[ConfigurationText['kind'], name: string, text: string, addresses: str
   ['variable', 'ISSUER', 'https://example.com:8443', []],
   ['variable', 'SOCKET', 'wss://example.com:8443', []],
   ['variable', 'ADVERTISE_ADDR', 'a.example.com:7946', []],
+  ['variable', 'DB_PUBLIC_URL', 'mysql://db.corp', ['db.corp:3306']],
+  ['variable', 'PUBLICATION_DB', 'db.corp:3306', ['db.corp:3306']],
   ['variable', 'API', 'example.com:443 example.com:80', []],
   ['variable', 'ALLOWED_HOSTS', 'example.com:8000', []],
   ['variable', 'WORKER_IMAGE', 'example.com:5000/worker', []],

@@ -98,6 +98,11 @@ describe('a workload that changes while an action waits', () => {
     s.kubectl.scale('deployment/web', 2)
     s.eventually('x', (c) => c.get('pods', 'default').filter(({ metadata }) => metadata.labels?.app).length === 2)
   }
+  const outliveJob: ScenarioBody = (s) => {
+    s.kubectl(['patch', 'job', 'migrate', '-p', '{"spec":{"ttlSecondsAfterFinished":20}}'])
+    s.eventually('web is up', (c) => c.deployment('web').available)
+    s.runUntil((c) => c.job('migrate').complete)
+  }
   const waitInFork: ScenarioBody = (s) => {
     s.eventually('web is up', (c) => c.deployment('web').available)
     s.fork().runUntil(hasBegun)
@@ -107,6 +112,7 @@ describe('a workload that changes while an action waits', () => {
     ['the Job is still running', 300, (s) => s.eventually('x', hasBegun)],
     ['the window has a given length', 45, (s) => s.eventually('x', hasBegun, { stableFor: '1m' })],
     ['there is no window', 45, (s) => s.eventually('x', hasBegun, { stableFor: 0 })],
+    ['it had finished before its removal', 1, outliveJob],
     ['only a fork has waited for it', 45, waitInFork],
     ['the window has begun again', 45, (s) => s.eventually('x', lapses)],
     ['the condition has read another workload', 45, (s) => s.eventually('x', (c) => c.deployment('web').available)],
