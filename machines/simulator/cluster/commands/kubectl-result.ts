@@ -39,14 +39,8 @@ export interface Blocker {
 const selectMainFailure = (failures: readonly KubectlFailure[] = []): KubectlFailure | undefined =>
   failures.find((failure) => !isUnavailable(failure)) ?? failures[0]
 
-export function toResult({
-  exitCode,
-  stdout,
-  stderr,
-  warnings,
-  warnedObjects,
-  failures,
-}: Omit<KubectlFinished, 'type'>): KubectlResult {
+export function toResult(finished: Omit<KubectlFinished, 'type'>): KubectlResult {
+  const { exitCode, stdout, stderr, warnings, warnedObjects, failures } = finished
   const output = { exitCode, stdout, stderr, warnings, ...(warnedObjects && { warnedObjects }) }
   if (exitCode === 0) return deepFreeze(output)
   const { reason = 'CommandFailed', status } = selectMainFailure(failures) ?? {}
