@@ -30,6 +30,7 @@ import {
   contextFromInput,
   createActionHelpers,
   defineActor,
+  housekeeping,
   type ProtocolEvent,
   periodic,
   setTimer,
@@ -145,10 +146,14 @@ const REPORT_CAUSES = declareCauses<NodeStatusContext>({
   effect: (effect, { after }) => (effect.do === 'call' ? { queued: listUnreportedChanges(after)[0] } : undefined),
 })
 
+const timeUntilNextSync = delay(({ tick }, _, { seed, at }) => getNextNodeStatusTick(tick, at, seed).at - at)
+
 export const nodeStatusMachine = setup({
   types: { context: {} as NodeStatusContext, events: {} as Events, input: {} as NodeStatusInput },
   delays: {
-    'next status sync': delay(({ tick }, _, { seed, at }) => getNextNodeStatusTick(tick, at, seed).at - at),
+    'next status sync': timeUntilNextSync,
+    // No loop reacts to the list of images, so its report need not end a quiet period.
+    'next sync of the images': housekeeping(timeUntilNextSync),
     'next periodic report': periodic(
       delay(
         ({ tick, reportedAt }, _, { seed, at }) =>
@@ -161,11 +166,12 @@ export const nodeStatusMachine = setup({
   },
   guards: {
     'runtime is ready': when(({ problems }) => problems.length === 0),
-    'node status is stale': when(({ dirty, imagesAreStale }) => dirty || imagesAreStale),
+    'node status is stale': when(({ dirty }) => dirty),
     'node status is unchanged': when(
       'cri.response',
       ({ mustReport, dirty, images }, { reply }) => !mustReport && !dirty && deepEqual(images, getListedImages(reply)),
     ),
+    'only the image list is stale': when(({ dirty, imagesAreStale }) => imagesAreStale && !dirty),
     'image list is stale': when(({ imagesAreStale }) => imagesAreStale),
     'request succeeded': when('api.response', (_, response) => isSuccessResponse(response)),
     'retries exhausted': when(({ attempts }) => attempts >= MAX_UPDATE_ATTEMPTS),
@@ -192,11 +198,10 @@ export const nodeStatusMachine = setup({
       hadVolumesInUse ? setTimer('volumes', VOLUME_RECONSTRUCTION_MS, { type: 'volumes.reconstructed' }) : [],
     ),
     'release leftover volumes': update(({ volumesInUse = SortedMap.of<string>() }) => ({ volumesInUse, dirty: true })),
-    'schedule image refresh': effect('images.changed', ({ since }, _, { at }) =>
-      setTimer('images', IMAGE_CACHE_INTERVAL_MS - ((at - since) % IMAGE_CACHE_INTERVAL_MS), {
-        type: 'images.outdated',
-      } satisfies NodeImageListRefreshEvent),
-    ),
+    'schedule image refresh': effect('images.changed', ({ since }, _, { at }) => {
+      const afterMs = IMAGE_CACHE_INTERVAL_MS - ((at - since) % IMAGE_CACHE_INTERVAL_MS)
+      return housekeeping(setTimer('images', afterMs, { type: 'images.outdated' } satisfies NodeImageListRefreshEvent))
+    }),
     'mark image list stale': update(() => ({ imagesAreStale: true })),
     'begin status sync': update(({ tick, dirty, hasSynced, reportedAt }, _, { at, seed }) => ({
       tick: getNodeStatusTickAt(tick, at, seed),
@@ -293,6 +298,14 @@ export const nodeStatusMachine = setup({
       entry: 'restart period after slow sync',
       always: { guard: 'node status is stale', target: 'stale' },
       after: { 'next periodic report': 'syncing' },
+      initial: 'imagesCurrent',
+      states: {
+        imagesCurrent: { always: { guard: 'only the image list is stale', target: 'imagesStale' } },
+        imagesStale: {
+          description: 'The list of images may have changed. The next sync reads it again.',
+          after: { 'next sync of the images': '#node-status.syncing' },
+        },
+      },
     },
     stale: {
       description: 'The status has changed and will be reported at the next sync.',

@@ -140,7 +140,9 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
   }
   const wakeAtMs = (): number => {
     const windowEnds = [earliestMs, earliestMs + (windowMs ?? MIN_WINDOW_MS), earliestMs + MAX_WINDOW_MS]
-    return Math.min(...[deadlineMs, ...windowEnds, lastStableAtMs].filter((atMs) => atMs > checkedAtMs))
+    // The wait cannot end while a workload is in its window, so an earlier end need not interrupt idle time.
+    const possibleEnds = [lastStableAtMs, ...windowEnds.filter((atMs) => atMs > lastStableAtMs)]
+    return Math.min(...[deadlineMs, ...possibleEnds].filter((atMs) => atMs > checkedAtMs))
   }
   cluster.clock.advance(isDecided, { every: POLL_MS, wakeAtMs })
   // In the writes that a watch has missed, a workload may have been unready, or have become ready in time.

@@ -67,6 +67,8 @@ export const podGarbageCollectorControllerMachine = setup({
   delays: {
     'check period': periodic(GC_CHECK_PERIOD_MS, {
       hasRandomPhase: true,
+      // A pass that finds no garbage leaves nothing behind that could be out of date after a skip.
+      catchUpMs: 0,
       idleForMs: ({ quarantine }: Context, at) => Math.min(...quarantine.values()) - at,
     }),
     'request timeout': REQUEST_TIMEOUT_MS,

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { buildNodeConditions } from '#node/kubelet/node/node-object'
 import { nodeStatusMachine } from '#node/kubelet/node-status'
+import { housekeeping, setTimer } from '#runtime/actor/contract'
 import {
   apiFailure,
   apiSuccess,
@@ -51,7 +52,7 @@ test('reports a ready node immediately, with its images', () => {
     },
   ])
   const done = actor.on(apiSuccess({}))
-  expect(done.state).toBe('upToDate')
+  expect(done.state).toBe('upToDate.imagesCurrent')
   expect(done.effectsOfType('send')).toMatchObject([
     { event: { reason: 'NodeReady', message: 'Node node-1 status is now: NodeReady' } },
   ])
@@ -76,7 +77,7 @@ test('reports the status even if ListImages fails', () => {
 
 test('reports a readiness change at the next sync and ignores unchanged readiness', () => {
   const current = startReporting().on(apiSuccess({}))
-  expect(current.on(readinessEvent()).state).toBe('upToDate')
+  expect(current.on(readinessEvent()).state).toBe('upToDate.imagesCurrent')
   const stale = current.on(readinessEvent('container runtime is down'))
   expect(stale.state).toBe('stale')
   const patching = stale.after('next status sync', { at: START_TIME_MS + 10_000 })
@@ -88,13 +89,13 @@ test('refreshes images every 30 s and reports changes at the following sync', ()
   const current = startReporting().on(apiSuccess({}))
   const changed = current.on({ type: 'images.changed' }, { at: START_TIME_MS + 1_000 })
   expect(changed.effects).toEqual([
-    { do: 'setTimer', key: 'images', afterMs: 17_000, event: { type: 'images.outdated' } },
+    housekeeping(setTimer('images', 17_000, { type: 'images.outdated' })),
   ])
-  expect(changed.state).toBe('upToDate')
-  const syncing = changed.on({ type: 'images.outdated' }).after('next status sync', { at: START_TIME_MS + 20_000 })
+  expect(changed.state).toBe('upToDate.imagesCurrent')
+  const syncing = changed.on({ type: 'images.outdated' }).after('next sync of the images', { at: START_TIME_MS + 20_000 })
   expect(syncing.state).toBe('listingImages')
   expect(syncing.on(criResponse({ images: [] })).state).toBe('reporting')
-  expect(syncing.on(criResponse({ images: [NGINX_IMAGE] })).state).toBe('upToDate')
+  expect(syncing.on(criResponse({ images: [NGINX_IMAGE] })).state).toBe('upToDate.imagesCurrent')
 })
 
 test('reports an unchanged status every five minutes', () => {
@@ -157,12 +158,18 @@ test('reports a volume as in use until its last user releases it, and clears lef
     )
 })
 
+test('a change of the status during the wait for a sync of the images is reported by an ordinary timer', () => {
+  const waiting = startReporting().on(apiSuccess({})).on({ type: 'images.outdated' })
+  expect(waiting.state).toBe('upToDate.imagesStale')
+  expect(waiting.on(readinessEvent('down')).state).toBe('stale')
+})
+
 test('a runtime that hangs delays the report, and the next period starts after it', () => {
   const late = { at: START_TIME_MS + 65_000 }
   const blocked = startReporting()
     .on(apiSuccess({}))
     .on({ type: 'runtime.stalled' })
-    .after('next status sync')
+    .after('next sync of the images')
     .on(readinessEvent('down'))
   expect(blocked.state).toBe('listingImages')
   const reported = blocked
