@@ -91,7 +91,7 @@ function runNodeLossLesson(cluster: Cluster): void {
 function runLeaderElectionLesson(cluster: Cluster): void {
   const findLeader = () =>
     ['cp-1', 'cp-2', 'cp-3'].find((host) =>
-      isInState<typeof etcdMachine>(cluster.system.snapshot(etcdPeerActor.at(host))?.value, 'serving.role.leader'),
+      isInState<typeof etcdMachine>(cluster.system.peek(etcdPeerActor.at(host))?.value, 'serving.role.leader'),
     )
   cluster.note(
     'Three etcd members keep one log with Raft. The leader sends each write to the followers, and commits it once a majority has it.',

@@ -85,7 +85,7 @@ function canReplay(finished: Simulation, recording: Recording): boolean {
   return deepEqual(listStates(copy), listStates(finished))
 }
 
-const listStates = ({ system }: Simulation) => system.addresses.map((address) => system.snapshot(address)?.value)
+const listStates = ({ system }: Simulation) => system.addresses.map((address) => system.peek(address)?.value)
 
 /** The run of a model without a cluster, as data that a worker can send. */
 export interface TracedModelRun extends RecordedModelRun {

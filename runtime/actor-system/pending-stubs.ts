@@ -16,7 +16,7 @@ export interface PendingActor {
 }
 
 export function listPendingActors(system: ActorSystem, address: Address): PendingActor[] {
-  const snapshot = system.snapshot(address)
+  const snapshot = system.peek(address)
   if (!isXStateSnapshot(snapshot) || snapshot.xstate.status !== 'active') return []
   const { logic, names } = snapshot.identity
   if (!(logic instanceof StubLogic))

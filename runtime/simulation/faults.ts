@@ -75,7 +75,7 @@ export function findFaultSkipReason(system: ActorSystem, fault: SimulationFault)
   switch (fault.kind) {
     case 'crash':
     case 'pause':
-      return system.snapshot(fault.process) === undefined ? 'it is not running' : undefined
+      return system.peek(fault.process) === undefined ? 'it is not running' : undefined
     case 'restart':
       return system.isUp(getAddressHost(fault.process)) ? undefined : 'its host is powered off'
     case 'resume':
@@ -101,7 +101,7 @@ function listOperations(system: ActorSystem, fault: SimulationFault): readonly E
       return [{ op: fault.kind, process: fault.process }]
     case 'restart': {
       const spawn = listSpawns(system).get(fault.process) as SpawnOperation
-      return system.snapshot(fault.process) === undefined ? [spawn] : [{ op: 'crash', process: fault.process }, spawn]
+      return system.peek(fault.process) === undefined ? [spawn] : [{ op: 'crash', process: fault.process }, spawn]
     }
     case 'power':
       return [{ op: 'powerOff', host: fault.host, survivingWrites: fault.survivingWrites ?? 0 }]

@@ -41,8 +41,7 @@ export function reportStaleController(cluster: ClusterHosts, watcher: Address): 
 }
 
 function isLeader({ system }: ClusterHosts, role: string, host: string): boolean {
-  if (role !== 'etcd')
-    return isInState<typeof leadingProcessMachine>(system.snapshot(`${role}/${host}`)?.value, 'leading')
+  if (role !== 'etcd') return isInState<typeof leadingProcessMachine>(system.peek(`${role}/${host}`)?.value, 'leading')
   const member = readContext(system, etcdMemberActor.at(host))
   return member !== undefined && isRaftLeader(member)
 }

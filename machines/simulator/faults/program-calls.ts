@@ -35,7 +35,7 @@ interface ApiCallContext extends InClusterRequestInput {
 export function findApiCaller(system: ActorSystem, client: Address, request: EventObject): Caller | undefined {
   for (const address of system.addresses) {
     if (system.machineId(address) !== 'in-cluster-request') continue
-    const context = system.snapshot(address)?.context as ApiCallContext
+    const context = system.peek(address)?.context as ApiCallContext
     const isSender = address === client || context.route?.request === request
     if (isSender) return { process: context.owner, socket: context.request.socket }
   }
@@ -78,7 +78,7 @@ interface ProgramConnection extends Caller {
 
 function findConnection(system: ActorSystem, { process, socket: id }: Caller): ProgramConnection | undefined {
   if (system.machineId(process) !== 'node-process') return undefined
-  const { sockets, podUid } = system.snapshot(process)?.context as NodeProcessContext
+  const { sockets, podUid } = system.peek(process)?.context as NodeProcessContext
   const socket: Socket | undefined = sockets.get(String(id))
   if (socket?.kind === 'incoming' || socket?.destination === undefined || 'isClosed' in socket) return undefined
   return { process, socket: id, podUid, destination: formatSystem(socket.destination) }
@@ -95,7 +95,7 @@ export function findNewConnection(system: ActorSystem, { from, event }: EventQue
 export function listProgramConnections({ system }: ClusterHosts): ProgramConnection[] {
   const processes = system.addresses.filter((address) => system.machineId(address) === 'node-process')
   return processes.flatMap((process) => {
-    const { sockets } = system.snapshot(process)?.context as NodeProcessContext
+    const { sockets } = system.peek(process)?.context as NodeProcessContext
     return sockets.keys().flatMap((id) => findConnection(system, { process, socket: Number(id) }) ?? [])
   })
 }

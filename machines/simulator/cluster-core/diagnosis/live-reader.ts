@@ -46,13 +46,13 @@ export function createLiveReader({ system, reader, options, now }: DiagnosedClus
       return controller && event?.reason === 'FailedCreate' ? { controller, message: event.message ?? '' } : undefined
     },
     findFailedConnection: (container) =>
-      (system.snapshot(container)?.context as ContainerContext | undefined)?.failedConnection ??
+      (system.peek(container)?.context as ContainerContext | undefined)?.failedConnection ??
       (system.notes.get(FAILED_CONNECTION_TOPIC)?.get(container) as FailedConnection | undefined),
     describeWriters: (id) => describeWriteObstacles(id, listWriteObstacles(system, id)),
     findCrash: (container) => findProgramCrash(system, container),
     findPendingConnection(container) {
-      const client = findAwaitedClient(system.snapshot(container)?.context as ContainerContext | undefined)
-      const context = (client && system.snapshot(client)?.context) as NetworkClientContext | undefined
+      const client = findAwaitedClient(system.peek(container)?.context as ContainerContext | undefined)
+      const context = (client && system.peek(client)?.context) as NetworkClientContext | undefined
       return keepIfOverdue(context && describePendingConnection(context), options.epochMs + now)
     },
   }

@@ -39,10 +39,10 @@ interface ContextByMachine {
 export const readContext = <Machine extends keyof ContextByMachine>(
   system: ActorSystem,
   address: SpawnAddress<Machine, never>,
-) => system.snapshot(address)?.context as ContextByMachine[Machine] | undefined
+) => system.peek(address)?.context as ContextByMachine[Machine] | undefined
 
 /** Returns the context with which the process at `address` last terminated, if it ever has. */
 export const readFinalContext = <Machine extends keyof ContextByMachine>(
   system: ActorSystem,
   address: SpawnAddress<Machine, never>,
-) => system.finalSnapshot(address)?.context as ContextByMachine[Machine] | undefined
+) => system.peekFinal(address)?.context as ContextByMachine[Machine] | undefined

@@ -37,7 +37,7 @@ function readLastLines({ system, options }: LogSource, pod: Pod, containerId: st
   const address = toContainerAddress(pod, containerId)
   // The diagnosis of a program's crash already has these lines.
   if (findProgramCrash(system, address) !== undefined) return []
-  const runtime = system.snapshot(getRuntimeAddress(pod.spec.nodeName ?? '', options.runtime))
+  const runtime = system.peek(getRuntimeAddress(pod.spec.nodeName ?? '', options.runtime))
   const record = (runtime?.context as ContainerdContext | undefined)?.containers.get(
     containerId.replace(/^.*:\/\//, ''),
   )

@@ -167,7 +167,7 @@ export function listStartedContainers(
   pod: Pod,
 ): StartedContainer[] {
   const address = getRuntimeAddress(pod.spec.nodeName ?? '', options.runtime)
-  const runtime = system.snapshot(address)?.context as ContainerdContext | undefined
+  const runtime = system.peek(address)?.context as ContainerdContext | undefined
   if (runtime === undefined) return []
   const records = runtime.containers.values().filter((each) => each.pod.uid === pod.metadata.uid && each.startedAt > 0)
   return records.flatMap((record) => {

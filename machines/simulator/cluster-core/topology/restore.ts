@@ -57,7 +57,7 @@ const isSuccess = (reply: EventObject | undefined): boolean => reply?.type === '
 
 /** Returns etcd's response, or undefined on timeout. */
 function sendTxn(system: ActorSystem, event: TxnRequest, responses: EventObject[]): EventObject | undefined {
-  while (system.snapshot(ETCD_ADDRESS) === undefined && system.step()) {}
+  while (system.peek(ETCD_ADDRESS) === undefined && system.step()) {}
   responses.length = 0
   system.call(ETCD_ADDRESS, event, ETCDCTL_ADDRESS)
   const until = system.now + REQUEST_TIMEOUT_MS

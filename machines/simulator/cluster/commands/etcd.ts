@@ -330,7 +330,7 @@ export class EtcdMaintenance {
     const id = system.call(member, event, from)
     clock.advance(() => replies.has(id), { withinMs: TIMEOUT_MS, every: 'step' })
     const reply = replies.get(id)
-    if (reply?.type === 'etcd.response') return reply
+    if (reply?.type === 'etcd.response') return system.toPrivate(reply)
     if (reply === undefined) system.operate({ op: 'closeChannel', number: id, from })
     const problem = reply?.type === 'etcd.failed' ? `answered "${reply.error}"` : 'did not respond'
     throw new PreconditionError(

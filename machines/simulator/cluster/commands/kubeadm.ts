@@ -155,7 +155,7 @@ function leaveEtcd({ system, etcd }: ManagedCluster, host: string): boolean {
 function withdrawEndpoint({ system, options, clock }: ManagedCluster, host: string): void {
   for (const peer of listCurrentControlPlanes(system, options)) {
     const reconciler = endpointReconcilerActor.at(peer)
-    if (peer === host || system.snapshot(reconciler) === undefined) continue
+    if (peer === host || system.peek(reconciler) === undefined) continue
     system.send(reconciler, { type: 'endpoint.withdrawn', ip: getHostIp(host) })
   }
   clock.run(WITHDRAWAL_MS)
@@ -188,7 +188,7 @@ function updateBackends(cluster: ManagedCluster, leavingHost?: string): void {
 }
 
 function waitForLoadBalancer(cluster: ManagedCluster): void {
-  const isRunning = () => cluster.system.snapshot(LOAD_BALANCER_ADDRESS) !== undefined
+  const isRunning = () => cluster.system.peek(LOAD_BALANCER_ADDRESS) !== undefined
   waitFor(cluster, isRunning, `control planes cannot change while ${LOAD_BALANCER_ADDRESS} is not running`)
 }
 

@@ -145,7 +145,7 @@ function listDisturbingFaults({ system, options }: RequestCluster): readonly Fau
 }
 
 const readClient = ({ system }: RequestCluster, address: Address) =>
-  system.snapshot(address)?.context as NetworkClientContext
+  system.peek(address)?.context as NetworkClientContext
 
 const listClients = (cluster: RequestCluster, traffic: Traffic): readonly Address[] =>
   cluster.system.addresses.filter(

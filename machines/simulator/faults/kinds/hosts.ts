@@ -37,7 +37,7 @@ const checkHost = ({ host }: { readonly host: string }, cluster: ClusterHosts): 
 
 /** The cloud boots the host of an instance that is stopped or pending. */
 function powerOn({ system }: ClusterHosts, host: string): void {
-  const instanceState = system.snapshot(getInstanceAddress(host))?.value
+  const instanceState = system.peek(getInstanceAddress(host))?.value
   const isInstanceDown =
     isInState<typeof cloudInstanceMachine>(instanceState, 'stopped') ||
     isInState<typeof cloudInstanceMachine>(instanceState, 'pending')

@@ -57,7 +57,7 @@ export class ObjectInvariants {
     this.system = system
     this.listMembers = listMembers
     for (const address of system.addresses) {
-      const snapshot = system.machineId(address) === 'container' ? system.snapshot(address) : undefined
+      const snapshot = system.machineId(address) === 'container' ? system.peek(address) : undefined
       if (snapshot !== undefined && isRunningState(snapshot.value))
         this.checkContainerStart(address, snapshot.context as ContainerInput)
     }
@@ -128,7 +128,7 @@ export class ObjectInvariants {
   /** Records that a container uses a name or IP, and returns the running containers of other pods that use it too. */
   private claim(key: string, started: StartedContainer): readonly StartedContainer[] {
     const running = (this.containers.get(key) ?? []).filter(({ address }) =>
-      isRunningState(this.system.snapshot(address)?.value),
+      isRunningState(this.system.peek(address)?.value),
     )
     this.containers.set(key, [...running, started])
     return running.filter((other) => getPodUid(other) !== getPodUid(started))

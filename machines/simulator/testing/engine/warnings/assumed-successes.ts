@@ -45,7 +45,7 @@ export function isTestRequest(system: ActorSystem, { payload, client }: Packet):
   if (payload.kind === 'http' ? payload.isProbe : !isFromDependent) return false
   const machine = system.machineId(client)
   if (machine !== 'network-client') return machine !== undefined && machine !== 'cloud-load-balancer'
-  const { owner } = system.snapshot(client)?.context as NetworkClientContext
+  const { owner } = system.peek(client)?.context as NetworkClientContext
   const sender = system.machineId(owner) === 'container' ? readContext<'container'>(system, owner as string) : undefined
   if (sender === undefined || isTask(sender)) return true
   if (isFromDependent) {

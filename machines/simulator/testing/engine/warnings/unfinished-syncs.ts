@@ -55,7 +55,7 @@ export class UnfinishedSyncMonitor {
   }
 
   private isOverdue({ controllerAddress, key, startMs }: Sync): boolean {
-    const context = this.system.snapshot(controllerAddress)?.context as ControllerContext | undefined
+    const context = this.system.peek(controllerAddress)?.context as ControllerContext | undefined
     const state = context?.queue.keyStates.get(key)
     const isProcessing = state === 'processing' || state === 'processing-dirty'
     return isProcessing && this.system.now - startMs >= MIN_SYNC_AGE_MS

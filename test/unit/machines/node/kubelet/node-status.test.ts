@@ -88,11 +88,11 @@ test('reports a readiness change at the next sync and ignores unchanged readines
 test('refreshes images every 30 s and reports changes at the following sync', () => {
   const current = startReporting().on(apiSuccess({}))
   const changed = current.on({ type: 'images.changed' }, { at: START_TIME_MS + 1_000 })
-  expect(changed.effects).toEqual([
-    housekeeping(setTimer('images', 17_000, { type: 'images.outdated' })),
-  ])
+  expect(changed.effects).toEqual([housekeeping(setTimer('images', 17_000, { type: 'images.outdated' }))])
   expect(changed.state).toBe('upToDate.imagesCurrent')
-  const syncing = changed.on({ type: 'images.outdated' }).after('next sync of the images', { at: START_TIME_MS + 20_000 })
+  const syncing = changed
+    .on({ type: 'images.outdated' })
+    .after('next sync of the images', { at: START_TIME_MS + 20_000 })
   expect(syncing.state).toBe('listingImages')
   expect(syncing.on(criResponse({ images: [] })).state).toBe('reporting')
   expect(syncing.on(criResponse({ images: [NGINX_IMAGE] })).state).toBe('upToDate.imagesCurrent')
