@@ -98,6 +98,7 @@ function findVerb(args: readonly string[]): { name: string; verb: Verb; rest: re
 }
 
 export function takesNextArgument(arg: string): boolean {
+  if (!arg.startsWith('-')) return false
   const flags = Object.entries<Flag>(FLAGS).filter(([name, { short }]) =>
     [formatFlagName(name), `-${short}`].includes(arg),
   )

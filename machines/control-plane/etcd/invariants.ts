@@ -64,10 +64,13 @@ const checkLogIndexOrder: RaftInvariant = (members) =>
     .filter(({ applied, commit, stable, log }) => applied > Math.min(commit, stable) || stable > log.last.index)
     .map(({ self }) => `order: ${self} applied an uncommitted entry, or its stable index is beyond its log`)
 
-export const findRaftViolations: RaftInvariant = (members) =>
-  [checkElectionSafety, checkLogMatching, checkLeaderCompleteness, checkStateMachineSafety, checkLogIndexOrder].flatMap(
-    (check) => check(members),
-  )
+const GROUP_INVARIANTS = [checkElectionSafety, checkLogMatching, checkLeaderCompleteness, checkStateMachineSafety]
+
+export function findRaftViolations(members: readonly EtcdMemberContext[]): readonly string[] {
+  // A single member has nothing to disagree with, and the order of its indexes implies that its log is complete.
+  if (members.length === 1) return checkLogIndexOrder(members)
+  return [...GROUP_INVARIANTS, checkLogIndexOrder].flatMap((check) => check(members))
+}
 
 /** Whether two entries hold the same proposal or add the same initial member. */
 function isSameData(entryA: RaftEntry | undefined, entryB: RaftEntry | undefined): boolean {

@@ -12,7 +12,6 @@ import {
   parseEtcdKey,
   type ResourcesByEtcdPrefix,
 } from '#control-plane/kube-apiserver/storage/etcd-keys'
-import { withResourceVersion } from '#control-plane/kube-apiserver/storage/versioner'
 import {
   matchesSelectionPredicate,
   type SelectionPredicate,
@@ -69,7 +68,7 @@ export class EtcdCommitHistory {
       const location = parseEtcdKey(kv.key, this.prefixes)
       if (location === undefined) continue
       const [resource, path] = location
-      const change = { revision, path, current: toApiObject(kv), previous: toApiObject(prev) }
+      const change = { revision, path, current: getStoredValue(kv), previous: getStoredValue(prev) }
       const list = this.changesByResource.get(resource)
       if (list === undefined) this.changesByResource.set(resource, [change])
       else list.push(change)
@@ -123,8 +122,9 @@ function findFirstIndexAfter(changes: readonly ObjectChange[], revision: number)
   return low
 }
 
-const toApiObject = (kv: KeyValue | undefined): ApiObject | undefined =>
-  kv === undefined || !isLiveKeyVersion(kv) ? undefined : withResourceVersion(kv.value as ApiObject, kv.modRevision)
+/** A stored object has no resourceVersion, which no selector reads. */
+const getStoredValue = (kv: KeyValue | undefined): ApiObject | undefined =>
+  kv === undefined || !isLiveKeyVersion(kv) ? undefined : (kv.value as ApiObject)
 
 /** Compares values by identity, because the simulated etcd members share them through the Raft log. */
 const areChangesEqual = (a: readonly MvccKeyChange[], b: readonly MvccKeyChange[]): boolean =>
