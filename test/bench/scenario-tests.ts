@@ -1,6 +1,6 @@
 /** The rows that run vitest against the built package, in a project that `orrery init` has made. */
 import { execFileSync, spawnSync } from 'node:child_process'
-import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 
 const PROJECT = 'scenario-tests'
@@ -66,20 +66,36 @@ export const measureSmallFiles = (files: number): Usage => measureVitest(Array(f
 export const measureShopSuite = (...flags: string[]): Usage =>
   measureVitest(Object.values(SHOP_TESTS).map(createShopTestFile), flags)
 
-/** The project finds its other packages in the checkout. */
+export const measureStarter = (): Usage => measureProject(['web.test', 'upgrade.test'], () => undefined)
+
+/** The strategy `Recreate` breaks the starter's promise that two replicas stay available during a rollout. */
+export function measureFailingStarter(): Usage {
+  const manifest = join(PROJECT, 'k8s/web.yaml')
+  return measureProject(['web.test'], () => appendFileSync(manifest, '  strategy: { type: Recreate }\n'), 1)
+}
+
 function measureVitest(testFiles: readonly string[], flags: readonly string[] = []): Usage {
+  return measureProject(['measured-', ...flags], () => {
+    for (const [i, text] of testFiles.entries()) writeFileSync(join(PROJECT, `measured-${i}.test.js`), text)
+  })
+}
+
+/** Runs vitest in a new project, once `edit` has changed it. The project finds its other packages in the checkout. */
+function measureProject(selection: readonly string[], edit: () => void, expectedStatus = 0): Usage {
   const installed = join(PROJECT, 'node_modules/kube-orrery')
   mkdirSync(installed, { recursive: true })
   try {
     for (const path of ['package.json', 'dist']) cpSync(path, join(installed, path), { recursive: true })
     writeFileSync(join(PROJECT, 'package.json'), '{ "type": "module", "devDependencies": { "kube-orrery": "*" } }')
     execFileSync(process.execPath, ['cli/orrery.js', 'init', PROJECT])
-    for (const [i, text] of testFiles.entries()) writeFileSync(join(PROJECT, `measured-${i}.test.js`), text)
+    edit()
     // The usage of a process includes that of its threads, but not that of its children.
-    const vitestArgs = ['run', 'measured-', '--pool=threads', '--maxWorkers=1', ...flags]
+    const vitestArgs = ['run', '--pool=threads', '--maxWorkers=1', ...selection]
     const args = ['--import', PRINT_USAGE, resolve('node_modules/vitest/vitest.mjs'), ...vitestArgs]
-    const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: PROJECT, encoding: 'utf8' })
-    if (status !== 0) throw new Error(`vitest exited with ${status}:\n${stdout}${stderr}`)
+    // Every run is cold, and is that of a developer's machine.
+    const env = { ...process.env, CI: undefined, NODE_COMPILE_CACHE: resolve(PROJECT, 'compile-cache') }
+    const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: PROJECT, env, encoding: 'utf8' })
+    if (status !== expectedStatus) throw new Error(`vitest exited with ${status}:\n${stdout}${stderr}`)
     const usage = JSON.parse(stderr.trim().split('\n').at(-1) ?? '') as NodeJS.ResourceUsage
     return [(usage.userCPUTime + usage.systemCPUTime) / 1_000, usage.maxRSS / 1_024]
   } finally {

@@ -4,7 +4,6 @@
  * A count that rises also needs `ORRERY_STEPS_REASON`, which is stored with it.
  */
 
-import { readFileSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { checkManifests } from '#check/check-manifests'
 import { bootedClusters, createCluster } from '#cluster/create'
@@ -14,11 +13,12 @@ import { countComputedSteps } from '#test/support/step-count'
 import { runScenario, scenario } from '#testing/scenario/scenario'
 import { createCallChain, createDependentProbes, sendThroughChain } from './dependencies.ts'
 import { measureFaultRuns } from './fault-search.ts'
+import { measureWarmScenarios } from './five-services.ts'
 import { generateApplication } from './manifest-check.ts'
 import { measureRandomPaths } from './models.ts'
 import { measurePodFaults } from './pod-faults.ts'
 import { measureProgramForks, measureProgramStarts, measureRequests, measureShutdown } from './programs.ts'
-import { type StepBaseline, updateBaseline } from './step-baseline.ts'
+import { expectCommittedCount } from './step-baseline.ts'
 import {
   createLargeCluster,
   createProbedCluster,
@@ -36,7 +36,6 @@ import {
 
 const COUNTS_FILE = new URL('step-counts.json', import.meta.url)
 const TOLERANCE = 1.1
-const committed = JSON.parse(readFileSync(COUNTS_FILE, 'utf8')) as Record<string, StepBaseline>
 
 const application = generateApplication(1)
 const webStarts = scenario('web starts', { nodes: 3 }, ({ apply, eventually }) => {
@@ -70,6 +69,7 @@ const SMALL_WORKLOADS: Readonly<Record<string, () => unknown>> = {
   'cronjob-year-always': () => measureDailyCronJob('3d', runWithAlways),
   fork: () => createLargeCluster({ nodes: 1 }).fork(),
   'scenario-tests-20': () => Array.from({ length: 4 }, () => runScenario(webStarts)),
+  'warm-scenarios': () => measureWarmScenarios(1),
   'faults-500': () => measureFaultRuns(18),
   'pod-faults-100': () => measurePodFaults(2),
   'program-start': () => measureProgramStarts(1),
@@ -95,6 +95,11 @@ const UNCOUNTED = [
   'model-helm',
   'model-shipped',
   'model-64-snapshots',
+  'model-tours',
+  'model-failing',
+  'seeds-5',
+  'starter',
+  'starter-failing',
   'scenario-tests-1',
   'suite',
   'suite-isolated',
@@ -113,14 +118,7 @@ test('every row of the benchmark is counted', () => {
 
 test.each(Object.entries(SMALL_WORKLOADS))('%s takes the committed number of steps', async (name, work) => {
   bootedClusters.clear()
-  const steps = await countComputedSteps(work)
-  if (process.env.ORRERY_UPDATE_STEPS) {
-    committed[name] = updateBaseline(committed[name], steps, process.env.ORRERY_STEPS_REASON)
-    writeFileSync(COUNTS_FILE, `${JSON.stringify(committed, undefined, 2)}\n`)
-  }
-  const expected = committed[name]?.steps ?? 0
-  expect(steps, 'the simulator does more work').toBeLessThan(expected * TOLERANCE)
-  expect(steps, 'commit the gain, so that it is kept').toBeGreaterThan(expected / TOLERANCE)
+  expectCommittedCount(COUNTS_FILE, name, await countComputedSteps(work), TOLERANCE)
 })
 
 test.each([

@@ -13,6 +13,7 @@ import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario, scenario } from '#testing/scenario/scenario'
 import { createCallChain, createDependentProbes, sendThroughChain } from './dependencies.ts'
 import { measureFaultRuns } from './fault-search.ts'
+import { measureFailingModel, measureSeeds, measureTours, measureWarmScenarios } from './five-services.ts'
 import {
   generateApplication,
   measureChangeCheck,
@@ -37,7 +38,13 @@ import {
   measureRolloutSeeds,
   measureShutdown,
 } from './programs.ts'
-import { measureScenarioTests, measureShopSuite, measureSmallFiles } from './scenario-tests.ts'
+import {
+  measureFailingStarter,
+  measureScenarioTests,
+  measureShopSuite,
+  measureSmallFiles,
+  measureStarter,
+} from './scenario-tests.ts'
 import { measureServeStartup } from './serve-startup.ts'
 
 /** The client rate limit and the number of concurrent clients with which the real control plane was measured. */
@@ -74,6 +81,10 @@ export const WORKLOADS = new Map<string, () => Measurement | Promise<Measurement
   ['cronjob-year', () => measureDailyCronJob('365d')],
   ['cronjob-year-always', () => measureDailyCronJob('365d', runWithAlways)],
   ['fork', measureForks],
+  ['starter', measureStarter],
+  ['starter-failing', measureFailingStarter],
+  ['warm-scenarios', () => measureWarmScenarios(6)],
+  ['seeds-5', () => measureSeeds(5)],
   ['scenario-tests-1', () => measureScenarioTests(1)],
   ['scenario-tests-20', () => measureScenarioTests(20)],
   ['suite', () => measureShopSuite()],
@@ -96,6 +107,8 @@ export const WORKLOADS = new Map<string, () => Measurement | Promise<Measurement
   ['model-200-threads-1', () => measureRandomPathsOnThreads(1)],
   ['model-200-threads-2', () => measureRandomPathsOnThreads(2)],
   ['model-readme', measureReadmeModel],
+  ['model-tours', measureTours],
+  ['model-failing', measureFailingModel],
   ['model-helm', measureHelmModel],
   ['model-shipped', measureShippedModels],
   ['model-64-snapshots', measureManySnapshots],

@@ -68,6 +68,26 @@ describe('planning a skip', () => {
     expect(listSkips(system)).toEqual([[40_000, 970_000]])
   })
 
+  test('catchUpMs shortens only the time after a skip', () => {
+    const { simulation, system } = startLoop({ roundMs: 30_000, catchUpMs: 4_000 })
+    simulation.run(1_000_000)
+    expect(listSkips(system)).toEqual([[40_000, 996_000]])
+  })
+
+  test('a watchdog needs a heartbeat and two ticks before a skip, and a heartbeat and one tick after it', () => {
+    const { simulation, system } = startLoop({ heartbeatMs: 25_000 })
+    expect([system.idle.roundMs, system.idle.catchUpMs].map((ms) => Math.floor(ms / 1_000))).toEqual([45, 35])
+    simulation.run(1_000_000)
+    expect(listSkips(system)).toEqual([[60_000, 1_000_000 - system.idle.catchUpMs]])
+  })
+
+  test('a loop without a round is postponed too, although no skip waits for it', () => {
+    const { simulation, system, listTicks } = startLoop()
+    simulation.spawn(createLoop('slow', periodic(300_000, { roundMs: 0 })))
+    simulation.run(1_005_000)
+    expect([listSkips(system), listTicks('slow')]).toEqual([[[20_000, 995_000]], []])
+  })
+
   test('an ordinary timer fires on time, and a full round follows it', () => {
     const { simulation, system, listTicks } = startLoop()
     simulation.spawn(createAlarm(505_000))
