@@ -11,20 +11,21 @@ const RELATIVE_IMPORT = /(?:from |import\(|import |module )['"](\.[^'"]+)\.[jt]s
 export const isCompilerInstalled = () => existsSync(COMPILER)
 
 /**
- * Replaces the folder's contents with the declarations that the public types refer to.
- *
- * @param {string} folder
- * @param {boolean} shouldCheck Whether the compiler also checks the code, which takes several times as long.
+ * Replaces the folder's contents with the package's declarations. The compiler does not check the code, which would take
+ * several times as long.
  */
-export async function writeDeclarations(folder, shouldCheck) {
-  const { removeNewerTypeArguments } = await import('./machine-types.js')
+export async function writeDeclarations(folder) {
   rmSync(folder, { recursive: true, force: true })
   // Each further checker would infer the shared types again.
-  const args = [COMPILER, '-p', 'tsconfig.build.json', '--outDir', folder, '--checkers', '1']
-  if (!shouldCheck) args.push('--noCheck')
+  const args = [COMPILER, '-p', 'tsconfig.build.json', '--outDir', folder, '--checkers', '1', '--noCheck']
   const [status] = await once(spawn(process.execPath, args, { cwd: ROOT, stdio: 'inherit' }), 'exit')
   if (status !== 0) process.exit(status ?? 1)
+  await prepareForPublishing(folder)
+}
 
+/** Keeps only the declarations that the public types refer to, and rewrites them for the packed package. */
+export async function prepareForPublishing(folder) {
+  const { removeNewerTypeArguments } = await import('./machine-types.js')
   const { exports, imports } = readJson('package.json')
   const entryPoints = Object.values(exports).flatMap(({ types }) => types ?? [])
   const published = new Set(entryPoints.map((path) => join(folder, relative('dist/types', path))))
