@@ -19,7 +19,8 @@ import type { SearchVerdict } from '#testing/search/search'
 import type { FaultCoverage } from '#testing/search/systematic/coverage'
 
 const SEARCHES = Array.from({ length: Number(process.env['ORRERY_OPERATOR_SEARCHES'] ?? 1) }, (_, i) => i + 1)
-const BUGS = ['crash', 'lose-response', 'conflict', 'stale-cache', 'missed-event', 'stale-restart']
+/** Vitest runs five searches at once, so the longest comes first. */
+const BUGS = ['stale-restart', 'crash', 'lose-response', 'conflict', 'stale-cache', 'missed-event']
 const NODE_OPERATOR_SOURCE = 'docs/examples/backup-operator'
 /** The limits only end a search that hangs, and leave room for a busy machine. */
 const TIMEOUT_MS = 3_600_000
