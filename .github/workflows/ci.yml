@@ -23,12 +23,13 @@ jobs:
         stage:
           - fresh
           - static
+          - real-time
+          - node-20
           - integration --shard=1/3
           - integration --shard=2/3
           - integration --shard=3/3
           - e2e --shard=1/2
           - e2e --shard=2/2
-          - node-20
           - node-22
           - node-26
     steps:

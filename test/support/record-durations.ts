@@ -7,7 +7,7 @@ const MIN_SECONDS = 3
 
 const readReport = (stage: string): JsonTestResults => JSON.parse(readFileSync(`.ci/reports/${stage}.json`, 'utf8'))
 
-const rows = ['integration', 'e2e']
+const rows = ['integration', 'e2e', 'real-time']
   .flatMap((stage) => readReport(stage).testResults)
   .map(({ name, startTime, endTime }) => [relative('.', name), Math.round((endTime - startTime) / 1_000)] as const)
   .filter(([, seconds]) => seconds >= MIN_SECONDS)
