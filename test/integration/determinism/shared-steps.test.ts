@@ -111,7 +111,7 @@ describe('an edit reaches no other run', () => {
 
   test('through a collection in a context, which cannot be copied', () => {
     const edits = RUNS.map(() => {
-      const { containers } = deploy().actor('containerd/node-1').getSnapshot().context.records
+      const { containers } = deploy().actor('containerd/node-1').getSnapshot().context
       const [container] = containers.values() as [{ isEdited?: boolean }]
       const wasEdited = container.isEdited
       container.isEdited = true
