@@ -1,13 +1,16 @@
 /**
  * `npm run bench:inspector [-- reports | clicks]`: the size of two reports, and how long Chromium takes to load them and
  * to seek; and what a click on the README's model costs. `clicks` needs Linux, and fails if it exceeds its budget.
+ *
+ * `loadMs` ends with the first chart, and `firstChartMs` is its last part, in which the page is shown without the chart.
+ * The columns with `Cpu` count the page's main thread, and depend less on what else the machine is doing.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { chromium } from 'playwright-core'
+import { chromium, type Page } from 'playwright-core'
 import { createSampleManifest } from '#cli/inspector/sample-manifest'
 import {
   clickEvent,
@@ -20,6 +23,7 @@ import {
 import { CHROMIUM } from '../support/chromium.ts'
 
 const RUNS = 3
+const PAGE_TIMEOUT_MS = 120_000
 const VIEWS = {
   map: '.map',
   'map&actor=etcd/cp-1': '[data-actor="etcd/cp-1"] .canvas svg',
@@ -39,37 +43,68 @@ const createSeekScript = (fraction: number): string => `new Promise((resolve) =>
   requestAnimationFrame(() => setTimeout(() => resolve(performance.now() - start)))
 })`
 
+/** Notes when the panes appear, and when the first chart does. */
+const WATCH_LOADING_SCRIPT = `new MutationObserver((_, observer) => {
+  if (document.querySelector('main')) window.pageMs ??= performance.now()
+  if (!document.querySelector('.canvas svg')) return
+  window.chartMs = performance.now()
+  observer.disconnect()
+}).observe(document, { childList: true, subtree: true })`
+
+/** Returns a function that reads the CPU time of a page's main thread. */
+async function watchPageCpu(page: Page): Promise<() => Promise<number>> {
+  const devtools = await page.context().newCDPSession(page)
+  await devtools.send('Performance.enable')
+  return async () => {
+    const { metrics } = await devtools.send('Performance.getMetrics')
+    return Math.round(Number(metrics.find(({ name }) => name === 'ThreadTime')?.value) * 1_000)
+  }
+}
+
 const median = (values: number[]): number => Math.round(values.toSorted((a, b) => a - b)[values.length >> 1] ?? 0)
 
-async function measureReport(...command: string[]) {
+/** Opens a report in a new browser, and moves the cursor in each view. */
+async function visitReport(report: string) {
   if (CHROMIUM === undefined) throw new Error('Chromium is not on the PATH')
+  const browser = await chromium.launch({ executablePath: CHROMIUM })
+  const page = await browser.newPage({ bypassCSP: true, viewport: { width: 1_440, height: 900 } })
+  page.setDefaultTimeout(PAGE_TIMEOUT_MS)
+  const readPageCpuMs = await watchPageCpu(page)
+  await page.addInitScript(WATCH_LOADING_SCRIPT)
+  await page.goto(pathToFileURL(report).href)
+  await page.waitForFunction('window.chartMs')
+  const loadCpuMs = await readPageCpuMs()
+  const loadMs = await page.evaluate<number>('chartMs')
+  const firstChartMs = await page.evaluate<number>('chartMs - pageMs')
+  const seeks: { wallMs: number; cpuMs: number }[] = []
+  for (const [view, selector] of Object.entries(VIEWS)) {
+    await page.evaluate(`location.hash = 'view=${view}'`)
+    await page.waitForSelector(selector)
+    for (const fraction of [0.1, 0.9, 0.5, 0.99]) {
+      const startMs = await readPageCpuMs()
+      const wallMs = await page.evaluate<number>(createSeekScript(fraction))
+      seeks.push({ wallMs, cpuMs: (await readPageCpuMs()) - startMs })
+    }
+  }
+  await browser.close()
+  return { loadMs, loadCpuMs, firstChartMs, seeks }
+}
+
+async function measureReport(...command: string[]) {
   console.error(`Running orrery ${command.join(' ')}`)
   const report = join(folder, 'report.html')
   execFileSync(process.execPath, ['cli/orrery.js', ...command, '--report', report])
-  const [loads, seeks, slowestSeeks]: [number[], number[], number[]] = [[], [], []]
-  for (let run = 0; run < RUNS; run++) {
-    const browser = await chromium.launch({ executablePath: CHROMIUM })
-    const page = await browser.newPage({ bypassCSP: true, viewport: { width: 1_440, height: 900 } })
-    await page.goto(pathToFileURL(report).href)
-    loads.push(
-      Number(
-        await (await page.waitForFunction(`document.querySelector('.canvas svg') && performance.now()`)).jsonValue(),
-      ),
-    )
-    const first = seeks.length
-    for (const [view, selector] of Object.entries(VIEWS)) {
-      await page.evaluate(`location.hash = 'view=${view}'`)
-      await page.waitForSelector(selector)
-      for (const fraction of [0.1, 0.9, 0.5, 0.99]) seeks.push(await page.evaluate(createSeekScript(fraction)))
-    }
-    slowestSeeks.push(Math.max(...seeks.slice(first)))
-    await browser.close()
-  }
+  const visits: Awaited<ReturnType<typeof visitReport>>[] = []
+  for (let run = 0; run < RUNS; run++) visits.push(await visitReport(report))
+  const allSeeks = visits.flatMap(({ seeks }) => seeks)
   return {
     sizeKb: Math.round(statSync(report).size / 1_000),
-    loadMs: median(loads),
-    seekMs: median(seeks),
-    slowestSeekMs: median(slowestSeeks),
+    loadMs: median(visits.map(({ loadMs }) => loadMs)),
+    loadCpuMs: median(visits.map(({ loadCpuMs }) => loadCpuMs)),
+    firstChartMs: median(visits.map(({ firstChartMs }) => firstChartMs)),
+    seekMs: median(allSeeks.map(({ wallMs }) => wallMs)),
+    seekCpuMs: median(allSeeks.map(({ cpuMs }) => cpuMs)),
+    slowestSeekMs: median(visits.map(({ seeks }) => Math.max(...seeks.map(({ wallMs }) => wallMs)))),
   }
 }
 
@@ -95,12 +130,7 @@ async function measureClicks() {
     await page.goto(url)
     await waitForEvents(page, 0)
     const takeBytes = await countDownloads(page)
-    const devtools = await page.context().newCDPSession(page)
-    await devtools.send('Performance.enable')
-    const readPageCpuMs = async () => {
-      const { metrics } = await devtools.send('Performance.getMetrics')
-      return Math.round(Number(metrics.find(({ name }) => name === 'ThreadTime')?.value) * 1_000)
-    }
+    const readPageCpuMs = await watchPageCpu(page)
     const rows: Record<string, object> = {}
     for (let count = 1; count <= 20; count++) {
       const event = CLICKED_EVENTS[(count - 1) % CLICKED_EVENTS.length] as string
