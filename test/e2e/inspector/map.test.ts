@@ -59,6 +59,22 @@ const listLegs = async (page: Page) =>
     (leg) => leg.replaceAll(/\/cp-\d/g, ''),
   )
 
+/** Lists the text and attributes of each button among the hosts. The order of attributes depends on the page's history. */
+const listHostButtons = (page: Page) =>
+  page.evaluate<string[][]>(`[...document.querySelectorAll('.hosts button')].map((button) =>
+    [button.textContent, ...[...button.attributes].map(({ name, value }) => name + '=' + value).sort()])`)
+
+test('after moves of the cursor, the hosts are drawn as on a page that opens at that step', async (context) => {
+  const page = await openPage(context, url)
+  await page.locator('.canvas svg').waitFor()
+  for (const target of [applyUrl, url.replace(/#.*/, '#component=kubelet/node-8')]) {
+    await page.goto(target)
+    const fresh = await openPage(context, target)
+    await fresh.locator('.canvas svg').waitFor()
+    await poll(() => listHostButtons(page)).toEqual(await listHostButtons(fresh))
+  }
+})
+
 test('a change travels from its writer to its watchers, in light and dark at both widths', async (context) => {
   const page = await openPage(context, url, { reducedMotion: 'reduce' })
   await expectText(page.locator('.map-caption')).toMatch(/kube-scheduler bound .*web-.* to node-8/)

@@ -68,9 +68,9 @@ export function ActorPanel({ address, failure, tab, ...props }: PanelProps & Sub
     ({ source, targets }) => targets.length > 0 && [source, ...targets].some((path) => isWithinState(path, focus)),
   )
   const hasTransition = (candidate: number) => trace.steps[candidate]?.transitions.some((taken) => isInView[taken])
-  const transitionSteps = trace.actors
-    .filter((each) => each.address === address)
-    .flatMap(({ steps }) => steps.filter((candidate, i) => i === 0 || hasTransition(candidate)))
+  const transitionSteps = trace
+    .listIncarnations(address)
+    .flatMap((each) => trace.actors[each]?.steps.filter((candidate, i) => i === 0 || hasTransition(candidate)) ?? [])
   const index = findLastAtMost(transitionSteps, step, Number)
   const [previous, next] = [
     transitionSteps[transitionSteps[index] === step ? index - 1 : index],

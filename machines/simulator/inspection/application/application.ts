@@ -19,7 +19,7 @@ import {
   describeWorkloadStatus,
   findWorkloadKey,
   type KeyedObject,
-  listTopLevelWorkloads,
+  listWorkloadObjects,
   readObjects,
 } from './workloads.ts'
 
@@ -59,6 +59,8 @@ class ApplicationBuilder {
   private readonly edges = new Map<string, ApplicationEdge>()
   /** The key of the workload that shows a Service, by the key of the Service. */
   private readonly serviceWorkloads = new Map<string, string>()
+  /** The results of `getWorkload`, which is asked about each pod several times. */
+  private readonly workloadKeys = new Map<string, string>()
 
   constructor(trace: ClusterTrace, step: number) {
     this.trace = trace
@@ -69,7 +71,7 @@ class ApplicationBuilder {
   }
 
   build(): Application {
-    const workloads = listTopLevelWorkloads(this.trace, this.step)
+    const workloads = listWorkloadObjects(this.trace, this.step).filter(({ key }) => this.getWorkload(key) === key)
     this.addWorkloads(workloads)
     this.addServices(workloads)
     this.addRoutes()
@@ -93,7 +95,9 @@ class ApplicationBuilder {
   }
 
   private getWorkload(key: string): string {
-    return findWorkloadKey(this.trace, key, this.step)
+    const workloadKey = this.workloadKeys.get(key) ?? findWorkloadKey(this.trace, key, this.step)
+    this.workloadKeys.set(key, workloadKey)
+    return workloadKey
   }
 
   private addWorkloads(workloads: readonly KeyedObject[]): void {

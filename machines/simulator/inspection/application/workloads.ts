@@ -4,12 +4,14 @@ import { describePodState } from '#cluster-core/queries/pod-state'
 import { hasTrueCondition } from '#cluster-core/queries/views'
 import { countReplicas, getController, WORKLOAD_RESOURCES } from '#cluster-core/queries/workloads'
 import type { ApiObject, CronJob, DaemonSet, Deployment, Pod } from '#protocol/objects'
+import { memoizeByTraceItem } from '../trace/memoize.ts'
 import { findKeyOfObjectId } from '../trace/object-reference.ts'
 import { parseRevision } from '../trace/objects.ts'
-import type { ClusterTrace } from '../trace/trace.ts'
+import type { ClusterTrace, ObjectRevision } from '../trace/trace.ts'
 import type { ApplicationNode } from './types.ts'
 
 const RESOURCES = [...WORKLOAD_RESOURCES, 'cronjobs.batch']
+const KEY_PREFIXES = RESOURCES.map((resource) => `${resource}/`)
 
 export interface KeyedObject<T = ApiObject> {
   readonly key: string
@@ -26,6 +28,15 @@ interface Controller {
   readonly key: string | undefined
 }
 
+const findController = memoizeByTraceItem((trace, revision: ObjectRevision): Controller | undefined => {
+  const object = parseRevision(revision)
+  const owner = object && getController(object)
+  // The Node that a mirror pod names as its controller is no workload.
+  if (object === undefined || owner === undefined || owner.kind === 'Node') return undefined
+  const key = findKeyOfObjectId(trace, `${owner.kind}/${object.metadata.namespace}/${owner.name}`)
+  return { kind: owner.kind, name: owner.name, key }
+})
+
 /** Lists the controller of an object, the controller of that one, and so on. They may be gone by `step`. */
 export function listControllers(trace: ClusterTrace, key: string, step: number): Controller[] {
   const controllers: Controller[] = []
@@ -33,14 +44,11 @@ export function listControllers(trace: ClusterTrace, key: string, step: number):
   const chain = new Set([key])
   for (const current of chain) {
     const revision = trace.objects.get(current)?.findLast((each) => each.step <= step && each.json !== undefined)
-    const object = revision && parseRevision(revision)
-    const owner = object && getController(object)
-    // The Node that a mirror pod names as its controller is no workload.
-    if (object === undefined || owner === undefined || owner.kind === 'Node') break
-    const ownerKey = findKeyOfObjectId(trace, `${owner.kind}/${object.metadata.namespace}/${owner.name}`)
-    if (ownerKey !== undefined && chain.has(ownerKey)) break
-    controllers.push({ kind: owner.kind, name: owner.name, key: ownerKey })
-    if (ownerKey !== undefined) chain.add(ownerKey)
+    const controller = revision && findController(trace, revision)
+    if (controller === undefined) break
+    if (controller.key !== undefined && chain.has(controller.key)) break
+    controllers.push(controller)
+    if (controller.key !== undefined) chain.add(controller.key)
   }
   return controllers
 }
@@ -49,16 +57,15 @@ export function listControllers(trace: ClusterTrace, key: string, step: number):
 export function findWorkloadKey(trace: ClusterTrace, key: string, step: number): string {
   let workloadKey = key
   for (const { key: ownerKey = '' } of listControllers(trace, key, step)) {
-    if (!RESOURCES.some((resource) => ownerKey.startsWith(`${resource}/`))) break
+    if (!KEY_PREFIXES.some((prefix) => ownerKey.startsWith(prefix))) break
     workloadKey = ownerKey
   }
   return workloadKey
 }
 
-export function listTopLevelWorkloads(trace: ClusterTrace, step: number): KeyedObject[] {
-  const objects = RESOURCES.flatMap((resource) => readObjects(trace, resource, step))
-  return objects.filter(({ key }) => findWorkloadKey(trace, key, step) === key)
-}
+/** Lists the objects that can be a workload, including those that another workload controls. */
+export const listWorkloadObjects = (trace: ClusterTrace, step: number): KeyedObject[] =>
+  RESOURCES.flatMap((resource) => readObjects(trace, resource, step))
 
 type WorkloadStatus = Pick<ApplicationNode, 'status' | 'health'>
 

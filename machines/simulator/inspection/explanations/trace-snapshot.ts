@@ -334,6 +334,8 @@ export class TraceSnapshot implements DiagnosisReader {
 
   /** Lists the starts and ends of the outages that affect one of the programs. */
   private listOutageChanges(programs: readonly string[], host?: string) {
+    // Most runs have no outage, and a large one has tens of thousands of actors to search.
+    if (this.changes.every(({ outage }) => outage === undefined)) return []
     const processes = this.trace.actors.filter(
       (actor) => programs.includes(actor.process.split('/')[0] ?? '') && (host ?? actor.host) === actor.host,
     )

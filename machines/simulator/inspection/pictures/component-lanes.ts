@@ -17,7 +17,6 @@ import {
 import {
   collectFaultTargets,
   isPlumbingProcess,
-  listIncarnations,
   listProcesses,
   listReplicas,
   NODE_PROGRAMS,
@@ -37,7 +36,7 @@ const TONES: Readonly<Record<ComponentHealth, TimelineTone>> = {
 /** Returns the lane of a process or of any other actor. It is empty before the start, and once the host is removed. */
 export function createActorLane(trace: ClusterTrace, address: string): TimelineLane {
   const process = listProcesses(trace).find((each) => each.address === address)
-  const first = process ?? trace.actors[listIncarnations(trace, address)[0] ?? -1]
+  const first = process ?? trace.actors[trace.listIncarnations(address)[0] ?? -1]
   const states = listStatusSteps(trace, [address]).map((step) => {
     if (first === undefined || !isInstalled(trace, first, step)) return [step, undefined] as const
     const status = getComponentStatus(trace, address, step)
@@ -71,7 +70,7 @@ function hasNotableStop(trace: ClusterTrace, process: TracedProcess): boolean {
   if (collectFaultTargets(trace).has(address)) return true
   if (isPlumbingProcess(process)) return false
   if (machine === '' || trace.topologies[0]?.pausedProcesses.includes(address)) return true
-  return listIncarnations(trace, address).some((actor) => {
+  return trace.listIncarnations(address).some((actor) => {
     const { stoppedAt = Infinity } = trace.actors[actor] ?? {}
     if (stoppedAt === Infinity) return hasFinished(trace, actor, Infinity)
     if (!isInstalled(trace, process, stoppedAt)) return false

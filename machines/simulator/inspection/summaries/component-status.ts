@@ -4,14 +4,7 @@ import { isWithinState } from '#runtime/diagrams/statechart/model'
 import { listEtcdVoters } from '../trace/etcd-voters.ts'
 import { getStateLabel } from '../trace/state-names.ts'
 import { type ClusterTrace, findAtStep, type TracedActor } from '../trace/trace.ts'
-import {
-  getBoxAddress,
-  getProgram,
-  listIncarnations,
-  listReplicas,
-  skipOpeningSteps,
-  type TracedProcess,
-} from './processes.ts'
+import { getBoxAddress, getProgram, listReplicas, skipOpeningSteps, type TracedProcess } from './processes.ts'
 
 export type ComponentHealth = 'healthy' | 'standby' | 'degraded' | 'stopped'
 
@@ -64,7 +57,7 @@ export function hasFinished(trace: ClusterTrace, actor: number, step: number): b
 /** @param address The address of a process, such as `kubelet/node-1`, or of any other actor. */
 export function getComponentStatus(trace: ClusterTrace, address: string, atStep: number): ComponentStatus {
   const step = skipOpeningSteps(trace, atStep)
-  const actor = listIncarnations(trace, address).findLast((id) => (trace.actors[id]?.firstStep ?? 0) <= step) ?? -1
+  const actor = trace.listIncarnations(address).findLast((id) => (trace.actors[id]?.firstStep ?? 0) <= step) ?? -1
   const traced = trace.actors[actor]
   if (traced === undefined) return { label: 'stopped', health: 'stopped', actor }
   const status = describeStates(trace, actor, step)
@@ -84,7 +77,7 @@ export function getComponentStatus(trace: ClusterTrace, address: string, atStep:
 
 /** Returns the controller manager of a user's controller, which runs only while that manager leads. */
 export function findManager(trace: ClusterTrace, address: string): string | undefined {
-  const actor = trace.actors[listIncarnations(trace, address)[0] ?? -1]
+  const actor = trace.actors[trace.listIncarnations(address)[0] ?? -1]
   return actor && actor.process !== address && getBoxAddress(actor) === address ? actor.process : undefined
 }
 
@@ -173,7 +166,7 @@ export function listStatusSteps(trace: ClusterTrace, addresses: readonly string[
   const managers = addresses.flatMap((address) => findManager(trace, address) ?? [])
   const sources = [...addresses, ...managers, ...members.map(({ address }) => address)]
   const changes = new Set(trace.topologies.map(({ step }) => step))
-  for (const actor of sources.flatMap((address) => listIncarnations(trace, address))) {
+  for (const actor of sources.flatMap((address) => trace.listIncarnations(address))) {
     const { steps = [], firstStep = 0, stoppedAt = Infinity } = trace.actors[actor] ?? {}
     // Steps share their arrays of states, so an actor with thousands of steps has only a few to describe.
     const descriptions = new Map<unknown, string>()

@@ -3,10 +3,11 @@
 import { compareStrings } from '#base/collections/compare'
 import { describePodState, type PodState } from '#cluster-core/queries/pod-state'
 import type { Pod } from '#protocol/objects'
+import { isSystemKey } from '../application/ownership.ts'
 import { findPodVersion } from '../application/pod-versions.ts'
-import { memoizeByTrace } from '../trace/memoize.ts'
+import { memoizeByTrace, memoizeByTraceItem } from '../trace/memoize.ts'
 import { getObjectTable, parseRevision } from '../trace/objects.ts'
-import { type ClusterTrace, findAtStep } from '../trace/trace.ts'
+import { type ClusterTrace, findAtStep, type ObjectRevision } from '../trace/trace.ts'
 import { type ComponentStatus, getComponentStatus, listUnreachableHosts } from './component-status.ts'
 import { listProcesses, skipOpeningSteps } from './processes.ts'
 
@@ -15,6 +16,8 @@ interface ProcessSummary extends ComponentStatus {
 }
 export interface PodSummary extends PodState {
   readonly key: string
+  /** Whether the pod is in a namespace of the system, such as `kube-system`. */
+  readonly isSystem: boolean
   /** The letter of the pod's template, if its workload has several. */
   readonly version: string | undefined
 }
@@ -29,6 +32,16 @@ export interface HostSummary {
   readonly processes: ProcessSummary[]
   readonly pods: PodSummary[]
 }
+
+/** Most pods keep their revision when the cursor moves. They also keep their summary, so the Map need not redraw them. */
+const summarizePod = memoizeByTraceItem(
+  (trace, revision: ObjectRevision): PodSummary => ({
+    key: revision.key,
+    ...describePodState(parseRevision(revision) as Pod),
+    isSystem: isSystemKey(revision.key),
+    version: findPodVersion(trace, revision.key, revision.step),
+  }),
+)
 
 const getLatestSummary = memoizeByTrace((): { step?: number; hosts: readonly HostSummary[] } => ({ hosts: [] }))
 
@@ -66,11 +79,10 @@ function readHosts(trace: ClusterTrace, step: number): HostSummary[] {
     if (process === address) summaries.get(host)?.processes.push({ address, ...status })
   }
   for (const revision of trace.listObjects('pods', step).sort((a, b) => compareStrings(a.key, b.key))) {
-    const { key } = revision
     const pod = parseRevision(revision) as Pod
     if (departed.has(pod.spec.nodeName ?? '')) continue
     const host = summaries.get(pod.spec.nodeName ?? '') ?? summaries.get('')
-    host?.pods.push({ key, ...describePodState(pod), version: findPodVersion(trace, key, step) })
+    host?.pods.push(summarizePod(trace, revision))
   }
   return [...summaries.values()].filter(
     (host) => host.nodeStatus !== undefined || host.processes.length + host.pods.length > 0,

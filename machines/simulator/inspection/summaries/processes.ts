@@ -72,12 +72,6 @@ export function getBoxAddress({ process, component, host }: TracedActor): string
   return isController && findComponentOfMachine(component) === undefined ? `${component}/${host}` : process
 }
 
-const indexActors = memoizeByTrace(({ actors }) => groupToMap([...actors.keys()], (id) => actors[id]?.address))
-
-/** Lists the ids of the actors that have had an address, oldest first. */
-export const listIncarnations = (trace: ClusterTrace, address: string): readonly number[] =>
-  indexActors(trace).get(address) ?? []
-
 const padNumbers = (name: string): string => name.replaceAll(/\d+/g, (digits) => digits.padStart(10, '0'))
 
 /** Orders `node-2` before `node-10`. */

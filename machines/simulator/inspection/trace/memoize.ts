@@ -11,3 +11,15 @@ export function memoizeByTrace<T>(compute: (trace: ClusterTrace) => T): (trace: 
     return value
   }
 }
+
+/** Remembers the result of `compute` for each item of a trace, such as a revision, until the trace grows. */
+export function memoizeByTraceItem<Item, T>(
+  compute: (trace: ClusterTrace, item: Item) => T,
+): (trace: ClusterTrace, item: Item) => T {
+  const getResults = memoizeByTrace(() => new Map<Item, T>())
+  return (trace, item) => {
+    const results = getResults(trace)
+    if (!results.has(item)) results.set(item, compute(trace, item))
+    return results.get(item) as T
+  }
+}

@@ -24,10 +24,12 @@ export function resolveObjectKey(trace: ClusterTrace, reference: string): string
 export function findKeyOfObjectId(trace: ClusterTrace, id: string): string | undefined {
   const [kind, ...path] = id.split('/')
   const [namespace, name] = path.length === 1 ? ['', ...path] : path
-  return [...trace.resources.values()]
-    .filter((resource) => resource.kind === kind)
-    .map((resource) => `${resource.name}/${namespace}/${name}`)
-    .find((key) => trace.objects.has(key))
+  for (const resource of trace.resources.values()) {
+    if (resource.kind !== kind) continue
+    const key = `${resource.name}/${namespace}/${name}`
+    if (trace.objects.has(key)) return key
+  }
+  return undefined
 }
 
 function toReference(trace: ClusterTrace, key: string): string {

@@ -80,9 +80,11 @@ export class ArrowRouter {
       for (const state of buckets[priority] ?? []) {
         const cell = state >> 2
         if (cell === goal) return this.listPoints(state, previous)
+        const column = cell % columns
+        const row = Math.floor(cell / columns)
         for (let direction = 0; direction < 4; direction++) {
-          const x = (cell % columns) + (DIRECTIONS[direction]?.[0] ?? 0)
-          const y = Math.floor(cell / columns) + (DIRECTIONS[direction]?.[1] ?? 0)
+          const x = column + (DIRECTIONS[direction]?.[0] ?? 0)
+          const y = row + (DIRECTIONS[direction]?.[1] ?? 0)
           if (x < 1 || y < 1 || x >= columns || y >= rows) continue
           const next = (y * columns + x) * 4 + direction
           const turn = direction === state % 4 ? 0 : COSTS.bend

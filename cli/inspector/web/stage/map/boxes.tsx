@@ -1,9 +1,15 @@
 /** The boxes of the Map. Pods are shown as the API reports them. */
+import { memo } from 'preact/compat'
 import { getLoadBalancerAddress } from '#cloud/provider/messages'
 import type { Application } from '#inspection/application/types'
 import type { Flow } from '#inspection/pictures/flows'
 import { hasFailingRequests } from '#inspection/summaries/component-state'
-import { formatStatus, getComponentStatus, isInstalled } from '#inspection/summaries/component-status'
+import {
+  type ComponentHealth,
+  formatStatus,
+  getComponentStatus,
+  isInstalled,
+} from '#inspection/summaries/component-status'
 import type { PodSummary } from '#inspection/summaries/hosts'
 import { getBoxAddress, type TracedProcess } from '#inspection/summaries/processes'
 import { findAtStep } from '#inspection/trace/trace'
@@ -25,6 +31,14 @@ export function getArrowTargetAttributes(flow: Flow | undefined, id: string, cla
   return { 'data-place': id, class: isPartOfFlow(flow, id) ? `${className} reached` : className }
 }
 
+/**
+ * A Map can have thousands of buttons, of which a move of the cursor changes few. The buttons are therefore memoized,
+ * and get neither the trace nor the step.
+ */
+interface ButtonProps extends ReturnType<typeof getArrowTargetAttributes>, Pick<PanelProps, 'select'> {
+  readonly isSelected: boolean
+}
+
 type ComponentBoxProps = MapProps & {
   readonly process: Pick<TracedProcess, 'address' | 'program' | 'host' | 'firstStep'>
 }
@@ -37,25 +51,45 @@ export function ComponentBox({ process, trace, step, flow, selection, select }: 
   const isFailing = looksFine && hasFailingRequests(trace, address, step)
   const selected = selection.component ?? selection.actor
   const owner = selected && trace.isCluster ? trace.actors[trace.findActor(selected, step)] : undefined
-  const description = `${address}: ${formatStatus(status)}${isFailing ? ', a request failed' : ''}`
   return (
-    <button
+    <ComponentButton
       {...getArrowTargetAttributes(flow, address, isInstalled(trace, process, step) ? 'chip' : 'chip absent')}
-      data-program={program}
-      data-health={status.health}
-      title={description}
-      aria-label={description}
-      aria-current={address === (owner ? getBoxAddress(owner) : selected)}
-      onClick={() => select(showProcess(address))}
-    >
-      <b>{program.replace(/^kube-(?!proxy)/, '')}</b>{' '}
-      <span class="chip-state">
-        <span>{status.problem ?? status.label}</span>
-        {isFailing && <i class="pending">⚠</i>}
-      </span>
-    </button>
+      {...{ address, program, isFailing, select }}
+      health={status.health}
+      state={status.problem ?? status.label}
+      description={`${address}: ${formatStatus(status)}${isFailing ? ', a request failed' : ''}`}
+      isSelected={address === (owner ? getBoxAddress(owner) : selected)}
+    />
   )
 }
+
+interface ComponentButtonProps extends ButtonProps {
+  readonly address: string
+  readonly program: string
+  readonly health: ComponentHealth
+  readonly state: string
+  readonly description: string
+  readonly isFailing: boolean
+}
+
+const ComponentButton = memo((props: ComponentButtonProps) => (
+  <button
+    data-place={props['data-place']}
+    class={props.class}
+    data-program={props.program}
+    data-health={props.health}
+    title={props.description}
+    aria-label={props.description}
+    aria-current={props.isSelected}
+    onClick={() => props.select(showProcess(props.address))}
+  >
+    <b>{props.program.replace(/^kube-(?!proxy)/, '')}</b>{' '}
+    <span class="chip-state">
+      <span>{props.state}</span>
+      {props.isFailing && <i class="pending">⚠</i>}
+    </span>
+  </button>
+))
 
 export function LoadBalancerBox({ service, trace, step, flow, select }: MapProps & { service: string }) {
   const view = findAtStep(trace.topologies, step)?.loadBalancers?.find((each) => each.service === service)
@@ -91,24 +125,45 @@ export function Pods({ pods, slotCount, showsNames, flow, selection, select }: P
   return (
     <div class={showsNames ? 'pods named' : 'pods dots'}>
       {shown.map((pod) => (
-        <button
+        <PodButton
           key={pod.key}
           {...getArrowTargetAttributes(flow, pod.key, `pod ${SEVERITY_CLASSES[pod.severity]}`)}
-          title={`${pod.key}: ${pod.label}`}
-          aria-label={showsNames ? undefined : `${pod.key}: ${pod.label}`}
-          aria-current={pod.key === selection.object}
-          onClick={() => select({ object: pod.key })}
-        >
-          {showsNames ? <PodLine pod={pod} /> : getDotSymbol(pod)}
-        </button>
+          pod={pod}
+          showsName={showsNames}
+          isSelected={pod.key === selection.object}
+          select={select}
+        />
       ))}
-      {Array.from({ length: limit - shown.length }, () => (
-        <span class="pod-slot" />
-      ))}
+      <EmptySlots count={limit - shown.length} />
       {pods.length > limit && <span class="muted">+{pods.length - limit}</span>}
     </div>
   )
 }
+
+const EmptySlots = memo(({ count }: { count: number }) => (
+  <>
+    {Array.from({ length: count }, () => (
+      <span class="pod-slot" />
+    ))}
+  </>
+))
+
+interface PodButtonProps extends ButtonProps {
+  readonly pod: PodSummary
+  readonly showsName: boolean
+}
+
+const PodButton = memo(({ pod, showsName, isSelected, select, ...attributes }: PodButtonProps) => (
+  <button
+    {...attributes}
+    title={`${pod.key}: ${pod.label}`}
+    aria-label={showsName ? undefined : `${pod.key}: ${pod.label}`}
+    aria-current={isSelected}
+    onClick={() => select({ object: pod.key })}
+  >
+    {showsName ? <PodLine pod={pod} /> : getDotSymbol(pod)}
+  </button>
+))
 
 const getDotSymbol = ({ severity, version = '' }: PodSummary): string => (severity === 'failed' ? '!' : version)
 

@@ -2,7 +2,6 @@
 import type { ComponentChildren } from 'preact'
 import { useMemo, useRef, useState } from 'preact/hooks'
 import { summarizeApplication } from '#inspection/application/application'
-import { isSystemKey } from '#inspection/application/ownership'
 import { listChanges } from '#inspection/changes/changes'
 import { CLIENT_PLACE, KUBECTL_PLACE } from '#inspection/pictures/flows'
 import { getLeadership, isElected, isInstalled } from '#inspection/summaries/component-status'
@@ -49,7 +48,7 @@ export function ClusterMap(props: MapProps) {
     content: plan.hosts.map(({ podCount, extras }) => `${podCount} ${extras.length}`).join(),
   })
   const listPods = (host: string) =>
-    (summaries.get(host)?.pods ?? []).filter(({ key }) => showsPlumbing || !isSystemKey(key))
+    (summaries.get(host)?.pods ?? []).filter(({ isSystem }) => showsPlumbing || !isSystem)
   const renderRow = (host: HostPlan) => (
     <HostRow
       key={host.name}
@@ -101,7 +100,7 @@ export function ClusterMap(props: MapProps) {
 const formatCount = (count: number, one: string, many: string): string => `${count} ${count === 1 ? one : many}`
 
 function FoldedCounts({ trace, step, processCount }: MapProps & { processCount: number }) {
-  const pods = summarizeHosts(trace, step).flatMap((host) => host.pods.filter(({ key }) => isSystemKey(key)))
+  const pods = summarizeHosts(trace, step).flatMap((host) => host.pods.filter(({ isSystem }) => isSystem))
   const failing = pods.filter(({ severity }) => severity === 'failed')
   return (
     <>

@@ -19,11 +19,13 @@ function routeArrows(map: HTMLElement, flow: Flow): Arrow[] {
     const { x, y, width, height } = element.getBoundingClientRect()
     return { x: x - frame.x, y: y - frame.y, width, height }
   }
-  const listVisible = (selector: string) =>
-    [...map.querySelectorAll(selector)].filter((item) => !item.matches('.absent'))
-  const locate = ({ id, host }: Place): Box | undefined =>
-    [id, `host/${host}`].flatMap((place) => listVisible(`[data-place="${CSS.escape(place)}"]`)).map(measure)[0]
-  const router = new ArrowRouter(frame, listVisible(ARROW_OBSTACLE_SELECTOR).map(measure))
+  const findVisible = (place: string) => map.querySelector(`[data-place="${CSS.escape(place)}"]:not(.absent)`)
+  const locate = ({ id, host }: Place): Box | undefined => {
+    const element = findVisible(id) ?? findVisible(`host/${host}`)
+    return element ? measure(element) : undefined
+  }
+  const obstacles = map.querySelectorAll(`:is(${ARROW_OBSTACLE_SELECTOR}):not(.absent)`)
+  const router = new ArrowRouter(frame, [...obstacles].map(measure))
   const arrows: Arrow[] = []
   // Requests are routed before watch events, so that they get the most direct arrows.
   for (const leg of flow.legs.toSorted((a, b) => Number(a.kind === 'watch') - Number(b.kind === 'watch'))) {

@@ -30,7 +30,7 @@ class TestTrace extends ClusterTrace {
     const key = `${resource}/${metadata.namespace}/${name}`
     const json = JSON.stringify({ apiVersion: kind === 'Pod' ? 'v1' : 'apps/v1', kind, metadata, spec: {}, ...fields })
     this.resources.set(resource, { name: resource, kind } as ResourceInfo)
-    this.objects.set(key, [{ key, revision: 1, step: 0, cause: -1, json }])
+    this.addRevision({ key, revision: 1, step: 0, cause: -1, json })
     return this
   }
 

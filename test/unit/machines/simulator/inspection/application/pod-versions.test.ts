@@ -15,7 +15,7 @@ class TestTrace extends ClusterTrace {
     const json = JSON.stringify({ kind, metadata: { name, namespace: 'default', ...metadata }, spec })
     const revision = { key, revision: step, step, cause: -1, ...(metadata && { json }) }
     this.resources.set(RESOURCES[kind], { name: RESOURCES[kind], kind } as ResourceInfo)
-    this.objects.set(key, [...(this.objects.get(key) ?? []), revision])
+    this.addRevision(revision)
     return this
   }
 
