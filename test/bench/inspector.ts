@@ -33,13 +33,15 @@ const VIEWS = {
   sequence: '.sequence svg',
 }
 
+/** Setting `location.hash` would tell the page only later, by when the page may have written its old selection back. */
+const createSelectScript = (fragment: string): string =>
+  `history.replaceState(null, '', ${fragment}); dispatchEvent(new Event('hashchange'))`
+
 /** Moves the cursor, and resolves with the time until the next frame has been painted. */
-const createSeekScript = (fraction: number): string => `new Promise((resolve) => {
+const createSeekScript = (view: string, fraction: number): string => `new Promise((resolve) => {
   const start = performance.now()
-  const selection = new URLSearchParams(location.hash.slice(1))
-  selection.set('step', Math.round(${fraction} * document.querySelector('[role=slider]').ariaValueMax))
-  history.replaceState(null, '', '#' + selection)
-  dispatchEvent(new Event('hashchange'))
+  const step = Math.round(${fraction} * document.querySelector('[role=slider]').ariaValueMax)
+  ${createSelectScript(`'#view=${view}&step=' + step`)}
   requestAnimationFrame(() => setTimeout(() => resolve(performance.now() - start)))
 })`
 
@@ -78,11 +80,11 @@ async function visitReport(report: string) {
   const firstChartMs = await page.evaluate<number>('chartMs - pageMs')
   const seeks: { wallMs: number; cpuMs: number }[] = []
   for (const [view, selector] of Object.entries(VIEWS)) {
-    await page.evaluate(`location.hash = 'view=${view}'`)
+    await page.evaluate(createSelectScript(`'#view=${view}'`))
     await page.waitForSelector(selector)
     for (const fraction of [0.1, 0.9, 0.5, 0.99]) {
       const startMs = await readPageCpuMs()
-      const wallMs = await page.evaluate<number>(createSeekScript(fraction))
+      const wallMs = await page.evaluate<number>(createSeekScript(view, fraction))
       seeks.push({ wallMs, cpuMs: (await readPageCpuMs()) - startMs })
     }
   }
