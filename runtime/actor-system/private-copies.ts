@@ -3,6 +3,7 @@
  * because that would slow every step, so an edit would otherwise reach those runs.
  */
 import { isPlainData } from '../base/plain-data.ts'
+import type { ActorSnapshot } from '../engines/logic.ts'
 import type { StepCache } from './step-cache.ts'
 
 export class PrivateCopies {
@@ -18,6 +19,12 @@ export class PrivateCopies {
   get<T>(value: T): T {
     if (typeof value !== 'object' || value === null) return value
     return (this.copies.get(value) ?? this.copy(value)) as T
+  }
+
+  /** Copies only the context. The rest of a snapshot belongs to the machine. */
+  getSnapshot(snapshot: ActorSnapshot): ActorSnapshot {
+    const known = this.copies.get(snapshot) as ActorSnapshot | undefined
+    return known ?? this.remember(snapshot, { ...snapshot, context: this.get(snapshot.context) })
   }
 
   private copy(value: object): object {

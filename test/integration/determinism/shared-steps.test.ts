@@ -39,6 +39,14 @@ test('asking an actor for its state does not end the sharing', async () => {
   expect(await countComputedSteps(deploy)).toBe(0)
 })
 
+test('only the latest boot keeps its steps', async () => {
+  for (const _ of RUNS) deploy()
+  const [kept, twin] = [deploy(), deploy()]
+  scale(kept)
+  deploy({ nodes: 2 })
+  expect(await countComputedSteps(() => scale(twin))).toBeGreaterThan(0)
+})
+
 test('a run is the same after other runs as in a boot of its own', () => {
   const run = (variant: number, trace?: () => void) => {
     const cluster = deploy({}, trace)
@@ -88,7 +96,7 @@ describe('an edit reaches no other run', () => {
     'the trace': collect((c, listener) => c.trace$.subscribe(listener)),
     'the events of a watch': collect((c, listener) => c.watch$('pods').subscribe(listener)),
     'the response to a list': (c) => c.kubectl.request({ verb: 'list', resource: 'pods', namespace: 'default' }),
-    'the result of a command': (c) => c.kubectl('get pods -o json'),
+    'the result of a command': (c) => c.kubectl.attempt('get pods -o json'),
     'the result of a request': (c) => c.request('http://web'),
     'the outages of traffic': (c) => {
       const requests = c.traffic('http://web:81')
@@ -122,11 +130,23 @@ describe('an edit reaches no other run', () => {
 })
 
 describe('a run sees its own input', () => {
+  const reusedEvent = {}
+
   test.each<[string, (cluster: Cluster, object: ReturnType<typeof createConfigMap>) => unknown]>([
     ['a manifest', (c, object) => c.apply(object)],
     [
       'a request',
       (c, body) => c.kubectl.request({ verb: 'create', resource: 'configmaps', namespace: 'default', body }),
+    ],
+    [
+      'an event',
+      (c, body) => {
+        const user = { username: 'admin', groups: ['system:masters'] }
+        const event = { type: 'api.request', user, verb: 'create', resource: 'configmaps', namespace: 'default', body }
+        // The API server freezes what it stores, so the test could not edit that body again.
+        c.system.call('kube-apiserver/cp-1', Object.assign(reusedEvent, structuredClone(event)), 'client/test')
+        c.run('1s')
+      },
     ],
   ])('if %s is edited between runs', (_, send) => {
     const object = createConfigMap()

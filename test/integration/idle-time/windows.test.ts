@@ -43,7 +43,7 @@ function measureWindow(prepare: (cluster: Cluster) => void) {
   expect(runScenario(waiting, { cluster, lookAhead: 0 }).status).toBe('passed')
   const skipEndsMs = listSkips(cluster).flatMap(({ at, toMs }) => (at >= startMs ? toMs - startMs : []))
   return {
-    seconds: Math.round((cluster.now - startMs) / 1_000),
+    lengthMs: Math.round(cluster.now - startMs),
     skipEnds: skipEndsMs.map((ms) => Math.ceil(ms / 1_000)),
   }
 }
@@ -53,14 +53,17 @@ test('a window of 70 s is not interrupted after one minute', () => {
     cluster.apply(PROBED)
     cluster.waitForReady()
   })
-  expect(window).toEqual({ seconds: 70, skipEnds: [54] })
+  expect(window).toEqual({ lengthMs: 70_000, skipEnds: [54] })
 })
 
-test('a long window that was expected at first does not outlast its pod', () => {
-  const { seconds } = measureWindow((cluster) => {
-    cluster.apply(`{apiVersion: v1, kind: Pod, metadata: {name: short}, spec: {restartPolicy: Never, containers: [
-      {name: short, image: busybox, command: [sleep, '25'], livenessProbe: {exec: {command: ['true']}, initialDelaySeconds: 400}}]}}`)
-    cluster.runUntil((c) => c.pod('short').ready)
-  })
-  expect(seconds).toBe(60)
-})
+test.each([25, 56, 57, 58])(
+  'a long window that was expected at first ends on time if its pod ends after %i s',
+  (sleep) => {
+    const { lengthMs } = measureWindow((cluster) => {
+      cluster.apply(`{apiVersion: v1, kind: Pod, metadata: {name: short}, spec: {restartPolicy: Never, containers: [
+      {name: short, image: busybox, command: [sleep, '${sleep}'], livenessProbe: {exec: {command: ['true']}, initialDelaySeconds: 400}}]}}`)
+      cluster.runUntil((c) => c.pod('short').ready)
+    })
+    expect(lengthMs).toBe(60_000)
+  },
+)

@@ -16,7 +16,10 @@ const toInput = (event: unknown, delivery = {}): StepInput => ({
 
 function createCache(maxBranchSteps = 10) {
   const reused: MachineStepResult[] = []
-  return { reused, cache: new StepCache({ isCacheable: () => true, maxBranchSteps, onReuse: (r) => reused.push(r) }) }
+  return {
+    reused,
+    cache: new StepCache({ isCacheable: () => true, spansTests: true, maxBranchSteps, onReuse: (r) => reused.push(r) }),
+  }
 }
 
 /** Returns one character for each event: `=` if its step was reused, `+` if it was added, and `.` after that has failed. */
@@ -62,6 +65,15 @@ test.each([
   expect(play(cache.startRun(), 'a')).toBe(isClosed ? '.' : '=')
 })
 
+test('closing frees the steps after the position of a run that is still there', () => {
+  const { cache } = createCache()
+  for (const events of ['abc', 'axy']) play(cache.startRun(), events)
+  const [first, second] = [cache.startRun(), cache.startRun()]
+  expect([play(first, 'ab'), play(second, 'ax')]).toEqual(['==', '=='])
+  cache.close()
+  expect([first.follow(toInput('c')), second.follow(toInput('y'))]).toEqual([undefined, undefined])
+})
+
 test.each([
   ['at', 1],
   ['self', 'a/b'],
@@ -97,6 +109,14 @@ test('a private copy shares nothing that can be edited, and keeps its identity',
   expect(copy.frozen).toBe(frozen)
   expect(copy.self).toBe(copy)
   expect(cache.isClosed).toBe(false)
+})
+
+test('a snapshot gets one copy, of which only the context is new', () => {
+  const copies = new PrivateCopies(createCache().cache)
+  const original = { ...snapshot, value: { running: 'idle' } }
+  const copy = copies.getSnapshot(original)
+  expect([copy.context === original.context, copy.value === original.value]).toEqual([false, true])
+  expect(copies.getSnapshot(original)).toBe(copy)
 })
 
 test('what cannot be copied ends the sharing', () => {
