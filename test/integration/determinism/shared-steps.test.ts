@@ -35,7 +35,7 @@ test('a run that repeats an earlier one computes no step', async () => {
 })
 
 test('asking an actor for its state does not end the sharing', async () => {
-  for (const _ of RUNS) for (const actor of deploy().actors()) actor.getSnapshot().value
+  for (const _ of RUNS) for (const actor of deploy().actors()) expect(actor.getSnapshot().value).toBeDefined()
   expect(await countComputedSteps(deploy)).toBe(0)
 })
 

@@ -90,6 +90,29 @@ test.each([
   expect(cache.startRun().follow(toInput('a', { [field]: value }))).toBeUndefined()
 })
 
+test.each([
+  ['snapshot', { snapshot: { ...snapshot } }],
+  ['machine', { logic: {} as MachineLogic }],
+])('a step is not reused for a copy of its %s', (_, change) => {
+  const { cache } = createCache()
+  play(cache.startRun(), 'a')
+  expect(cache.startRun().follow({ ...toInput('a'), ...change })).toBeUndefined()
+})
+
+test.each([
+  ['equal data', { a: [1], b: 2 }, { a: [1], b: 2 }, '='],
+  ['another value', { a: [1], b: 2 }, { a: [1], b: 3 }, '+'],
+  ['a further key', { a: 1 }, { a: 1, b: undefined }, '+'],
+  ['another order of keys', { a: 1, b: 1 }, { b: 1, a: 1 }, '+'],
+  ['an object in place of an array', [1], { 0: 1 }, '+'],
+  ['a map in place of an object', {}, new Map(), '+'],
+  ['an object in place of a map', new Map(), {}, '+'],
+])('events are compared by their entries: %s', (_, first, second, outcome) => {
+  const { cache } = createCache()
+  play(cache.startRun(), [first])
+  expect(play(cache.startRun(), [second])).toBe(outcome)
+})
+
 test('every field of a delivery is compared', () => {
   const compared = ['at', 'self', 'from', 'seed', 'call', 'channel', 'skewMs', 'environment', 'disk']
   expect(Object.keys(currentEventDeliveryMetadata).sort()).toEqual(compared.sort())
