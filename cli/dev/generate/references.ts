@@ -1,4 +1,7 @@
-/** Writes the CLI reference, the config schema, the machines' entry point and the lifecycle diagrams: `npm run docs`. */
+/**
+ * Writes the CLI reference, the config schema, the machines' entry point, the inspector's layouts and the lifecycle
+ * diagrams: `npm run docs`.
+ */
 import { writeFileSync } from 'node:fs'
 import { FINDINGS_PAGE } from '#check/rules/index'
 import { lifecycleMachines } from '#inspection/lifecycle/machines'
@@ -6,6 +9,7 @@ import { drawStatechart } from '#runtime/diagrams/statechart/draw'
 import { renderCliReference } from './cli-reference.ts'
 import { CONFIG_SCHEMA_PATH, renderConfigSchema } from './config-schema.ts'
 import { renderFindingsReference } from './findings.ts'
+import { FLOW_LAYOUTS_PATH, renderFlowLayouts } from './flow-layouts.ts'
 import { KUBECTL_PAGE, renderKubectlReference } from './kubectl-reference.ts'
 import { renderMachineExports } from './machine-exports.ts'
 import { MODEL_COVERAGE_PAGE, renderModelCoverageReference } from './model-coverage.ts'
@@ -20,5 +24,6 @@ writeFileSync(KUBECTL_PAGE, renderKubectlReference())
 writeFileSync(SHELL_TOOLS_PAGE, renderShellToolsReference())
 writeFileSync(MODEL_COVERAGE_PAGE, renderModelCoverageReference())
 writeFileSync(CONFIG_SCHEMA_PATH, renderConfigSchema())
+writeFileSync(FLOW_LAYOUTS_PATH, await renderFlowLayouts())
 for (const machine of lifecycleMachines)
   writeFileSync(`docs/guides/pictures/${machine.id}.svg`, await drawStatechart(machine, { depth: Infinity }))

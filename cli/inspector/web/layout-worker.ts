@@ -1,7 +1,9 @@
 /** The entry point of the Web Worker that lays out charts. ELK itself answers the page's messages. */
-// oxlint-disable-next-line import/no-unassigned-import -- In a worker, this module installs its message handler.
-import 'elkjs/lib/elk-worker.min.js'
 import type { ElkNode } from 'elkjs'
+
+// In a worker, this module installs its message handler. On a page, it only exports a class that imitates a worker.
+// @ts-expect-error -- The minified file has no declarations.
+export * as elk from 'elkjs/lib/elk-worker.min.js'
 
 const BOXES = ['a', 'b', 'c', 'd']
 const ARROWS = BOXES.flatMap((source, i) => BOXES.slice(i + 1).map((target) => ({ source, target })))
@@ -29,6 +31,6 @@ const SAMPLE: ElkNode = {
 
 // ELK compiles most of its code in its first layout, which takes several times as long as a later one. The worker gets
 // that over with while the page reads its trace. The page cannot ask for it, because Chromium holds back messages to a
-// new worker until the page is idle. The page ignores the replies, because they have no id.
+// new worker until the page is idle. The first reply tells the page that the worker has started.
 dispatchEvent(new MessageEvent('message', { data: { cmd: 'register', algorithms: ['layered'] } }))
 dispatchEvent(new MessageEvent('message', { data: { cmd: 'layout', graph: SAMPLE } }))

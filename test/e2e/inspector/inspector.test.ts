@@ -83,6 +83,31 @@ test('the served inspector and the playground have one notice for each library t
   expect(listLibraries(await renderPlaygroundPage([]))).toEqual(['@noble/curves', 'codemirror', 'elkjs'])
 })
 
+test('the main flow of a built-in machine is drawn while the layout worker is still starting', async (context) => {
+  const page = await openPage(context, reportUrl)
+  const chart = page.locator('.canvas:not([aria-busy=true]) svg')
+  const expected = await chart.textContent()
+  await page.addInitScript('window.Worker = class extends EventTarget { postMessage() {} }')
+  await page.reload()
+  expect(await chart.textContent()).toBe(expected)
+})
+
+test('a report lays out its graphs itself if the layout worker fails to start', async (context) => {
+  const page = await openPage(context, reportUrl)
+  // This is how a browser reports a worker that a Content Security Policy forbids.
+  await page.addInitScript(`window.Worker = class extends EventTarget {
+    constructor() {
+      super()
+      setTimeout(() => this.dispatchEvent(new Event('error')))
+    }
+  }`)
+  await page.reload()
+  await page.locator('.canvas svg').waitFor()
+  await chooseForm(page, 'Outline')
+  await poll(() => page.locator('.canvas:not([aria-busy=true]) svg').count()).toBe(1)
+  await poll(() => page.getByLabel('Form of the chart').inputValue()).toBe('outline')
+})
+
 test('a report opens at the failure, and the map follows the timeline', async (context) => {
   const page = await openPage(context, reportUrl)
   await expectText(page.getByRole('alert')).toContain(`FAIL outage ${MARKUP}`)
