@@ -96,8 +96,8 @@ const DRAW: readonly Case[] = [
     files: WEB,
     flags: {
       '--background': ({ stdout }) => expect(stdout).toContain('leases'),
-      '--since=40s': (invocation) => expect(listMessages(invocation).at(0)?.atMs).toBeGreaterThanOrEqual(40_000),
-      '--until=42s': (invocation) => expect(listMessages(invocation).at(-1)?.atMs).toBeLessThanOrEqual(42_000),
+      '--since=20s': (invocation) => expect(listMessages(invocation).at(0)?.atMs).toBeGreaterThanOrEqual(20_000),
+      '--until=22s': (invocation) => expect(listMessages(invocation).at(-1)?.atMs).toBeLessThanOrEqual(22_000),
     },
   },
   {
