@@ -1,4 +1,4 @@
-/** The rows of the benchmark, described in docs/internals/performance.md. Each returns the milliseconds that its timed part took. */
+/** The rows of the benchmark, with figures in docs/internals/performance.md. Each returns the milliseconds that its timed part took. */
 
 import { createFakeNode } from '#addons/kwok/fake-node'
 import type { Cluster } from '#cluster/cluster'
