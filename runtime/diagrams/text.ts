@@ -26,10 +26,13 @@ export function measureText(text: string, style: 'body' | 'name' | 'heading' = '
   return Math.ceil(em * (style === 'heading' ? HEADING_SIZE_PX * BOLD_FACTOR : FONT_SIZE_PX))
 }
 
+/** A word, or an arrow with up to two words after it, so that an answer such as `→ 409 Conflict` stays on one line. */
+const UNBREAKABLE = /→(?: \S*[^\s;]){1,2};?|\S+/g
+
 /** Breaks text at spaces into lines of at most `widthPx`. A longer word gets a line of its own. */
 export function wrapText(text: string, widthPx: number): string[] {
   const lines: string[] = []
-  for (const word of text.split(/\s+/).filter(Boolean)) {
+  for (const word of text.match(UNBREAKABLE) ?? []) {
     const last = lines.at(-1)
     if (last !== undefined && measureText(`${last} ${word}`) <= widthPx) lines[lines.length - 1] = `${last} ${word}`
     else lines.push(word)

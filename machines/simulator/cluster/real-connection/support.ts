@@ -50,7 +50,7 @@ const OPTION_SUPPORT: Readonly<Record<keyof ResolvedClusterOptions, 'ignored' | 
   maxObjects: 'ignored',
   unmodelled: 'ignored',
   ready: 'ignored',
-  apiOnly: 'refused',
+  apiOnly: 'ignored',
   cloud: 'refused',
   // A test with fake nodes creates as many pods as they hold, and here those would be real.
   fakeNodes: 'refused',

@@ -89,7 +89,7 @@ function fail(message: string, assertion: (...args: never) => void): never {
 const omitUndefined = (object: object): object =>
   Object.fromEntries(Object.entries(object).filter(([, value]) => value !== undefined))
 
-const isDeepEqual = createCustomEqual({
+export const isDeepEqual = createCustomEqual({
   createCustomConfig: ({ areObjectsEqual }) => ({
     areObjectsEqual: (a, b, state) => areObjectsEqual(omitUndefined(a), omitUndefined(b), state),
   }),

@@ -30,6 +30,10 @@ export function formatChangedContext(context: ChangedContext): string {
   return fields.join(', ')
 }
 
+/** Formats any value as JSON. It is not cut off, because a part of a Secret's value would escape redaction. */
+export const formatData = (value: unknown): string =>
+  value === undefined ? 'undefined' : JSON.stringify(toJson(value, '', []))
+
 /** As in a container's `env`, a `value` goes by the `name` beside it. */
 const getFieldName = (record: object, key: string): string =>
   key === 'value' && 'name' in record && typeof record.name === 'string' ? record.name : key

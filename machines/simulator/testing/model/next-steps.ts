@@ -9,14 +9,13 @@ import {
   formatSnapshot,
   getLastStep,
   isTimerEvent,
-  listActiveKeys,
   listPlannedSteps,
   type PlannedPath,
   type PlannedStep,
   takeEvent,
 } from './path.ts'
 import { listStepTransitions } from './step-claims.ts'
-import { hasConditionOrAssertion, type ModelPlan } from './test-plan.ts'
+import { hasCheck, type ModelPlan } from './test-plan.ts'
 
 /** Random paths draw a new payload for nearly every step, so only this many are offered for each event. */
 const MAX_DRAWN_SAMPLES = 5
@@ -39,7 +38,7 @@ export function listNextSteps(plan: ModelPlan, path: PlannedPath): NextStep[] {
   const steps = groupBy(candidates, ({ key }) => key)
     .map(([first]) => first)
     .filter(({ event }) => isTimerEvent(event) || Object.hasOwn(test.events, event.type))
-    .filter(({ state }) => listActiveKeys(state).some((key) => hasConditionOrAssertion(test, key)))
+    .filter(({ state }) => hasCheck(test, state))
   return groupBy(steps, ({ event }) => event.type).flatMap((samples) =>
     samples
       .filter(({ drawn }, i) => drawn === undefined || i < MAX_DRAWN_SAMPLES)

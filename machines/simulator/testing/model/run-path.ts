@@ -12,6 +12,7 @@ import { withoutSoftAssertions } from '../engine/assertions.ts'
 import { isAuthoringError, RunAbandonedError, RunEndedError } from '../engine/errors.ts'
 import { type Awaitable, inspectTask, isPromiseLike, type Task, waitFor, wrapTask } from '../engine/task.ts'
 import { createDiagnostic, type Diagnostic, type RunResult } from '../engine/verdict.ts'
+import { assertAnswer, type ExpectedAnswer, findExpectedAnswer, hasAnswers } from './answers.ts'
 import { formatChangedContext, getChangedContext } from './changed-context.ts'
 import { ExternalRun } from './external-run.ts'
 import { explainIgnoredEvent } from './ignored-events.ts'
@@ -80,6 +81,7 @@ function* runSteps(
   const run: PathRun = cluster
     ? new SimulatedRun(test, system, cluster, path, options)
     : new ExternalRun(test, system, options.onStepProgress)
+  const checksAnswers = hasAnswers(test.machine)
   let taken: PlannedPath = []
   const steps = [...path]
   for (const [i, step] of steps.entries()) {
@@ -91,7 +93,8 @@ function* runSteps(
       if (i === 0) run.start()
       const interruptedAfterMs = path[i + 1]?.overlap && overlapDelayMs
       const hasAction = i !== options.omission?.index
-      yield* runStep(test, system, run, taken, { hasAction, onActionEnd, interruptedAfterMs })
+      const expected = checksAnswers ? findExpectedAnswer(test, taken) : undefined
+      yield* runStep(test, system, run, taken, { hasAction, expected, onActionEnd, interruptedAfterMs })
       const logged = run.log.steps[i] as LoggedStep
       // After a refused command, the system is not in the state from which the later steps start.
       if (run.hasEnded || logged.status === 'refused') break
@@ -191,20 +194,22 @@ function* measureOverlapDelay(test: ParsedModelTest, path: PlannedPath): Task<nu
 
 interface StepOptions {
   readonly hasAction: boolean
+  readonly expected: ExpectedAnswer | undefined
   /** Called once the action has ended, also if the step has none. */
   readonly onActionEnd: () => void
   /** Set if the next event follows after this time, without waiting for the step's state. */
   readonly interruptedAfterMs: number | undefined
 }
 
-/** Runs the last step of `path`: its action, the conditions of its state, and then its assertions. */
+/** Runs the last step of `path`: its action and answer, the conditions of its state, and then its assertions. */
 function* runStep(test: ParsedModelTest, system: unknown, run: PathRun, path: PlannedPath, options: StepOptions): Task {
   const step = getLastStep(path)
   const state = withCheckedMatches(step.state)
   yield* run.verify()
   if (!run.beginStep(path)) return run.log.complete('missed')
+  let answer: unknown
   try {
-    if (options.hasAction) yield test.events[step.event.type]?.(system, step.event, state)
+    if (options.hasAction) answer = yield test.events[step.event.type]?.(system, step.event, state)
   } catch (error) {
     if (step.overlap !== undefined && isRefusal(error)) return run.log.complete('refused')
     throw error
@@ -213,6 +218,8 @@ function* runStep(test: ParsedModelTest, system: unknown, run: PathRun, path: Pl
   run.log.noteActionEnd()
   options.onActionEnd()
   yield* run.verify()
+  const { expected } = options
+  if (expected !== undefined) yield* run.assert(() => assertAnswer(answer, expected))
   if (options.interruptedAfterMs !== undefined) {
     run.skipState(options.interruptedAfterMs)
     return run.log.complete('overlapped')

@@ -16,6 +16,8 @@ export interface StepClaims {
   readonly isReentry?: boolean
   /** Whether the step takes a transition that has no target. */
   readonly isTargetless?: boolean
+  /** Whether the step's action must return an answer, which shows that the action has run. */
+  readonly hasAnswer?: boolean
   /** The paths of the states that the step happens inside, whose conditions should hold throughout it. */
   readonly keptStates: readonly string[]
 }
@@ -47,6 +49,7 @@ export function getStepClaims(machine: AnyStateMachine, from: PlannedStep, step:
     isChange: !isSameSnapshot || isReentry,
     isReentry,
     isTargetless: transitions.some(lacksTarget),
+    hasAnswer: transitions.some(hasAnswer),
     keptStates: stillActive.filter(isKept).map(formatStatePath),
   }
 }
@@ -68,6 +71,8 @@ function staysIn(state: AnyStateNode, { source, target = [], reenter }: AnyTrans
   // XState exits and reenters a target that is an ancestor of the source.
   return source === state ? !reenter : !target.includes(state)
 }
+
+export const hasAnswer = ({ meta }: AnyTransitionDefinition): boolean => meta?.answer !== undefined
 
 const lacksTarget = ({ target = [] }: AnyTransitionDefinition): boolean => target.length === 0
 

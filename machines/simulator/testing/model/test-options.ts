@@ -83,7 +83,8 @@ export interface ModelTest<M extends AnyStateMachine, S>
   readonly teardown?: (system: S) => unknown
   /**
    * The action for each event type, which may be async. `next` is the model's snapshot after the event. On a simulated
-   * cluster, the event of an `after` needs no action.
+   * cluster, the event of an `after` needs no action. If the transition has a `meta.answer`, such as `409`, the action must
+   * return a value that is deeply equal to it.
    */
   readonly events: {
     readonly [T in EventType<M>]?: (

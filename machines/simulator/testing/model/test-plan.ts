@@ -13,6 +13,7 @@ import { createMachineModel, type MachineModelOptions, resolveSettings, startMac
 import type { SearchSettings } from '../graph/search.ts'
 import { handlesEventType, isWildcard, listHandledEventTypes, matchesEventType } from '../graph/step.ts'
 import { chooseTimerOrder } from '../graph/timer-order.ts'
+import { offersAnswer } from './answers.ts'
 import { enumeratePaths } from './enumerated-paths.ts'
 import { followGivenPaths } from './given-paths.ts'
 import { IgnoredEvents } from './ignored-events.ts'
@@ -284,7 +285,7 @@ function findUnknownUnseenEvent({ machine, events, warnings = {} }: ParsedModelT
   return undefined
 }
 
-/** Checks that every event but a timer has an action, and that every visited state has a condition or an assertion. */
+/** Checks that every event but a timer has an action, and that every visited state has a check. */
 function findMissingActionOrCheck(
   test: ParsedModelTest,
   steps: readonly PlannedStep[],
@@ -295,9 +296,8 @@ function findMissingActionOrCheck(
   for (const { event, state } of steps) {
     if (event.type !== 'xstate.init' && !isTimerEvent(event) && !Object.hasOwn(test.events, event.type))
       return `events: add an action for "${event.type}"${hint}`
-    const keys = listActiveKeys(state)
-    if (!keys.some((key) => hasConditionOrAssertion(test, key)))
-      return `states: add a condition or an assertion for "${keys.at(-2) ?? '*'}"`
+    if (!hasCheck(test, state))
+      return `states: add a condition or an assertion for "${listActiveKeys(state).at(-2) ?? '*'}"`
   }
   return unknown && `events: the model never takes "${unknown}", so its action would never run`
 }
@@ -372,5 +372,9 @@ const findTransitions = ({ machine }: ParsedModelTest, type: string) =>
     .flatMap(listTransitions)
     .filter(({ event }) => matchesEventType(event, type))
 
-export const hasConditionOrAssertion = ({ states, assertions }: ParsedModelTest, key: string): boolean =>
+/** Whether a condition, an assertion or the answer of a transition checks a snapshot. */
+export const hasCheck = (test: ParsedModelTest, snapshot: AnyMachineSnapshot): boolean =>
+  listActiveKeys(snapshot).some((key) => hasConditionOrAssertion(test, key)) || offersAnswer(snapshot)
+
+const hasConditionOrAssertion = ({ states, assertions }: ParsedModelTest, key: string): boolean =>
   Object.hasOwn(states, key) || Object.hasOwn(assertions, key)

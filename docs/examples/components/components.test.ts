@@ -1,0 +1,4 @@
+import { testModel } from 'kube-orrery/vitest'
+import apiServer from './api-server.ts'
+
+testModel(apiServer)
