@@ -423,6 +423,10 @@ describe('refusals', () => {
     expect(listIgnoredOptions({ fakeNodes: 0 })).toEqual([])
   })
 
+  test('apiOnly is ignored, because a whole cluster serves the API too', () => {
+    expect(listIgnoredOptions({ apiOnly: true })).toEqual(['apiOnly'])
+  })
+
   test('options are listed or refused', () => {
     const { real } = createRealCluster(new ScriptedConnection(), { nodes: 5, seed: 2, images: [], controllers: [] })
     expect(real?.ignored).toEqual(['nodes', 'seed'])
