@@ -1,0 +1,115 @@
+/**
+ * What the Deployment controller promises about a rollout. With 4 replicas, a maxSurge of 30% is rounded up to 2 pods,
+ * and a maxUnavailable of 30% is rounded down to 1.
+ */
+import { type Cluster, type ClusterOptions, createCluster, getObjectCondition, isReady } from 'kube-orrery'
+import type { ModelTest } from 'kube-orrery/testing'
+import { createMachine } from 'xstate'
+
+export const machine = createMachine({
+  id: 'deployment',
+  description:
+    '4 replicas, maxSurge 30%, maxUnavailable 30%: a rolling update has at most 6 pods, and at least 3 ready.',
+  initial: 'absent',
+  states: {
+    absent: { on: { create: 'fourOldPods' } },
+    fourOldPods: {
+      on: {
+        update: 'fourNewPods',
+        updateWithRecreate: 'fourNewPods',
+        updateWhilePaused: 'pausedWithFourOld',
+        updateToMissingImage: 'stuckAtThreeOldThreeNew',
+      },
+    },
+    pausedWithFourOld: { on: { resume: 'fourNewPods' } },
+    fourNewPods: { on: { rollBack: 'fourOldAsRevision3' } },
+    stuckAtThreeOldThreeNew: { after: { 60000: 'progressDeadlineExceeded' } },
+    progressDeadlineExceeded: { on: { rollBack: 'fourOldAsRevision3' } },
+    fourOldAsRevision3: {},
+  },
+})
+
+const OLD_IMAGE = 'nginx:1.26'
+const NEW_IMAGE = 'nginx:1.27'
+const MISSING_IMAGE = 'registry.invalid/nginx:1.28'
+
+/** Returns an action that applies the Deployment. Its pods take a few seconds to become ready and to stop. */
+const deploy =
+  (image: string, spec: object = {}) =>
+  (c: Cluster) => {
+    const labels = { app: 'web' }
+    const readinessProbe = { tcpSocket: { port: 80 }, initialDelaySeconds: 2, periodSeconds: 2 }
+    const containers = [{ name: 'web', image, readinessProbe, lifecycle: { preStop: { sleep: { seconds: 2 } } } }]
+    c.apply({
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata: { name: 'web' },
+      spec: {
+        replicas: 4,
+        strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: '30%', maxUnavailable: '30%' } },
+        progressDeadlineSeconds: 60,
+        selector: { matchLabels: labels },
+        template: { metadata: { labels }, spec: { containers } },
+        ...spec,
+      },
+    })
+  }
+
+const readDeployment = (c: Cluster) => c.deployment('web').object
+const listPods = (c: Cluster) => c.get('pods', 'default')
+const listReplicaSets = (c: Cluster) => c.get('replicasets', 'default')
+const usesRecreate = (c: Cluster) => readDeployment(c)?.spec.strategy?.type === 'Recreate'
+
+/** Returns a condition on the reason of Progressing, and on each ReplicaSet's revision and ready and desired pods. */
+const hasStatus = (reason: string, expected: string[]) => (c: Cluster) => {
+  const actual = listReplicaSets(c).map(({ metadata, spec, status }) => {
+    const revision = metadata.annotations?.['deployment.kubernetes.io/revision']
+    return `${revision}: ${spec.template?.spec?.containers[0]?.image} ${status?.readyReplicas ?? 0}/${spec.replicas}`
+  })
+  const progressing = getObjectCondition(readDeployment(c), 'Progressing')
+  return progressing?.reason === reason && actual.sort().join() === expected.join()
+}
+
+const STUCK = [`1: ${OLD_IMAGE} 3/3`, `2: ${MISSING_IMAGE} 0/3`]
+
+export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<typeof machine, Cluster> => ({
+  machine,
+  setup: () => createCluster({ nodes: 1, ...clusterOptions }),
+  events: {
+    create: deploy(OLD_IMAGE),
+    update: deploy(NEW_IMAGE),
+    updateWithRecreate: deploy(NEW_IMAGE, { strategy: { type: 'Recreate' } }),
+    updateWhilePaused: deploy(NEW_IMAGE, { paused: true }),
+    updateToMissingImage: deploy(MISSING_IMAGE),
+    resume: (c) => c.kubectl('rollout resume deployment/web'),
+    rollBack: (c) => c.kubectl('rollout undo deployment/web'),
+  },
+  states: {
+    absent: (c) => listReplicaSets(c).length === 0,
+    fourOldPods: hasStatus('NewReplicaSetAvailable', [`1: ${OLD_IMAGE} 4/4`]),
+    pausedWithFourOld: hasStatus('DeploymentPaused', [`1: ${OLD_IMAGE} 4/4`]),
+    fourNewPods: hasStatus('NewReplicaSetAvailable', [`1: ${OLD_IMAGE} 0/0`, `2: ${NEW_IMAGE} 4/4`]),
+    stuckAtThreeOldThreeNew: hasStatus('ReplicaSetUpdated', STUCK),
+    progressDeadlineExceeded: hasStatus('ProgressDeadlineExceeded', STUCK),
+    fourOldAsRevision3: (c) =>
+      hasStatus('NewReplicaSetAvailable', [`2: ${NEW_IMAGE} 0/0`, `3: ${OLD_IMAGE} 4/4`])(c) ||
+      hasStatus('NewReplicaSetAvailable', [`2: ${MISSING_IMAGE} 0/0`, `3: ${OLD_IMAGE} 4/4`])(c),
+  },
+  always: {
+    'the ReplicaSets ask for at most 6 pods': (c) =>
+      listReplicaSets(c).reduce((sum, { spec }) => sum + (spec.replicas ?? 0), 0) <= 6,
+    'a rolling update keeps 3 pods ready': (c) => {
+      if (listReplicaSets(c).length < 2 || usesRecreate(c)) return true
+      return listPods(c).filter((pod) => isReady(pod) && !pod.metadata.deletionTimestamp).length >= 3
+    },
+    'Recreate never runs two versions': (c) => {
+      const unfinished = listPods(c).filter(({ status }) => status?.phase === 'Pending' || status?.phase === 'Running')
+      return !usesRecreate(c) || new Set(unfinished.map(({ spec }) => spec.containers[0]?.image)).size <= 1
+    },
+  },
+  within: '2m',
+  stableFor: '5s',
+  lookAhead: '20s',
+})
+
+export default createModel()

@@ -1,0 +1,129 @@
+/**
+ * What the garbage collector promises about the three kinds of deletion. The objects are ConfigMaps:
+ *
+ *   owner ─┬─ child ── grandchild    Both set blockOwnerDeletion. A finalizer holds the grandchild.
+ *          ├─ nonblocking            It does not set blockOwnerDeletion. A finalizer holds it.
+ *          └─ shared ── coowner      It has two owners.
+ */
+import { type Cluster, type ClusterOptions, createCluster } from 'kube-orrery'
+import type { ModelTest } from 'kube-orrery/testing'
+import { createMachine } from 'xstate'
+
+export const machine = createMachine({
+  id: 'garbage-collector',
+  description:
+    'An owner has a child, a grandchild that a finalizer holds, and a dependent that it shares with a co-owner.',
+  initial: 'owned',
+  states: {
+    owned: {
+      on: {
+        referToOwnerUid: { meta: { answer: 'kept' } },
+        referToOtherUid: { meta: { answer: 'collected' } },
+        deleteInBackground: 'ownerGoneAtOnce',
+        deleteInForeground: 'ownerWaitsForGrandchild',
+        deleteAndOrphan: 'ownerGoneDependentsStay',
+      },
+    },
+    ownerGoneAtOnce: { on: { releaseGrandchild: 'sharedDependentStays' } },
+    ownerWaitsForGrandchild: { on: { releaseGrandchild: 'sharedDependentStays' } },
+    ownerGoneDependentsStay: {},
+    sharedDependentStays: { on: { deleteCoowner: 'sharedDependentGone' } },
+    sharedDependentGone: {},
+  },
+})
+
+const FINALIZERS = ['example.com/hold']
+
+const create = (c: Cluster, name: string, metadata: object = {}) =>
+  c.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, labels: { test: 'ownership' }, ...metadata } })
+
+function referTo(c: Cluster, name: string, blockOwnerDeletion = true) {
+  const uid = c.object('configmaps', name)?.metadata.uid
+  return { apiVersion: 'v1', kind: 'ConfigMap', name, uid, blockOwnerDeletion }
+}
+
+function release(c: Cluster, name: string): void {
+  if (c.exists('configmaps', name)) c.kubectl.patch(`configmap/${name}`, { metadata: { finalizers: null } })
+}
+
+/** Creates a dependent with the given reference, and answers with what has become of it. */
+function tryReference(c: Cluster, reference: object): string {
+  create(c, 'extra', { labels: {}, ownerReferences: [reference] })
+  c.run('5s')
+  const answer = c.exists('configmaps', 'extra') ? 'kept' : 'collected'
+  c.kubectl('delete configmap extra --ignore-not-found')
+  return answer
+}
+
+/** Returns a condition on all objects that exist. Each is either `terminating`, or has the listed owners. */
+const has = (expected: Record<string, string[] | 'terminating'>) => (c: Cluster) => {
+  const objects = c.get('configmaps', 'default').filter(({ metadata }) => metadata.labels?.test === 'ownership')
+  return (
+    objects.length === Object.keys(expected).length &&
+    objects.every(({ metadata }) => {
+      const owners = metadata.ownerReferences?.map(({ name }) => name) ?? []
+      const actual = metadata.deletionTimestamp ? 'terminating' : owners
+      return JSON.stringify(actual) === JSON.stringify(expected[metadata.name])
+    })
+  )
+}
+
+export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<typeof machine, Cluster> => ({
+  machine,
+  setup() {
+    const c = createCluster({ nodes: 0, ...clusterOptions })
+    create(c, 'owner')
+    create(c, 'coowner')
+    create(c, 'child', { ownerReferences: [referTo(c, 'owner')] })
+    create(c, 'grandchild', { ownerReferences: [referTo(c, 'child')], finalizers: FINALIZERS })
+    create(c, 'nonblocking', { ownerReferences: [referTo(c, 'owner', false)], finalizers: FINALIZERS })
+    create(c, 'shared', { ownerReferences: [referTo(c, 'owner'), referTo(c, 'coowner')] })
+    return c
+  },
+  events: {
+    referToOwnerUid: (c) => tryReference(c, referTo(c, 'owner')),
+    referToOtherUid: (c) => tryReference(c, { ...referTo(c, 'owner'), uid: 'of-an-earlier-owner' }),
+    deleteInBackground: (c) => c.kubectl('delete configmap owner --cascade=background --wait=false'),
+    deleteInForeground: (c) => c.kubectl('delete configmap owner --cascade=foreground --wait=false'),
+    deleteAndOrphan: (c) => c.kubectl('delete configmap owner --cascade=orphan --wait=false'),
+    releaseGrandchild: (c) => release(c, 'grandchild'),
+    deleteCoowner: (c) => c.kubectl('delete configmap coowner'),
+  },
+  states: {
+    owned: has({
+      owner: [],
+      coowner: [],
+      child: ['owner'],
+      grandchild: ['child'],
+      nonblocking: ['owner'],
+      shared: ['owner', 'coowner'],
+    }),
+    ownerGoneAtOnce: has({ coowner: [], grandchild: 'terminating', nonblocking: 'terminating', shared: ['coowner'] }),
+    ownerWaitsForGrandchild: has({
+      owner: 'terminating',
+      coowner: [],
+      child: 'terminating',
+      grandchild: 'terminating',
+      nonblocking: 'terminating',
+      shared: ['coowner'],
+    }),
+    ownerGoneDependentsStay: has({
+      coowner: [],
+      child: [],
+      grandchild: ['child'],
+      nonblocking: [],
+      shared: ['coowner'],
+    }),
+    sharedDependentStays: has({ coowner: [], nonblocking: 'terminating', shared: ['coowner'] }),
+    sharedDependentGone: has({ nonblocking: 'terminating' }),
+  },
+  // On a real cluster, a finalizer would keep the test's namespace from being deleted.
+  teardown(c) {
+    release(c, 'grandchild')
+    release(c, 'nonblocking')
+  },
+  within: '20s',
+  stableFor: '5s',
+})
+
+export default createModel()

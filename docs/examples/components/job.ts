@@ -1,0 +1,117 @@
+/** What the Job controller promises about a Job that needs 3 successes, runs 2 pods at a time, and retries twice. */
+import { type Cluster, type ClusterOptions, createCluster, getObjectCondition, isReady } from 'kube-orrery'
+import type { ModelTest } from 'kube-orrery/testing'
+import { createMachine } from 'xstate'
+
+export const machine = createMachine({
+  id: 'job',
+  description: 'completions 3, parallelism 2, backoffLimit 2. A podFailurePolicy fails the Job on exit code 42.',
+  initial: 'absent',
+  states: {
+    absent: { on: { create: 'twoRunning' } },
+    twoRunning: { on: { podSucceeds: 'oneDoneTwoRunning', podExitsWith42: 'failedNoneRunning' } },
+    oneDoneTwoRunning: { on: { podSucceeds: 'twoDoneOneRunning', suspend: 'oneDoneNoneRunning' } },
+    oneDoneNoneRunning: { on: { resume: 'oneDoneTwoRunning' } },
+    twoDoneOneRunning: {
+      on: { podFails: { target: 'firstRetry', meta: { answer: 'retry after 10 s' } } },
+    },
+    firstRetry: { on: { podFails: { target: 'secondRetry', meta: { answer: 'retry after 20 s' } } } },
+    secondRetry: {
+      on: { podSucceeds: 'complete', podFails: { target: 'backoffLimitExceeded', meta: { answer: 'no retry' } } },
+    },
+    complete: {},
+    backoffLimitExceeded: {},
+    failedNoneRunning: {},
+  },
+})
+
+/** Each pod runs until the test writes its exit code to a file. */
+const JOB = `
+apiVersion: batch/v1
+kind: Job
+metadata: { name: work }
+spec:
+  completions: 3
+  parallelism: 2
+  backoffLimit: 2
+  podFailurePolicy:
+    rules: [{ action: FailJob, onExitCodes: { operator: In, values: [42] } }]
+  template:
+    spec:
+      restartPolicy: Never
+      terminationGracePeriodSeconds: 2
+      containers:
+        - name: work
+          image: busybox:1.37
+          command: [sh, -c, 'until [ -s /tmp/code ]; do sleep 2; done; exit $(cat /tmp/code)']`
+
+const listUnfinishedPods = (c: Cluster) =>
+  c.get('pods', 'default').filter(({ status }) => status?.phase !== 'Succeeded' && status?.phase !== 'Failed')
+
+/** Makes a running pod exit, and returns its name. */
+function exitPod(c: Cluster, code: number): string {
+  const name = listUnfinishedPods(c)[0]?.metadata.name ?? ''
+  c.exec(name, ['sh', '-c', `echo ${code} > /tmp/code`])
+  return name
+}
+
+/** Fails the only running pod, and answers with the time from its end to the creation of the next one. */
+function failPod(c: Cluster): string {
+  const name = exitPod(c, 1)
+  const findRetry = () => listUnfinishedPods(c).find(({ metadata }) => metadata.name !== name)
+  c.runUntil(() => findRetry() !== undefined || c.job('work').finished)
+  const createdAt = findRetry()?.metadata.creationTimestamp
+  if (createdAt === undefined) return 'no retry'
+  const failedAt = c.pod(name).object?.status?.containerStatuses?.[0]?.state?.terminated?.finishedAt ?? ''
+  const seconds = (Date.parse(createdAt) - Date.parse(failedAt)) / 1000
+  // Timestamps have whole seconds, so a delay may appear one second longer.
+  return `retry after ${seconds - (seconds % 2)} s`
+}
+
+/** Returns a condition on the Job's counts of pods, and on the reason for which it is suspended or has finished. */
+const has = (expected: { active: number; succeeded: number; failed: number; reason?: string }) => (c: Cluster) => {
+  const job = c.job('work')
+  const conditions = ['Suspended', 'Complete', 'Failed'].map((type) => getObjectCondition(job.object, type))
+  return (
+    conditions.find((condition) => condition?.status === 'True')?.reason === expected.reason &&
+    job.succeeded === expected.succeeded &&
+    job.failed === expected.failed &&
+    job.active === expected.active &&
+    listUnfinishedPods(c).length === expected.active &&
+    listUnfinishedPods(c).every(isReady)
+  )
+}
+
+export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<typeof machine, Cluster> => ({
+  machine,
+  setup: () => createCluster({ nodes: 1, ...clusterOptions }),
+  events: {
+    create: (c) => c.apply(JOB),
+    podSucceeds: (c) => exitPod(c, 0),
+    podFails: failPod,
+    podExitsWith42: (c) => exitPod(c, 42),
+    suspend: (c) => c.kubectl.patch('job/work', { spec: { suspend: true } }),
+    resume: (c) => c.kubectl.patch('job/work', { spec: { suspend: false } }),
+  },
+  states: {
+    absent: (c) => !c.exists('jobs', 'work'),
+    twoRunning: has({ active: 2, succeeded: 0, failed: 0 }),
+    oneDoneTwoRunning: has({ active: 2, succeeded: 1, failed: 0 }),
+    oneDoneNoneRunning: has({ active: 0, succeeded: 1, failed: 0, reason: 'JobSuspended' }),
+    twoDoneOneRunning: has({ active: 1, succeeded: 2, failed: 0 }),
+    firstRetry: has({ active: 1, succeeded: 2, failed: 1 }),
+    secondRetry: has({ active: 1, succeeded: 2, failed: 2 }),
+    complete: has({ active: 0, succeeded: 3, failed: 2, reason: 'CompletionsReached' }),
+    backoffLimitExceeded: has({ active: 0, succeeded: 2, failed: 3, reason: 'BackoffLimitExceeded' }),
+    failedNoneRunning: has({ active: 0, succeeded: 0, failed: 2, reason: 'PodFailurePolicy' }),
+  },
+  always: {
+    'at most 2 pods run, and no more than the successes still needed': (c) =>
+      listUnfinishedPods(c).length <= Math.min(2, 3 - c.job('work').succeeded),
+  },
+  within: '1m',
+  stableFor: '5s',
+  lookAhead: '20s',
+})
+
+export default createModel()

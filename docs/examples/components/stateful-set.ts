@@ -1,0 +1,134 @@
+/**
+ * What the StatefulSet controller promises about order and storage. An answer lists, in order, the ordinals of the pods
+ * that were created (+) and removed (-).
+ */
+import { type Cluster, type ClusterOptions, createCluster, isReady, type Pod } from 'kube-orrery'
+import type { ModelTest } from 'kube-orrery/testing'
+import { createMachine } from 'xstate'
+
+export const machine = createMachine({
+  id: 'stateful-set',
+  description: 'Pods are created (+) and removed (-) one at a time, in the order shown.',
+  initial: 'absent',
+  states: {
+    absent: { on: { create: { target: 'threePods', meta: { answer: '+0 +1 +2' } } } },
+    threePods: {
+      on: {
+        deletePod1: { target: 'threePods', meta: { answer: '-1 +1' } },
+        updateWithPartition1: { target: 'pod0StillOld', meta: { answer: '-2 +2 -1 +1' } },
+        scaleTo1: { target: 'onePodThreeClaims', meta: { answer: '-2 -1' } },
+        scaleTo1DeletingClaims: { target: 'onePodOneClaim', meta: { answer: '-2 -1' } },
+        failPod0AndScaleTo1: 'scalingWaits',
+      },
+    },
+    pod0StillOld: { on: { setPartition0: { target: 'allUpdated', meta: { answer: '-0 +0' } } } },
+    allUpdated: { on: { delete: 'noPodsThreeClaims' } },
+    scalingWaits: { on: { repairPod0: { target: 'onePodThreeClaims', meta: { answer: '-2 -1' } } } },
+    onePodThreeClaims: { on: { scaleTo3: { target: 'threePods', meta: { answer: '+1 +2' } } } },
+    onePodOneClaim: {},
+    noPodsThreeClaims: {},
+  },
+})
+
+/** A pod takes two seconds to become ready and to stop. It is not ready while the file /tmp/failed exists. */
+const STATEFUL_SET = `
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: db }
+spec:
+  replicas: 3
+  serviceName: db
+  selector: { matchLabels: { app: db } }
+  template:
+    metadata: { labels: { app: db, version: old } }
+    spec:
+      terminationGracePeriodSeconds: 2
+      containers:
+        - name: db
+          image: busybox:1.37
+          command: [sleep, infinity]
+          volumeMounts: [{ name: data, mountPath: /data }]
+          readinessProbe: { exec: { command: [test, '!', -e, /tmp/failed] }, initialDelaySeconds: 2, periodSeconds: 2 }
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Mi } } }`
+
+const listPods = (c: Cluster) => c.get('pods', 'default')
+const isServing = (pod: Pod) => isReady(pod) && !pod.metadata.deletionTimestamp
+const isSettled = (c: Cluster) =>
+  c.statefulSet('db').rolledOut &&
+  listPods(c).filter(isServing).length === c.statefulSet('db').desiredReplicas &&
+  listPods(c).every(isServing)
+const patch = (spec: object) => (c: Cluster) => c.kubectl.patch('statefulset/db', { spec })
+const setPartition = (partition: number) => ({ updateStrategy: { rollingUpdate: { partition } } })
+
+/** Returns an action that makes a change, and answers with the pods that come and go until the set has settled. */
+const recordOrder = (change: (c: Cluster) => unknown) => (c: Cluster) => {
+  const order: string[] = []
+  const watch = c.watch$('pods', 'default').subscribe(({ type, object }) => {
+    if (type === 'ADDED') order.push(object.metadata.name.replace('db-', '+'))
+    if (type === 'DELETED') order.push(object.metadata.name.replace('db-', '-'))
+  })
+  // A new watch begins with an ADDED for each pod that exists.
+  order.length = 0
+  change(c)
+  c.runUntil(() => order.length > 0 && isSettled(c))
+  watch.unsubscribe()
+  return order.join(' ')
+}
+
+/** Returns a condition on the version of each pod, by ordinal, and on the number of claims. Pod N mounts claim N. */
+const has = (versions: string[], claimCount: number) => (c: Cluster) =>
+  listPods(c).length === versions.length &&
+  versions.every((version, ordinal) => {
+    const pod = c.object('pods', `db-${ordinal}`)
+    const volume = pod?.spec.volumes?.find(({ name }) => name === 'data')
+    const hasIdentity =
+      pod?.spec.hostname === `db-${ordinal}` && volume?.persistentVolumeClaim?.claimName === `data-db-${ordinal}`
+    return hasIdentity && pod.metadata.labels?.version === version
+  }) &&
+  c.get('persistentvolumeclaims', 'default').filter(({ metadata }) => !metadata.deletionTimestamp).length === claimCount
+
+export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<typeof machine, Cluster> => ({
+  machine,
+  setup: () => createCluster({ nodes: 1, ...clusterOptions }),
+  events: {
+    create: recordOrder((c) => c.apply(STATEFUL_SET)),
+    deletePod1: recordOrder((c) => c.kubectl('delete pod db-1 --wait=false')),
+    updateWithPartition1: recordOrder(
+      patch({ ...setPartition(1), template: { metadata: { labels: { version: 'new' } } } }),
+    ),
+    setPartition0: recordOrder(patch(setPartition(0))),
+    scaleTo1: recordOrder(patch({ replicas: 1 })),
+    scaleTo3: recordOrder(patch({ replicas: 3 })),
+    scaleTo1DeletingClaims: recordOrder(
+      patch({ replicas: 1, persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } }),
+    ),
+    failPod0AndScaleTo1(c) {
+      c.exec('db-0', 'touch /tmp/failed')
+      c.runUntil(() => c.statefulSet('db').readyReplicas === 2)
+      c.kubectl.scale('statefulset/db', 1)
+    },
+    repairPod0: recordOrder((c) => c.exec('db-0', 'rm /tmp/failed')),
+    delete: (c) => c.kubectl('delete statefulset db'),
+  },
+  states: {
+    absent: has([], 0),
+    threePods: has(['old', 'old', 'old'], 3),
+    pod0StillOld: has(['old', 'new', 'new'], 3),
+    allUpdated: has(['new', 'new', 'new'], 3),
+    scalingWaits: (c) => has(['old', 'old', 'old'], 3)(c) && !c.pod('db-0').ready,
+    onePodThreeClaims: has(['old'], 3),
+    onePodOneClaim: has(['old'], 1),
+    noPodsThreeClaims: has([], 3),
+  },
+  always: {
+    'at most one pod is unready or terminating': (c) =>
+      !c.exists('statefulsets', 'db') || listPods(c).filter((pod) => !isServing(pod)).length <= 1,
+  },
+  within: '1m',
+  stableFor: '5s',
+  lookAhead: '20s',
+})
+
+export default createModel()
