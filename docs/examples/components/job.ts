@@ -6,9 +6,8 @@ import { createMachine } from 'xstate'
 export const machine = createMachine({
   id: 'job',
   description: 'completions 3, parallelism 2, backoffLimit 2. A podFailurePolicy fails the Job on exit code 42.',
-  initial: 'absent',
+  initial: 'twoRunning',
   states: {
-    absent: { on: { create: 'twoRunning' } },
     twoRunning: { on: { podSucceeds: 'oneDoneTwoRunning', podExitsWith42: 'failedNoneRunning' } },
     oneDoneTwoRunning: { on: { podSucceeds: 'twoDoneOneRunning', suspend: 'oneDoneNoneRunning' } },
     oneDoneNoneRunning: { on: { resume: 'oneDoneTwoRunning' } },
@@ -84,9 +83,12 @@ const has = (expected: { active: number; succeeded: number; failed: number; reas
 
 export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<typeof machine, Cluster> => ({
   machine,
-  setup: () => createCluster({ nodes: 1, ...clusterOptions }),
+  setup() {
+    const cluster = createCluster({ nodes: 1, ...clusterOptions })
+    cluster.apply(JOB)
+    return cluster
+  },
   events: {
-    create: (c) => c.apply(JOB),
     podSucceeds: (c) => exitPod(c, 0),
     podFails: failPod,
     podExitsWith42: (c) => exitPod(c, 42),
@@ -94,7 +96,6 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     resume: (c) => c.kubectl.patch('job/work', { spec: { suspend: false } }),
   },
   states: {
-    absent: (c) => !c.exists('jobs', 'work'),
     twoRunning: has({ active: 2, succeeded: 0, failed: 0 }),
     oneDoneTwoRunning: has({ active: 2, succeeded: 1, failed: 0 }),
     oneDoneNoneRunning: has({ active: 0, succeeded: 1, failed: 0, reason: 'JobSuspended' }),

@@ -45,13 +45,13 @@ const isLeader = (host: string) => (c: Cluster) => {
 
 /** Waits for a pod to be bound, and answers with the time from the last renewal to the takeover. */
 function awaitTakeover(c: Cluster): string {
+  // A renewal may still be on its way.
   c.run('1s')
   const before = readLease(c)
   c.kubectl('run web --image=nginx')
   c.runUntil(() => c.pod('web').node !== undefined, { within: '1m' })
   const after = readLease(c)
   c.kubectl('delete pod web --force --grace-period=0')
-  assert.notEqual(after.holderIdentity, before.holderIdentity, 'a scheduler bound a pod without holding the Lease')
   assert.equal(after.leaseTransitions, (before.leaseTransitions ?? 0) + 1, 'a takeover is one transition')
   const seconds = (Date.parse(after.acquireTime ?? '') - Date.parse(before.renewTime ?? '')) / 1000
   return seconds >= 15 && seconds <= 24 ? TAKEOVER : `takeover in ${seconds} s`
@@ -104,11 +104,20 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     firstPaused: isLeader('cp-2'),
     firstOnStandby: isLeader('cp-2'),
   },
+  always: {
+    // The pod is created after the leader has failed.
+    'a scheduler binds the pod only after it has acquired the Lease': (c) => {
+      const pod = c.pod('web').object
+      if (pod?.spec.nodeName === undefined) return true
+      return Date.parse(readLease(c).acquireTime ?? '') > Date.parse(pod.metadata.creationTimestamp ?? '')
+    },
+  },
   // The promise is that a scheduler which joins or returns changes nothing.
   warnings: { 'unseen-step:startFirst': 'off', 'unseen-step:startSecond': 'off', 'unseen-step:resumeFirst': 'off' },
   within: '40s',
   // This is long enough for a Lease to expire, and for the other scheduler to take it.
   stableFor: '25s',
+  lookAhead: '20s',
 })
 
 export default createModel()

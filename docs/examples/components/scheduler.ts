@@ -8,18 +8,10 @@ import { createMachine } from 'xstate'
 
 export const machine = createMachine({
   id: 'scheduler',
-  description: 'One node with 3 CPUs and 3 GiB. The two pods have 1 CPU each, and the priorities 1 and 2.',
+  description: 'One node with 3 CPUs and 3 GiB. The two pods have 1 CPU and 1 GiB each, and the priorities 1 and 2.',
   initial: 'empty',
   states: {
-    empty: {
-      on: {
-        try3Gi: { meta: { answer: 'bound' } },
-        try3073Mi: { meta: { answer: 'Insufficient memory' } },
-        createGated: 'gated',
-        taint: 'tainted',
-        addTwoPods: 'oneCpuFree',
-      },
-    },
+    empty: { on: { createGated: 'gated', taint: 'tainted', addTwoPods: 'oneThirdFree' } },
     gated: { on: { removeGate: 'bound' } },
     tainted: {
       on: {
@@ -29,9 +21,10 @@ export const machine = createMachine({
       },
     },
     repelled: { on: { untaint: 'bound' } },
-    oneCpuFree: {
+    oneThirdFree: {
       on: {
-        try1Cpu: { meta: { answer: 'bound' } },
+        try1CpuAnd1Gi: { meta: { answer: 'bound' } },
+        try1025Mi: { meta: { answer: 'Insufficient memory' } },
         try1001m: { meta: { answer: 'Insufficient cpu' } },
         try3CpusAtPriority2: { meta: { answer: 'Insufficient cpu' } },
         tryNonPreempting: { meta: { answer: 'Insufficient cpu' } },
@@ -40,12 +33,18 @@ export const machine = createMachine({
       },
     },
     waitingForRoom: { on: { lowestPodEnds: 'bound' } },
-    evictingPriority1: { on: { lowestPodEnds: 'bound' } },
+    evictingPriority1: { on: { try1CpuAnd1Gi: { meta: { answer: 'Insufficient cpu' } }, lowestPodEnds: 'bound' } },
     bound: {},
   },
 })
 
 const NODE = 'node-1'
+const ONE_THIRD = { cpu: '1', memory: '1Gi' }
+const TOLERATION = { key: 'team', value: 'red', effect: 'NoSchedule' }
+const NEAR_MISSES = [{ key: 'zone' }, { value: 'blue' }, { effect: 'NoExecute' }].map((change) => ({
+  ...TOLERATION,
+  ...change,
+}))
 
 /** Creates a pod that ignores SIGTERM, so that a victim of preemption stays until the test ends it. */
 function createPod(c: Cluster, name: string, requests: Record<string, string>, spec: object = {}): void {
@@ -58,7 +57,6 @@ function createPod(c: Cluster, name: string, requests: Record<string, string>, s
   })
 }
 const endPod = (c: Cluster, name: string) => c.kubectl(`delete pod ${name} --force --grace-period=0`)
-const tolerate = (value: string) => ({ tolerations: [{ key: 'team', value, effect: 'NoSchedule' }] })
 
 /** Returns `bound`, `evicted`, or the reason for which a pod is pending. */
 function readDecision(c: Cluster, name: string): string | undefined {
@@ -87,14 +85,13 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
   // The kubelet keeps 100 MiB of the capacity for its eviction threshold.
   setup: () => createCluster({ nodes: 1, capacity: { cpu: '3', memory: '3172Mi' }, ...clusterOptions }),
   events: {
-    try3Gi: (c) => tryPod(c, { memory: '3Gi' }),
-    try3073Mi: (c) => tryPod(c, { memory: '3073Mi' }),
-    try1Cpu: (c) => tryPod(c, { cpu: '1' }),
+    try1CpuAnd1Gi: (c) => tryPod(c, ONE_THIRD),
+    try1025Mi: (c) => tryPod(c, { memory: '1025Mi' }),
     try1001m: (c) => tryPod(c, { cpu: '1001m' }),
     try3CpusAtPriority2: (c) => tryPod(c, { cpu: '3' }, { priorityClassName: 'p2' }),
     tryNonPreempting: (c) => tryPod(c, { cpu: '2' }, { priorityClassName: 'p4' }),
-    tryToleration: (c) => tryPod(c, {}, tolerate('red')),
-    tryOtherToleration: (c) => tryPod(c, {}, tolerate('blue')),
+    tryToleration: (c) => tryPod(c, {}, { tolerations: [TOLERATION] }),
+    tryOtherToleration: (c) => tryPod(c, {}, { tolerations: NEAR_MISSES }),
     create: (c) => createPod(c, 'web', {}),
     createGated: (c) => createPod(c, 'web', {}, { schedulingGates: [{ name: 'example.com/hold' }] }),
     create2CpusAtPriority1: (c) => createPod(c, 'web', { cpu: '2' }, { priorityClassName: 'p1' }),
@@ -105,17 +102,17 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     addTwoPods(c) {
       for (const value of [1, 2, 3]) c.kubectl(`create priorityclass p${value} --value=${value}`)
       c.kubectl('create priorityclass p4 --value=4 --preemption-policy=Never')
-      createPod(c, 'lowest', { cpu: '1' }, { priorityClassName: 'p1' })
-      createPod(c, 'higher', { cpu: '1' }, { priorityClassName: 'p2' })
+      createPod(c, 'lowest', ONE_THIRD, { priorityClassName: 'p1' })
+      createPod(c, 'higher', ONE_THIRD, { priorityClassName: 'p2' })
     },
     lowestPodEnds: (c) => endPod(c, 'lowest'),
   },
   states: {
-    empty: (c) => c.get('pods', 'default').every(({ metadata }) => metadata.name === 'trial'),
+    empty: (c) => c.get('pods', 'default').length === 0,
     gated: has({ web: 'SchedulingGated' }),
     tainted: (c) => c.node(NODE).object?.spec?.taints?.some(({ key }) => key === 'team'),
     repelled: has({ web: 'untolerated taint' }),
-    oneCpuFree: has({ lowest: 'bound', higher: 'bound' }),
+    oneThirdFree: has({ lowest: 'bound', higher: 'bound' }),
     waitingForRoom: has({ web: 'Insufficient cpu', lowest: 'bound', higher: 'bound' }),
     evictingPriority1: has({ web: 'nominated', lowest: 'evicted', higher: 'bound' }),
     bound: has({ web: 'bound' }),

@@ -1,7 +1,4 @@
-/**
- * What the StatefulSet controller promises about order and storage. An answer lists, in order, the ordinals of the pods
- * that were created (+) and removed (-).
- */
+/** What the StatefulSet controller promises about the order of its pods, and about their claims. */
 import { type Cluster, type ClusterOptions, createCluster, isReady, type Pod } from 'kube-orrery'
 import type { ModelTest } from 'kube-orrery/testing'
 import { createMachine } from 'xstate'
