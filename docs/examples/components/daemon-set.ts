@@ -48,7 +48,8 @@ spec:
     metadata: { labels: { app: agent } }
     spec:
       nodeSelector: { agent: enabled }
-      containers: [{ name: agent, image: '${OLD_IMAGE}', readinessProbe: { tcpSocket: { port: 80 }, initialDelaySeconds: 2 } }]`
+      containers:
+        - { name: agent, image: '${OLD_IMAGE}', readinessProbe: { tcpSocket: { port: 80 }, initialDelaySeconds: 2 } }`
 
 const listPods = (c: Cluster) => c.get('pods', 'default').filter(({ metadata }) => !metadata.deletionTimestamp)
 const listReadyPods = (c: Cluster) => listPods(c).filter(isReady)

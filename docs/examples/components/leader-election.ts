@@ -16,6 +16,7 @@ export const machine = createMachine({
       on: {
         failRenewalsFor9s: { target: 'firstAlone', meta: { answer: 'keeps leading' } },
         failRenewalsFor13s: { target: 'firstAlone', meta: { answer: 'restarts' } },
+        restartFirst: { target: 'firstAlone', meta: { answer: 'waits 15–20 s' } },
         startSecond: 'secondOnStandby',
       },
     },
@@ -43,8 +44,9 @@ const isLeader = (host: string) => (c: Cluster) => {
   return holderIdentity?.startsWith(`${host}_`) && leaseDurationSeconds === 15 && readAgeMs(c) < 2500
 }
 
-/** Waits for a pod to be bound, and answers with the time from the last renewal to the takeover. */
-function awaitTakeover(c: Cluster): string {
+/** Returns an action that fails the leader, waits for a pod to be bound, and answers with the gap in the Lease. */
+const measureTakeover = (failLeader: (c: Cluster) => unknown) => (c: Cluster) => {
+  failLeader(c)
   // A renewal may still be on its way.
   c.run('1s')
   const before = readLease(c)
@@ -57,7 +59,20 @@ function awaitTakeover(c: Cluster): string {
   return seconds >= 15 && seconds <= 24 ? TAKEOVER : `takeover in ${seconds} s`
 }
 
-/** Returns an action that fails the requests for the Lease from just after a renewal. A new process has a new identity. */
+/** A new process reads the Lease at once. Its later reads are jittered, so a single sample could hide a short wait. */
+function restartFirst(c: Cluster): string {
+  for (let sample = 0; sample < 8; sample++) {
+    const { holderIdentity } = readLease(c)
+    const startMs = c.now
+    c.faults.inject({ kind: 'restart', process: FIRST })
+    c.runUntil(() => readLease(c).holderIdentity !== holderIdentity)
+    const seconds = (c.now - startMs) / 1000
+    if (seconds < 15 || seconds > 20) return `waits ${seconds} s`
+  }
+  return 'waits 15–20 s'
+}
+
+/** Returns an action that fails requests for the Lease from just after a renewal. A restart changes the identity. */
 const failRenewals = (duration: string) => (c: Cluster) => {
   const before = readLease(c)
   c.runUntil(() => readLease(c).renewTime !== before.renewTime)
@@ -84,18 +99,10 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     startFirst: (c) => c.faults.start(FIRST),
     startSecond: (c) => c.faults.start(SECOND),
     resumeFirst: (c) => c.faults.resume(FIRST),
-    pauseFirst(c) {
-      c.faults.pause(FIRST)
-      return awaitTakeover(c)
-    },
-    killFirst(c) {
-      c.faults.stop(FIRST)
-      return awaitTakeover(c)
-    },
-    killSecond(c) {
-      c.faults.stop(SECOND)
-      return awaitTakeover(c)
-    },
+    restartFirst,
+    pauseFirst: measureTakeover((c) => c.faults.pause(FIRST)),
+    killFirst: measureTakeover((c) => c.faults.stop(FIRST)),
+    killSecond: measureTakeover((c) => c.faults.stop(SECOND)),
   },
   states: {
     firstAlone: isLeader('cp-1'),

@@ -51,13 +51,13 @@ spec:
       spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Mi } } }`
 
 const listPods = (c: Cluster) => c.get('pods', 'default')
+const listClaims = (c: Cluster) => c.get('persistentvolumeclaims', 'default')
 const isServing = (pod: Pod) => isReady(pod) && !pod.metadata.deletionTimestamp
-const isSettled = (c: Cluster) =>
-  c.statefulSet('db').rolledOut &&
-  listPods(c).filter(isServing).length === c.statefulSet('db').desiredReplicas &&
-  listPods(c).every(isServing)
+const isSettled = (c: Cluster) => c.statefulSet('db').rolledOut && listPods(c).every(isServing)
 const patch = (spec: object) => (c: Cluster) => c.kubectl.patch('statefulset/db', { spec })
-const setPartition = (partition: number) => ({ updateStrategy: { rollingUpdate: { partition } } })
+const withPartition = (partition: number) => ({ updateStrategy: { rollingUpdate: { partition } } })
+const NEW_TEMPLATE = { template: { metadata: { labels: { version: 'new' } } } }
+const DELETE_CLAIMS = { persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } }
 
 /** Returns an action that makes a change, and answers with the pods that come and go until the set has settled. */
 const recordOrder = (change: (c: Cluster) => unknown) => (c: Cluster) => {
@@ -74,17 +74,21 @@ const recordOrder = (change: (c: Cluster) => unknown) => (c: Cluster) => {
   return order.join(' ')
 }
 
-/** Returns a condition on the version of each pod, by ordinal, and on the number of claims. Pod N mounts claim N. */
+/** Whether a pod has the version, and the host name and the claim of its ordinal. */
+function isReplica(c: Cluster, ordinal: number, version: string): boolean {
+  const pod = c.object('pods', `db-${ordinal}`)
+  const claim = pod?.spec.volumes?.find(({ name }) => name === 'data')?.persistentVolumeClaim?.claimName
+  return (
+    pod?.spec.hostname === `db-${ordinal}` && claim === `data-db-${ordinal}` && pod.metadata.labels?.version === version
+  )
+}
+
+/** Returns a condition on the versions of the pods and the number of claims. A claim with an owner would go with it. */
 const has = (versions: string[], claimCount: number) => (c: Cluster) =>
   listPods(c).length === versions.length &&
-  versions.every((version, ordinal) => {
-    const pod = c.object('pods', `db-${ordinal}`)
-    const volume = pod?.spec.volumes?.find(({ name }) => name === 'data')
-    const hasIdentity =
-      pod?.spec.hostname === `db-${ordinal}` && volume?.persistentVolumeClaim?.claimName === `data-db-${ordinal}`
-    return hasIdentity && pod.metadata.labels?.version === version
-  }) &&
-  c.get('persistentvolumeclaims', 'default').filter(({ metadata }) => !metadata.deletionTimestamp).length === claimCount
+  versions.every((version, ordinal) => isReplica(c, ordinal, version)) &&
+  listClaims(c).length === claimCount &&
+  listClaims(c).every(({ metadata }) => !metadata.ownerReferences?.length)
 
 export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<typeof machine, Cluster> => ({
   machine,
@@ -92,15 +96,11 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
   events: {
     create: recordOrder((c) => c.apply(STATEFUL_SET)),
     deletePod1: recordOrder((c) => c.kubectl('delete pod db-1 --wait=false')),
-    updateWithPartition1: recordOrder(
-      patch({ ...setPartition(1), template: { metadata: { labels: { version: 'new' } } } }),
-    ),
-    setPartition0: recordOrder(patch(setPartition(0))),
+    updateWithPartition1: recordOrder(patch({ ...withPartition(1), ...NEW_TEMPLATE })),
+    setPartition0: recordOrder(patch(withPartition(0))),
     scaleTo1: recordOrder(patch({ replicas: 1 })),
     scaleTo3: recordOrder(patch({ replicas: 3 })),
-    scaleTo1DeletingClaims: recordOrder(
-      patch({ replicas: 1, persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } }),
-    ),
+    scaleTo1DeletingClaims: recordOrder(patch({ replicas: 1, ...DELETE_CLAIMS })),
     failPod0AndScaleTo1(c) {
       c.exec('db-0', 'touch /tmp/failed')
       c.runUntil(() => c.statefulSet('db').readyReplicas === 2)
