@@ -1,0 +1,118 @@
+/**
+ * What the container runtime promises about images, and about a container whose kubelet or runtime is down.
+ * The answer of a pull is the state of a second pod, which needs the image.
+ */
+import { type Cluster, type ClusterOptions, createCluster } from 'kube-orrery'
+import type { ModelTest } from 'kube-orrery/testing'
+import { createMachine } from 'xstate'
+
+export const machine = createMachine({
+  id: 'container-runtime',
+  initial: 'serving',
+  states: {
+    serving: {
+      on: {
+        pullNewImage: { meta: { answer: 'Running' } },
+        pullMissingImage: { meta: { answer: 'ErrImagePull' } },
+        pullPrivateImage: { meta: { answer: 'ErrImagePull' } },
+        pullPrivateImageWithSecret: { meta: { answer: 'Running' } },
+        pullWithRegistryDown: { meta: { answer: 'ErrImagePull' } },
+        stopKubelet: 'servingWithoutKubelet',
+        stopRuntime: 'servingWithoutRuntime',
+        reboot: 'restartedInNewSandbox',
+      },
+    },
+    servingWithoutKubelet: { on: { start: 'serving', killContainer: 'downUntilKubelet' } },
+    servingWithoutRuntime: { on: { start: 'sameContainer', killContainer: 'downUntilRuntime' } },
+    sameContainer: {
+      on: { useCachedImage: { meta: { answer: 'Running' } }, killContainer: 'restartedWithExitCode' },
+    },
+    downUntilKubelet: { on: { start: 'restartedWithExitCode' } },
+    downUntilRuntime: { on: { start: 'restartedWithExitCode' } },
+    restartedWithExitCode: {},
+    restartedInNewSandbox: { on: { useCachedImage: { meta: { answer: 'Running' } } } },
+  },
+})
+
+/** The cluster, and the address and container that the pod `web` had at first. */
+interface System {
+  cluster: Cluster
+  ip: string | undefined
+  containerId: string | undefined
+}
+
+const readIp = (c: Cluster) => c.pod('web').object?.status?.podIP
+const readStatus = (c: Cluster, pod = 'web') => c.pod(pod).object?.status?.containerStatuses?.[0]
+const isServing = ({ cluster, ip }: System) => cluster.request(`http://${ip}`).status === 200
+/** `kubectl exec` needs both the kubelet and the runtime. */
+const canExec = ({ cluster }: System) => cluster.kubectl.attempt('exec web -- true').exitCode === 0
+const isSameContainer = ({ cluster, containerId }: System) =>
+  cluster.pod('web').ready && readStatus(cluster)?.containerID === containerId
+const hasRestarted = ({ cluster }: System, exitCode: number) =>
+  cluster.pod('web').ready &&
+  cluster.pod('web').restarts === 1 &&
+  readStatus(cluster)?.lastState?.terminated?.exitCode === exitCode
+
+/** Starts a pod, and returns `Running` or the reason for which its container cannot start. */
+function pull({ cluster }: System, container: object, imagePullSecrets: object[] = []): string | undefined {
+  const spec = { containers: [{ name: 'main', ...container }], imagePullSecrets }
+  cluster.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'second' }, spec })
+  const readState = () => readStatus(cluster, 'second')?.state
+  cluster.runUntil(() => readState() !== undefined && readState()?.waiting?.reason !== 'ContainerCreating')
+  const answer = readState()?.waiting?.reason ?? cluster.pod('second').phase
+  cluster.kubectl('delete pod second')
+  return answer
+}
+
+/** Starts a pod with the image of `web` while the registry is down. */
+function pullWithoutRegistry(s: System, imagePullPolicy: string): string | undefined {
+  const outage = s.cluster.faults.inject({ kind: 'fail-image-pull' })
+  const answer = pull(s, { image: 'example.com/web:1', imagePullPolicy })
+  outage.end()
+  return answer
+}
+
+export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<typeof machine, System> => ({
+  machine,
+  setup() {
+    const images = [
+      { image: 'example.com/missing', pull: 'missing' as const },
+      { image: 'example.com/private', pull: 'private' as const },
+    ]
+    const cluster = createCluster({ nodes: 1, images, ...clusterOptions })
+    cluster.kubectl(
+      'create secret docker-registry login --docker-server=example.com --docker-username=me --docker-password=x',
+    )
+    cluster.kubectl('run web --image=example.com/web:1 --port=80')
+    cluster.runUntil(() => cluster.pod('web').ready)
+    return { cluster, ip: readIp(cluster), containerId: readStatus(cluster)?.containerID }
+  },
+  events: {
+    pullNewImage: (s) => pull(s, { image: 'example.com/new:1' }),
+    pullMissingImage: (s) => pull(s, { image: 'example.com/missing:1' }),
+    pullPrivateImage: (s) => pull(s, { image: 'example.com/private:1' }),
+    pullPrivateImageWithSecret: (s) => pull(s, { image: 'example.com/private:2' }, [{ name: 'login' }]),
+    pullWithRegistryDown: (s) => pullWithoutRegistry(s, 'Always'),
+    useCachedImage: (s) => pullWithoutRegistry(s, 'IfNotPresent'),
+    stopKubelet: ({ cluster }) => cluster.faults.stop('kubelet/node-1'),
+    stopRuntime: ({ cluster }) => cluster.faults.stop('containerd/node-1'),
+    start: ({ cluster }) => cluster.faults.list().forEach((fault) => fault.end()),
+    killContainer: ({ cluster }) => cluster.faults.inject({ kind: 'crash', pods: 'pod/web', exitCode: 42 }),
+    reboot: ({ cluster }) => cluster.faults.inject({ kind: 'power', host: 'node-1', duration: '1s' }),
+  },
+  states: {
+    serving: (s) => isServing(s) && canExec(s) && isSameContainer(s),
+    servingWithoutKubelet: (s) => isServing(s) && !canExec(s),
+    servingWithoutRuntime: (s) => isServing(s) && !canExec(s),
+    sameContainer: (s) => isServing(s) && canExec(s) && isSameContainer(s),
+    downUntilKubelet: (s) => !isServing(s),
+    downUntilRuntime: (s) => !isServing(s),
+    restartedWithExitCode: (s) => hasRestarted(s, 42) && isServing(s),
+    restartedInNewSandbox: (s) => hasRestarted(s, 255) && readIp(s.cluster) !== s.ip,
+  },
+  within: '30s',
+  stableFor: '5s',
+  lookAhead: 0,
+})
+
+export default createModel()

@@ -1,0 +1,130 @@
+/**
+ * What the kubelet promises about probes, restarts and termination. Each probe runs every second, and has the default
+ * `failureThreshold` of 3. The grace period is 20 seconds, of which the preStop hook takes 8.
+ */
+import { type Cluster, type ClusterOptions, createCluster } from 'kube-orrery'
+import type { ModelTest } from 'kube-orrery/testing'
+import { createMachine } from 'xstate'
+
+export const machine = createMachine({
+  id: 'kubelet',
+  initial: 'absent',
+  states: {
+    absent: {
+      on: {
+        create: 'starting',
+        exit1WithPolicyNever: 'failed',
+        exit0WithPolicyOnFailure: 'succeeded',
+        exit1WithPolicyOnFailure: 'restarted',
+        exit0WithPolicyAlways: 'restarted',
+      },
+    },
+    failed: {},
+    succeeded: {},
+    restarted: { on: { keepExiting: { meta: { answer: 'waits 10s, 20s, 40s' } } } },
+    starting: { on: { failLiveness3Times: { meta: { answer: 'no effect' } }, passStartupProbe: 'ready' } },
+    ready: {
+      on: {
+        failLivenessTwice: { meta: { answer: 'no effect' } },
+        failLiveness3Times: { target: 'starting', meta: { answer: 'restarted' } },
+        failReadinessTwice: { meta: { answer: 'no effect' } },
+        failReadiness3Times: { target: 'ready', meta: { answer: 'unready until it passes' } },
+        delete: 'runningPreStop',
+      },
+    },
+    runningPreStop: { after: { 8000: 'gotSigterm' } },
+    gotSigterm: { after: { 12000: 'killed' }, on: { exit: 'exited' } },
+    killed: {},
+    exited: {},
+  },
+})
+
+const shell = (script: string) => ['sh', '-c', script]
+function create(c: Cluster, container: object, fields: object) {
+  const spec = { containers: [{ name: 'web', image: 'busybox:1.36', ...container }], ...fields }
+  c.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec })
+}
+const createExiting = (restartPolicy: string, exitCode: number) => (c: Cluster) =>
+  create(c, { command: shell(`sleep 5; exit ${exitCode}`) }, { restartPolicy })
+
+/** Each run of this probe takes its exit code from the first line of a file, and removes that line. */
+const createProbe = (file: string) => ({
+  exec: { command: shell(`test -s ${file} || exit 0; code=$(head -n 1 ${file}); sed -i 1d ${file}; exit $code`) },
+  periodSeconds: 1,
+})
+const CONTAINER = {
+  command: shell(`trap 'echo SIGTERM' TERM; until test -f /tmp/exit; do sleep 1; done`),
+  startupProbe: { exec: { command: shell('test -f /tmp/started') }, periodSeconds: 1, failureThreshold: 600 },
+  livenessProbe: { ...createProbe('/tmp/liveness'), terminationGracePeriodSeconds: 1 },
+  readinessProbe: createProbe('/tmp/readiness'),
+  lifecycle: { preStop: { exec: { command: shell('sleep 8') } } },
+}
+
+const exec = (c: Cluster, script: string) => c.kubectl(`exec web -- sh -c '${script}'`)
+const readStatus = (c: Cluster) => c.pod('web').object?.status?.containerStatuses?.[0]
+const isRunning = (c: Cluster) => readStatus(c)?.state?.running !== undefined
+const isTerminating = (c: Cluster) => isRunning(c) && c.pod('web').object?.metadata.deletionTimestamp !== undefined
+const readReady = (c: Cluster) => c.pod('web').object?.status?.conditions?.find(({ type }) => type === 'Ready')
+
+/** Sets the next exit codes of a probe, and tells what happens to the pod within 12 seconds. */
+const probe = (kind: string, codes: string) => (c: Cluster) => {
+  const restarts = c.pod('web').restarts
+  const since = readReady(c)?.lastTransitionTime
+  exec(c, `printf "%s\\n" ${codes} > /tmp/${kind}`)
+  c.run('12s')
+  if (c.pod('web').restarts > restarts || !isRunning(c)) return 'restarted'
+  exec(c, `rm /tmp/${kind}`)
+  return readReady(c)?.lastTransitionTime === since ? 'no effect' : 'unready until it passes'
+}
+
+/** Waits for three more restarts, and returns how long the container was down before each. */
+function measureBackOff(c: Cluster): string {
+  const waits = [10, 20, 40].map((expected, index) => {
+    c.runUntil(() => c.pod('web').restarts === index + 2 && isRunning(c))
+    const { state, lastState } = readStatus(c) ?? {}
+    const waitMs = Date.parse(state?.running?.startedAt ?? '') - Date.parse(lastState?.terminated?.finishedAt ?? '')
+    // Timestamps have whole seconds, and the kubelet looks at a waiting container only every 10 to 15 seconds.
+    const isOnTime = waitMs / 1000 >= expected - 1 && waitMs / 1000 <= expected + 17
+    return `${isOnTime ? expected : waitMs / 1000}s`
+  })
+  return `waits ${waits.join(', ')}`
+}
+
+export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<typeof machine, Cluster> => ({
+  machine,
+  setup: () => createCluster({ nodes: 1, ...clusterOptions }),
+  events: {
+    exit1WithPolicyNever: createExiting('Never', 1),
+    exit0WithPolicyOnFailure: createExiting('OnFailure', 0),
+    exit1WithPolicyOnFailure: createExiting('OnFailure', 1),
+    exit0WithPolicyAlways: createExiting('Always', 0),
+    keepExiting: measureBackOff,
+    create: (c) => create(c, CONTAINER, { terminationGracePeriodSeconds: 20 }),
+    passStartupProbe: (c) => exec(c, 'touch /tmp/started'),
+    // A success in between must reset the count.
+    failLivenessTwice: probe('liveness', '1 1 0 1 1'),
+    failReadinessTwice: probe('readiness', '1 1 0 1 1'),
+    failLiveness3Times: probe('liveness', '1 1 1'),
+    failReadiness3Times: probe('readiness', '1 1 1'),
+    delete: (c) => c.kubectl('delete pod web --wait=false'),
+    exit: (c) => exec(c, 'touch /tmp/exit'),
+  },
+  states: {
+    absent: (c) => !c.exists('pods', 'web'),
+    failed: (c) => c.pod('web').phase === 'Failed' && c.pod('web').restarts === 0,
+    succeeded: (c) => c.pod('web').phase === 'Succeeded' && c.pod('web').restarts === 0,
+    restarted: (c) => c.pod('web').phase === 'Running' && c.pod('web').restarts > 0,
+    starting: (c) => isRunning(c) && readStatus(c)?.started === false && !c.pod('web').ready,
+    ready: (c) => c.pod('web').ready,
+    runningPreStop: (c) => isTerminating(c) && !c.logs('web').includes('SIGTERM'),
+    gotSigterm: (c) => isTerminating(c) && c.logs('web').includes('SIGTERM'),
+    killed: (c) => !c.exists('pods', 'web'),
+    exited: { condition: (c) => !c.exists('pods', 'web'), within: '5s' },
+  },
+  within: '1m',
+  stableFor: '2s',
+  timerTolerance: '3s',
+  lookAhead: 0,
+})
+
+export default createModel()
