@@ -1,6 +1,6 @@
 /**
  * What the cloud controller manager promises about a Service of the type LoadBalancer, and about the Node of an
- * instance that is stopped or deleted. During an outage, every call to the cloud's API fails.
+ * instance that is stopped or deleted.
  */
 import { type Cluster, type ClusterOptions, createCluster } from 'kube-orrery'
 import type { ModelTest } from 'kube-orrery/testing'
@@ -8,6 +8,7 @@ import { createMachine } from 'xstate'
 
 export const machine = createMachine({
   id: 'cloud-controller-manager',
+  description: "During an outage, every call to the cloud's API fails.",
   initial: 'noService',
   states: {
     noService: {
@@ -71,7 +72,11 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     createInOutage: inOutage(create),
     createWithOtherClass: (c) => create(c, { loadBalancerClass: 'example.com/other' }),
     changePort(c) {
-      create(c, { ports: [{ port: readPort(c) + 1, targetPort: 80 }] })
+      c.kubectl.patch(
+        'service/web',
+        { spec: { ports: [{ port: readPort(c) + 1, targetPort: 80 }] } },
+        { type: 'merge' },
+      )
       c.run('1m')
       return isServing(c) ? 'new port serves' : 'new port fails'
     },

@@ -1,13 +1,11 @@
-/**
- * What the container runtime promises about images, and about a container whose kubelet or runtime is down.
- * The answer of a pull is the state of a second pod, which needs the image.
- */
+/** What the container runtime promises about images, and about a container whose kubelet or runtime is down. */
 import { type Cluster, type ClusterOptions, createCluster } from 'kube-orrery'
 import type { ModelTest } from 'kube-orrery/testing'
 import { createMachine } from 'xstate'
 
 export const machine = createMachine({
   id: 'container-runtime',
+  description: 'A pull answers with the state of a second pod. During an outage, the registry is down.',
   initial: 'serving',
   states: {
     serving: {
@@ -16,21 +14,21 @@ export const machine = createMachine({
         pullMissingImage: { meta: { answer: 'ErrImagePull' } },
         pullPrivateImage: { meta: { answer: 'ErrImagePull' } },
         pullPrivateImageWithSecret: { meta: { answer: 'Running' } },
-        pullWithRegistryDown: { meta: { answer: 'ErrImagePull' } },
+        pullAlwaysInOutage: { meta: { answer: 'ErrImagePull' } },
         stopKubelet: 'servingWithoutKubelet',
         stopRuntime: 'servingWithoutRuntime',
         reboot: 'restartedInNewSandbox',
       },
     },
-    servingWithoutKubelet: { on: { start: 'serving', killContainer: 'downUntilKubelet' } },
-    servingWithoutRuntime: { on: { start: 'sameContainer', killContainer: 'downUntilRuntime' } },
+    servingWithoutKubelet: { on: { start: 'serving', killContainer: 'waitingForKubelet' } },
+    servingWithoutRuntime: { on: { start: 'sameContainer', killContainer: 'waitingForRuntime' } },
     sameContainer: {
-      on: { useCachedImage: { meta: { answer: 'Running' } }, killContainer: 'restartedWithExitCode' },
+      on: { useCachedInOutage: { meta: { answer: 'Running' } }, killContainer: 'restartedWithExitCode' },
     },
-    downUntilKubelet: { on: { start: 'restartedWithExitCode' } },
-    downUntilRuntime: { on: { start: 'restartedWithExitCode' } },
+    waitingForKubelet: { on: { start: 'restartedWithExitCode' } },
+    waitingForRuntime: { on: { start: 'restartedWithExitCode' } },
     restartedWithExitCode: {},
-    restartedInNewSandbox: { on: { useCachedImage: { meta: { answer: 'Running' } } } },
+    restartedInNewSandbox: { on: { useCachedInOutage: { meta: { answer: 'Running' } } } },
   },
 })
 
@@ -65,7 +63,7 @@ function pull({ cluster }: System, container: object, imagePullSecrets: object[]
 }
 
 /** Starts a pod with the image of `web` while the registry is down. */
-function pullWithoutRegistry(s: System, imagePullPolicy: string): string | undefined {
+function pullInOutage(s: System, imagePullPolicy: string): string | undefined {
   const outage = s.cluster.faults.inject({ kind: 'fail-image-pull' })
   const answer = pull(s, { image: 'example.com/web:1', imagePullPolicy })
   outage.end()
@@ -92,10 +90,10 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     pullMissingImage: (s) => pull(s, { image: 'example.com/missing:1' }),
     pullPrivateImage: (s) => pull(s, { image: 'example.com/private:1' }),
     pullPrivateImageWithSecret: (s) => pull(s, { image: 'example.com/private:2' }, [{ name: 'login' }]),
-    pullWithRegistryDown: (s) => pullWithoutRegistry(s, 'Always'),
-    useCachedImage: (s) => pullWithoutRegistry(s, 'IfNotPresent'),
+    pullAlwaysInOutage: (s) => pullInOutage(s, 'Always'),
+    useCachedInOutage: (s) => pullInOutage(s, 'IfNotPresent'),
     stopKubelet: ({ cluster }) => cluster.faults.stop('kubelet/node-1'),
-    stopRuntime: ({ cluster }) => cluster.faults.stop('containerd/node-1'),
+    stopRuntime: ({ cluster }) => cluster.faults.stop(`${clusterOptions.runtime ?? 'containerd'}/node-1`),
     start: ({ cluster }) => cluster.faults.list().forEach((fault) => fault.end()),
     killContainer: ({ cluster }) => cluster.faults.inject({ kind: 'crash', pods: 'pod/web', exitCode: 42 }),
     reboot: ({ cluster }) => cluster.faults.inject({ kind: 'power', host: 'node-1', duration: '1s' }),
@@ -105,8 +103,8 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     servingWithoutKubelet: (s) => isServing(s) && !canExec(s),
     servingWithoutRuntime: (s) => isServing(s) && !canExec(s),
     sameContainer: (s) => isServing(s) && canExec(s) && isSameContainer(s),
-    downUntilKubelet: (s) => !isServing(s),
-    downUntilRuntime: (s) => !isServing(s),
+    waitingForKubelet: (s) => !isServing(s),
+    waitingForRuntime: (s) => !isServing(s),
     restartedWithExitCode: (s) => hasRestarted(s, 42) && isServing(s),
     restartedInNewSandbox: (s) => hasRestarted(s, 255) && readIp(s.cluster) !== s.ip,
   },

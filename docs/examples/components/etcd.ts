@@ -30,15 +30,10 @@ export const machine = createMachine({
         swapLeaderForStaleMember: { target: 'twoMembers', meta: { answer: 'up-to-date member leads' } },
         startMembers: 'threeMembers',
         stopFollowerAndWrite: { target: 'noQuorumNoLeader', meta: { answer: 'refused' } },
+        stopFollowerAndRead: { target: 'noQuorumNoLeader', meta: { answer: 'refused' } },
       },
     },
-    noQuorumNoLeader: {
-      on: {
-        write: { meta: { answer: 'refused' } },
-        read: { meta: { answer: 'refused' } },
-        startMembers: 'threeMembers',
-      },
-    },
+    noQuorumNoLeader: { on: { startMembers: 'threeMembers' } },
   },
 })
 
@@ -85,6 +80,14 @@ function watchLeader(s: System, change: () => void): string {
   return find(s, 'leader') === before ? 'same leader' : 'new leader'
 }
 
+/** Stops the last follower, and sends a request before the leader steps down. Only the leader's API server is left. */
+function loseQuorum(s: System, request: (s: System) => string): string {
+  for (const role of ['follower', 'down']) s.cluster.faults.stop(find(s, role).replace('etcd', 'kube-apiserver'))
+  assert.equal(write(s), 'acknowledged')
+  s.cluster.faults.stop(find(s, 'follower'))
+  return request(s)
+}
+
 export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<typeof machine, System> => ({
   machine,
   setup: () => ({ cluster: createCluster({ apiOnly: true, controlPlanes: 3, ...clusterOptions }), written: [] }),
@@ -96,14 +99,8 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     isolateLeader: (s) => watchLeader(s, () => s.cluster.faults.partition(find(s, 'leader').replace('etcd/', ''), '*')),
     reconnect: (s) => watchLeader(s, () => endFaults(s)),
     startMembers: endFaults,
-    stopFollowerAndWrite(s) {
-      // Only the leader's API server is left, so the last write reaches the leader before it steps down.
-      for (const member of [find(s, 'follower'), find(s, 'down')])
-        s.cluster.faults.stop(member.replace('etcd', 'kube-apiserver'))
-      assert.equal(write(s), 'acknowledged')
-      s.cluster.faults.stop(find(s, 'follower'))
-      return write(s)
-    },
+    stopFollowerAndWrite: (s) => loseQuorum(s, write),
+    stopFollowerAndRead: (s) => loseQuorum(s, read),
     swapLeaderForStaleMember(s) {
       write(s)
       const upToDate = find(s, 'follower')

@@ -1,27 +1,25 @@
-/**
- * What the kubelet promises about probes, restarts and termination. Each probe runs every second, and has the default
- * `failureThreshold` of 3. The grace period is 20 seconds, of which the preStop hook takes 8.
- */
+/** What the kubelet promises about the probes, the restarts and the termination of a container. */
 import { type Cluster, type ClusterOptions, createCluster } from 'kube-orrery'
 import type { ModelTest } from 'kube-orrery/testing'
 import { createMachine } from 'xstate'
 
 export const machine = createMachine({
   id: 'kubelet',
+  description: 'failureThreshold is 3. The grace period is 20 s, of which the preStop hook takes 8 s.',
   initial: 'absent',
   states: {
     absent: {
       on: {
         create: 'starting',
-        exit1WithPolicyNever: 'failed',
-        exit0WithPolicyOnFailure: 'succeeded',
-        exit1WithPolicyOnFailure: 'restarted',
-        exit0WithPolicyAlways: 'restarted',
+        policyNeverExits1: 'failed',
+        policyOnFailureExits0: 'succeeded',
+        policyOnFailureExits1: 'restarted',
+        policyAlwaysExits0: 'restarted',
       },
     },
     failed: {},
     succeeded: {},
-    restarted: { on: { keepExiting: { meta: { answer: 'waits 10s, 20s, 40s' } } } },
+    restarted: { on: { keepExiting: { meta: { answer: 'waits 10s, 20s, 40s, 80s' } } } },
     starting: { on: { failLiveness3Times: { meta: { answer: 'no effect' } }, passStartupProbe: 'ready' } },
     ready: {
       on: {
@@ -33,9 +31,9 @@ export const machine = createMachine({
       },
     },
     runningPreStop: { after: { 8000: 'gotSigterm' } },
-    gotSigterm: { after: { 12000: 'killed' }, on: { exit: 'exited' } },
-    killed: {},
-    exited: {},
+    gotSigterm: { after: { 12000: 'killedAfterGrace' }, on: { exit: 'removedAtOnce' } },
+    killedAfterGrace: {},
+    removedAtOnce: {},
   },
 })
 
@@ -77,9 +75,9 @@ const probe = (kind: string, codes: string) => (c: Cluster) => {
   return readReady(c)?.lastTransitionTime === since ? 'no effect' : 'unready until it passes'
 }
 
-/** Waits for three more restarts, and returns how long the container was down before each. */
+/** Waits for four more restarts, and returns how long the container was down before each. */
 function measureBackOff(c: Cluster): string {
-  const waits = [10, 20, 40].map((expected, index) => {
+  const waits = [10, 20, 40, 80].map((expected, index) => {
     c.runUntil(() => c.pod('web').restarts === index + 2 && isRunning(c))
     const { state, lastState } = readStatus(c) ?? {}
     const waitMs = Date.parse(state?.running?.startedAt ?? '') - Date.parse(lastState?.terminated?.finishedAt ?? '')
@@ -94,10 +92,10 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
   machine,
   setup: () => createCluster({ nodes: 1, ...clusterOptions }),
   events: {
-    exit1WithPolicyNever: createExiting('Never', 1),
-    exit0WithPolicyOnFailure: createExiting('OnFailure', 0),
-    exit1WithPolicyOnFailure: createExiting('OnFailure', 1),
-    exit0WithPolicyAlways: createExiting('Always', 0),
+    policyNeverExits1: createExiting('Never', 1),
+    policyOnFailureExits0: createExiting('OnFailure', 0),
+    policyOnFailureExits1: createExiting('OnFailure', 1),
+    policyAlwaysExits0: createExiting('Always', 0),
     keepExiting: measureBackOff,
     create: (c) => create(c, CONTAINER, { terminationGracePeriodSeconds: 20 }),
     passStartupProbe: (c) => exec(c, 'touch /tmp/started'),
@@ -118,8 +116,8 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     ready: (c) => c.pod('web').ready,
     runningPreStop: (c) => isTerminating(c) && !c.logs('web').includes('SIGTERM'),
     gotSigterm: (c) => isTerminating(c) && c.logs('web').includes('SIGTERM'),
-    killed: (c) => !c.exists('pods', 'web'),
-    exited: { condition: (c) => !c.exists('pods', 'web'), within: '5s' },
+    killedAfterGrace: (c) => !c.exists('pods', 'web'),
+    removedAtOnce: { condition: (c) => !c.exists('pods', 'web'), within: '5s' },
   },
   within: '1m',
   stableFor: '2s',
