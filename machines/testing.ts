@@ -49,10 +49,6 @@ export {
   observeLifecycle,
 } from '#testing/lifecycle/observe'
 export type { ModelClock } from '#testing/model/external-run'
-export { createLeaderElectionModel } from '#testing/model/models/leader-election'
-export { createNodeFailureModel } from '#testing/model/models/node-failure'
-export { createPodLifecycleModel } from '#testing/model/models/pod-lifecycle'
-export { createRolloutModel } from '#testing/model/models/rollout'
 export type { PayloadArbitrary } from '#testing/model/payloads'
 export { type ModelFailure, type ModelTestCoverage, type ModelVerdict, runModel } from '#testing/model/run-model'
 export type { ModelFailureStep } from '#testing/model/run-path'

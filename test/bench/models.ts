@@ -3,17 +3,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type AnyStateMachine, assign, createMachine } from 'xstate'
 import { createCluster } from '#cluster/create'
-import {
-  createLeaderElectionModel,
-  createNodeFailureModel,
-  createPodLifecycleModel,
-  createRolloutModel,
-  formatDiagnostics,
-  type ModelTest,
-  runModel,
-} from '#machines/testing'
+import { formatDiagnostics, type ModelTest, runModel } from '#machines/testing'
 import { extractExamples, HELM_GUIDE } from '../support/guides.ts'
 import { runOrrery } from './manifest-check.ts'
+import { rolloutModel } from './rollout-model.ts'
 
 /** Returns milliseconds of CPU time over all threads, which is the time on one core. */
 async function measureModel<M extends AnyStateMachine, S>(model: ModelTest<M, S>): Promise<number> {
@@ -26,13 +19,21 @@ async function measureModel<M extends AnyStateMachine, S>(model: ModelTest<M, S>
 }
 
 export const measureRandomPaths = (count: number, length: number, allowUnreached: readonly string[] = []) =>
-  measureModel({ ...createRolloutModel(), paths: 'random', count, length, allowUnreached })
+  measureModel({
+    ...rolloutModel,
+    setup: () => createCluster({ nodes: 1 }),
+    paths: 'random',
+    count,
+    length,
+    allowUnreached,
+  })
 
 const RANDOM_PATHS_TEST = `
-import { createRolloutModel } from 'kube-orrery/testing'
+import { createCluster } from 'kube-orrery'
 import { testModel } from 'kube-orrery/vitest'
+import { rolloutModel } from './test/bench/rollout-model.ts'
 
-testModel({ ...createRolloutModel(), paths: 'random', count: 200, length: 10 })
+testModel({ ...rolloutModel, setup: () => createCluster({ nodes: 1 }), paths: 'random', count: 200, length: 10 })
 `
 
 /** Times the whole `orrery test` process. */
@@ -64,12 +65,6 @@ export function measureHelmModel(): [cpuMs: number, peakMb: number] {
     rmSync(folder, { recursive: true })
   }
 }
-
-export const measureShippedModels = async (): Promise<number> =>
-  (await measureModel(createRolloutModel())) +
-  (await measureModel(createPodLifecycleModel())) +
-  (await measureModel(createNodeFailureModel())) +
-  (await measureModel(createLeaderElectionModel()))
 
 function deployStarter() {
   const cluster = createCluster({ nodes: 2 })

@@ -93,7 +93,6 @@ const UNCOUNTED = [
   'dependency-calls-2',
   'model-readme',
   'model-helm',
-  'model-shipped',
   'model-64-snapshots',
   'model-tours',
   'model-failing',

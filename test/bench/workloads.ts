@@ -26,7 +26,6 @@ import {
   measureRandomPaths,
   measureRandomPathsOnThreads,
   measureReadmeModel,
-  measureShippedModels,
 } from './models.ts'
 import { measureOperatorSearch } from './operator-search.ts'
 import { measurePodFaults } from './pod-faults.ts'
@@ -110,7 +109,6 @@ export const WORKLOADS = new Map<string, () => Measurement | Promise<Measurement
   ['model-tours', measureTours],
   ['model-failing', measureFailingModel],
   ['model-helm', measureHelmModel],
-  ['model-shipped', measureShippedModels],
   ['model-64-snapshots', measureManySnapshots],
   ['check-shop', () => measureManifestCheck('docs/examples/shop')],
   ['check-12-services-base', () => measureChangeCheck(12)],

@@ -1,6 +1,6 @@
 /** Reads the examples and the quoted output of the documentation. */
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
 
 /** These pages are generated, and their generators have their own tests. */
 const GENERATED_PAGES = ['docs/reference/api-report.md', 'docs/reference/cli.md', 'docs/reference/findings.md']
@@ -34,11 +34,15 @@ export const listFragmentsWithOutput = (page: string): string[] =>
 
 /**
  * Saves each code block under the name in its first line. Unnamed blocks are numbered; `ts fragment` is skipped.
+ * A file that the page tells its reader to copy from the package is copied too.
  *
  * @returns The names of the TypeScript files.
  */
 export function extractExamples(page: string, target: string): string[] {
   mkdirSync(target, { recursive: true })
+  const root = page.replace(/(docs[\\/].*|README\.md)$/, '')
+  for (const [, file = ''] of readFileSync(page, 'utf8').matchAll(/^cp node_modules\/kube-orrery\/(\S+) \.$/gm))
+    copyFileSync(join(root, file), join(target, basename(file)))
   const examples = listCodeBlocks(page).filter(({ language }) => ['ts', 'yaml'].includes(language))
   return examples.flatMap(({ language, code }, i) => {
     const name =

@@ -38,7 +38,7 @@ const deploy =
   (image: string, spec: object = {}) =>
   (c: Cluster) => {
     const labels = { app: 'web' }
-    const readinessProbe = { tcpSocket: { port: 80 }, initialDelaySeconds: 2, periodSeconds: 2 }
+    const readinessProbe = { exec: { command: ['true'] }, initialDelaySeconds: 2, periodSeconds: 2 }
     const containers = [{ name: 'web', image, readinessProbe, lifecycle: { preStop: { sleep: { seconds: 2 } } } }]
     c.apply({
       apiVersion: 'apps/v1',

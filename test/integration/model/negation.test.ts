@@ -1,4 +1,4 @@
-/** For each shipped model and the guide's: negating a condition, or misspelling a name in it, must not pass. */
+/** For a component's model and the guide's: negating a condition, or misspelling a name in it, must not pass. */
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,13 +6,7 @@ import { expect, test } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
 import { loadTestFile } from '#cli/test-files/test-file'
 import { Cluster } from '#cluster/cluster'
-import {
-  createLeaderElectionModel,
-  createNodeFailureModel,
-  createPodLifecycleModel,
-  createRolloutModel,
-  type ModelTest,
-} from '#machines/testing'
+import type { ModelTest } from '#machines/testing'
 import { createTempDirectory } from '#test/support/cli'
 import { mergeNames } from '#testing/engine/names'
 import { runTaskAsync } from '#testing/engine/task'
@@ -20,6 +14,7 @@ import { listActiveKeys, type PlannedPath } from '#testing/model/path'
 import { runPath } from '#testing/model/run-path'
 import type { ParsedModelTest } from '#testing/model/test-options'
 import { planModelTest } from '#testing/model/test-plan'
+import { createModel as createJobModel } from '../../../docs/examples/components/job.ts'
 
 type Condition = ParsedModelTest['states'][string]['condition']
 
@@ -40,10 +35,7 @@ const misspell = (cluster: Cluster): Cluster =>
   })
 
 test.each([
-  ['pod-lifecycle', createPodLifecycleModel, 6],
-  ['rollout', createRolloutModel, 0],
-  ['node-failure', createNodeFailureModel, 2],
-  ['leader-election', createLeaderElectionModel, 6],
+  ['job', createJobModel, 9],
   ['guide', loadGuideModel, 3],
 ] as const)('%s', async (_, create, conditionsWithNames) => {
   const model = (await create()) as unknown as ModelTest<AnyStateMachine, unknown>

@@ -1,4 +1,4 @@
-/** Builds the small manifests of the sample runs and the shipped models. */
+/** Builds the small manifests of the sample runs. */
 import type { ApiObject } from '#protocol/objects'
 
 export const buildObject = (

@@ -47,7 +47,7 @@ export type ModelReporter = (judge: () => Promise<JudgedCase>, context: CaseCont
  * has neither a condition nor an assertion, or the model is unbounded.
  *
  * @example
- * testModel({ test, ...createRolloutModel() })
+ * testModel({ test, machine, setup, events, states })
  */
 export function testModel<M extends AnyStateMachine, S>(options: TestModelOptions<M, S>): void {
   registerModelCases(options, async (judge) => {

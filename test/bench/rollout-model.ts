@@ -1,11 +1,8 @@
-/** A model of a Deployment rollout. It uses only the API, so it also runs on a real cluster. */
+/** A model with cycles, for the rows with random paths. It imports only types, so it can run on the build too. */
 import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import type { ModelTest } from '#machines/testing'
 import type { Deployment, ReplicaSet } from '#protocol/objects'
-import { buildTemplate, buildWorkload } from '../../graph/manifests.ts'
-import type { ModelTest } from '../test-options.ts'
 
 const machine = createMachine({
   id: 'rollout',
@@ -26,10 +23,12 @@ const [ORIGINAL_IMAGE, UPDATED_IMAGE, MISSING_IMAGE] = ['nginx:1.26', 'nginx:1.2
 
 const deploy =
   (image: string, paused = false) =>
-  (cluster: Cluster) =>
-    cluster.apply(
-      buildWorkload('Deployment', 'web', { replicas: 2, paused, template: buildTemplate('web', { image }) }),
-    )
+  (cluster: Cluster) => {
+    const labels = { app: 'web' }
+    const template = { metadata: { labels }, spec: { containers: [{ name: 'app', image }] } }
+    const spec = { selector: { matchLabels: labels }, template, replicas: 2, paused }
+    cluster.apply({ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'web' }, spec })
+  }
 
 const isGenerationObserved = ({ metadata, status }: Deployment): boolean =>
   status?.observedGeneration === metadata.generation
@@ -51,10 +50,8 @@ const hasReplicaSets =
     cluster.get<Deployment>('deployments', 'default').every(isGenerationObserved) &&
     describeReplicaSets(cluster).join() === expected.join()
 
-/** Returns a test for `testModel`: a Deployment is updated, paused, given a missing image, rolled back and deleted. */
-export const createRolloutModel = (options: ClusterOptions = {}): ModelTest<typeof machine, Cluster> => ({
+export const rolloutModel: Omit<ModelTest<typeof machine, Cluster>, 'setup'> = {
   machine,
-  setup: () => createCluster({ nodes: 1, ...options }),
   events: {
     create: deploy(ORIGINAL_IMAGE),
     update: deploy(UPDATED_IMAGE),
@@ -73,4 +70,4 @@ export const createRolloutModel = (options: ClusterOptions = {}): ModelTest<type
   },
   warnings: { 'unseen-step:updateWhilePaused': 'off' },
   within: '1m',
-})
+}

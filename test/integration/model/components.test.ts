@@ -1,0 +1,40 @@
+/** The gallery of the components' models is current, and the models notice a broken component. They run in its folder. */
+import { readdirSync, readFileSync } from 'node:fs'
+import { expect, test } from 'vitest'
+import type { AnyStateMachine } from 'xstate'
+import { builtInMachines } from '#machines/catalogue'
+import { drawStatechart } from '#machines/diagrams'
+import { runModel } from '#machines/testing'
+import { createActionHelpers } from '#runtime/actor/contract'
+
+const FOLDER = new URL('../../../docs/examples/components/', import.meta.url)
+const NAMES = readdirSync(FOLDER).flatMap((file) => /^([\w-]+)\.ts$/.exec(file)?.[1] ?? [])
+
+const read = (file: string): string => readFileSync(new URL(file, FOLDER), 'utf8')
+const load = (name: string) => import(new URL(`${name}.ts`, FOLDER).href)
+
+test.each(NAMES)('%s can be copied alone, is tested, and has a current picture of one slide', async (name) => {
+  const imports = [...read(`${name}.ts`).matchAll(/^import .* from '(.*)'$/gm)].map(([, specifier]) => specifier)
+  expect(['kube-orrery', 'kube-orrery/testing', 'xstate', 'node:assert/strict']).toEqual(
+    expect.arrayContaining(imports),
+  )
+  expect(read('components.test.ts')).toContain(`'./${name}.ts'`)
+  expect(read('README.md')).toContain(`(pictures/${name}.svg)`)
+  expect(read('README.md')).toContain(`npx orrery test ${name}.ts`)
+
+  const slides = await drawStatechart((await load(name)).machine, { slide: true })
+  expect(slides).toHaveLength(1)
+  await expect(slides[0]).toMatchFileSnapshot(`../../../docs/examples/components/pictures/${name}.svg`)
+})
+
+// The guide to the components has a fourth bug, in the Deployment controller.
+test.each([
+  ['kubelet', 'probe-worker', 'probe succeeded', true, 'create'],
+  ['node-lifecycle', 'pod-eviction', 'taint is not tolerated', true, 'X'],
+  ['leader-election', 'leader-elector', 'another candidate holds the lease', false, 'X'],
+] as const)('the model %s fails if, in %s, "%s" is always %s', async (name, id, guard, result, shortestPath) => {
+  const machine = builtInMachines.find((candidate) => candidate.id === id) as AnyStateMachine
+  const broken = machine.provide({ guards: { [guard]: createActionHelpers().when(() => result) } })
+  const { failures } = await runModel((await load(name)).createModel({ machines: [broken] }))
+  expect(failures[0]?.events.map(({ type }) => type).join(' → ')).toBe(shortestPath)
+})
