@@ -6,14 +6,14 @@ import { isHook, listHookEvents } from './hooks.ts'
 import type { LocatedManifest } from './problems.ts'
 import { formatObjectProblem, getManifestId } from './source-position.ts'
 
-/** Applications that are installed together often each bring these. */
-const SHARED_RESOURCES = ['namespaces', CRD_RESOURCE]
-
 export function isConflict(first: LocatedManifest, second: LocatedManifest): boolean {
+  // Files that are meant to be applied alone often each begin with their Namespace.
+  if (first.resource === 'namespaces') return false
   // A hook may stand in for an object until that is installed, and each event may have its own.
   if (isHook(first) || isHook(second))
     return listHookEvents(first).some((event) => listHookEvents(second).includes(event))
-  const isShared = SHARED_RESOURCES.includes(first.resource)
+  // Applications that are installed together often each bring the same CRD.
+  const isShared = first.resource === CRD_RESOURCE
   const isEqual = deepEqual(first.object, second.object)
   return first.source?.application === second.source?.application ? !(isShared && isEqual) : !(isShared || isEqual)
 }

@@ -141,3 +141,13 @@ test('the Status of a rejected update has only the fields that a real API server
   expect(status?.message).toContain('field is immutable')
   expect(JSON.stringify(status)).not.toContain('changedFields')
 })
+
+test.each<[string, typeof action]>([
+  ['create', (client) => client.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } })],
+  ['get', (client) => client.get('configmaps', 'a')],
+])('%s needs a namespace if the reconciled object has none', (_, act) => {
+  const namespaces = defineController({ for: 'namespaces', reconcile: (_, { client }) => void act(client) })
+  expect(() => createCluster({ nodes: 1, controllers: [namespaces] }).run('30s')).toThrow(
+    'configmaps "a" needs a namespace',
+  )
+})

@@ -96,8 +96,11 @@ export interface Kubectl {
     options?: FlagOptions<'ignoreDaemonsets' | 'deleteEmptydirData' | 'force' | 'gracePeriod' | 'timeout' | 'dryRun'>,
   ): KubectlResult
   /**
-   * Sends one API request and waits for its response.
+   * Sends one API request and waits for its response. A missing `namespace` is that of the body, else that of
+   * `config set-context`, else `default`, but a `list` without one spans all namespaces. A cluster-scoped resource
+   * ignores it.
    *
+   * @throws {UsageError} For the verb `watch`.
    * @throws {KubectlError} When the response is an error, or none arrives in time.
    */
   request(request: Omit<ApiRequest, 'type' | 'user'>, limit?: LimitOptions): ApiResponse

@@ -43,6 +43,15 @@ export function createControllerClient({
 }: ClientOptions): ControllerClient {
   const toScope = (resource: string, namespace = defaultNamespace): Pick<ClientRequest, 'resource' | 'namespace'> =>
     !namespace || findResourceByName(profile, resource)?.namespaced === false ? { resource } : { resource, namespace }
+  // An object that is cluster-scoped gives its reconcile no default. client-go also refuses such a request.
+  const toObjectScope = (resource: string, name: string, namespace: string | undefined) => {
+    const scope = toScope(resource, namespace)
+    if (scope.namespace === undefined && findResourceByName(profile, resource)?.namespaced)
+      throw new UsageError(
+        `client: ${resource} "${name}" needs a namespace; set metadata.namespace, or the third argument of get`,
+      )
+    return scope
+  }
   const request = (message: ClientRequest): ApiResponse => {
     const response = send(copyJson(message))
     const { code, status } = response
@@ -55,7 +64,7 @@ export function createControllerClient({
   const write = <T extends ApiObject>(object: T, fields: Omit<ClientRequest, 'resource'>): T => {
     const resource = resolveObjectResource(profile, Object.keys(caches), object)
     const { name = '', namespace } = object.metadata
-    const target = { ...toScope(resource, namespace), name, apiVersion: object.apiVersion }
+    const target = { ...toObjectScope(resource, name, namespace), name, apiVersion: object.apiVersion }
     const body = fields.body === undefined ? undefined : toApiBody(fields.body, object)
     return copyJson(request({ ...target, options: { fieldManager }, ...fields, body }).object as T)
   }
@@ -77,7 +86,7 @@ export function createControllerClient({
     get(resource: string, name: string, namespace?: string) {
       if (typeof (namespace ?? '') !== 'string')
         throw new UsageError("client.get: the namespace must be a string, as in get('pods', 'web', 'shop')")
-      const scope = toScope(resolveResourceName(profile, resource), namespace)
+      const scope = toObjectScope(resolveResourceName(profile, resource), name, namespace)
       const cached = caches[scope.resource]?.objects
       if (cached === undefined) return copyJson(request({ ...scope, name, verb: 'get' }).object)
       return copyJson(cached.get(toNamespacedKey(scope.namespace, name)) ?? cached.get(name))

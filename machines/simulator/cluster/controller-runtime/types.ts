@@ -42,8 +42,8 @@ export interface Scale extends ApiObject {
 /**
  * The API client of a reconcile. Watched resources are read from informer caches, which can be stale; other reads and
  * all writes go to the API server and take virtual time. Results are copies that may be modified. The namespace
- * defaults to that of the reconciled object. A failed request throws an {@link ApiError}, and an
- * unknown option a `UsageError`.
+ * defaults to that of the reconciled object. A failed request throws an {@link ApiError}. An unknown option throws a
+ * `UsageError`, and so does a missing namespace if the reconciled object has none.
  */
 export interface ControllerClient {
   /** Returns undefined if the object does not exist. */

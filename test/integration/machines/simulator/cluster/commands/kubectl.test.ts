@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import type { Kubectl } from '#cluster/commands/kubectl'
 import { createCommandLine } from '#cluster/commands/kubectl-line'
 import { KubectlError } from '#cluster/commands/kubectl-result'
@@ -206,4 +206,50 @@ test('a dry run of a drain on the server waits for the budget, and evicts nothin
   cluster.kubectl('delete pdb web')
   expect(cluster.kubectl('drain node-1 --dry-run=server')).toMatch(/evicting pod \S+ \(server dry run\)\nnode/)
   expect(cluster.get('pods')).toEqual(base.get('pods'))
+})
+
+describe('a request without a namespace', () => {
+  const settings = (metadata = {}) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a', ...metadata } })
+  const resource = 'configmaps'
+
+  test("has its body's, or else default, but a list spans all", () => {
+    const cluster = base.fork()
+    const { request } = cluster.kubectl
+    const listNamespaces = () =>
+      request({ verb: 'list', resource, options: { fieldSelector: 'metadata.name=a' } })
+        .list?.objects.values()
+        .map(({ metadata }) => metadata.namespace)
+    request({ verb: 'create', resource, body: settings() })
+    request({ verb: 'create', resource, body: settings({ namespace: 'kube-public' }) })
+    expect(cluster.exists(resource, 'a')).toBe(true)
+    expect(listNamespaces()).toEqual(['default', 'kube-public'])
+    request({ verb: 'deletecollection', resource })
+    expect(listNamespaces()).toEqual(['kube-public'])
+    const scale = request({ verb: 'get', resource: 'deployments.apps', name: 'web', subresource: 'scale' })
+    expect(scale.object).toMatchObject({ spec: { replicas: 2 } })
+  })
+
+  test('has that of the context, as the other methods do', () => {
+    const cluster = base.fork()
+    cluster.kubectl('config set-context --current --namespace=kube-public')
+    cluster.kubectl.request({ verb: 'create', resource, body: settings() })
+    expect(cluster.exists(resource, 'a', 'kube-public')).toBe(true)
+  })
+
+  test.each([undefined, 'missing'])(
+    'reaches a cluster-scoped resource, which ignores the namespace %s',
+    (namespace) => {
+      const cluster = base.fork()
+      const body = { apiVersion: 'scheduling.k8s.io/v1', kind: 'PriorityClass', metadata: { name: 'a' }, value: 1 }
+      const target = { resource: 'priorityclasses.scheduling.k8s.io', ...(namespace && { namespace }) }
+      cluster.kubectl.request({ verb: 'create', ...target, body })
+      expect(cluster.exists(target.resource, 'a')).toBe(true)
+    },
+  )
+})
+
+test('a request to watch is refused at once', () => {
+  const cluster = base.fork()
+  expect(() => cluster.kubectl.request({ verb: 'watch', resource: 'pods' })).toThrow("use cluster.watch$('pods')")
+  expect(cluster.now).toBe(base.now)
 })
