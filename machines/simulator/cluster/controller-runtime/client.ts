@@ -34,6 +34,20 @@ function toApiBody(body: unknown, { apiVersion, kind }: ApiObject): unknown {
   return Object.fromEntries(converted.filter(([field]) => field in body || !['apiVersion', 'kind'].includes(field)))
 }
 
+type Scope = Pick<ClientRequest, 'resource' | 'namespace'>
+
+const toScope = (profile: ApiProfile, resource: string, namespace: string | undefined): Scope =>
+  !namespace || findResourceByName(profile, resource)?.namespaced === false ? { resource } : { resource, namespace }
+
+/** Like `toScope`, for one object. client-go also refuses a request that lacks the object's namespace. */
+function toObjectScope(profile: ApiProfile, resource: string, name: string, namespace: string | undefined): Scope {
+  if (!namespace && findResourceByName(profile, resource)?.namespaced)
+    throw new UsageError(
+      `client: ${resource} "${name}" needs a namespace; set metadata.namespace, or the third argument of get`,
+    )
+  return toScope(profile, resource, namespace)
+}
+
 export function createControllerClient({
   profile,
   caches,
@@ -41,17 +55,6 @@ export function createControllerClient({
   defaultNamespace,
   send,
 }: ClientOptions): ControllerClient {
-  const toScope = (resource: string, namespace = defaultNamespace): Pick<ClientRequest, 'resource' | 'namespace'> =>
-    !namespace || findResourceByName(profile, resource)?.namespaced === false ? { resource } : { resource, namespace }
-  // An object that is cluster-scoped gives its reconcile no default. client-go also refuses such a request.
-  const toObjectScope = (resource: string, name: string, namespace: string | undefined) => {
-    const scope = toScope(resource, namespace)
-    if (scope.namespace === undefined && findResourceByName(profile, resource)?.namespaced)
-      throw new UsageError(
-        `client: ${resource} "${name}" needs a namespace; set metadata.namespace, or the third argument of get`,
-      )
-    return scope
-  }
   const request = (message: ClientRequest): ApiResponse => {
     const response = send(copyJson(message))
     const { code, status } = response
@@ -64,7 +67,11 @@ export function createControllerClient({
   const write = <T extends ApiObject>(object: T, fields: Omit<ClientRequest, 'resource'>): T => {
     const resource = resolveObjectResource(profile, Object.keys(caches), object)
     const { name = '', namespace } = object.metadata
-    const target = { ...toObjectScope(resource, name, namespace), name, apiVersion: object.apiVersion }
+    const target = {
+      ...toObjectScope(profile, resource, name, namespace ?? defaultNamespace),
+      name,
+      apiVersion: object.apiVersion,
+    }
     const body = fields.body === undefined ? undefined : toApiBody(fields.body, object)
     return copyJson(request({ ...target, options: { fieldManager }, ...fields, body }).object as T)
   }
@@ -86,14 +93,14 @@ export function createControllerClient({
     get(resource: string, name: string, namespace?: string) {
       if (typeof (namespace ?? '') !== 'string')
         throw new UsageError("client.get: the namespace must be a string, as in get('pods', 'web', 'shop')")
-      const scope = toObjectScope(resolveResourceName(profile, resource), name, namespace)
+      const scope = toObjectScope(profile, resolveResourceName(profile, resource), name, namespace ?? defaultNamespace)
       const cached = caches[scope.resource]?.objects
       if (cached === undefined) return copyJson(request({ ...scope, name, verb: 'get' }).object)
       return copyJson(cached.get(toNamespacedKey(scope.namespace, name)) ?? cached.get(name))
     },
     list(resource: string, options?: ListOptions) {
       const { namespace, matchingLabels, controlledBy } = parseOptions(listOptionsSchema, options ?? {}, 'client.list')
-      const scope = toScope(resolveResourceName(profile, resource), namespace)
+      const scope = toScope(profile, resolveResourceName(profile, resource), namespace ?? defaultNamespace)
       const objects = (caches[scope.resource] ?? request({ ...scope, verb: 'list' }).list)?.objects.values() ?? []
       return objects
         .filter(({ metadata }) => !scope.namespace || !metadata.namespace || metadata.namespace === scope.namespace)
@@ -105,12 +112,7 @@ export function createControllerClient({
     },
     create: (body) => write(body as ApiObject, { verb: 'create', body }),
     apply: (body) =>
-      write(body as ApiObject, {
-        verb: 'patch',
-        patchType: 'apply',
-        body,
-        options: { fieldManager, force: true },
-      }),
+      write(body as ApiObject, { verb: 'patch', patchType: 'apply', body, options: { fieldManager, force: true } }),
     update: (body: ApiObject) => modify(body, { verb: 'update', body }),
     updateStatus: (body: ApiObject) => modify(body, { verb: 'update', subresource: 'status', body }),
     resize: (body) => modify(body, { verb: 'update', subresource: 'resize', body }) as typeof body,
