@@ -108,7 +108,7 @@ export const WARNINGS = {
     group: 'Conditions',
     meaning:
       'A command, a fault or a change of traffic waited for the stability window of an `eventually`, and meanwhile a workload that a recent wait had read changed, or traffic went on or ran out. Or traffic paused for over a minute, because the workload that sends it had no running pod.',
-    cure: 'To act at once, give the `eventually` the option `stableFor: 0`. To keep the window, give its length as `stableFor`, and start traffic with `requests` after it. Send traffic from a workload that keeps running.',
+    cure: 'The delay is often intended: give its length as `stableFor`, and start traffic with `requests` after it. Otherwise give the `eventually` the option `stableFor: 0`, but acting at once can come before the last change takes effect. Send traffic from a workload that keeps running.',
     subject: 'the name of the `eventually` or, for traffic, the host of the URL',
   },
   'redirected-traffic': {

@@ -24,27 +24,25 @@ const CALL_NAMES: Record<DelayedCall, string> = {
   stop: 'the stop of traffic',
 }
 
-const UNDONE_CHANGE = 'changed its numbers of pods and returned to the same ones, as in a whole rollout'
-const INTENDED_DELAY_ADVICE = 'If the delay is intended, give its length as stableFor.'
-const EXHAUSTED_TRAFFIC_ADVICE = 'Or start the traffic after the eventually, or omit its option requests.'
+const INTENDED_DELAY_ADVICE = 'give its length as stableFor'
+const EXHAUSTED_TRAFFIC_ADVICE = 'start the traffic after the eventually, or omit its option requests'
 
 /** Numbers of pods, by an adjective such as `ready`. */
 type PodCounts = Readonly<Record<string, number>>
 
-/** Returns the numbers that show how far a workload has come. Other kinds have none. */
+/**
+ * Returns the numbers that show how far a workload has come. Other kinds have none. Updated pods do not count, because
+ * they only show that the test's own change has taken effect.
+ */
 export function countProgress(object: ApiObject): PodCounts {
   switch (object.kind) {
     case 'Deployment':
     case 'StatefulSet':
     case 'ReplicaSet':
-    case 'ReplicationController': {
-      const { status } = object as Deployment
-      return { ready: status?.readyReplicas ?? 0, updated: status?.updatedReplicas ?? 0 }
-    }
-    case 'DaemonSet': {
-      const { status } = object as DaemonSet
-      return { ready: status?.numberReady ?? 0, updated: status?.updatedNumberScheduled ?? 0 }
-    }
+    case 'ReplicationController':
+      return { ready: (object as Deployment).status?.readyReplicas ?? 0 }
+    case 'DaemonSet':
+      return { ready: (object as DaemonSet).status?.numberReady ?? 0 }
     // A Job or a pod that has only become ready is still there to be interrupted.
     case 'Job': {
       const { status } = object as Job
@@ -91,12 +89,6 @@ const getRevision = ({ metadata }: ApiObject): number => Number(metadata.resourc
 interface WatchedWorkload {
   readonly object: ApiObject
   readonly before: PodCounts
-  /**
-   * Whether a change counts even if it is undone, as a whole rollout is. That holds if the script has waited for an
-   * `eventually`. One that is true at once has read the status from before the last action, and marks no instant.
-   */
-  readonly countsEveryChange: boolean
-  hasChanged: boolean
 }
 
 /** What the script has waited for since its last action. */
@@ -125,22 +117,15 @@ export class WindowDelay {
     this.call = call
     this.startMs = now
     this.windowStarts = new Map(openGoals.map((goal) => [goal, goal.trueSinceMs]))
-    for (const reads of waits) this.watch(listReadWorkloads(reads), false)
+    for (const reads of waits) this.watch(listReadWorkloads(reads))
     for (const goal of goals) {
-      const hasWaited = !goal.wasTrueAtFirst
-      const pod = hasWaited ? findAwaitedPod(goal) : undefined
-      this.watch([...listReadWorkloads(goal.condition), ...(pod ? [pod] : [])], hasWaited)
+      const pod = goal.wasTrueAtFirst ? undefined : findAwaitedPod(goal)
+      this.watch([...listReadWorkloads(goal.condition), ...(pod ? [pod] : [])])
     }
     for (const address of listTrafficGenerators(system)) {
       const { sent, failed } = readTrafficContext(system, address) as TrafficContext
       this.traffic.set(address, { sent, failed })
     }
-  }
-
-  /** Notes which workloads have changed. Call it whenever the cluster's observers run. */
-  update(): void {
-    for (const workload of this.workloads.values())
-      if (workload.countsEveryChange) workload.hasChanged ||= this.describeChange(workload) !== undefined
   }
 
   /**
@@ -154,17 +139,11 @@ export class WindowDelay {
     return [...(changedWorkload ? [changedWorkload] : []), ...this.listTrafficWarnings(isUnexpected)]
   }
 
-  private watch(objects: readonly ApiObject[], countsEveryChange: boolean): void {
+  private watch(objects: readonly ApiObject[]): void {
     for (const object of objects) {
-      const id = formatObjectId(object.kind, object.metadata)
       const present = this.findPresent(object)
-      if (present === undefined || hasEnded(present) || this.workloads.get(id)?.countsEveryChange) continue
-      this.workloads.set(id, {
-        object,
-        before: countProgress(present),
-        countsEveryChange,
-        hasChanged: false,
-      })
+      if (present === undefined || hasEnded(present)) continue
+      this.workloads.set(formatObjectId(object.kind, object.metadata), { object, before: countProgress(present) })
     }
   }
 
@@ -192,9 +171,9 @@ export class WindowDelay {
 
   private findChangedWorkload({ condition: { name } }: Goal): WarningInput | undefined {
     for (const [object, workload] of this.workloads) {
-      const change = this.describeChange(workload) ?? (workload.hasChanged ? UNDONE_CHANGE : undefined)
+      const change = this.describeChange(workload)
       if (change === undefined) continue
-      const message = `${this.describeDelay(`${object} ${change}`)} ${INTENDED_DELAY_ADVICE}`
+      const message = this.describeDelay(`${object} ${change}`, INTENDED_DELAY_ADVICE)
       return { id: `timing-gap:${name}`, property: name, object, message }
     }
     return undefined
@@ -208,7 +187,7 @@ export class WindowDelay {
       const host = getRequestedHost(after.input.request)
       const property = `traffic to ${host}`
       const warn = (change: string, advice: string): void => {
-        const message = `${this.describeDelay(`the ${property} ${change}`)} ${advice}`
+        const message = this.describeDelay(`the ${property} ${change}`, advice)
         warnings.push({ id: `timing-gap:${host}`, property, message })
       }
       // The requests of the delay dilute the share of failures, and traffic that starts after it misses the outage.
@@ -225,13 +204,15 @@ export class WindowDelay {
     return warnings
   }
 
-  private describeDelay(change: string): string {
+  private describeDelay(change: string, advice: string): string {
     const { now } = this.run.cluster
     const names = [...this.windowStarts.keys()].map(({ condition }) => `"${condition.name}"`)
     const target = names.length === 1 ? 'that eventually' : 'each eventually'
     return (
       `${CALL_NAMES[this.call]} at ${formatVirtualTime(now)} was delayed by ${formatVirtualTime(now - this.startMs)}, ` +
-      `for the stability window of ${names.join(' and ')}. Meanwhile ${change}. To act at once, give ${target} { stableFor: 0 }.`
+      `for the stability window of ${names.join(' and ')}. Meanwhile ${change}. ` +
+      `Such a delay is often intended; if so, ${advice}. ` +
+      `Otherwise give ${target} { stableFor: 0 }, but acting at once can come before the last change takes effect.`
     )
   }
 }

@@ -1,13 +1,11 @@
 import { describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
-import type { Pod } from '#protocol/objects'
 import type { Verdict } from '#testing/engine/verdict'
 import type { ScenarioContext } from '#testing/scenario/context'
 import type { ScenarioBody } from '#testing/scenario/scenario'
 import { configMap, getSeconds, runBody, START_MS } from '../fixtures.ts'
 
 const listGaps = ({ warnings }: Verdict) => warnings.filter(({ id }) => id.startsWith('timing-gap'))
-const isNew = ({ spec }: Pod): boolean => spec.containers[0]?.image === 'nginx:2'
 const hasBegun = (c: Cluster): boolean => c.job('migrate').pods.length > 0
 
 /** Starts a Job that runs for `seconds`, waits with `wait`, and then acts. */
@@ -26,7 +24,9 @@ describe('a workload that changes while an action waits', () => {
       {
         id: 'timing-gap:it has begun',
         object: 'Job/default/migrate',
-        message: expect.stringMatching(/delayed by 1m00\.000s.*from 0 to 1 succeeded pods.*\{ stableFor: 0 \}/),
+        message: expect.stringMatching(
+          /delayed by 1m00\.000s.*from 0 to 1 succeeded pods.*often intended.*\{ stableFor: 0 \}.*before the last change takes effect/,
+        ),
       },
     ])
   })
@@ -60,20 +60,14 @@ describe('a workload that changes while an action waits', () => {
     expect(listGaps(runBody(interruptJob(45, wait)))).toMatchObject([{ message }])
   })
 
-  test.each<[string, (c: Cluster) => boolean, object[]]>([
-    [
-      'has waited for its first pod',
-      (c) => c.deployment('web').pods.some(isNew),
-      [{ message: expect.stringContaining('as in a whole rollout') }],
-    ],
-    ['has not waited', (c) => c.deployment('web').availableReplicas > 0, []],
-  ])('is a whole rollout, and the script %s', (_, condition, expected) => {
+  test.each(['nginx:2', 'registry.invalid/web:2'])("is not reported for the test's own rollout of %s", (image) => {
     const verdict = runBody((s) => {
-      s.kubectl('set image deployment/web web=nginx:2')
-      s.eventually('x', condition)
+      s.kubectl(`set image deployment/web web=${image}`)
+      s.eventually('x', (c) => c.deployment('web').pods.some(({ spec }) => spec.containers[0]?.image === image))
       s.apply(configMap('a'))
     })
-    expect(listGaps(verdict)).toMatchObject(expected)
+    expect(verdict.failures).toEqual([])
+    expect(listGaps(verdict)).toEqual([])
   })
 
   test('is reported if its time to live has removed it', () => {

@@ -5,14 +5,14 @@ import { countProgress, describeProgress } from '#testing/engine/warnings/window
 const count = (kind: string, status?: object) =>
   countProgress({ apiVersion: 'v1', kind, metadata: { name: 'a' }, status } as ApiObject)
 const REPLICAS = { replicas: 4, readyReplicas: 2, updatedReplicas: 3 }
-const BOTH = ['from 0 to 2 ready pods', 'from 0 to 3 updated pods']
+const READY = ['from 0 to 2 ready pods']
 
 test.each<[string, object, string[]]>([
-  ['Deployment', REPLICAS, BOTH],
-  ['StatefulSet', REPLICAS, BOTH],
-  ['ReplicaSet', { readyReplicas: 2 }, ['from 0 to 2 ready pods']],
-  ['ReplicationController', { readyReplicas: 2 }, ['from 0 to 2 ready pods']],
-  ['DaemonSet', { numberReady: 2, updatedNumberScheduled: 3 }, BOTH],
+  ['Deployment', REPLICAS, READY],
+  ['StatefulSet', REPLICAS, READY],
+  ['ReplicaSet', { readyReplicas: 2 }, READY],
+  ['ReplicationController', { readyReplicas: 2 }, READY],
+  ['DaemonSet', { numberReady: 2, updatedNumberScheduled: 3 }, READY],
   ['Job', { succeeded: 2, failed: 1 }, ['from 0 to 2 succeeded pods', 'from 0 to 1 failed pods']],
   ['Job', { active: 1, ready: 1 }, []],
   ['Pod', { phase: 'Succeeded' }, ['from 0 to 1 succeeded pods']],
