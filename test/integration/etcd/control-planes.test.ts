@@ -93,6 +93,7 @@ test('dead hosts go without a quorum, and a restore forms a cluster of the survi
   expect(listNodeLanes(recordTrace(cluster, () => cluster.removeNode('cp-1')))).toEqual([])
   const backup = cluster.etcd.snapshot()
   for (const host of ['cp-2', 'cp-3']) cluster.faults.powerOff(host)
+  expect(() => cluster.etcd.restore(backup)).toThrow("removeNode('cp-2') and removeNode('cp-3')")
   for (const host of ['cp-2', 'cp-3']) cluster.removeNode(host)
   const trace = recordTrace(cluster, () => cluster.run(1))
   expect(getLeadership(trace, 'etcd', trace.steps.length - 1).label).toBe('no quorum: 1/3')

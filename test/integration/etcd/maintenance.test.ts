@@ -121,21 +121,43 @@ describe.each([1, 3])('with %i members', (controlPlanes) => {
   })
 })
 
-test('a member without power is restored too, and its old data is not read', () => {
+test('a stopped member is restored too, and its old data is not read', () => {
   const cluster = createCluster({ nodes: 0, controlPlanes: 3 })
   const monitor = monitorInvariants(cluster)
   const snapshot = cluster.etcd.snapshot()
   for (let i = 0; i < 20; i++) cluster.apply(configMap('lost', String(i)))
-  cluster.faults.powerOff('cp-3')
+  cluster.faults.stop('etcd/cp-3')
+  cluster.run('1s')
   cluster.etcd.restore(snapshot)
   expect(cluster.exists('configmap', 'lost')).toBe(false)
   expect(() => cluster.etcd.defragment()).toThrow('etcd/cp-3 is not running')
-  cluster.faults.powerOn('cp-3')
+  cluster.faults.start('etcd/cp-3')
   cluster.runUntil(() =>
     cluster.etcd.status().every(({ role, revision }) => role !== 'down' && revision === cluster.revision),
   )
   expect(cluster.exists('configmap', 'lost')).toBe(false)
   expect(monitor.violation).toBeUndefined()
+})
+
+test('a restore throws if no leader is elected, but not if only a minority is cut off', () => {
+  const cluster = createCluster({ nodes: 0, controlPlanes: 3 })
+  const snapshot = cluster.etcd.snapshot()
+  cluster.faults.partition('cp-3', '*')
+  cluster.etcd.restore(snapshot)
+  cluster.faults.stop('etcd/cp-2')
+  cluster.run('1s')
+  expect(() => cluster.etcd.restore(snapshot)).toThrow(/no leader.*etcd\/cp-2 = down/)
+})
+
+test('a restore does not advise removing the only control plane', () => {
+  const cluster = createCluster({ nodes: 0 })
+  const snapshot = cluster.etcd.snapshot()
+  cluster.faults.powerOff('cp-1')
+  expect(() => cluster.etcd.restore(snapshot)).toThrow(/call faults\.powerOn\('cp-1'\) first$/)
+  cluster.faults.powerOn('cp-1')
+  cluster.etcd.restore(snapshot)
+  cluster.run('30s')
+  expect(cluster.kubectl.attempt('create configmap restored').exitCode).toBe(0)
 })
 
 test('raft messages that were under way during a restore do not affect the restored members', () => {

@@ -2,7 +2,7 @@
 
 import * as v from 'valibot'
 import { closedObject, wholeNumber } from '#base/schema'
-import { PreconditionError } from '#cluster-core/precondition'
+import { FailedCommandError, PreconditionError } from '#cluster-core/precondition'
 import { readContext } from '#cluster-core/queries/actor-context'
 import {
   ETCD_SNAPSHOT_PREFIX,
@@ -13,7 +13,7 @@ import {
   readEtcdStatus,
 } from '#cluster-core/queries/etcd-status'
 import { hasCaughtUp } from '#cluster-core/queries/objects'
-import { listCurrentEtcdMembers } from '#cluster-core/topology/control-planes'
+import { hasStackedEtcd, listCurrentEtcdMembers } from '#cluster-core/topology/control-planes'
 import { requireNamed } from '#cluster-core/topology/node-membership'
 import { usesExternalEtcd } from '#cluster-core/topology/topology'
 import { type EtcdMemberContext, isRaftLeader, readEtcdDisk } from '#control-plane/etcd/context'
@@ -157,27 +157,30 @@ export class EtcdMaintenance {
 
   /**
    * Stops all members, replaces their data as `etcdutl snapshot restore` does, starts them, and waits up to ten seconds
-   * for a leader. A member that was down stays down. Nothing else is restarted, so caches can be ahead of etcd.
+   * for a leader. A member that was stopped stays so. Nothing else is restarted, so caches can be ahead of etcd.
    *
-   * @throws {UsageError} When the snapshot is not one of this cluster.
+   * @throws {UsageError} When the snapshot is not one of this cluster, the host of a member has no power, or the
+   *   members that were started again elect no leader.
    * @throws {InvalidOptionsError} When an option is unknown or out of range.
    */
   restore(snapshot: EtcdSnapshot, options: EtcdRestoreOptions = {}): void {
     const { cluster } = this
-    const { system, clock } = cluster
+    const { system } = cluster
     const { bumpRevision } = parseOptions(restoreSchema, options, 'etcd.restore')
-    const running = this.listRunning().map(({ self }) => self)
+    this.requireSimulatedEtcd()
     if (!system.internals.disks.has(snapshot?.id))
       throw new UsageError(
         'etcd.restore: expected a result of etcd.snapshot() on this cluster, or on its original before the fork',
       )
+    awaitPrecondition(cluster, () => this.requirePoweredHosts())
+    const running = this.listRunning().map(({ self }) => self)
     for (const member of running) sendToUnit(member, 'unit.stop')(cluster)
     const settings = this.planRestore(snapshot, bumpRevision)
     const files = { [RESTORE_DISK_KEY]: settings }
     system.operate({ op: 'restoreDisks', processes: settings.members, backup: snapshot.id, files })
     for (const member of running) sendToUnit(member, 'unit.start')(cluster)
-    const isServing = (): boolean => this.listRunning().filter(hasCaughtUp).length >= running.length
-    clock.advance(isServing, { withinMs: TIMEOUT_MS, every: 'step' })
+    // A script that has stopped every member, as the runbooks say, starts them itself.
+    if (running.length > 0) awaitPrecondition(cluster, () => this.awaitRestoredMembers(running.length))
   }
 
   /**
@@ -273,11 +276,42 @@ export class EtcdMaintenance {
     })
   }
 
-  private planRestore({ revision }: EtcdSnapshot, bumpRevision: number): RestoreSettings {
-    const { system, reader, options } = this.cluster
-    // Neither a member whose host is gone nor a host whose member was removed takes part in the new cluster.
+  /** Neither a member whose host is gone nor a host whose member was removed takes part in the new cluster. */
+  private listMembersToRestore() {
+    const { system, options } = this.cluster
     const configured = listConfiguredEtcdMembers(system, options)
-    const members = listCurrentEtcdMembers(system, options).filter((member) => configured.includes(member))
+    return listCurrentEtcdMembers(system, options).filter((member) => configured.includes(member))
+  }
+
+  private requirePoweredHosts(): void {
+    const { system, options } = this.cluster
+    const hosts = this.listMembersToRestore().map(getAddressHost)
+    const dead = hosts.filter((host) => !system.isUp(host))
+    if (dead.length === 0) return
+    const formatCalls = (method: string): string => dead.map((host) => `${method}('${host}')`).join(' and ')
+    const advice = [`call ${formatCalls('faults.powerOn')} first`]
+    // `removeNode` refuses the last member, and any host unless each control plane has a member.
+    if (dead.length < hosts.length && hasStackedEtcd(options))
+      advice.push(`${formatCalls('removeNode')} to restore on the remaining hosts`)
+    throw new PreconditionError(
+      `etcd.restore: cannot write to ${dead.join(' and ')} without power; ${advice.join(', or ')}`,
+    )
+  }
+
+  private awaitRestoredMembers(count: number): void {
+    const countServing = (): number => this.listRunning().filter(hasCaughtUp).length
+    this.cluster.clock.advance(() => countServing() >= count, { withinMs: TIMEOUT_MS, every: 'step' })
+    // A member that is cut off does not keep the others from serving.
+    if (countServing() > 0) return
+    const roles = this.status().map(({ member, role }) => `${member} = ${role}`)
+    throw new FailedCommandError(
+      `etcd.restore: the data was restored, but etcd has elected no leader (${roles.join(', ')}); a majority of the members must run and reach each other`,
+    )
+  }
+
+  private planRestore({ revision }: EtcdSnapshot, bumpRevision: number): RestoreSettings {
+    const { system, reader } = this.cluster
+    const members = this.listMembersToRestore()
     const terms = members.map((member) => (this.readDisk(member).get('hard-state') as HardState | undefined)?.term ?? 0)
     const previousRevision = Math.max(reader.revision, reader.store?.restore?.previousRevision ?? 0)
     // A watch resumes after the last revision that it saw, and fails only if that next one is below the compaction.
