@@ -1,4 +1,4 @@
-/** Orders the runs of a systematic search so that a search that stops early has still tried varied faults. */
+/** Orders the runs of a systematic search so that a search that stops early has tried the likeliest faults. */
 import type { Fault } from '#faults/kinds'
 import { groupBy } from '#runtime/base/collections'
 import type { EarlierFaults, SearchJob } from '../search.ts'
@@ -9,11 +9,20 @@ export const getFaultPointKey = ({ kind, start }: Fault): string => JSON.stringi
 
 const getFaultKindsKey = ({ faults = [] }: SearchJob): string => faults.map(getSystematicKind).join()
 
+/** The single faults that are tried first, in this order. Each controller meets them, and a bug may show at one write only. */
+const LEADING_KINDS = ['crash', 'fail-request']
+
+function getRank(job: SearchJob): number {
+  const index = LEADING_KINDS.indexOf(getFaultKindsKey(job))
+  return index === -1 ? LEADING_KINDS.length : index
+}
+
 /**
- * Puts the kinds of fault in round-robin order, each spread evenly over the writes.
+ * Puts crashes first, then failed requests, and then the other kinds of fault in round-robin order. Each kind is spread
+ * evenly over the writes.
  *
  * @param jobs The jobs of each kind must be in the order of the writes.
- * @param earlier The least tried kinds come first, and each kind begins with the requests that no earlier script has.
+ * @param earlier In each round, the least tried kinds come first. Each kind begins with the requests that no earlier script has.
  */
 export function orderJobs(jobs: readonly SearchJob[], earlier?: EarlierFaults): readonly SearchJob[] {
   const earlierPoints = new Set(earlier?.points)
@@ -25,9 +34,9 @@ export function orderJobs(jobs: readonly SearchJob[], earlier?: EarlierFaults): 
     const start = Math.floor((ofKind.length * i) / kinds.length)
     const spread = orderByBisection([...ofKind.slice(start), ...ofKind.slice(0, start)])
     const newFirst = [...spread.filter((job) => !isShared(job)), ...spread.filter(isShared)]
-    return newFirst.map((job, turn) => ({ job, turn, tries }))
+    return newFirst.map((job, turn) => ({ job, rank: getRank(job), turn, tries }))
   })
-  return turns.sort((a, b) => a.turn - b.turn || a.tries - b.tries).map(({ job }) => job)
+  return turns.sort((a, b) => a.rank - b.rank || a.turn - b.turn || a.tries - b.tries).map(({ job }) => job)
 }
 
 /** Returns the first and the last item, and then the middle of each remaining gap, breadth first. */
