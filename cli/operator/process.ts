@@ -35,8 +35,6 @@ export class OperatorProcess {
   readonly log = new OperatorLog()
   readonly locks = new LeaderLocks()
   readonly lifecycle: Actor<typeof operatorProcessMachine>
-  /** Whether the process has been restarted, and so has reconciled everything anew. */
-  hasRestarted = false
   private readonly owner: ProcessOwner
   private readonly cluster: Cluster
   /** What the log says when the process is killed. */
@@ -91,7 +89,6 @@ export class OperatorProcess {
     this.addLog([])
     this.log.noteRestart(this.cluster.now, reason)
     this.owner.connection.closeAll()
-    this.hasRestarted = true
     return true
   }
 

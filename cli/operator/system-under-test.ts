@@ -200,7 +200,7 @@ class OperatorRunner implements ExternalOperator {
       ...failure,
       details: [
         ...failure.details,
-        ...(session?.process.hasRestarted ? [] : formatRequeueHint(failure, pacing)),
+        ...formatRequeueHint(failure, pacing),
         ...(options.faults?.length ? questionRestartedReference(failure, pacing) : formatLog()),
       ],
     })
@@ -238,10 +238,13 @@ class OperatorRunner implements ExternalOperator {
   }
 }
 
-/** Explains after a timeout how much real time the operator had, because the timeout itself is in virtual time. */
-const formatRequeueHint = ({ kind }: Diagnostic, { beforeFailureMs }: Pacing): string[] =>
+/**
+ * Explains after a timeout how much real time the operator had, because the timeout itself is in virtual time. A restart
+ * does not rule out a late requeue: kopf stores the time of its next try in the object.
+ */
+const formatRequeueHint = ({ kind }: Diagnostic, { retryMs }: Pacing): string[] =>
   kind === 'wait' || kind === 'eventually'
-    ? [`If a requeue would repair this after more than ${beforeFailureMs / 1_000}s of real time, raise --requeue-time.`]
+    ? [`If a requeue would repair this after more than ${retryMs / 1_000}s of real time, raise --requeue-time.`]
     : []
 
 /** A restart may have finished the operator's work or damaged it, and the search cannot tell which. */

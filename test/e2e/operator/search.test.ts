@@ -288,7 +288,8 @@ describe("an operator's timers and clock", { timeout: 600_000 }, () => {
     })
     const { failures } = search(firstStatus, getCommand('long-requeue', 'bug'))
     expect(failures).toMatchObject([{ object: 'ConfigMap/default/a' }])
-    expect(failures[0]?.details.join()).not.toContain('--requeue-time')
+    // The search has restarted the operator, which does not bring a stored retry forward.
+    expect(failures[0]?.details.join()).toContain('more than 0.7s of real time, raise --requeue-time')
     expect(failures[0]?.details.join()).toContain('what the operator changed after a restart')
   })
 

@@ -402,9 +402,10 @@ function* repeatFailure<F, R extends FinishedRun, K>(
 /** Describes a failure that could not be reproduced. A rare race or a slow machine may have caused it. */
 export function describeFlakyFailure(result: RunResult, runs: number, repeats: number): readonly Diagnostic[] {
   const faults = result.faults.map((fault) => `Fault: ${describeFault(fault)}`)
+  const outcome = hasFailed({ result }) ? 'failed' : 'gave no verdict'
   return [...result.failures, ...result.inconclusive].map((failure) => ({
     ...failure,
-    message: `${formatRunCount(runs)} failed, but 0 of ${repeats} repeats did: ${failure.message}`,
+    message: `${formatRunCount(runs)} ${outcome}, but 0 of ${repeats} repeats did: ${failure.message}`,
     details: [...faults, ...failure.details, FLAKY_FAILURE_ADVICE],
   }))
 }

@@ -161,7 +161,7 @@ export function summarizeSearch(
     }),
     ...(reached && { reached }),
     ...(request.accepted && { accepted: countAcceptedRuns(request.accepted, results) }),
-    skipped: hasStarted ? skipped : ['all faults, because the runs without faults have failed or are inconclusive'],
+    skipped: hasStarted ? skipped : [`all faults, because ${explainMissingReference(withFaults(0))}`],
   }
   if (!hasStarted) return { coverage }
   const writers = [...new Set(referenceRuns.flatMap((referenceRun) => referenceRun.writers))].sort()
@@ -189,6 +189,15 @@ export function summarizeSearch(
       ...(uncompared.length > 0 ? [{ ...UNCOMPARED_FIELDS_WARNING, details: [...new Set(uncompared)] }] : []),
     ],
   }
+}
+
+/** Says why the runs without faults have given no reference, which they can fail to do even if each has passed. */
+function explainMissingReference(results: readonly WriteResult[]): string {
+  if (results.some(hasFailed)) return 'the test fails without faults'
+  const reasons = results.flatMap(({ result }) => result.inconclusive)
+  if (reasons.every(({ message }) => message === BUDGET_SPENT.message))
+    return 'the budget ran out during the runs without faults'
+  return 'the test is inconclusive without faults'
 }
 
 const countAcceptedRuns = (entries: readonly AcceptedFinding[], results: readonly WriteResult[]) =>

@@ -17,6 +17,8 @@ export interface ReachedState {
   readonly phase: string | null
   /** The status of each condition, by type. */
   readonly conditions: Readonly<Record<string, string>>
+  /** Only without a phase and conditions: the strings, numbers and booleans at the top of `status`, by name. */
+  readonly fields?: Readonly<Record<string, string | number | boolean>>
 }
 
 export function listReachedStates({ apiWrites, cluster }: WriteObserver): readonly ReachedState[] {
@@ -25,11 +27,21 @@ export function listReachedStates({ apiWrites, cluster }: WriteObserver): readon
     const object = response?.object
     const resource = findResourceByName(cluster.profile, request.resource)
     if (!resource?.custom || object?.kind !== resource.kind || object.metadata.deletionTimestamp) continue
-    states.set(getId(object), readState(object))
+    states.set(getId(object), readReachedState(object))
   }
   return [...states.values()]
 }
 
+export function readReachedState(object: ApiObject): ReachedState {
+  const state = readState(object)
+  const { status } = object as { readonly status?: unknown }
+  const hasSummary = state.phase !== null || Object.keys(state.conditions).length > 0
+  if (hasSummary || !isRecord(status)) return state
+  const scalars = Object.entries(status).filter(([, value]) => typeof value !== 'object')
+  return { ...state, fields: Object.fromEntries(scalars) as NonNullable<ReachedState['fields']> }
+}
+
+/** Leaves out the other fields, which may differ between any two runs, as a timestamp does. */
 function readState(object: ApiObject): ReachedState {
   const { status } = object as { readonly status?: unknown }
   const { phase, state, conditions } = isRecord(status) ? status : {}
@@ -41,8 +53,11 @@ function readState(object: ApiObject): ReachedState {
   }
 }
 
-function formatStatus({ phase, conditions }: ReachedState): string {
-  const parts = Object.entries(conditions).map(([type, status]) => `${type}=${status}`)
+function formatStatus({ phase, conditions, fields = {} }: ReachedState): string {
+  const parts = [
+    ...Object.entries(conditions).map(([type, status]) => `${type}=${status}`),
+    ...Object.entries(fields).map(([name, value]) => `${name}=${JSON.stringify(value)}`),
+  ]
   return [...(phase ? [`phase ${phase}`] : []), ...parts.sort()].join(', ') || 'no phase or conditions'
 }
 
