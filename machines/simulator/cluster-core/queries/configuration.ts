@@ -28,13 +28,22 @@ export const listConfiguration = (cluster: SettingSource, { object }: Pick<Workl
       return { origin: `the ${describeSetting(setting)}`, kind, name, text }
     })
 
-/** Matches a standalone number that could be a port. The first group matches if a host name precedes it. */
-const PORT_PATTERN = /([a-z]\d*:)?(?<![\w.])([1-9]\d{0,4})\b/g
+/** Matches a standalone number that could be a port, and before it the pod's own address or the end of a host name. */
+const PORT_PATTERN =
+  /(?:(?<![\w.-])(localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1?\]):|([a-z]\d*:))?(?<![\w.])([1-9]\d{0,4})\b/g
 
-/** Lists the numbers that may be ports. One that follows a host name, as in `db:5432`, is usually that of a peer. */
-export const listPortMentions = (text: string) =>
-  [...text.matchAll(PORT_PATTERN)].map(([, host, port]) => ({ port: Number(port), hasHost: host !== undefined }))
+/** Whose port a number is: the pod's own, as in `localhost:80`, a peer's, as in `db:5432`, or either, as in `--port=80`. */
+type PortOwner = 'pod' | 'peer' | 'unknown'
 
-/** Whether the text has the port without a host name, as in `--port=80` or `0.0.0.0:80`. */
+/** Lists the numbers that may be ports. */
+export function listPortMentions(text: string): { readonly port: number; readonly owner: PortOwner }[] {
+  return [...text.matchAll(PORT_PATTERN)].map(([, ownAddress, hostName, digits]) => {
+    const port = Number(digits)
+    if (ownAddress !== undefined) return { port, owner: 'pod' }
+    return { port, owner: hostName === undefined ? 'unknown' : 'peer' }
+  })
+}
+
+/** Whether the text has the port in a form that may be the pod's own, as in `--port=80` or `localhost:80`. */
 export const mentionsPort = (text: string, port: number): boolean =>
-  listPortMentions(text).some((each) => each.port === port && !each.hasHost)
+  listPortMentions(text).some((each) => each.port === port && each.owner !== 'peer')

@@ -3,7 +3,7 @@
 import { getSchemePort, parseServiceUrl } from '#base/net/service-url'
 import type { ApiObject, Pod, Service } from '#protocol/objects'
 import { groupBy } from '#runtime/base/collections'
-import { type ConfigurationText, listConfiguration, mentionsPort } from './configuration.ts'
+import { type ConfigurationText, listConfiguration, listPortMentions } from './configuration.ts'
 import { isMisspeltHost } from './misspelt-hosts.ts'
 import { getTemplatePod, selectsPod } from './pod-templates.ts'
 import type { SettingSource } from './settings.ts'
@@ -66,7 +66,8 @@ function inferPort({ scheme, kind, name }: HostMention, versions: (Service | und
   const related = all.filter(
     (each) => kind !== 'variable' || each.kind !== kind || getPrefix(each.name) === getPrefix(name),
   )
-  const mentioned = ports.find((port) => related.some(({ text }) => mentionsPort(text, port)))
+  const standalone = related.flatMap(({ text }) => listPortMentions(text)).filter(({ owner }) => owner === 'unknown')
+  const mentioned = ports.find((port) => standalone.some((each) => each.port === port))
   const isOffered = versions[0]?.spec?.ports?.some(({ port }) => port === schemePort)
   return (isOffered ? schemePort : mentioned) ?? schemePort ?? ports[0] ?? 80
 }

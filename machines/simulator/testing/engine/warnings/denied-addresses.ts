@@ -114,7 +114,8 @@ function findLookupDenial(client: PolicyClient): string | undefined {
 /** Returns undefined if neither the settings nor the scheme give the port, so that the program may use any. */
 function findStatedPort({ texts }: PolicyClient, { scheme = '', address }: NamedAddress): number | undefined {
   const port = Number(address.split(':')[1])
-  const isMentioned = texts.some(({ text }) => listPortMentions(text).some((each) => each.port === port))
+  const mentions = texts.flatMap(({ text }) => listPortMentions(text))
+  const isMentioned = mentions.some((each) => each.port === port && each.owner !== 'pod')
   return isMentioned || getSchemePort(scheme) === port ? port : undefined
 }
 
