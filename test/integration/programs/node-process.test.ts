@@ -132,6 +132,15 @@ describe('serving', () => {
     })
   })
 
+  test('only a request through the ingress controller assumes that its connection is not reused', () => {
+    const cluster = base.fork()
+    const listAssumed = () => cluster.assumptions.filter(({ feature }) => feature === 'ingress-keep-alive')
+    cluster.request('http://api/orders')
+    expect(listAssumed()).toEqual([])
+    cluster.request('http://shop.test/orders', { from: 'outside' })
+    expect(listAssumed()).toMatchObject([{ category: 'assumed', object: expect.stringContaining('/api') }])
+  })
+
   test.each([
     [80, true],
     [82, false],

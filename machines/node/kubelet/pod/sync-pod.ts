@@ -21,7 +21,6 @@ import { needsImmediateReadinessProbe, parseContainerId } from '../status/contai
 import { applyProbeResultToPodStatus, markSandboxReady } from '../status/pod-status.ts'
 import { getDelayToKubeletTickAtOrAfterMs } from '../ticks.ts'
 import { generatePodSandboxConfig } from './container-config.ts'
-import { checkHostPathType } from './host-paths.ts'
 import {
   type ContainerToKill,
   computePodActions,
@@ -354,8 +353,7 @@ export function getVolumeMountError({ pod, objects }: Context): string | undefin
     const [missing] = listDownwardApiVolumeItems(volume).flatMap(
       (item) => findMissingContainer(pod, item.resourceFieldRef) ?? [],
     )
-    const problem =
-      'error' in files ? files.error : (missing ?? (volume.hostPath && checkHostPathType(volume.hostPath)))
+    const problem = 'error' in files ? files.error : missing
     if (problem !== undefined) return `MountVolume.SetUp failed for volume "${volume.name}" : ${problem}`
   }
   return undefined

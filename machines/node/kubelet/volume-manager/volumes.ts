@@ -6,7 +6,6 @@ import { PROVISIONED_BY_ANNOTATION, RESTORED_ANNOTATION } from '#api/storage/bin
 import { checkEphemeralClaimOwner } from '#api/storage/pod-claims'
 import type { VolumeSource } from '#protocol/cri/containers'
 import type { core, Node, PersistentVolume, PersistentVolumeClaim, Pod } from '#protocol/objects'
-import { checkHostPathType } from '../pod/host-paths.ts'
 import { remoteFilesystemActor } from './remote-filesystem.ts'
 
 /** Returns the PVC and NFS volumes that the pod's containers use. The kubelet ignores unused volumes. */
@@ -86,8 +85,6 @@ export function validateSingleUse(pod: Pod, volume: core.Volume): string | undef
 /** Returns the FailedMount message if the node cannot mount the volume. */
 export function validateMount({ metadata, spec }: PersistentVolume, node: Node): string | undefined {
   const terms = spec.nodeAffinity?.required?.nodeSelectorTerms
-  if (terms !== undefined && !matchesNodeSelectorTerms(terms, node))
-    return `MountVolume.NodeAffinity check failed for volume "${metadata.name}" : no matching NodeSelectorTerms`
-  const error = spec.hostPath && checkHostPathType(spec.hostPath)
-  return error && `MountVolume.SetUp failed for volume "${metadata.name}" : ${error}`
+  if (terms === undefined || matchesNodeSelectorTerms(terms, node)) return undefined
+  return `MountVolume.NodeAffinity check failed for volume "${metadata.name}" : no matching NodeSelectorTerms`
 }

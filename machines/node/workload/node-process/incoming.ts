@@ -1,4 +1,5 @@
 /** The connections and requests that reach a program's listeners over the data path. */
+import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { formatDuration } from '#base/time/duration'
 import {
   addPacketHop,
@@ -86,6 +87,7 @@ export function receivePacket(step: ProcessStep, received: Packet): SocketId | u
   if (failure !== undefined) return void reply(step, packet, failure)
   const { host, path, query = '', method = 'GET', headers, body, peer } = packet.payload
   const socket = established ?? accept(step, packet, 'http')
+  assumeNewProxyConnection(step, received)
   if (costsCpu(packet)) queueRequestWork(step, socket)
   setSocket(step, socket, { kind: 'incoming', packet, isAnswered: false, delayReason: describeQueuedWork(step) })
   step.inputs.push({
@@ -98,6 +100,11 @@ export function receivePacket(step: ProcessStep, received: Packet): SocketId | u
     ...(peer && { acceptsPartial: true }),
   })
   return socket
+}
+
+function assumeNewProxyConnection({ context: { origin }, effects }: ProcessStep, { hops }: Packet): void {
+  if (origin !== undefined && hops.some(({ hop }) => hop === 'ingress'))
+    effects.push(recordSimulatorAssumption({ feature: 'ingress-keep-alive', ...origin }))
 }
 
 /** A client that is no program, such as a TCP probe, closes its connection at once. */

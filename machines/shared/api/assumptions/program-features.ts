@@ -55,6 +55,13 @@ export const PROGRAM_GAPS = {
     assumed: 'Nothing depends on a response body that is not UTF-8, which only another program can receive.',
     override: 'Send the request without `Accept-Encoding`, or read the body in a program.',
   },
+  'ingress-keep-alive': {
+    category: 'assumed',
+    assumed:
+      'The ingress controller opens a connection for every request. A real one reuses connections, and can answer 502 if the program closes one just then.',
+    override:
+      "Keep the server's `keepAliveTimeout` longer than the controller's, which is 60 s in ingress-nginx, and test a shutdown on a real cluster.",
+  },
   'program-cpu': {
     category: 'unmodelled',
     assumed: 'Only HTTP/1 requests cost `requestCpuMs`, so gRPC, HTTP/2 and other protocols overload no program.',

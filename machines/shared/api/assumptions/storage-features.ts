@@ -60,8 +60,7 @@ export const STORAGE_GAPS = {
   },
   'host-path': {
     category: 'assumed',
-    assumed:
-      'Every node has a hostPath that must already exist, if it is under a standard directory such as /mnt or /var. No node has any other.',
+    assumed: 'A hostPath that must already exist does so on every node, with the type that the volume asks for.',
     override: 'Check the path on your nodes, or use `DirectoryOrCreate` or `FileOrCreate`.',
   },
   'nested-path': {
