@@ -67,6 +67,7 @@ test('a budget in time that the runs without faults use up is inconclusive', asy
   const { out, code } = await check('--systematic --controllers deployment --faults lose-response --budget 1ms')
   expect(code).toBe(2)
   expect(out).toMatch(/the budget ran out first.*INCONCLUSIVE/s)
+  expect(out).toContain('all faults, because the budget ran out during the runs without faults')
 })
 
 test.each([

@@ -44,8 +44,8 @@ describe('a controller that does not resume', () => {
       ['Secret/default/a missing'],
     ])
     expect(verdict.failures).toMatchObject([
-      { object: 'Secret/default/z', exposedBy: ['crash', 'lose-response'], runs: 2, firstRun: 1 },
-      { object: 'Secret/default/a', exposedBy: ['crash', 'lose-response'], runs: 2, firstRun: 2 },
+      { object: 'Secret/default/z', exposedBy: ['crash', 'lose-response'], runs: 2, firstRun: 2 },
+      { object: 'Secret/default/a', exposedBy: ['crash', 'lose-response'], runs: 2, firstRun: 1 },
     ])
   })
 
