@@ -1,6 +1,6 @@
 /** What leader election promises about two schedulers that share a Lease of 15 s, which the leader renews every 2 s. */
 import assert from 'node:assert/strict'
-import { type Cluster, type ClusterOptions, createCluster } from 'kube-orrery'
+import { type Cluster, type ClusterOptions, createCluster, type Duration } from 'kube-orrery'
 import type { ModelTest } from 'kube-orrery/testing'
 import { createMachine } from 'xstate'
 
@@ -62,6 +62,8 @@ const measureTakeover = (failLeader: (c: Cluster) => unknown) => (c: Cluster) =>
 /** A new process reads the Lease at once. Its later reads are jittered, so a single sample could hide a short wait. */
 function restartFirst(c: Cluster): string {
   for (let sample = 0; sample < 8; sample++) {
+    // A new leader renews at once, and a renewal that arrived after the restart would prolong the wait.
+    c.run('1s')
     const { holderIdentity } = readLease(c)
     const startMs = c.now
     c.faults.inject({ kind: 'restart', process: FIRST })
@@ -73,7 +75,7 @@ function restartFirst(c: Cluster): string {
 }
 
 /** Returns an action that fails requests for the Lease from just after a renewal. A restart changes the identity. */
-const failRenewals = (duration: string) => (c: Cluster) => {
+const failRenewals = (duration: Duration) => (c: Cluster) => {
   const before = readLease(c)
   c.runUntil(() => readLease(c).renewTime !== before.renewTime)
   c.faults.inject({ kind: 'fail-request', resource: 'leases', user: 'system:kube-scheduler', duration })
