@@ -8,6 +8,7 @@ import { createMachine } from 'xstate'
 
 export const machine = createMachine({
   id: 'api-server',
+  description: 'An answer has the status code, and then the reason of an error or the event that a watch receives.',
   initial: 'absent',
   states: {
     absent: {
@@ -68,8 +69,7 @@ function send(c: Cluster, verb: 'create' | 'update' | 'delete', body?: object, o
   // A new watch begins with an ADDED for each object that exists.
   events.length = 0
   try {
-    const name = verb === 'create' ? undefined : NAME
-    answer.push(c.kubectl.request({ verb, resource: 'configmaps', namespace: 'default', name, body, options }).code)
+    answer.push(c.kubectl.request({ verb, resource: 'configmaps', name: NAME, body, options }).code)
   } catch (error) {
     if (!(error instanceof KubectlError) || error.status === undefined) throw error
     answer.push(error.status.code, error.status.reason)

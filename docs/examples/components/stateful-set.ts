@@ -5,7 +5,7 @@ import { createMachine } from 'xstate'
 
 export const machine = createMachine({
   id: 'stateful-set',
-  description: 'Pods are created (+) and removed (-) one at a time, in the order shown.',
+  description: 'An answer has the order of the pods: -2 +2 means that db-2 is removed, and then created.',
   initial: 'absent',
   states: {
     absent: { on: { create: { target: 'threePods', meta: { answer: '+0 +1 +2' } } } },
