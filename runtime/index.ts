@@ -55,7 +55,6 @@ export type { ActorStub } from './engines/stub-types.ts'
 export type { ActorHandle } from './handles/actor-handle.ts'
 export type { EntryCounter } from './handles/entry-counter.ts'
 export type { SpawnOptions, WithHandles } from './handles/spawn-options.ts'
-export type { ExplorationTiming } from './simulation/choices.ts'
 export { exploreStateSpace } from './simulation/explore/search.ts'
 export type {
   Counterexample,

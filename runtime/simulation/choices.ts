@@ -1,11 +1,9 @@
 /** The nondeterministic choices available in an actor system during state-space exploration. */
-import * as v from 'valibot'
 import type { EventObject } from 'xstate'
 import { type ActorSystem, TEST_ADDRESS } from '../actor-system/actor-system.ts'
 import { isLostToConnectionReset } from '../actor-system/network.ts'
 import type { EventQueueItem } from '../actor-system/queue-item.ts'
 import type { PendingNondeterministicChoice } from '../actor-system/state.ts'
-import { oneOf } from '../base/options/schema.ts'
 
 /**
  * One possible next step: delivering a queued item or resolving a `choose` effect. A restart loses the messages in
@@ -16,25 +14,17 @@ export type ExplorationChoice =
   | { readonly kind: 'option'; readonly pending: PendingNondeterministicChoice; readonly option: string }
 
 /**
- * How time constrains exploration. With `ordered`, events run in time order and only ties branch. With `any`,
- * connections interleave freely and any timer may fire at any point.
+ * Lists the deliveries and `choose` options that may come next: connections interleave freely, and any timer may fire
+ * at any point. The caller adds faults.
  */
-export type ExplorationTiming = 'ordered' | 'any'
-export const timingSchema = v.optional(oneOf<ExplorationTiming>(['any', 'ordered']), 'any')
-
-/** Lists the deliveries and `choose` options that may come next. The caller adds faults. */
-export function listEnabledExplorationChoices(
-  system: ActorSystem,
-  timing: ExplorationTiming,
-): readonly ExplorationChoice[] {
+export function listEnabledExplorationChoices(system: ActorSystem): readonly ExplorationChoice[] {
   const { pendingChoices, eventQueue } = system.internals
   const [first] = pendingChoices
   if (first !== undefined) return first.options.map((option) => ({ kind: 'option', pending: first, option }))
   const heads = listDeliverableItems(system, eventQueue.items)
   const internal = heads.filter(({ link, kind, due }) => link === '' && kind !== 'timer' && due <= system.now)
   if (internal.length > 0) return [{ kind: 'deliver', item: firstItem(internal) }]
-  const eligible = timing === 'any' ? heads : heads.filter(({ due }) => due === firstItem(heads).due)
-  return eligible.flatMap((item): ExplorationChoice[] => {
+  return heads.flatMap((item): ExplorationChoice[] => {
     const choice = { kind: 'deliver', item } as const
     return isTestMessageLostToRestart(system, item) ? [choice, { ...choice, isSentAfterRestart: true }] : [choice]
   })
@@ -63,27 +53,19 @@ function sendAfterRestart(system: ActorSystem, first: EventQueueItem): EventQueu
 }
 
 /** Applies a choice to a fork of the system and returns the fork. */
-export function forkSystemWithExplorationChoice(
-  system: ActorSystem,
-  choice: ExplorationChoice,
-  timing: ExplorationTiming,
-): ActorSystem {
+export function forkSystemWithExplorationChoice(system: ActorSystem, choice: ExplorationChoice): ActorSystem {
   const next = system.fork()
-  applyExplorationChoice(next, choice, timing)
+  applyExplorationChoice(next, choice)
   return next
 }
 
-/** Applies a choice to the system in place. */
-export function applyExplorationChoice(
-  system: ActorSystem,
-  choice: ExplorationChoice,
-  timing: ExplorationTiming,
-): void {
+/** Applies a choice to the system in place. The clock stands still. */
+export function applyExplorationChoice(system: ActorSystem, choice: ExplorationChoice): void {
   if (choice.kind === 'option') system.resolveChoice(choice.pending, choice.option)
   else {
     system.internals.eventQueue.remove(choice.item)
     const item = choice.isSentAfterRestart ? sendAfterRestart(system, choice.item) : choice.item
-    system.perform(timing === 'any' ? { ...item, due: Math.min(item.due, system.now) } : item)
+    system.perform({ ...item, due: Math.min(item.due, system.now) })
   }
 }
 

@@ -11,7 +11,6 @@ import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { hashTwice, MachineData, toHex } from '#runtime/base/fingerprint'
 import { hasPlainPrototype } from '#runtime/base/plain-data'
 import { SortedMap } from '#runtime/base/sorted-map'
-import type { ExplorationTiming } from '#runtime/simulation/choices'
 import { normalizeSystem } from '#runtime/simulation/explore/system-fingerprint'
 
 /** Defines which values are normalized before state is fingerprinted. */
@@ -183,8 +182,7 @@ const DEFAULT_FINGERPRINTER = new StateFingerprinter()
 /** Hashes the state of an actor system into 16 hexadecimal digits, to detect states that were already explored. */
 export function fingerprintSystem(
   system: ActorSystem,
-  timing: ExplorationTiming,
   fingerprinter: StateFingerprinter = DEFAULT_FINGERPRINTER,
 ): string {
-  return fingerprinter.compute(normalizeSystem(system, timing), system.internals.options.epochMs + system.now)
+  return fingerprinter.compute(normalizeSystem(system), system.internals.options.epochMs + system.now)
 }

@@ -7,13 +7,12 @@
  */
 import type { ActorSystem } from '../../actor-system/actor-system.ts'
 import { fingerprintText, MachineData } from '../../base/fingerprint.ts'
-import type { ExplorationTiming } from '../choices.ts'
 import { DataDescription, isOpaque, type Reference } from './data-description.ts'
 import { normalizeSystem } from './system-fingerprint.ts'
 
 export interface SearchFingerprinter {
   /** @param repeat Performs the step that led to `system` again, and returns the result. */
-  compute(system: ActorSystem, timing: ExplorationTiming, repeat: () => ActorSystem): string
+  compute(system: ActorSystem, repeat: () => ActorSystem): string
   /** The class of an instance whose fields changed during the search. */
   readonly changedClass?: string | undefined
 }
@@ -27,8 +26,8 @@ export class ExactFingerprinter implements SearchFingerprinter {
   /** The fields of each class instance when it was first seen. An instance cannot be frozen safely. */
   private readonly instanceFields = new Map<Reference, readonly unknown[]>()
 
-  compute(system: ActorSystem, timing: ExplorationTiming, repeat: () => ActorSystem): string {
-    const first = this.describe(system, timing)
+  compute(system: ActorSystem, repeat: () => ActorSystem): string {
+    const first = this.describe(system)
     const references = [...first.references.keys()]
     for (const reference of references) if (isOpaque(reference)) this.detectChange(reference)
     const unseen = references.filter((reference) => !this.isKnown(reference))
@@ -36,8 +35,8 @@ export class ExactFingerprinter implements SearchFingerprinter {
     const { size } = this.identities
     // A new closure or instance may hold any object of the state.
     if (unseen.some(isOpaque)) for (const reference of references) this.identify(reference)
-    else this.classify(unseen, this.describe(repeat(), timing))
-    const { tokens } = this.identities.size === size ? first : this.describe(system, timing)
+    else this.classify(unseen, this.describe(repeat()))
+    const { tokens } = this.identities.size === size ? first : this.describe(system)
     return fingerprintText(tokens.join())
   }
 
@@ -60,12 +59,12 @@ export class ExactFingerprinter implements SearchFingerprinter {
     return identity
   }
 
-  private describe(system: ActorSystem, timing: ExplorationTiming): DataDescription {
+  private describe(system: ActorSystem): DataDescription {
     const description = new DataDescription({
       identify: (prototype) => this.identify(prototype),
       getLabel: (reference) => `${this.identities.get(reference) ?? ''}`,
     })
-    writeRecord(normalizeSystem(system, timing), description)
+    writeRecord(normalizeSystem(system), description)
     return description
   }
 

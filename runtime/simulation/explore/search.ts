@@ -12,13 +12,13 @@ import {
   forkSystemWithExplorationChoice,
   formatExplorationChoice,
   listEnabledExplorationChoices,
-  timingSchema,
 } from '../choices.ts'
 import { applyFault, findFaultSkipReason, formatFault, parseSimulationFault, type SimulationFault } from '../faults.ts'
 import type { Simulation, SimulationStep } from '../simulation.ts'
 import { type DiagnosticFields, decideStatus } from '../verdict.ts'
 import { ExactFingerprinter, type SearchFingerprinter } from './exact-fingerprint.ts'
 import { SearchGaps } from './gaps.ts'
+import { describeReorderedTimers, findTimerRace, type TimerRace } from './timer-order.ts'
 import type { ExplorationOptions, ExplorationProperties, ExplorationResult } from './types.ts'
 
 /** The last step of a path, linked to the steps before it. */
@@ -26,6 +26,8 @@ interface Path {
   readonly step: SimulationStep
   /** Whether the step is a message that was held or dropped. */
   readonly isUndelivered: boolean
+  /** Set if the step fires a timer. */
+  readonly race: TimerRace | undefined
   readonly before: Path | undefined
 }
 /** A distinct state in the graph of the search. */
@@ -57,7 +59,6 @@ const optionsSchema = closedObject({
   faults: v.optional(listOf(v.unknown()), []),
   maxFaults: v.optional(wholeNumber(0), 1),
   limit: v.optional(v.pipe(v.number(), v.minValue(1, expecting('1 or more'))), 100_000),
-  timing: timingSchema,
 })
 
 /**
@@ -107,7 +108,7 @@ export class StateSpaceSearch {
   run(): ExplorationResult {
     let frontier: State[] = []
     const system = this.simulation.system.fork()
-    const key = this.fingerprinter.compute(system, this.options.timing, () => system)
+    const key = this.fingerprinter.compute(system, () => system)
     this.enqueue(key, { system, path: undefined, faultCount: 0 }, frontier)
     while (frontier.length > 0) {
       const next: State[] = []
@@ -138,12 +139,13 @@ export class StateSpaceSearch {
 
   /** Checks a state, and adds its unvisited successors to `frontier`. */
   private expand(state: State, frontier: State[]): Violation | undefined {
-    const { faults, maxFaults, timing } = this.options
-    const choices = listEnabledExplorationChoices(state.system, timing)
+    const { faults, maxFaults } = this.options
+    const choices = listEnabledExplorationChoices(state.system)
     const isTerminal = choices.length === 0
     if (isTerminal) this.terminalNodes.add(state.node)
     let violation = this.check(state, 'always') ?? (isTerminal ? this.check(state, 'atEnd') : undefined)
-    for (const choice of choices) violation ??= this.advance(state, choice, frontier)
+    for (const choice of choices)
+      violation ??= this.advance(state, choice, frontier, findTimerRace(state.system, choice, choices))
     for (const fault of state.faultCount < maxFaults ? faults : []) {
       if (findFaultSkipReason(state.system, fault) !== undefined) continue
       this.injected.add(fault)
@@ -152,12 +154,16 @@ export class StateSpaceSearch {
     return violation
   }
 
-  private advance(state: State, move: ExplorationChoice | SimulationFault, frontier: State[]): Violation | undefined {
-    const { timing } = this.options
+  private advance(
+    state: State,
+    move: ExplorationChoice | SimulationFault,
+    frontier: State[],
+    race?: TimerRace,
+  ): Violation | undefined {
     const isFault = isSimulationFault(move)
     const step = isFault ? move : formatExplorationChoice(move)
     const perform = (): ActorSystem => {
-      if (!isFault) return forkSystemWithExplorationChoice(state.system, move, timing)
+      if (!isFault) return forkSystemWithExplorationChoice(state.system, move)
       const fork = state.system.fork()
       applyFault(fork, move)
       return fork
@@ -167,11 +173,11 @@ export class StateSpaceSearch {
     this.steps++
     try {
       system = perform()
-      key = this.fingerprinter.compute(system, timing, perform)
+      key = this.fingerprinter.compute(system, perform)
     } catch (error) {
       // A refusal is a mistake in the test, and no counterexample.
       if (error instanceof UsageError) throw error
-      const path = { step, isUndelivered: false, before: state.path }
+      const path = { step, isUndelivered: false, race, before: state.path }
       return {
         kind: 'invariant',
         property: 'no machine throws',
@@ -183,7 +189,7 @@ export class StateSpaceSearch {
     const isDelivered = system.counts.delivered > state.system.counts.delivered
     this.hasDelivered ||= isDelivered
     const isMessage = !isFault && move.kind === 'deliver' && move.item.kind !== 'check'
-    const path = { step, isUndelivered: isMessage && !isDelivered, before: state.path }
+    const path = { step, isUndelivered: isMessage && !isDelivered, race, before: state.path }
     if (isMessage && isDelivered) this.gaps.observeDelivery(system, move.item)
     const node = this.enqueue(key, { system, path, faultCount: state.faultCount + Number(isFault) }, frontier)
     if (!isFault) node.predecessors.push(state.node)
@@ -214,7 +220,7 @@ export class StateSpaceSearch {
 
   /** Returns why a search that ran out of states without a violation is not a pass. */
   private findDoubt(): Doubt | undefined {
-    const { always, atEnd, faults, timing } = this.options
+    const { always, atEnd, faults } = this.options
     const hasEndProperties = Object.keys(atEnd).length > 0
     const gap = this.gaps.describe()
     const { changedClass } = this.fingerprinter
@@ -243,8 +249,7 @@ export class StateSpaceSearch {
         message: 'no run ends after these steps, so "atEnd" cannot check it',
         details: formatPath(endless.path),
       }
-    if (timing === 'any') return undefined
-    return { property: 'timing', message: 'only events that are due at the same time were reordered' }
+    return undefined
   }
 
   /** Returns the nearest state from which no terminal state can be reached without a further fault. */
@@ -266,9 +271,12 @@ export class StateSpaceSearch {
 
   private fail({ reason, path, ...fields }: Violation): ExplorationResult {
     const { property } = fields
-    const { seed } = this.simulation.system
-    const failure = { ...fields, object: null, seed, message: `${property}: ${reason}`, details: formatPath(path) }
-    const counterexample = { property, steps: listSteps(path).map(({ step }) => step) }
+    const { seed, now } = this.simulation.system
+    const steps = listSteps(path)
+    const races = steps.map(({ race }) => race)
+    const details = [...formatPath(path), ...describeReorderedTimers(races, now)]
+    const failure = { ...fields, object: null, seed, message: `${property}: ${reason}`, details }
+    const counterexample = { property, steps: steps.map(({ step }) => step) }
     return { ...this.createVerdict([failure], []), report: formatReport('FAIL', failure), counterexample }
   }
 

@@ -1,6 +1,6 @@
 /**
- * Describes an actor system so that equal descriptions imply equal futures. Seeded randomness is excluded, so a
- * search with `ordered` timing is exact only if latencies have no jitter.
+ * Describes an actor system so that equal descriptions imply equal futures in a search. A search ignores due times, so
+ * latencies and the seed from which they derive are excluded.
  */
 
 import type { AnyMachineSnapshot } from 'xstate'
@@ -16,24 +16,23 @@ import type { CallFrame } from '../../engines/call-stack.ts'
 import type { CompiledSnapshot } from '../../engines/compile/compile.ts'
 import type { ActorSnapshot } from '../../engines/logic.ts'
 import { isXStateSnapshot, type XStateActorSnapshot } from '../../engines/xstate/snapshot.ts'
-import { type ExplorationTiming, isStaleQueueItem } from '../choices.ts'
+import { isStaleQueueItem } from '../choices.ts'
 
 /** Lists everything that determines the future of a system, in a canonical order. */
-export const normalizeSystem = (system: ActorSystem, timing: ExplorationTiming): readonly unknown[] => [
-  normalizeActors(system.internals, timing),
-  normalizeEventQueue(system, timing),
+export const normalizeSystem = (system: ActorSystem): readonly unknown[] => [
+  normalizeActors(system.internals),
+  normalizeEventQueue(system),
   normalizeCallStacks(system.internals),
-  normalizeEnvironment(system.internals, timing),
+  normalizeEnvironment(system.internals),
 ]
 
-function normalizeActors(state: ActorSystemState, timing: ExplorationTiming): readonly unknown[] {
+function normalizeActors(state: ActorSystemState): readonly unknown[] {
   const { actors, now } = state
   const addresses = [...actors.keys()].sort()
   return addresses.map((address) => {
     const actor = actors.get(address)
     if (actor === undefined) return undefined
     const { snapshot, timers, channels, busyUntil, mailbox: waiting, incarnation } = actor
-    const busyMs = timing === 'any' ? busyUntil > now : Math.max(0, busyUntil - now)
     const { value, context, status } = snapshot
     const mailbox = waiting.map(createItemNormalizer(state))
     const timerKeys = timers.map(({ key }) => key).sort()
@@ -47,7 +46,7 @@ function normalizeActors(state: ActorSystemState, timing: ExplorationTiming): re
       new MachineData(context),
       timerKeys,
       channels.all,
-      busyMs,
+      busyUntil > now,
       mailbox,
     ]
   })
@@ -93,13 +92,11 @@ interface InterpretedSnapshot {
   readonly historyValue: AnyMachineSnapshot['historyValue']
 }
 
-/** Lists queued items in per-link order. The order across links is included only with `ordered` timing. */
-function normalizeEventQueue(system: ActorSystem, timing: ExplorationTiming): readonly unknown[] {
+/** Lists queued items in per-link order. */
+function normalizeEventQueue(system: ActorSystem): readonly unknown[] {
   const { internals: state } = system
-  const { eventQueue, now } = state
-  const liveItems = eventQueue.items.filter((item) => !isStaleQueueItem(system, item))
+  const liveItems = state.eventQueue.items.filter((item) => !isStaleQueueItem(system, item))
   const ordered = liveItems.sort((a, b) => a.due - b.due || a.seq - b.seq)
-  if (timing === 'ordered') return ordered.map((item) => [item.due - now, item.link, createItemNormalizer(state)(item)])
   return [...groupByLink(state, ordered)].sort(([a], [b]) => (a < b ? -1 : 1))
 }
 
@@ -135,22 +132,16 @@ const createItemNormalizer = (state: ActorSystemState) => (item: EventQueueItem)
  * Lists network, host and disk state sorted by key, so that insertion order is irrelevant. The boot count is omitted
  * although it seeds how many writes survive a power loss, so explorations must set that number in the operation.
  */
-function normalizeEnvironment(state: ActorSystemState, timing: ExplorationTiming): unknown {
+function normalizeEnvironment(state: ActorSystemState): unknown {
   const { network, hosts, paused, heldStreams, pendingChoices, disks, monitors } = state
   const normalizeItem = createItemNormalizer(state)
   return {
     partitions: [...network.partitions.keys()].sort().map((pair) => [pair, hasPartitionTimedOut(state, pair)]),
     held: sortEntries(network.held).map(([pair, items]) => [pair, items.map(normalizeItem)]),
-    stalls: sortEntries(network.stalls).map(([link, { isConnecting, sinceMs, pingDeadlineMs }]) => {
-      const timesMs = timing === 'any' ? [] : [sinceMs - state.now, pingDeadlineMs - state.now]
-      return [link, isConnecting, timesMs]
+    stalls: sortEntries(network.stalls).map(([link, { isConnecting }]) => [link, isConnecting]),
+    hosts: sortEntries(hosts).map(([name, { up, skewMs, diskFull, timedOut, pendingNotices, connectAttempts }]) => {
+      return [name, up, skewMs, diskFull, timedOut, pendingNotices, connectAttempts]
     }),
-    delays: timing === 'any' ? [] : sortEntries(network.delays),
-    hosts: sortEntries(hosts).map(
-      ([name, { up, skewMs, diskMs, diskFull, timedOut, pendingNotices, connectAttempts }]) => {
-        return [name, up, skewMs, timing === 'any' ? 0 : diskMs, diskFull, timedOut, pendingNotices, connectAttempts]
-      },
-    ),
     paused: sortEntries(paused).map(([process, { timedOut, items }]) => [process, timedOut, items.map(normalizeItem)]),
     heldStreams: sortEntries(heldStreams).map(([address, items]) => [address, items.map(normalizeItem)]),
     pending: pendingChoices.map(({ address, key, options }) => [address, key, options]),

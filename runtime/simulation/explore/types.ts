@@ -1,6 +1,5 @@
 /** The options and the result of `exploreStateSpace`. */
 
-import type { ExplorationTiming } from '../choices.ts'
 import type { SimulationFault } from '../faults.ts'
 import type { Simulation, SimulationStep } from '../simulation.ts'
 import type { Coverage, VerdictFields } from '../verdict.ts'
@@ -22,11 +21,6 @@ export interface ExplorationOptions {
   readonly maxFaults?: number
   /** The number of states beyond which the search stops as inconclusive. Default 100,000. */
   readonly limit?: number
-  /**
-   * With `'any'`, the default, the clock stands still: any timer may fire and any connection may deliver next.
-   * `'ordered'` keeps to virtual time and reorders only simultaneous events, so it can fail but never pass.
-   */
-  readonly timing?: ExplorationTiming
 }
 
 /** A violated property, and a shortest path to the violation for `Simulation.replay`. */

@@ -46,7 +46,7 @@ test('a disk that lost its only write is the same as one that was never written'
   const [lost, unused] = [startStore('write'), startStore()].map(({ simulation }) => {
     simulation.inject({ kind: 'power', host: 'a' })
     simulation.inject({ kind: 'power-on', host: 'a' })
-    return fingerprintSystem(simulation.system, 'any')
+    return fingerprintSystem(simulation.system)
   })
   expect(lost).toBe(unused)
 })
@@ -58,7 +58,6 @@ test('options that would have no effect are rejected', () => {
   expect(() => simulation.inject({ ...partition, oneway: true } as never)).toThrow('oneway: unknown field')
   expect(() => simulation.inject(partition)).toThrow('needs two different hosts')
   expect(() => createSimulation({ sead: 1 } as never)).toThrow('did you mean "seed"?')
-  expect(() => simulation.replay([], { timming: 'any' } as never)).toThrow('did you mean "timing"?')
 })
 
 test.for([

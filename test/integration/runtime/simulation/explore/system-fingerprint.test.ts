@@ -14,7 +14,6 @@ import {
 import { ActorSystem, type ExternalOperation } from '#runtime/actor-system/actor-system'
 import { createCompiledLogic, createInterpretedLogic } from '#runtime/engines/logic'
 import {
-  type ExplorationTiming,
   forkSystemWithExplorationChoice,
   formatExplorationChoice,
   listEnabledExplorationChoices,
@@ -30,7 +29,7 @@ import { createTestSystem } from '#test/support/systems/sample-systems'
 const NO_JITTER = { latencies: { loopback: { baseMs: 0.1, jitterMs: 0 }, lan: { baseMs: 1, jitterMs: 0 } } }
 const HELLO = { type: 'hello' }
 const createHarness = () => new RuntimeHarness(['one/a', 'two/a', 'far/b'])
-const untimedFingerprint = ({ system }: RuntimeHarness): string => fingerprintSystem(system, 'any')
+const fingerprint = ({ system }: RuntimeHarness): string => fingerprintSystem(system)
 const inject = (harness: RuntimeHarness, ...operations: readonly ExternalOperation[]): RuntimeHarness => {
   for (const operation of operations) harness.system.operate(operation)
   return harness
@@ -69,31 +68,29 @@ describe('systems with equal fingerprints', () => {
         ),
     ],
   ])('enable the same choices and have the same successors: %s', (_, createSystem) => {
-    for (const timing of ['any', 'ordered'] as const) {
-      const visited = new Map<string, { readonly system: ActorSystem; readonly labels: readonly string[] }>()
-      let revisits = 0
-      for (let walk = 0; walk < 60; walk++) {
-        let system = createSystem()
-        for (let step = 0; step < 25; step++) {
-          const mayInjectFault = deriveRandom(walk, 'fault', step) % 8 === 0
-          const choices = [...listEnabledExplorationChoices(system, timing), ...(mayInjectFault ? faults(system) : [])]
-          const labels = listEnabledExplorationChoices(system, timing).map(formatExplorationChoice).sort()
-          const hash = fingerprintSystem(system, timing)
-          const other = visited.get(hash)
-          if (other !== undefined && other.system !== system) {
-            revisits++
-            expect(labels).toEqual(other.labels)
-            if (revisits % 4 === 0) expect(listSuccessors(system, timing)).toEqual(listSuccessors(other.system, timing))
-          }
-          visited.set(hash, { system, labels })
-          const choice = choices[deriveRandom(walk, 'choice', step) % Math.max(1, choices.length)]
-          if (choice === undefined) break
-          system = 'op' in choice ? system.fork() : forkSystemWithExplorationChoice(system, choice, timing)
-          if ('op' in choice) system.operate(choice)
+    const visited = new Map<string, { readonly system: ActorSystem; readonly labels: readonly string[] }>()
+    let revisits = 0
+    for (let walk = 0; walk < 60; walk++) {
+      let system = createSystem()
+      for (let step = 0; step < 25; step++) {
+        const mayInjectFault = deriveRandom(walk, 'fault', step) % 8 === 0
+        const choices = [...listEnabledExplorationChoices(system), ...(mayInjectFault ? faults(system) : [])]
+        const labels = listEnabledExplorationChoices(system).map(formatExplorationChoice).sort()
+        const hash = fingerprintSystem(system)
+        const other = visited.get(hash)
+        if (other !== undefined && other.system !== system) {
+          revisits++
+          expect(labels).toEqual(other.labels)
+          if (revisits % 4 === 0) expect(listSuccessors(system)).toEqual(listSuccessors(other.system))
         }
+        visited.set(hash, { system, labels })
+        const choice = choices[deriveRandom(walk, 'choice', step) % Math.max(1, choices.length)]
+        if (choice === undefined) break
+        system = 'op' in choice ? system.fork() : forkSystemWithExplorationChoice(system, choice)
+        if ('op' in choice) system.operate(choice)
       }
-      expect(revisits).toBeGreaterThan(timing === 'any' ? 100 : 20)
     }
+    expect(revisits).toBeGreaterThan(100)
   })
 
   test('may have reached their state in different orders', () => {
@@ -103,36 +100,34 @@ describe('systems with equal fingerprints', () => {
     const reversed = createHarness()
       .perform('two/a', monitor('one/a'), writeDisk('k', 1))
       .perform('one/a', monitor('far/b'), writeDisk('k', 1))
-    expect(untimedFingerprint(forward)).toBe(untimedFingerprint(reversed))
+    expect(fingerprint(forward)).toBe(fingerprint(reversed))
     const timers = ['x', 'y'].map((key) => setTimer(key, 5, HELLO))
-    expect(untimedFingerprint(createHarness().perform('one/a', ...timers))).toBe(
-      untimedFingerprint(createHarness().perform('one/a', ...timers.toReversed())),
+    expect(fingerprint(createHarness().perform('one/a', ...timers))).toBe(
+      fingerprint(createHarness().perform('one/a', ...timers.toReversed())),
     )
     const streams = (first: string, second: string) =>
       [first, second].reduce((harness, from) => harness.perform(from, openStream('far/b', HELLO, 'w')), createHarness())
-    expect(untimedFingerprint(streams('one/a', 'two/a'))).toBe(untimedFingerprint(streams('two/a', 'one/a')))
+    expect(fingerprint(streams('one/a', 'two/a'))).toBe(fingerprint(streams('two/a', 'one/a')))
   })
 
   test('may have different clocks when no state depends on time', () => {
     const harness = createHarness()
-    expect(fingerprintSystem(createHarness().wait(1_000).system, 'ordered')).toBe(
-      fingerprintSystem(harness.system, 'ordered'),
-    )
+    expect(fingerprintSystem(createHarness().wait(1_000).system)).toBe(fingerprintSystem(harness.system))
   })
 })
 
 /** Lists each enabled choice with the fingerprint of its successor. */
-const listSuccessors = (system: ActorSystem, timing: ExplorationTiming): readonly string[] =>
-  listEnabledExplorationChoices(system, timing)
+const listSuccessors = (system: ActorSystem): readonly string[] =>
+  listEnabledExplorationChoices(system)
     .map(
       (choice) =>
-        `${formatExplorationChoice(choice)}: ${fingerprintSystem(forkSystemWithExplorationChoice(system, choice, timing), timing)}`,
+        `${formatExplorationChoice(choice)}: ${fingerprintSystem(forkSystemWithExplorationChoice(system, choice))}`,
     )
     .sort()
 
 describe('a fingerprint distinguishes', () => {
   const expectDifferent = (first: RuntimeHarness, other: RuntimeHarness): void =>
-    expect(untimedFingerprint(first)).not.toBe(untimedFingerprint(other))
+    expect(fingerprint(first)).not.toBe(fingerprint(other))
 
   test('active monitors', () => {
     expectDifferent(createHarness().perform('one/a', monitor('far/b')), createHarness())
@@ -183,17 +178,14 @@ describe('a fingerprint distinguishes', () => {
     expectDifferent(inject(open.fork(), { op: 'closeChannel', number, from: 'gate/outside' }), open)
   })
 
-  test('network and disk delays, but only with ordered timing', () => {
+  test('no network or disk delay', () => {
     const slow: readonly ExternalOperation[] = [
       { op: 'delay', from: 'a', to: 'b', ms: 5 },
       { op: 'slowDisk', host: 'a', ms: 70 },
     ]
     for (const operation of slow) {
       const harness = inject(createHarness(), operation)
-      expect(untimedFingerprint(harness)).toBe(untimedFingerprint(createHarness()))
-      expect(fingerprintSystem(harness.system, 'ordered')).not.toBe(
-        fingerprintSystem(createHarness().system, 'ordered'),
-      )
+      expect(fingerprint(harness)).toBe(fingerprint(createHarness()))
     }
   })
 
@@ -202,9 +194,7 @@ describe('a fingerprint distinguishes', () => {
       channels.reduce((harness, channel) => harness.perform('one/a', call('far/b', HELLO, channel)), createHarness())
     expectDifferent(withCalls('x', 'y'), withCalls('x', 'z'))
     const later = createHarness().perform('two/a', setTimer('x', 5, HELLO), { do: 'cancel', key: 'x' })
-    expect(untimedFingerprint(later.perform('one/a', call('far/b', HELLO, 'x')))).toBe(
-      untimedFingerprint(withCalls('x')),
-    )
+    expect(fingerprint(later.perform('one/a', call('far/b', HELLO, 'x')))).toBe(fingerprint(withCalls('x')))
   })
 })
 
@@ -232,7 +222,7 @@ test('history states are part of the fingerprint, compiled or interpreted', () =
       system.spawn('walker/a', 'walker', {})
       for (const type of types) system.send('walker/a', { type })
       system.run(100)
-      return fingerprintSystem(system, 'any')
+      return fingerprintSystem(system)
     }
     expect(fingerprintAfter('right', 'away')).not.toBe(fingerprintAfter('away'))
     expect(fingerprintAfter('right', 'left', 'away')).toBe(fingerprintAfter('away'))

@@ -17,7 +17,7 @@ const ANYTHING = { always: { anything: () => true } }
 /** The reference models do not number calls, so this search compares states up to their call IDs. */
 const search = (system: ActorSystem, options: ExplorationOptions) =>
   new StateSpaceSearch(new Simulation(system), options, {
-    compute: (state, timing) => fingerprintSystem(state, timing),
+    compute: (state) => fingerprintSystem(state),
   }).run()
 
 describe('a request with a timeout and a retry', () => {
@@ -28,12 +28,6 @@ describe('a request with a timeout and a retry', () => {
       coverage: { states, terminalStates },
     })
     expect(states).toBe(15)
-  })
-
-  test('is not covered completely by a search in time order', () => {
-    const ordered = search(createRequestSystem(), { ...ANYTHING, timing: 'ordered' })
-    expect(ordered).toMatchObject({ status: 'inconclusive', ok: false })
-    expect(ordered.coverage.states).toBeLessThan(15)
   })
 
   test('can fail on the client although the server responded to both attempts', () => {
