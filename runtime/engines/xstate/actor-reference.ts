@@ -37,6 +37,8 @@ function requireResolver(address: Address): ReferenceResolver {
 export class ActorReference extends ChildReplacement {
   readonly id: string
   readonly actorAddress: Address
+  /** XState's mark of an actor in JSON. It is a field, so that a reference is still known as one in a recording. */
+  readonly xstate$$type = 1
 
   constructor(id: string, actorAddress: Address) {
     super()
@@ -81,18 +83,20 @@ export class ActorReference extends ChildReplacement {
 }
 
 /** @throws {ActorUsageError} When the actor is one of XState's own. */
-export function getAddress({ id, actorAddress }: ActorReference): Address {
-  if (actorAddress !== undefined) return actorAddress
+export function getAddress(reference: ActorReference): Address {
+  const { id, actorAddress } = reference
+  if (isReferenceData(reference)) return actorAddress
   refuse(`The actor "${id}" runs outside the simulation. Start it with cluster.spawn instead of createActor.`)
 }
 
 type ReferenceData = Pick<ActorReference, 'id' | 'actorAddress'>
 
+/** Whether a value is a reference, its copy in a recording, or a handle. A user's data may have the other fields too. */
+const isReferenceData = (value: object): boolean => 'xstate$$type' in value && 'actorAddress' in value
+
 /** Replaces the references in nested arrays and plain objects. Parts without references keep their identity. */
 export const mapActorReferences = <T>(value: T, replace: (reference: ReferenceData) => unknown): T =>
-  mapNestedObjects(value, (part) =>
-    'actorAddress' in part && 'id' in part ? replace(part as ReferenceData) : undefined,
-  )
+  mapNestedObjects(value, (part) => (isReferenceData(part) ? replace(part as ReferenceData) : undefined))
 
 /** Replaces the objects in nested arrays and plain objects for which `replace` returns a value. */
 export function mapNestedObjects<T>(
