@@ -4,6 +4,7 @@ import type { AnyStateMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { mergeWarningLevels } from '#cluster/options/warnings'
 import { UsageError } from '#runtime/base/options/usage-error'
+import { withScriptDate } from '#runtime/engines/xstate/virtual-globals'
 import { inspectTask, isPromiseLike, runTaskSync, toTaskFunction } from '#testing/engine/task'
 import {
   createRequirement,
@@ -43,7 +44,9 @@ export const isModel = (value: unknown): value is ModelTest<AnyStateMachine, unk
 
 /** @throws {UsageError} When the model is invalid, leaves states unreached, or has no simulated cluster. */
 export function listPathScenarios<M extends AnyStateMachine, S>(model: ModelTest<M, S>): PathScenario[] {
-  const { test, paths, gaps, warnings, coverage } = planModelTest(model)
+  const { test: planned, paths, gaps, warnings, coverage } = planModelTest(model)
+  // The operator is attached only after `setup`, whose `Date` must be real like that of the actions.
+  const test = { ...planned, setup: () => withScriptDate(undefined, planned.setup) }
   if (gaps.length > 0) throw new UsageError(gaps.map(({ message }) => message).join('\n'))
   if (test.overlap)
     throw new UsageError('overlap needs virtual time, but an operator runs in real time. Remove the option.')

@@ -5,6 +5,8 @@ import { ActorUsageError } from '../base/options/usage-error.ts'
 
 let lastRefusal: ActorUsageError | undefined
 let isReadOnly = false
+let reportRefusal: (refusal: ActorUsageError) => void = rejectUnhandled
+let isRejectionPending = false
 
 /**
  * @throws {ActorUsageError} While a machine of any actor system is computing a step, and inside `runReadOnly`. Observers
@@ -24,6 +26,42 @@ export function assertMayAct(): void {
 export function refuse(message: string, options?: ErrorOptions): never {
   lastRefusal = new ActorUsageError(message, options)
   throw lastRefusal
+}
+
+/**
+ * Like `refuse`, for a call that a machine can also make after its step, as in the callback of a promise. No
+ * `rethrowRefusal` surrounds such a callback, so the error is reported as well as thrown.
+ */
+export function refuseAtAnyTime(message: string): never {
+  if (isInsideStep()) refuse(message)
+  const refusal = new ActorUsageError(message)
+  reportRefusal(refusal)
+  throw refusal
+}
+
+/** Calls `script`, and passes to `listener` the refusals that occur meanwhile outside a step. */
+export function withRefusalListener<T>(listener: (refusal: ActorUsageError) => void, script: () => T): T {
+  const outer = reportRefusal
+  reportRefusal = listener
+  try {
+    return script()
+  } finally {
+    reportRefusal = outer
+  }
+}
+
+/**
+ * The test may never call the simulation again, and a scenario has its verdict before any promise settles. An unhandled
+ * rejection still fails the test in every runner. One is enough for all the callbacks that run together.
+ */
+function rejectUnhandled(refusal: ActorUsageError): void {
+  if (isRejectionPending) return
+  isRejectionPending = true
+  // oxlint-disable-next-line no-restricted-globals -- The promise only reports an error, and no run depends on it.
+  void Promise.resolve().then(() => {
+    isRejectionPending = false
+    throw refusal
+  })
 }
 
 /** Calls `step`, and throws a refusal even if the user's code has caught or wrapped it. */

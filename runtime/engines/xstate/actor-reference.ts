@@ -3,7 +3,7 @@
 import type { EventObject } from 'xstate'
 import type { Address } from '../../actor/contract.ts'
 import { ChildReplacement } from '../../statechart/xstate-internals.ts'
-import { refuse } from '../reentry.ts'
+import { refuse, refuseAtAnyTime } from '../reentry.ts'
 
 /** The step in progress, on whose behalf references send events and read snapshots. */
 export interface ReferenceResolver {
@@ -28,8 +28,8 @@ export function withReferenceResolver<T>(resolver: ReferenceResolver, step: () =
 
 function requireResolver(address: Address): ReferenceResolver {
   if (currentResolver !== undefined) return currentResolver
-  throw new Error(
-    `The reference to ${address} was used outside an action or guard. Use "after" instead of timers and promises, and cluster.actor(address) in tests.`,
+  refuseAtAnyTime(
+    `The reference to ${address} was used outside an action or guard. Use "after" instead of a timer, invoke a promise actor instead of calling "then", and use cluster.actor(address) in tests.`,
   )
 }
 
@@ -65,20 +65,26 @@ export class ActorReference extends ChildReplacement {
     this.send({ type: 'xstate.stop' })
   }
   subscribe(): never {
-    refuse(`A machine cannot subscribe to ${this.id}: a fork cannot copy the callback. Use onSnapshot.`)
+    refuseAtAnyTime(`A machine cannot subscribe to ${this.id}: a fork cannot copy the callback. Use onSnapshot.`)
   }
   on(): never {
-    refuse(`A machine cannot listen to ${this.id}: a fork cannot copy the callback. Use sendTo in place of emit.`)
+    refuseAtAnyTime(
+      `A machine cannot listen to ${this.id}: a fork cannot copy the callback. Use sendTo in place of emit.`,
+    )
   }
   select(): never {
-    refuse(`A machine cannot select from ${this.id}: a fork cannot copy the callback. Use getSnapshot or onSnapshot.`)
+    refuseAtAnyTime(
+      `A machine cannot select from ${this.id}: a fork cannot copy the callback. Use getSnapshot or onSnapshot.`,
+    )
   }
   getPersistedSnapshot(): never {
-    refuse(`A machine cannot persist ${this.id}: its children belong to the simulation. Use getSnapshot.`)
+    refuseAtAnyTime(`A machine cannot persist ${this.id}: its children belong to the simulation. Use getSnapshot.`)
   }
 
-  get system(): object | undefined {
-    return currentResolver?.system
+  get system(): object {
+    // A matcher or a debugger may read the getter itself, so only a use of the system is refused.
+    const refuseUse = () => requireResolver(this.actorAddress)
+    return currentResolver?.system ?? { get: refuseUse, getAll: refuseUse }
   }
 }
 

@@ -2,7 +2,7 @@
 import type { AnyStateMachine } from 'xstate'
 import type { Address } from '../../actor/contract.ts'
 import { type AsyncActorKind, getAsyncKind } from '../../statechart/xstate-internals.ts'
-import { refuse } from '../reentry.ts'
+import { refuse, refuseAtAnyTime } from '../reentry.ts'
 import type { ActorIdentity } from './snapshot.ts'
 import { listDeclaredActors } from './validate.ts'
 
@@ -71,7 +71,7 @@ export function refuseReadAfterSend(self: Address, receiver: Address): never {
 }
 
 export function refuseReadOfStoppedActor(self: Address, stopped: Address, field: string): never {
-  refuse(
+  refuseAtAnyTime(
     `${self} read "${field}" from the snapshot of ${stopped}, which was stopped and has only a status. ` +
       'Copy the value into the context before the actor is stopped, or use event.output in onDone.',
   )

@@ -1,9 +1,11 @@
 /**
- * Gives a user's machine the virtual clock and seeded randomness. The globals are replaced only during a step, which is
- * synchronous, so the test's own code never sees the replacements.
+ * Gives a user's machine the virtual clock and seeded randomness, and a test's script the virtual `Date`. The globals
+ * are replaced only during a synchronous call, so no other code sees the replacements.
+ * See docs/decisions/0074-scripts-have-the-virtual-date.md.
  */
 /* oxlint-disable no-restricted-globals, no-restricted-properties -- This module replaces those globals. */
 
+import { isInsideStep } from '../../actor/with-delivery.ts'
 import { deriveRandom } from '../../base/random.ts'
 import { refuse } from '../reentry.ts'
 
@@ -26,7 +28,18 @@ export interface VirtualGlobals {
   readonly reads: GlobalName[]
 }
 
+/** Returns the virtual time in ms since the Unix epoch, or undefined while `Date` is to be real. */
+export type ScriptClock = () => number | undefined
+
+interface ScriptScope {
+  clock: ScriptClock | undefined
+  /** The `Date` of the code around the outermost script, which a test's fake timers may have replaced. */
+  readonly outsideDate: DateConstructor
+  readonly takesOffers: boolean
+}
+
 let current: VirtualGlobals | undefined
+let script: ScriptScope | undefined
 let replacements: ReturnType<typeof createReplacements> | undefined
 const NativeDate = Date
 const nativeRandom = Math.random
@@ -48,10 +61,60 @@ export function withVirtualGlobals<T>(globals: VirtualGlobals, step: () => T): T
   }
 }
 
+/** Calls `code` with a `Date` that follows `clock`, or else is real. No other global changes. */
+export const withScriptDate = <T>(clock: ScriptClock | undefined, code: () => T): T => runInScope(clock, false, code)
+
+/**
+ * Calls a function that creates the system under test. `Date` is real until `offerScriptClock` is called, because that
+ * system may turn out to be real. Inside `withScriptDate`, the outer call decides.
+ */
+export function withOfferedDate<T>(setup: () => T): T {
+  return script === undefined ? runInScope(undefined, true, setup) : setup()
+}
+
+/** Announces the clock of a simulated system that the user has just created. See `withOfferedDate`. */
+export function offerScriptClock(clock: ScriptClock): void {
+  if (!script?.takesOffers) return
+  script.clock = clock
+  installDate(getReplacements().Date)
+}
+
+function runInScope<T>(clock: ScriptClock | undefined, takesOffers: boolean, code: () => T): T {
+  const outer = script
+  const savedDate = Date
+  const savedConstructor = NativeDate.prototype.constructor
+  // Fake timers that were installed during a script put the replacement back when they end.
+  const outsideDate = outer?.outsideDate ?? (savedDate === replacements?.Date ? NativeDate : savedDate)
+  const scope: ScriptScope = { clock, outsideDate, takesOffers }
+  script = scope
+  if (clock !== undefined) installDate(getReplacements().Date)
+  try {
+    return code()
+  } finally {
+    script = outer
+    // Without a clock nothing was replaced, and fake timers that the code has installed must stay.
+    if (scope.clock !== undefined) installDate(savedDate, savedConstructor)
+  }
+}
+
+/** Libraries recognize a date by `value.constructor === Date`, so both change together. */
+function installDate(date: DateConstructor, dateConstructor: Date['constructor'] = date): void {
+  globalThis.Date = date
+  NativeDate.prototype.constructor = dateConstructor
+}
+
+function readScriptClock(): number {
+  if (script === undefined) return NativeDate.now()
+  // A step, such as that of a reconcile function, must not depend on its caller, because a replay has no script.
+  const clockMs = isInsideStep() ? undefined : script.clock?.()
+  return clockMs === undefined ? script.outsideDate.now() : Math.floor(clockMs)
+}
+
 /** Each global has its own statement, because a loop over their names would cost more than a step. */
 function replaceGlobals(): () => void {
-  replacements ??= createReplacements()
-  const { performancePrototype, cryptoPrototype } = replacements
+  const virtual = getReplacements()
+  const { performancePrototype, cryptoPrototype } = virtual
+  const savedConstructor = NativeDate.prototype.constructor
   const saved = {
     Date,
     setTimeout,
@@ -61,7 +124,6 @@ function replaceGlobals(): () => void {
     randomUUID: cryptoPrototype.randomUUID,
   }
   const install = (values: typeof saved): void => {
-    globalThis.Date = values.Date
     globalThis.setTimeout = values.setTimeout
     globalThis.setInterval = values.setInterval
     if (saved.random === nativeRandom) Math.random = values.random
@@ -69,24 +131,24 @@ function replaceGlobals(): () => void {
     performancePrototype.now = values.now
     cryptoPrototype.randomUUID = values.randomUUID
   }
-  install(replacements)
-  // Libraries recognize a date by `value.constructor === Date`.
-  NativeDate.prototype.constructor = replacements.Date
+  install(virtual)
+  installDate(virtual.Date)
   return () => {
     install(saved)
-    NativeDate.prototype.constructor = NativeDate
+    installDate(saved.Date, savedConstructor)
   }
+}
+
+function getReplacements(): ReturnType<typeof createReplacements> {
+  replacements ??= createReplacements()
+  return replacements
 }
 
 /** Runs on first use, because Node.js loads `crypto` and `performance` only when they are read. */
 function createReplacements() {
   const performancePrototype: Pick<typeof performance, 'now'> = Reflect.get(globalThis, 'Performance')?.prototype ?? {}
   const cryptoPrototype: Pick<typeof crypto, 'randomUUID'> = Reflect.get(globalThis, 'Crypto')?.prototype ?? {}
-  const readClock = virtualize(
-    'Date',
-    ({ clockMs }) => Math.floor(clockMs),
-    () => NativeDate.now(),
-  )
+  const readClock = virtualize('Date', ({ clockMs }) => Math.floor(clockMs), readScriptClock)
   return {
     performancePrototype,
     cryptoPrototype,

@@ -26,6 +26,7 @@ import {
 import { findCluster, findSimulation, type PathOutcome, type PathRun, selectActive } from './path-run.ts'
 import { SimulatedRun, type SimulatedRunOptions } from './simulated-run.ts'
 import type { LoggedStep } from './step-log.ts'
+import { withSystemDate } from './system-date.ts'
 import type { ParsedModelTest } from './test-options.ts'
 
 /** Follows a run step by step, and may extend its path, as the clicks in the inspector do. An exception ends the run. */
@@ -65,7 +66,7 @@ export function* runPath(test: ParsedModelTest, path: PlannedPath, options: Path
   const steps = runSteps(test, system, path, { ...options, overlapDelayMs, onActionEnd })
   let task = inspectTask(withTeardown(test, system, steps, addTeardownError), notePromise)
   if (omission !== undefined) task = wrapTask(task, withoutSoftAssertions)
-  const outcome = yield* task
+  const outcome = yield* withSystemDate(system, task)
   return { ...outcome, lastAsyncIndex }
 }
 

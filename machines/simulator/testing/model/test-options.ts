@@ -21,8 +21,10 @@ import { GRAPH_OPTIONS } from '../graph/search.ts'
 import { isWildcard } from '../graph/step.ts'
 import { type CheckScenarioOptions, checkScenarioEntries } from '../search/seeds.ts'
 import { type ExploreFaultsOptions, exploreFaultsEntries } from '../search/systematic/explore-faults.ts'
+import { followCreatedSystem, keepRealDateIfAsync } from './callback-dates.ts'
 import type { GivenPath } from './given-paths.ts'
 import type { PayloadArbitrary } from './payloads.ts'
+import { type DelayName, expandTimerNames } from './timer-names.ts'
 
 /**
  * A condition that holds only if it returns `true`. Wrap a block of assertions in `passes`. A condition that takes time,
@@ -37,6 +39,8 @@ export type ModelCondition<M extends AnyStateMachine, S> = (
 type EventOfType<E, T> = E extends EventObject ? (T extends E['type'] ? E : never) : never
 type EventType<M extends AnyStateMachine> = EventFromLogic<M>['type']
 type Payload<E> = E extends EventObject ? Omit<E, 'type'> : never
+/** The action for an event that XState sends, such as that of a timer. */
+type InternalAction<M extends AnyStateMachine, S> = (system: S, event: EventObject, next: SnapshotFrom<M>) => unknown
 type Payloads<P> = readonly P[] | PayloadArbitrary<P>
 
 /** How the paths of a model test are generated. */
@@ -83,7 +87,7 @@ export interface ModelTest<M extends AnyStateMachine, S>
   readonly teardown?: (system: S) => unknown
   /**
    * The action for each event type, which may be async. `next` is the model's snapshot after the event. On a simulated
-   * cluster, the event of an `after` needs no action.
+   * cluster, the event of an `after` needs no action. Its key may be short: `'after 30000'`, or a delay's name.
    */
   readonly events: {
     readonly [T in EventType<M>]?: (
@@ -91,7 +95,9 @@ export interface ModelTest<M extends AnyStateMachine, S>
       event: EventOfType<EventFromLogic<M>, T>,
       next: SnapshotFrom<M>,
     ) => unknown
-  } & { readonly [type: `xstate.${string}`]: (system: S, event: EventObject, next: SnapshotFrom<M>) => unknown }
+  } & { readonly [type: `xstate.${string}` | `after ${string}` | number]: InternalAction<M, S> } & {
+    readonly [Name in Exclude<DelayName<M>, EventType<M>>]?: InternalAction<M, S>
+  }
   /**
    * Conditions by state path (`running.ready`), or `*` for every state. After each step, those of the active states must
    * become true together and stay true, like a scenario's `eventually`.
@@ -167,7 +173,8 @@ export interface ModelTest<M extends AnyStateMachine, S>
 }
 
 type Callback = (...args: unknown[]) => unknown
-const callbackSchema = v.custom<Callback>((value) => typeof value === 'function', expecting('a function'))
+const functionSchema = v.custom<Callback>((value) => typeof value === 'function', expecting('a function'))
+const callbackSchema = v.pipe(functionSchema, v.transform(keepRealDateIfAsync))
 const conditionWithOptionsSchema = closedObject({ condition: callbackSchema, ...waitEntries })
 const bareConditionSchema = v.pipe(
   callbackSchema,
@@ -195,7 +202,7 @@ const givenPathsSchema = v.pipe(
 const modelTestSchema = closedObject({
   machine: v.custom<AnyStateMachine>(() => true),
   fromState: v.optional(v.custom<SnapshotFrom<AnyStateMachine>>(() => true)),
-  setup: callbackSchema,
+  setup: v.pipe(functionSchema, v.transform(followCreatedSystem)),
   teardown: v.optional(callbackSchema),
   events: mapOf(callbackSchema),
   states: v.optional(
@@ -244,7 +251,7 @@ export function parseModelTest(input: object, source: string): ParsedModelTest {
   const misplaced = TRAVERSAL_OPTIONS.find((name) => name in Object(input))
   if (misplaced !== undefined)
     throw new UsageError(`${source}: ${misplaced} is a traversal option; write traversal: { ${misplaced} }`)
-  const test = moveSamplesToTraversal(parseOptions(modelTestSchema, input, source), source)
+  const test = moveSamplesToTraversal(expandTimerNames(parseOptions(modelTestSchema, input, source), source), source)
   if ('fromState' in test.traversal)
     throw new UsageError(`${source}: fromState is not a traversal option; move it to the top level, beside setup`)
   const wildcard = Object.keys(test.events).find(isWildcard)

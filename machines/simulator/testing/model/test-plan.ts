@@ -338,7 +338,12 @@ function findUntestedEvents(
   coverage: ModelCoverage,
 ): UntestedItem[] {
   const planned = new Set(steps.map(({ event }) => event.type))
+  // A short name gives one action to several timers, and does not claim that each of them fires.
+  const timerActions = new Set(
+    steps.filter(({ event }) => isTimerEvent(event)).map(({ event }) => test.events[event.type]),
+  )
   return Object.keys(test.events)
+    .filter((type) => !(isTimerEvent({ type }) && timerActions.has(test.events[type])))
     .filter((type) => !planned.has(type) && !test.allowUnreached.includes(type))
     .filter((type) => taken.has(type) || findTransitions(test, type).some((each) => joinsReachedStates(each, coverage)))
     .map((type) => {

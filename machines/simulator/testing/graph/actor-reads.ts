@@ -1,0 +1,70 @@
+/**
+ * Refuses a model's machine that reads another actor. A model runs no actor, so the machine would see the first snapshot
+ * for ever. See docs/decisions/0075-a-model-reads-no-other-actor.md.
+ */
+import { Actor, type AnyActorLogic } from 'xstate'
+import { refuse } from '#runtime/engines/reentry'
+import { ActorHandle } from '#runtime/handles/actor-handle'
+import type { AnnouncedChild } from '#runtime/statechart/xstate-internals'
+
+interface Readable {
+  readonly id: string
+  getSnapshot(): unknown
+}
+
+/** The id of the machine whose own guards and actions are running. */
+let reader: string | undefined
+
+function withReader<T>(next: string | undefined, code: () => T): T {
+  const outer = reader
+  reader = next
+  try {
+    return code()
+  } finally {
+    reader = outer
+  }
+}
+
+/**
+ * Calls `step`, in which the machine may not read a snapshot. The methods are replaced on the prototypes, because an
+ * actor can also come from the input, an event or a closure.
+ *
+ * @throws {ActorUsageError} When it does.
+ */
+export function withoutActorReads<T>(machineId: string, step: () => T): T {
+  const prototypes: readonly Readable[] = [Actor.prototype, ActorHandle.prototype]
+  const originals = prototypes.map((prototype) => [prototype, prototype.getSnapshot] as const)
+  for (const [prototype, getSnapshot] of originals) prototype.getSnapshot = checkReader(getSnapshot)
+  try {
+    return withReader(machineId, step)
+  } finally {
+    for (const [prototype, getSnapshot] of originals) prototype.getSnapshot = getSnapshot
+  }
+}
+
+const checkReader = (getSnapshot: Readable['getSnapshot']) =>
+  function (this: Readable): unknown {
+    if (reader !== undefined) refuseRead(reader, this.id)
+    return getSnapshot.call(this)
+  }
+
+function refuseRead(machineId: string, actorId: string): never {
+  // An actor without an id of its own has XState's default, or that of the model's scope.
+  const actor = /^(x:\d+|child)$/.test(actorId) ? 'another actor' : `the actor "${actorId}"`
+  refuse(
+    `${machineId}: a guard or action reads the snapshot of ${actor}, but a model runs no other actor, so that snapshot would never change. ` +
+      "Keep the fact in the machine's own state or context, and change it on an event, such as one that the other actor sends. " +
+      'The conditions in "states" may read the actors of the system under test.',
+  )
+}
+
+/** Prepares a child whose constructor is running. Its own first step may read what it likes: no path depends on that. */
+export function adoptChild(child: AnnouncedChild): void {
+  const { logic } = child
+  const getInitialSnapshot: AnyActorLogic['getInitialSnapshot'] = (scope, input) =>
+    withReader(undefined, () => logic.getInitialSnapshot(scope, input))
+  Object.assign(child, { logic: Object.create(logic, { getInitialSnapshot: { value: getInitialSnapshot } }) })
+  // The machine may come from another copy of XState, whose class is not `Actor`.
+  if (child instanceof Actor) return
+  Object.defineProperty(child, 'getSnapshot', { value: checkReader(Reflect.get(child, 'getSnapshot')) })
+}
