@@ -8,18 +8,18 @@ const boiler = createMachine({ initial: 'cold', states: { cold: { on: { heat: 'h
 const isHot = (actor: AnyActorRef | undefined): boolean => actor?.getSnapshot().value === 'hot'
 
 interface Args {
-  readonly context: { readonly boiler: AnyActorRef }
+  readonly context: { readonly boiler?: AnyActorRef }
   readonly self: AnyActorRef
   readonly system: AnyActorRef['system']
 }
 const readContext = ({ context }: Args): boolean => isHot(context.boiler)
 const guardWith = (guard: (args: Args) => boolean) => ({ on: { brew: { guard, target: 'brewing' } } })
 const actWith = (actions: unknown) => ({ on: { brew: { actions, target: 'brewing' } } })
+const READY = { type: 'ready', isRaised: true }
+
 /** Goes on only if `check` holds. An action gets `self` and `system`, which a guard does not. */
 function checkWith(check: (args: Args) => boolean) {
-  const actions = enqueueActions(
-    (args) => check(args as never) && args.enqueue.raise({ type: 'ready', isRaised: true }),
-  )
+  const actions = enqueueActions((args) => check(args as never) && args.enqueue.raise(READY))
   return {
     on: {
       brew: { actions },
@@ -68,10 +68,10 @@ test.for<[string, object]>([
   expect(Actor.prototype.getSnapshot).toBe(getSnapshot)
 })
 
-test('the refusal names the actor, and the machine still draws', () => {
+test('the refusal names the actor, and the machine still draws', async () => {
   const machine = defineBrewer(guardWith(readContext))
   expect(() => createMachineModel(machine)).toThrow('the snapshot of the actor "boiler"')
-  expect(String(drawStatechart(machine, { format: 'mermaid' }))).toContain('brewing')
+  expect(await drawStatechart(machine, { format: 'mermaid' })).toContain('brewing')
 })
 
 const nosyChild = createMachine({ context: ({ spawn }) => ({ wasHot: isHot(spawn(boiler)) }) })
