@@ -3,7 +3,7 @@
 import type { EventObject } from 'xstate'
 import type { Address } from '../../actor/contract.ts'
 import { ChildReplacement } from '../../statechart/xstate-internals.ts'
-import { refuse } from '../reentry.ts'
+import { refuse, refuseAtAnyTime } from '../reentry.ts'
 
 /** The step in progress, on whose behalf references send events and read snapshots. */
 export interface ReferenceResolver {
@@ -28,8 +28,8 @@ export function withReferenceResolver<T>(resolver: ReferenceResolver, step: () =
 
 function requireResolver(address: Address): ReferenceResolver {
   if (currentResolver !== undefined) return currentResolver
-  throw new Error(
-    `The reference to ${address} was used outside an action or guard. Use "after" instead of timers and promises, and cluster.actor(address) in tests.`,
+  refuseAtAnyTime(
+    `The reference to ${address} was used outside an action or guard. Use "after" instead of a timer, invoke a promise actor instead of calling "then", and use cluster.actor(address) in tests.`,
   )
 }
 
@@ -37,6 +37,8 @@ function requireResolver(address: Address): ReferenceResolver {
 export class ActorReference extends ChildReplacement {
   readonly id: string
   readonly actorAddress: Address
+  /** XState's mark of an actor in JSON. It is a field, so that a reference is still known as one in a recording. */
+  readonly xstate$$type = 1
 
   constructor(id: string, actorAddress: Address) {
     super()
@@ -63,36 +65,44 @@ export class ActorReference extends ChildReplacement {
     this.send({ type: 'xstate.stop' })
   }
   subscribe(): never {
-    refuse(`A machine cannot subscribe to ${this.id}: a fork cannot copy the callback. Use onSnapshot.`)
+    refuseAtAnyTime(`A machine cannot subscribe to ${this.id}: a fork cannot copy the callback. Use onSnapshot.`)
   }
   on(): never {
-    refuse(`A machine cannot listen to ${this.id}: a fork cannot copy the callback. Use sendTo in place of emit.`)
+    refuseAtAnyTime(
+      `A machine cannot listen to ${this.id}: a fork cannot copy the callback. Use sendTo in place of emit.`,
+    )
   }
   select(): never {
-    refuse(`A machine cannot select from ${this.id}: a fork cannot copy the callback. Use getSnapshot or onSnapshot.`)
+    refuseAtAnyTime(
+      `A machine cannot select from ${this.id}: a fork cannot copy the callback. Use getSnapshot or onSnapshot.`,
+    )
   }
   getPersistedSnapshot(): never {
-    refuse(`A machine cannot persist ${this.id}: its children belong to the simulation. Use getSnapshot.`)
+    refuseAtAnyTime(`A machine cannot persist ${this.id}: its children belong to the simulation. Use getSnapshot.`)
   }
 
-  get system(): object | undefined {
-    return currentResolver?.system
+  get system(): object {
+    // A matcher or a debugger may read the getter itself, so only a use of the system is refused.
+    const refuseUse = () => requireResolver(this.actorAddress)
+    return currentResolver?.system ?? { get: refuseUse, getAll: refuseUse }
   }
 }
 
 /** @throws {ActorUsageError} When the actor is one of XState's own. */
-export function getAddress({ id, actorAddress }: ActorReference): Address {
-  if (actorAddress !== undefined) return actorAddress
+export function getAddress(reference: ActorReference): Address {
+  const { id, actorAddress } = reference
+  if (isReferenceData(reference)) return actorAddress
   refuse(`The actor "${id}" runs outside the simulation. Start it with cluster.spawn instead of createActor.`)
 }
 
 type ReferenceData = Pick<ActorReference, 'id' | 'actorAddress'>
 
+/** Whether a value is a reference, its copy in a recording, or a handle. A user's data may have the other fields too. */
+const isReferenceData = (value: object): boolean => 'xstate$$type' in value && 'actorAddress' in value
+
 /** Replaces the references in nested arrays and plain objects. Parts without references keep their identity. */
 export const mapActorReferences = <T>(value: T, replace: (reference: ReferenceData) => unknown): T =>
-  mapNestedObjects(value, (part) =>
-    'actorAddress' in part && 'id' in part ? replace(part as ReferenceData) : undefined,
-  )
+  mapNestedObjects(value, (part) => (isReferenceData(part) ? replace(part as ReferenceData) : undefined))
 
 /** Replaces the objects in nested arrays and plain objects for which `replace` returns a value. */
 export function mapNestedObjects<T>(
