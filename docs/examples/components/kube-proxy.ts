@@ -72,7 +72,7 @@ spec:
       lifecycle: { preStop: { sleep: { seconds: 600 } } }`
 
 /** Returns the pods that answer twelve requests, or the error of the first request that fails. */
-function send(c: Cluster, url: string, from: string): string {
+function send(c: Cluster, url: string, from: 'node/node-1' | 'outside'): string {
   const pods = new Set<string | undefined>()
   for (let count = 0; count < 12; count++) {
     // A refusal takes one second, as on Linux.
