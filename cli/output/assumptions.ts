@@ -1,13 +1,14 @@
 /** Reports what the simulator had to assume about features that it does not model, and enforces `--strict`. */
 import { getSimulatorAssumptionKey, type SimulatorAssumption } from '#api/assumptions/assumption'
 import type { Cluster } from '#cluster/cluster'
+import { parseWarningId, WARNINGS } from '#cluster/options/warnings'
 import {
   formatSimulationGapOccurrence,
   formatSimulatorAssumptions,
   isMissingAddress,
   isUnmodelledBehaviour,
 } from '#cluster-core/queries/assumptions'
-import { createDiagnostic, type Verdict } from '#testing/engine/verdict'
+import { createDiagnostic, type Verdict, type Warning } from '#testing/engine/verdict'
 import { EXIT_CODES } from '../common/errors.ts'
 import { onExit } from './on-exit.ts'
 import { formatWarning } from './sections.ts'
@@ -46,8 +47,14 @@ export const formatAssumptionSummary = (
         ...formatSimulatorAssumptions(assumptions, maxExamples),
       ]
 
-export function printSimulatorAssumptions(assumptions: readonly SimulatorAssumption[]): void {
-  for (const line of formatAssumptionSummary(assumptions)) printLine(line)
+/** Prints a verdict and its assumptions. They follow a failure, and precede any other closing line. */
+export function printWithAssumptions(
+  { status }: Pick<Verdict, 'status'>,
+  verdictLines: readonly string[],
+  assumptionLines: readonly string[],
+): void {
+  const sections = status === 'failed' ? [verdictLines, assumptionLines] : [assumptionLines, verdictLines]
+  for (const line of sections.flat()) printLine(line)
 }
 
 /**
@@ -73,13 +80,28 @@ export function listRelevantAssumptions(verdict: Notes): readonly SimulatorAssum
   })
 }
 
+/** Whether a warning is about a test's own conditions or model. Another test with the same text needs its own cure. */
+function concernsTestCode({ id }: Warning): boolean {
+  const { group } = WARNINGS[parseWarningId(id).name]
+  return group === 'Conditions' || group === 'Models'
+}
+
+interface NoteSource {
+  readonly file: string
+  /** Set for the tests of an operator, which share their steps or their model. */
+  readonly operatorCommand?: string | undefined
+}
+
 /** Chooses the assumptions and warnings to print for each test of a file, given that the files come one after another. */
 export class TestNoteSelector {
   private file = ''
   private readonly shown = new Set<string>()
 
-  /** Keeps all notes of a test that has not passed, and otherwise the warnings and unmodelled behaviour that are new to its file. */
-  select(verdict: Notes, file: string): Omit<Notes, 'ok'> {
+  /**
+   * Keeps all notes of a test that has not passed. A pass keeps the warnings about its own code, and the other warnings
+   * and unmodelled behaviour that are new to its file.
+   */
+  select(verdict: Notes, { file, operatorCommand }: NoteSource): Omit<Notes, 'ok'> {
     if (file !== this.file) this.shown.clear()
     this.file = file
     const isNew = (key: string): boolean => {
@@ -93,7 +115,8 @@ export class TestNoteSelector {
     // The later cases of a model come without the warnings that an earlier one has printed.
     for (const each of verdict.assumptions)
       if (isWarnedOf(each, verdict)) this.shown.add(getSimulatorAssumptionKey(each))
-    return { assumptions, warnings: verdict.warnings.filter((each) => isNew(formatWarning(each))) }
+    const isOwn = (warning: Warning): boolean => operatorCommand === undefined && concernsTestCode(warning)
+    return { assumptions, warnings: verdict.warnings.filter((each) => isOwn(each) || isNew(formatWarning(each))) }
   }
 }
 

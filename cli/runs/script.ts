@@ -7,6 +7,7 @@ import { KubectlError } from '#cluster/commands/kubectl-result'
 import { redactCommandLine } from '#inspection/redaction/redact-command-line'
 import type { ApiRequest } from '#protocol/api'
 import type { KubectlCommandLine, ManifestObject } from '#protocol/kubectl'
+import { MachineCrashedError } from '#runtime/actor-system/actor-system'
 import { isSendToSpawnedActor } from '#runtime/handles/spawned'
 import { RunEndedError } from '#testing/engine/errors'
 import type { TestRun } from '#testing/engine/run'
@@ -133,11 +134,18 @@ export function recordScript(run: TestRun): () => ScriptStep[] {
 
 const formatSourceLine = ({ file, line }: SourceLine): string => `${relative(process.cwd(), file)}:${line}`
 
+/** Lists the errors whose stacks may lead to the place of a failure, the most precise first. */
+export function listFailureOrigins(error: unknown): Error[] {
+  let origins = [error]
+  // The cause of a failed condition is the exception that it threw, such as that of an assertion.
+  if (error instanceof RunEndedError) origins = [error.cause, error.origin]
+  if (error instanceof MachineCrashedError) origins = [error.cause, error]
+  return origins.filter((origin) => origin instanceof Error)
+}
+
 /** Returns the line of the user's code that has thrown `error`, or else the first read of the condition that it reports. */
 export function findFailedLine(error: unknown): TestLine | undefined {
-  // The cause of a failed condition is the exception that it threw, such as that of an assertion.
-  const origins = error instanceof RunEndedError ? [error.cause, error.origin] : [error]
-  const [caller] = origins.flatMap((origin) => (origin instanceof Error && findCaller(origin)) || [])
+  const [caller] = listFailureOrigins(error).flatMap((origin) => findCaller(origin) ?? [])
   if (caller === undefined) return undefined
   // The output filter does not know the values of a Secret that a failed command has never stored.
   const maySendSecret = error instanceof KubectlError
@@ -219,12 +227,19 @@ function captureStack(): Error {
  */
 function findCaller({ stack = '' }: Error): SourceLine | undefined {
   for (const frame of stack.split('\n')) {
-    const [, location = '', line] = STACK_FRAME_PATTERN.exec(frame) ?? []
-    const file = location.startsWith('file:') ? fileURLToPath(location) : normalize(location)
-    const isOwn = LIBRARY_FOLDERS.some((folder) => file.startsWith(folder))
-    if (isOwn && /\bat runTest\b/.test(frame)) return undefined
-    if (!isOwn && isAbsolute(file) && !file.includes(`${sep}node_modules${sep}`)) return { file, line: Number(line) }
+    const place = parseStackFrame(frame)
+    if (place?.owner === 'user') return { file: place.file, line: place.line }
+    if (place?.owner === 'package' && /\bat runTest\b/.test(frame)) return undefined
   }
+  return undefined
+}
+
+/** Returns undefined unless a line of a stack is a frame of this package or of the user's own code. */
+export function parseStackFrame(frame: string): (SourceLine & { readonly owner: 'package' | 'user' }) | undefined {
+  const [, location = '', line] = STACK_FRAME_PATTERN.exec(frame) ?? []
+  const file = location.startsWith('file:') ? fileURLToPath(location) : normalize(location)
+  if (LIBRARY_FOLDERS.some((folder) => file.startsWith(folder))) return { file, line: Number(line), owner: 'package' }
+  if (isAbsolute(file) && !file.includes(`${sep}node_modules${sep}`)) return { file, line: Number(line), owner: 'user' }
   return undefined
 }
 

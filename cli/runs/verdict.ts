@@ -1,5 +1,7 @@
 /** How every command and the vitest integration show a verdict, and the exit code that it leads to. */
 
+import { existsSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { Document, visit } from 'yaml'
 import { isBuiltInExperiment } from '#cluster/options/check-settings'
 import { describeFault, type Fault } from '#faults/kinds'
@@ -158,35 +160,47 @@ export function formatWarningsAndUnchecked({
 }
 
 /**
- * Formats a test's warnings, its failures with their replay commands, and the closing line `conclusion`.
+ * Formats a test's failures with their replay commands, its warnings, and the closing line `conclusion`.
  *
  * @param findRecording Returns the recording of a failure. Without an argument, returns that of the inconclusive run.
+ * @param flags With `--report`, the line that names that file takes the place of `orrery inspect`.
  */
 export function formatVerdictLines<F extends Diagnostic>(
   name: string,
   verdict: Omit<Verdict, 'failures'> & { readonly failures: readonly F[] },
   conclusion: string | undefined,
   findRecording: (failure?: F) => RunRecording | undefined = () => undefined,
-  config?: Config,
+  flags: { readonly loadedConfig?: Config | undefined; readonly report?: string | undefined } = {},
 ): string[] {
   const { status, failures } = verdict
   const formatReplay = (failure?: F): string[] => {
     const recording = findRecording(failure)
-    return recording === undefined ? [] : formatReplayCommands(recording, config)
+    if (recording === undefined) return []
+    const [replay, inspect] = formatReplayCommands(recording, flags.loadedConfig)
+    return flags.report === undefined ? [replay, inspect] : [replay]
   }
   return [
-    ...formatWarningsAndUnchecked(verdict),
     ...failures.flatMap((failure) => [...formatFailure(name, failure, verdict), ...formatReplay(failure)]),
+    ...formatWarningsAndUnchecked(verdict),
     ...(conclusion === undefined ? [] : [conclusion]),
     ...formatRealCluster(verdict),
     ...(status !== 'inconclusive' || failures.length > 0 ? [] : formatReplay()),
   ]
 }
 
+/** A project's own installation is not on the PATH. Without one, `npx` would look for `orrery` in the registry. */
+function getProgramName(folder = process.cwd()): string {
+  if (existsSync(join(folder, 'node_modules/.bin/orrery'))) return 'npx orrery'
+  return dirname(folder) === folder ? 'orrery' : getProgramName(dirname(folder))
+}
+
 /** Saves the recording, and returns the lines with the commands that replay and inspect it. */
 export function formatReplayCommands(recording: RunRecording, config?: Config): [replay: string, inspect: string] {
   const replayArguments = saveRecording(recording, config)
-  return [`  Replay:  ${toReplayCommand(replayArguments, recording)}`, `  Inspect: orrery inspect ${replayArguments}`]
+  return [
+    `  Replay:  ${toReplayCommand(replayArguments, recording)}`,
+    `  Inspect: ${getProgramName()} inspect ${replayArguments}`,
+  ]
 }
 
 /** Saves the recording, and returns the command that replays it. */
@@ -194,7 +208,7 @@ export const saveReplayCommand = (recording: RunRecording, config: Config | unde
   toReplayCommand(saveRecording(recording, config), recording)
 
 const toReplayCommand = (replayArguments: string, { test }: RunRecording): string =>
-  ['orrery replay', replayArguments, ...formatOperatorFlag(test)].join(' ')
+  [getProgramName(), 'replay', replayArguments, ...formatOperatorFlag(test)].join(' ')
 
 /**
  * Saves the recording and returns the arguments for `orrery replay` and `orrery inspect`. If the file cannot be

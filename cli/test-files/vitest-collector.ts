@@ -37,7 +37,7 @@ export async function startVitestCollector(file: string): Promise<VitestCollecto
   })
 }
 
-export async function createHookDetector(vitest: VitestCollector['vitest']): Promise<VitestCollector['hasHooks']> {
+async function createHookDetector(vitest: VitestCollector['vitest']): Promise<VitestCollector['hasHooks']> {
   // Vitest 4.1 moved this function to `TestRunner`.
   const getHooks = vitest.TestRunner?.getSuiteHooks ?? (await import('vitest/suite')).getHooks
   const isUnderHook = (task: RunnerTask, parent: RunnerTask): boolean => {

@@ -40,6 +40,7 @@ export function parseBudget(budget: number | string | undefined): { runs: number
 export class SearchTimer implements SearchPacer {
   private readonly now: () => number
   private readonly budgetMs: number
+  private readonly minAnnouncedMs: number
   private endMs: number | undefined
   private search = { name: '', workers: 1, endMs: Infinity }
   private durationsMs: number[] = []
@@ -51,7 +52,9 @@ export class SearchTimer implements SearchPacer {
   private readonly triedKinds: string[] = []
   private readonly faultPoints = new Set<string>()
 
-  constructor(budgetMs = Infinity, now = () => performance.now()) {
+  /** @param options.minAnnouncedMs The duration, measured or estimated, below which work is not mentioned. */
+  constructor(budgetMs = Infinity, { now = () => performance.now(), minAnnouncedMs = 0 } = {}) {
+    this.minAnnouncedMs = minAnnouncedMs
     this.budgetMs = budgetMs
     this.now = now
   }
@@ -84,9 +87,10 @@ export class SearchTimer implements SearchPacer {
     if (found?.referenceRun?.learned !== undefined) {
       this.learned.push(found.referenceRun.learned)
       for (const fault of found.nextFaults) this.faultPoints.add(getFaultPointKey(fault))
-      printErrorLine(
-        `${this.search.name}: the runs without faults took ${formatElapsedTime(roundEstimate(durationMs))}`,
-      )
+      if (durationMs >= this.minAnnouncedMs)
+        printErrorLine(
+          `${this.search.name}: the runs without faults took ${formatElapsedTime(roundEstimate(durationMs))}`,
+        )
     }
     if (!jobResult.job.faults?.length) return
     if (this.learned.length > 0) this.triedKinds.push(...jobResult.job.faults.map(getSystematicKind))
@@ -97,7 +101,7 @@ export class SearchTimer implements SearchPacer {
     const hasSample = this.batch.finished >= Math.min(SAMPLE_RUNS, this.batch.total)
     if (this.batch.isEstimated || !(hasSample || this.isOver())) return
     this.batch.isEstimated = true
-    printErrorLine(this.formatEstimate())
+    this.announceEstimate()
   }
 
   getHints(): SearchHints | undefined {
@@ -122,15 +126,19 @@ export class SearchTimer implements SearchPacer {
     this.search.endMs += extraMs
   }
 
-  private formatEstimate(): string {
+  private announceEstimate(): void {
     const { name, workers, endMs } = this.search
     const { total, finished, noun } = this.batch
     // The median is used, because each worker's first duration also includes its runs without faults.
     const medianMs = this.durationsMs.toSorted((a, b) => a - b)[Math.floor((this.durationsMs.length - 1) / 2)] ?? 0
-    const time = formatElapsedTime(roundEstimate(Math.ceil(total / workers) * medianMs))
+    const estimateMs = Math.ceil(total / workers) * medianMs
+    if (estimateMs < this.minAnnouncedMs) return
+    const time = formatElapsedTime(roundEstimate(estimateMs))
     const allowed = finished + Math.ceil((Math.max(0, endMs - this.now()) * workers) / medianMs)
     const limit = allowed < total ? `; the budget allows about ${allowed}` : ''
-    return `${name}: ${pluralize(total, 'run')} with ${noun}, about ${time} on ${pluralize(workers, 'worker')}${limit}`
+    printErrorLine(
+      `${name}: ${pluralize(total, 'run')} with ${noun}, about ${time} on ${pluralize(workers, 'worker')}${limit}`,
+    )
   }
 }
 

@@ -4,6 +4,7 @@ import type { TestContext } from 'vitest'
 import { Cluster } from '#cluster/cluster'
 import { getRedactor } from '#inspection/redaction/cluster-redactor'
 import { filterError, filterText, getOutputRedactor, withRedactor } from '../../output/filter.ts'
+import { keepUserFrames } from '../user-frames.ts'
 
 const PRINTED_FIELDS = ['message', 'stack', 'diff', 'actual', 'expected']
 
@@ -38,7 +39,7 @@ export function withFilteredMessages<T extends Record<keyof T, Matcher>>(matcher
         const result = withRedactor(redactor, () => matcher.apply(this, args))
         return { ...result, message: () => withRedactor(redactor, () => filterText(result.message())) }
       } catch (error) {
-        throw withRedactor(redactor, () => filterError(error))
+        throw withRedactor(redactor, () => filterError(keepUserFrames(error)))
       } finally {
         // A later matcher may get an object of this cluster, which does not lead to the cluster's redactor.
         if (redactor !== outer) outer.merge(redactor.state)

@@ -13,7 +13,6 @@ import { planModelTest } from '#testing/model/test-plan'
 import { filterError, withRedactor } from '../../output/filter.ts'
 import { createRealModelRunner } from '../../real-cluster/run-model.ts'
 import { findSessionOfEnvironment } from '../../real-cluster/session.ts'
-import { isWorthDistributing } from '../../runs/model-distribution.ts'
 import { awaitWithinTimeout } from '../../runs/model-timeout.ts'
 import { filterTestErrors } from './filter.ts'
 import type { AssertModelVerdict } from './model-report.ts'
@@ -23,24 +22,18 @@ export function testModelWithReports<M extends AnyStateMachine, S>(options: Test
   let assertModelVerdict: AssertModelVerdict | undefined
   // The paths of a model share their runs, so they count as one test.
   const redactor = new SecretRedactor()
-  let startSeconds: number | undefined
   const report: ModelReporter = async (judge, context) => {
     const { task, onTestFailed } = context as Partial<TestContext>
     onTestFailed?.((failed) => withRedactor(redactor, () => filterTestErrors(failed)))
     // The imports are lazy, because they load much of the CLI, which other users of `kube-orrery/testing` do not need.
     const { createModelAssertion } = await import('./model-report.ts')
-    const { suggestParallelRun } = await import('./parallel-hint.ts')
+    const { keepUserFrames } = await import('../user-frames.ts')
     try {
-      startSeconds ??= process.uptime()
       const judged = await judge()
       assertModelVerdict ??= createModelAssertion(options.machine)
       await assertModelVerdict(judged, task)
-      const { runner, verdict } = judged
-      const isWholeModel = verdict.coverage.paths === runner.plan.paths.length
-      const canUseThreads = isWholeModel && session === undefined && runner.isSimulated && isWorthDistributing(runner)
-      if (canUseThreads && task?.file)
-        await suggestParallelRun(task.file, options.machine.id, process.uptime() - startSeconds)
     } catch (error) {
+      keepUserFrames(error)
       throw onTestFailed === undefined ? filterError(error) : error
     }
   }

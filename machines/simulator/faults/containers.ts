@@ -32,7 +32,7 @@ import {
   toPreviousValue,
 } from './definition.ts'
 import { choosePods, describePods, listLivePods, listMatchingPods, POD_FIELDS, requirePods } from './pod-selector.ts'
-import { isRunning, requireName, requireRemainingHost, UnknownNameError } from './targets.ts'
+import { isRunning, requireObjectName, requireRemainingHost, UnknownObjectError } from './targets.ts'
 
 const CONTAINER_FIELDS = {
   ...POD_FIELDS,
@@ -90,13 +90,13 @@ function requireContainerSpec(target: ContainerTarget, cluster: ClusterHosts, co
   if (pods.length === 0) return
   const description = describePods(target)
   const names = new Set(pods.flatMap(listContainerSpecs).map(({ name }) => name))
-  if (container !== undefined) requireName('container', container, [...names])
+  if (container !== undefined) requireObjectName('container', container, [...names])
   if (pods.every((pod) => listTargetNames(target, pod).length === 0))
     throw new UsageError(
       `${description}: ${container === undefined ? 'no container has a' : `${container} has no`} ${probe} probe`,
     )
   if (!coversLaterPods && pods.every((pod) => hasFinishedInit(pod, container)))
-    throw new UnknownNameError(
+    throw new UnknownObjectError(
       `${description}: the init container ${container} has finished; start the fault while it runs`,
     )
   requireRemainingHost(pods, cluster)

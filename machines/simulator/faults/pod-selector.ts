@@ -11,7 +11,7 @@ import type { ClusterHosts } from '#cluster-core/topology/node-membership'
 import { objectKey, type Pod } from '#protocol/objects'
 import { deriveRandom } from '#runtime/actor/contract'
 import { describedField, type FaultContext, type Input, nameSchema, wholeNumberSchema } from './definition.ts'
-import { createUnknownNameError, findResource, PodsNotRunningError, UnknownNameError } from './targets.ts'
+import { createUnknownNameError, findResource, PodsNotRunningError, UnknownObjectError } from './targets.ts'
 import { listStandIns } from './user-code.ts'
 
 const SELECTOR_MESSAGE = `must be "pod/NAME", a workload such as "deployment/web", or { labels: { app: 'web' } }`
@@ -129,7 +129,7 @@ export function choosePods({ pods, count = 1 }: PodTarget, candidates: readonly 
 
 /**
  * @param candidates The pods that the fault can act on now. Omit them if it covers later pods.
- * @throws {UnknownNameError} When there is no such workload or pod, or too few candidates.
+ * @throws {UnknownObjectError} When there is no such workload or pod, or too few candidates.
  */
 export function requirePods(target: PodTarget, cluster: ClusterHosts, candidates?: readonly Pod[]): void {
   if (!exists(target, cluster)) throw createSelectorError(target, cluster)
@@ -153,14 +153,14 @@ function createSelectorError(target: PodTarget, cluster: ClusterHosts): Error {
   const namespace = namespaces.find((each) => exists({ pods, namespace: each }, cluster))
   if (namespace !== undefined) {
     const meant = typeof pods === 'string' ? `${namespace}/${pods}` : { ...pods, namespace }
-    return new UnknownNameError(`there is no pod that matches "${selector}"; did you mean ${JSON.stringify(meant)}?`)
+    return new UnknownObjectError(`there is no pod that matches "${selector}"; did you mean ${JSON.stringify(meant)}?`)
   }
   const local = listWorkloadsIn(reader, getNamespace(target)).filter(({ topLevel }) => topLevel)
   const names = (local.length > 0 ? local : listUserWorkloads(cluster)).map(({ object: { kind, metadata } }) => {
     const name = `${kind.toLowerCase()}/${metadata.name}`
     return local.length > 0 ? name : `${metadata.namespace}/${name}`
   })
-  return createUnknownNameError('pod that matches', selector, names)
+  return new UnknownObjectError(createUnknownNameError('pod that matches', selector, names).message)
 }
 
 function describeSelector(target: PodTarget): string {

@@ -53,7 +53,7 @@ test('twenty clicks, going back, a branch, edits and the exit', OPTIONS, async (
     sizes.push(takeBytes())
   }
   expect(sizes[19]).toBeLessThan(Number(sizes[1]) * 1.5)
-  await click(page, 'Go back to step 3: toggle')
+  await click(page, 'Go back to step 2: toggle')
   await waitForEvents(page, 2)
   expect(takeBytes()).toBeLessThan(10_000)
   expect(readCalls()).toBe('setup ')

@@ -64,7 +64,7 @@ test("a path that is clicked together in the README's model runs in vitest", { t
   expect(await page.locator('.enabled').count()).toBe(0)
   expect(await page.locator('.entry[aria-current=true]').textContent()).toContain('stalled')
 
-  await click(page, 'Go back to step 1: setup')
+  await click(page, 'Go back to step 0: setup')
   await getArrowLabel(page, 'stop').click()
   await waitForState(page, 'stopped')
   expect(await listEvents(page)).toEqual(['setup', 'stop'])

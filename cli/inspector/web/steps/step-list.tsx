@@ -65,7 +65,7 @@ export function StepList(props: FrameProps) {
               {entry.kind === 'model' && runner && index < entries.length - 1 && (
                 <button
                   class="go-back"
-                  aria-label={`Go back to step ${index + 1}: ${entry.text}`}
+                  aria-label={`Go back to step ${index}: ${entry.text}`}
                   title="Go back to this step"
                   aria-disabled={runner.activity !== undefined}
                   onClick={() => goBack(runner, index)}
@@ -93,11 +93,13 @@ function EntryLabel({ trace, entry, index }: PanelProps & { entry: Entry; index:
   const modelStep = kind === 'model' ? trace.modelSteps[index] : undefined
   const status = modelStep?.status ?? getEntryStatus(entry) ?? (call?.hasFailed ? 'failed' : undefined)
   const startMs = (call ?? modelStep)?.startMs ?? trace.getTimeMs(entry.step)
+  // As in the terminal, the setup of a model is step 0.
+  const number = modelStep ? index : index + 1
   const before = modelStep ? getModelContext(trace, index - 1) : {}
   return (
     <>
       <i class="number" data-kind={kind} data-status={status} title={status ?? kind}>
-        {index + 1}
+        {number}
       </i>
       <span class="wrap grow">
         {hasActors(trace) && <time>{formatRoundedDuration(startMs - (startMs % 1_000))}</time>}

@@ -16,7 +16,7 @@ import { toMilliseconds } from '#runtime/base/options/duration'
 import { durationSchema } from '#runtime/base/options/parse'
 import { defineFault, type FaultEffect, type Input, nameSchema, orInPods } from '../definition.ts'
 import { choosePods, describePods, listLivePods, POD_FIELDS, requirePods } from '../pod-selector.ts'
-import { checkRequestFilter, findResource, requireName } from '../targets.ts'
+import { checkRequestFilter, findResource, requireObjectName } from '../targets.ts'
 
 const DELETE_FIELDS = {
   /** Rounded up to whole seconds. Default: that of the pod. */
@@ -69,7 +69,7 @@ const DELETE_OBJECT = defineFault(
       checkRequestFilter({ resource }, cluster)
       const objects = new ObjectReader(cluster.system, cluster.options).list(resource, namespace)
       const names = objects.map(({ metadata }) => metadata.name ?? '')
-      requireName(resource, name, names)
+      requireObjectName(resource, name, names)
     },
     plan(fault, context) {
       const [resource = '', name = ''] = fault.object.split('/')

@@ -13,6 +13,7 @@ import {
   type DiagnosticInput,
   type LookAheadResult,
   type Requirement,
+  type RequirementProblem,
   type RunResult,
   type Warning,
   type WarningInput,
@@ -89,7 +90,7 @@ export class Diagnostics {
    * @param problem The diagnostic to report if no run meets it, or undefined if this run has met it. One with
    * an ID is a warning.
    */
-  require(id: string, problem?: DiagnosticInput | WarningInput, outcome: Outcome = 'inconclusive'): void {
+  require(id: string, problem?: RequirementProblem, outcome: Outcome = 'inconclusive'): void {
     this.requirements.push(createRequirement(id, problem, this.origin, outcome))
   }
 

@@ -68,12 +68,30 @@ export function suggestImage(
   uses: readonly ImageUse[],
 ): string {
   if (findImageUse({ image: profile.image }, uses)) return 'The image matches, but the command does not.'
-  const hasProfile = (use: ImageUse) => profiles.some((each) => each.image !== '*' && findImageUse(each, [use]))
-  const images = uses.filter((use) => !hasProfile(use)).map(({ image }) => image)
+  const images = listImagesWithoutProfile(profiles, uses)
   if (images.length === 0 && uses.length > 0) return 'Every container has another profile.'
-  const similar = findSimilarName(getBaseName(profile.image), images.map(getBaseName))
-  const image = images.find((each) => getBaseName(each) === similar)
+  const image = findSimilarImage(profile, images)
   return image === undefined ? '' : `Did you mean ${image}?`
+}
+
+/** Whether a container may be the one that a profile without a match was meant for. */
+export function hasSimilarImage(
+  profile: ImageBehaviour,
+  profiles: readonly ImageBehaviour[],
+  uses: readonly ImageUse[],
+): boolean {
+  if (findImageUse({ image: profile.image }, uses)) return true
+  return findSimilarImage(profile, listImagesWithoutProfile(profiles, uses)) !== undefined
+}
+
+function listImagesWithoutProfile(profiles: readonly ImageBehaviour[], uses: readonly ImageUse[]): string[] {
+  const hasProfile = (use: ImageUse) => profiles.some((each) => each.image !== '*' && findImageUse(each, [use]))
+  return uses.filter((use) => !hasProfile(use)).map(({ image }) => image)
+}
+
+function findSimilarImage(profile: ImageBehaviour, images: readonly string[]): string | undefined {
+  const similar = findSimilarName(getBaseName(profile.image), images.map(getBaseName))
+  return images.find((each) => getBaseName(each) === similar)
 }
 
 /** A common registry or tag would make unrelated images look alike. */

@@ -108,6 +108,8 @@ export interface Requirement {
   readonly unmet?:
     | { readonly outcome: 'failed' | 'inconclusive'; readonly diagnostic: Diagnostic }
     | { readonly outcome: 'warning'; readonly diagnostic: Warning }
+  /** Set if a name that matches nothing shows no sign of a mistake, so that a longer run might have reached it. */
+  readonly mayBeUnreached?: true
 }
 
 /** The real cluster on which a test was asked to run. See docs/guides/real-cluster.md. */
@@ -177,6 +179,9 @@ export const createWarning = (input: WarningInput): Warning => ({
   id: input.id,
 })
 
+/** What to report about a requirement that no run meets. See `Requirement` for `mayBeUnreached`. */
+export type RequirementProblem = (DiagnosticInput | WarningInput) & { readonly mayBeUnreached?: boolean }
+
 /**
  * @param problem What to report if no run meets the requirement, or undefined if this run has met it. It is a warning if
  * it has an ID, and otherwise has the given `outcome`.
@@ -184,14 +189,16 @@ export const createWarning = (input: WarningInput): Warning => ({
  */
 export function createRequirement(
   id: string,
-  problem: DiagnosticInput | WarningInput | undefined,
+  problem: RequirementProblem | undefined,
   origin: Partial<Pick<Diagnostic, 'seed' | 'atMs'>> = {},
   outcome: 'failed' | 'inconclusive' = 'inconclusive',
 ): Requirement {
   if (problem === undefined) return { id }
-  if (isWarningInput(problem))
-    return { id, unmet: { outcome: 'warning', diagnostic: createWarning({ ...origin, ...problem }) } }
-  return { id, unmet: { outcome, diagnostic: createDiagnostic({ ...origin, ...problem }) } }
+  const { mayBeUnreached, ...input } = problem
+  const requirement = { id, ...(mayBeUnreached && { mayBeUnreached }) }
+  if (isWarningInput(input))
+    return { ...requirement, unmet: { outcome: 'warning', diagnostic: createWarning({ ...origin, ...input }) } }
+  return { ...requirement, unmet: { outcome, diagnostic: createDiagnostic({ ...origin, ...input }) } }
 }
 
 const isWarningInput = (input: DiagnosticInput | WarningInput): input is WarningInput => input.id !== undefined
@@ -314,13 +321,15 @@ export function judge(
   const failures = [...results.flatMap((result) => result.failures), ...(test.failures ?? [])]
   const inconclusive = [...results.flatMap((result) => result.inconclusive), ...(test.inconclusive ?? [])]
   const warnings = [...results.flatMap((result) => result.warnings), ...(test.warnings ?? [])]
-  const endedEarly = failures.length + inconclusive.length > 0
+  const endings = [...failures, ...inconclusive]
+  const endedEarly = endings.length > 0
   const assumptions = mergeSimulatorAssumptions(results.flatMap((result) => result.assumptions))
   const unmet: Warning[] = []
   let unreached = 0
-  for (const { outcome, diagnostic } of listUnmetRequirements(results)) {
-    // A run that ended early cannot meet all requirements. Misspelled names are still reported, as a possible cause.
-    if (endedEarly && diagnostic.kind !== 'name') continue
+  for (const requirement of listUnmetRequirements(results)) {
+    // A run that ended early cannot meet all requirements.
+    if (endedEarly && !mayExplain(requirement, endings)) continue
+    const { outcome, diagnostic } = requirement.unmet
     if (outcome === 'warning') unmet.push(diagnostic)
     else if (outcome === 'inconclusive') inconclusive.push(diagnostic)
     else if (!isSample) failures.push(addGuesses(diagnostic, assumptions))
@@ -441,11 +450,21 @@ function warnOfShortLookAhead(results: readonly RunResult[]): Warning[] {
   return [createWarning({ id: 'short-look-ahead', property: 'look-ahead', message, atMs: endMs, seed })]
 }
 
-function listUnmetRequirements(results: readonly RunResult[]): NonNullable<Requirement['unmet']>[] {
-  const byId = new Map<string, Requirement['unmet']>()
-  for (const { id, unmet } of results.flatMap(({ requirements }) => requirements))
-    if (unmet === undefined || !byId.has(id)) byId.set(id, unmet)
-  return [...byId.values()].filter((unmet) => unmet !== undefined)
+type UnmetRequirement = Requirement & Required<Pick<Requirement, 'unmet'>>
+
+function listUnmetRequirements(results: readonly RunResult[]): UnmetRequirement[] {
+  const byId = new Map<string, Requirement>()
+  for (const each of results.flatMap(({ requirements }) => requirements))
+    if (each.unmet === undefined || !byId.has(each.id)) byId.set(each.id, each)
+  return [...byId.values()].filter((each): each is UnmetRequirement => each.unmet !== undefined)
+}
+
+/** Whether a requirement is about a name that may be why runs have ended: it looks wrong, or one of `endings` has read it. */
+function mayExplain({ unmet, mayBeUnreached }: UnmetRequirement, endings: readonly Diagnostic[]): boolean {
+  const { kind, object } = unmet.diagnostic
+  if (kind !== 'name') return false
+  if (!mayBeUnreached) return true
+  return object !== null && endings.some((each) => each.object === object || each.reads?.objects.includes(object))
 }
 
 function removeDuplicates<D extends Diagnostic>(diagnostics: readonly D[]): D[] {

@@ -2,10 +2,11 @@
 import type { AnyStateMachine } from 'xstate'
 import { getErrorMessage } from '#runtime/base/error-message'
 import { UsageError } from '#runtime/base/options/usage-error'
-import { formatDiagnostics, getDiagnosticKey } from '../engine/verdict.ts'
+import { formatDiagnostics, getDiagnosticKey, type Verdict } from '../engine/verdict.ts'
 import { formatModelCoverage } from '../graph/coverage.ts'
 import { formatPath, getPathKey, type PlannedPath } from './path.ts'
 import { listPathNames } from './path-names.ts'
+import { type CaseAttempt, endRepeatedCase, type RepeatedFailure, ReportedFailures } from './repeated-failures.ts'
 import { type JudgedPaths, ModelRunner } from './run-model.ts'
 import type { ModelTest } from './test-options.ts'
 import { type ModelPlan, planModelTest } from './test-plan.ts'
@@ -30,18 +31,21 @@ export interface CaseContext {
   readonly onTestFailed?: unknown
 }
 
-export interface JudgedCase extends JudgedPaths {
-  /** The line to print in place of the failure, if another case has reported the same shrunk path. */
-  readonly reference: string | undefined
+/** A case whose failure another case has reported. It has no verdict if the model has thrown an exception. */
+interface RepeatedCase {
+  readonly repeated: RepeatedFailure
+  readonly verdict?: Verdict
 }
 
-/** Runs a test case by calling `judge`, and throws unless the verdict is a pass. */
+export type JudgedCase = JudgedPaths | RepeatedCase
+
+/** Runs a test case by calling `judge`, and throws unless the verdict is a pass or the case is skipped. */
 export type ModelReporter = (judge: () => Promise<JudgedCase>, context: CaseContext) => Promise<void>
 
 /**
  * Registers one test case per path of a model, and a summary case that reports coverage, misspelled names and the
  * shortest failing path. With random paths, only the summary case is registered. In Node.js, a failure on a simulated
- * cluster comes with a replay command and an inspector report.
+ * cluster comes with a replay command and an inspector report. A case that repeats the failure of another is skipped.
  *
  * An invalid model gets one case, which fails with a `UsageError`: an option is invalid, an event has no action, a state
  * has neither a condition nor an assertion, or the model is unbounded.
@@ -51,8 +55,12 @@ export type ModelReporter = (judge: () => Promise<JudgedCase>, context: CaseCont
  */
 export function testModel<M extends AnyStateMachine, S>(options: TestModelOptions<M, S>): void {
   registerModelCases(options, async (judge) => {
-    const { verdict, failed, reference } = await judge()
-    if (reference !== undefined) throw createBriefError(reference, formatDiagnostics({ ...verdict, failures: [] }))
+    const judged = await judge()
+    if ('repeated' in judged) {
+      const remarks = judged.verdict && formatDiagnostics({ ...judged.verdict, failures: [] })
+      return endRepeatedCase(judged.repeated, remarks ?? '')
+    }
+    const { verdict, failed } = judged
     if (!verdict.ok) throw new Error(formatDiagnostics(verdict), { cause: failed?.error })
   })
 }
@@ -67,21 +75,19 @@ export function registerModelCases<M extends AnyStateMachine, S>(
     throw new UsageError('testModel: import it from kube-orrery/vitest, pass a "test" function, or use runModel')
   // A model may keep its handles in variables, so its cases run one after another even in a concurrent suite.
   let previous: Promise<unknown> = Promise.resolve()
-  const shortenRepeatedError = createErrorShortener()
-  const referToEarlierCase = createFailureReferrer()
+  const reported = new ReportedFailures()
   const register = (name: string, limitMs: number, judge: (isRetry: boolean) => Promise<JudgedPaths>): void => {
     let attempts = 0
-    const judgeInTurn = (): Promise<JudgedCase> => {
-      const judged = previous.then(() => judge(attempts++ > 0))
+    const judgeInTurn = (context: CaseAttempt['context']): Promise<JudgedCase> => {
+      const judged = previous.then(() => judgeAttempt(() => judge(attempts++ > 0), { name, context }, reported))
       previous = judged.catch(() => undefined)
-      return judged.then(
-        (result) => ({ ...result, reference: referToEarlierCase(result, name) }),
-        (error: unknown) => Promise.reject(shortenRepeatedError(error, name)),
-      )
+      return judged
     }
-    // vitest requires the context to be destructured.
-    const body = ({ task, onTestFailed }: CaseContext = {}): Promise<void> =>
-      report(judgeInTurn, { task, onTestFailed })
+    // vitest requires the context to be destructured, but `skip` of `node:test` is a method, which needs the whole.
+    function body({ task, onTestFailed }: CaseContext = {}): Promise<void> {
+      const context: CaseAttempt['context'] = arguments[0] ?? {}
+      return report(() => judgeInTurn(context), { task, onTestFailed })
+    }
     test(name, body, Math.min(limitMs, MAX_TIMEOUT_MS))
   }
 
@@ -108,36 +114,34 @@ export function registerModelCases<M extends AnyStateMachine, S>(
   })
 }
 
-/** An exception without a verdict, as from `setup`, usually recurs on every path, so only the first case prints it. */
-function createErrorShortener(): (error: unknown, caseName: string) => unknown {
-  const firstCases = new Map<string, string>()
-  return (error, caseName) => {
-    const message = getErrorMessage(error)
-    const firstCase = firstCases.get(message) ?? caseName
-    firstCases.set(message, firstCase)
-    return firstCase === caseName ? error : new Error(`The model throws the same error as in the case "${firstCase}".`)
+async function judgeAttempt(
+  judge: () => Promise<JudgedPaths>,
+  attempt: CaseAttempt,
+  reported: ReportedFailures,
+): Promise<JudgedCase> {
+  reported.forget(attempt.name)
+  let judged: JudgedPaths
+  try {
+    judged = await judge()
+  } catch (error) {
+    // An exception without a verdict, as from `setup`, usually recurs on every path.
+    const formatNote = (name: string): string => `The model throws the same error as in the case "${name}".`
+    const repeated = reported.findRepetition(`error\n${getErrorMessage(error)}`, attempt, formatNote)
+    if (repeated === undefined) throw error
+    return { repeated }
   }
+  const { verdict, failed } = judged
+  if (verdict.failures.length === 0) return judged
+  const { key, summary } = identifyFailure(verdict, failed?.path)
+  const repeated = reported.findRepetition(key, attempt, (name) => `${summary} The case "${name}" has the report.`)
+  return repeated === undefined ? judged : { repeated, verdict }
 }
 
-/** Several paths can fail at one step, or shrink to one path. Only the first such case, and its retries, report it. */
-function createFailureReferrer(): (judged: JudgedPaths, caseName: string) => string | undefined {
-  const firstCases = new Map<string, string>()
-  return ({ verdict, failed }, caseName) => {
-    const [failure] = verdict.failures
-    if (failed === undefined || failure === undefined) return undefined
-    const key = `${getPathKey(failed.path)}\n${getDiagnosticKey(failure)}`
-    const firstCase = firstCases.get(key) ?? caseName
-    firstCases.set(key, firstCase)
-    if (firstCase === caseName) return undefined
-    return `The path "${formatPath(failed.path)}" fails. The case "${firstCase}" has the report.`
-  }
-}
-
-/** The error has no stack frames, which a runner would print with an excerpt of this library's code. */
-export function createBriefError(reference: string, remarks: string): Error {
-  const error = new Error(`${reference}\n${remarks}`.trimEnd())
-  error.stack = String(error)
-  return error
+/** @param path The shrunk path of the first failure. A warning at the level `'fail'` has none. */
+function identifyFailure({ failures }: Verdict, path: PlannedPath | undefined): { key: string; summary: string } {
+  const keys = failures.map(getDiagnosticKey)
+  if (path === undefined) return { key: `warnings\n${keys.join()}`, summary: 'A warning fails the model.' }
+  return { key: `path\n${getPathKey(path)}\n${keys[0]}`, summary: `The path "${formatPath(path)}" fails.` }
 }
 
 const listCasePaths = ({ test, paths }: ModelPlan): readonly PlannedPath[] => (test.paths === 'random' ? [] : paths)

@@ -297,7 +297,7 @@ function createIdleControllerDiagnostic(
 }
 
 /** Returns a line for each accepted finding that has occurred. */
-export const formatAcceptedFindings = ({ accepted = [] }: Partial<FaultCoverage>): string[] =>
+const formatAcceptedFindings = ({ accepted = [] }: Partial<FaultCoverage>): string[] =>
   accepted
     .filter(({ runs }) => runs > 0)
     .map(
