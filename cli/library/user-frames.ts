@@ -1,6 +1,7 @@
 /** Keeps the frames of this package out of the stack of a failed test. A runner would print each, with an excerpt. */
 import { stripVTControlCharacters } from 'node:util'
-import { listFailureOrigins, parseStackFrame } from '../runs/script.ts'
+import { InvalidTestError } from '../common/errors.ts'
+import { listFailureOrigins, MAX_STACK_FRAMES, parseStackFrame } from '../runs/script.ts'
 
 /** Reports a bug of the simulator, so its stack stays whole. */
 class InternalFailureError extends Error {}
@@ -8,6 +9,21 @@ class InternalFailureError extends Error {}
 const FRAME_START_PATTERN = /^ {4}at /
 /** The errors that JavaScript itself throws when code has a bug. */
 const LANGUAGE_ERRORS = [TypeError, RangeError, ReferenceError]
+
+let deepStackUsers = 0
+let outerStackLimit = 0
+
+/** The default of ten frames ends inside this package for the error of a command or a fault, before the user's line. */
+export async function withDeepStacks<T>(run: () => T | Promise<T>): Promise<T> {
+  // Concurrent tests do not end in the order in which they began.
+  if (deepStackUsers++ === 0) outerStackLimit = Error.stackTraceLimit
+  Error.stackTraceLimit = Math.max(outerStackLimit, MAX_STACK_FRAMES)
+  try {
+    return await run()
+  } finally {
+    if (--deepStackUsers === 0) Error.stackTraceLimit = outerStackLimit
+  }
+}
 
 function splitStack({ stack = '' }: Error): { header: string[]; frames: string[] } {
   const lines = stack.split('\n')
@@ -26,6 +42,11 @@ function isInternalError(error: Error): boolean {
 
 /** Removes all frames but the user's from an error and its causes, unless it comes from a bug in this package. */
 export function keepUserFrames<T>(error: T): T {
+  if (error instanceof InvalidTestError && error.cause instanceof Error && !isInternalError(error.cause)) {
+    // This error repeats the message of its cause, which a runner would print again.
+    error.stack = [...splitStack(error).header, ...splitStack(error.cause).frames].join('\n')
+    delete error.cause
+  }
   const visited = new Set<Error>()
   for (let each: unknown = error; each instanceof Error && !visited.has(each); each = each.cause) {
     visited.add(each)

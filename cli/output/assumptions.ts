@@ -82,7 +82,7 @@ export function listRelevantAssumptions(verdict: Notes): readonly SimulatorAssum
 
 /** Whether a warning is about a test's own conditions or model. Another test with the same text needs its own cure. */
 function concernsTestCode({ id }: Warning): boolean {
-  const { group } = WARNINGS[parseWarningId(id).name]
+  const { group } = WARNINGS[parseWarningId(id).name as keyof typeof WARNINGS]
   return group === 'Conditions' || group === 'Models'
 }
 

@@ -19,7 +19,7 @@ import type { ScriptStep, TestLine } from './types.ts'
 const MAX_LISTED_STEPS = 500
 /** Calls are counted before those from one source line are merged, and include the engine's own. */
 const MAX_RECORDED_CALLS = 5_000
-const MAX_STACK_FRAMES = 40
+export const MAX_STACK_FRAMES = 40
 const MAX_SOURCE_LENGTH = 200
 const LIBRARY_FOLDERS = ['cli', 'machines', 'runtime', 'dist'].map((folder) => join(PACKAGE_ROOT, folder, sep))
 const SECRET_MANIFEST = /\bstringData\b|\bkind\W+Secret\b/

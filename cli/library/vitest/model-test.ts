@@ -27,9 +27,9 @@ export function testModelWithReports<M extends AnyStateMachine, S>(options: Test
     onTestFailed?.((failed) => withRedactor(redactor, () => filterTestErrors(failed)))
     // The imports are lazy, because they load much of the CLI, which other users of `kube-orrery/testing` do not need.
     const { createModelAssertion } = await import('./model-report.ts')
-    const { keepUserFrames } = await import('../user-frames.ts')
+    const { keepUserFrames, withDeepStacks } = await import('../user-frames.ts')
     try {
-      const judged = await judge()
+      const judged = await withDeepStacks(judge)
       assertModelVerdict ??= createModelAssertion(options.machine)
       await assertModelVerdict(judged, task)
     } catch (error) {

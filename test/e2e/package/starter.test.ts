@@ -1,6 +1,6 @@
 /** Runs the project that `orrery init` creates in the ways in which users run Vitest. */
 import { spawnSync } from 'node:child_process'
-import { cpSync, mkdirSync, realpathSync, rmSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readFileSync, realpathSync, rmSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
@@ -72,38 +72,45 @@ test('npm test runs the named files in one process, and each without the modules
   expect(second).toBe(first)
 })
 
-const SUITES = `
-import { scenarioTest } from 'kube-orrery/vitest'
+const MODELS = `
+import { scenarioTest, testModel } from 'kube-orrery/vitest'
 import { describe, test } from 'vitest'
+import { createMachine } from 'xstate'
 
-const declare = (name: string, lookAhead: string) =>
-  scenarioTest(name, { nodes: 0 }, ({ kubectl, always }) => {
-    kubectl('create cronjob report --image=busybox --schedule="0 0 1 6 *" -- true')
-    always('it exists', (c) => c.exists('cronjob', 'report'))
-  }, { lookAhead })
+const declare = (id: string, failures: number, options = {}) =>
+  testModel({
+    machine: createMachine({ id, initial: 'on', states: { on: { on: { a: {}, b: {} } } } }),
+    paths: [['a'], ['a', 'b'], ['a', 'b', 'b']].map((types) => types.map((type) => ({ type }))),
+    setup: () => ({}),
+    events: { a() { if (failures-- > 0) throw new Error('broken') }, b() {} },
+    states: { on: () => true },
+    ...options,
+  })
 
-describe('a suite', () => declare('long', '2m'))
-describe('another suite', () => {
-  declare('short', '1m')
-  declare('filtered out', '1s')
-})
-test('a plain test', () => undefined)`
+declare('plain', Infinity)
+describe.concurrent('concurrent', () => declare('concurrent', Infinity))
+describe('retried', { retry: 1 }, () => declare('retried', Infinity))
+describe('flaky', { retry: 1 }, () => declare('flaky', 1))
+declare('expected', Infinity, { test: test.fails })
+scenarioTest('quiet', { nodes: 1 }, ({ kubectl, always }) => {
+  kubectl('create cronjob report --image=example.com/report --schedule="0 0 1 6 *"')
+  always('it exists', (c) => c.exists('cronjob', 'report'))
+}, { lookAhead: '1m' })`
 
-test('each file prints one line for the tests that have run, also from inside describe', () => {
-  addFolder('suites', { 'a.test.ts': SUITES, 'b.test.ts': SUITES })
-  const args = [
-    'node_modules/vitest/vitest.mjs',
-    'run',
-    'suites/',
-    '--maxWorkers=1',
-    '--reporter=verbose',
-    '-t',
-    'long|short|plain',
-  ]
+test('one mistake fails one case of a model, and a pass prints nothing', () => {
+  addFolder('models', { 'a.test.ts': MODELS })
+  const args = ['node_modules/vitest/vitest.mjs', 'run', 'models/', '--reporter=json', '--reporter=verbose']
   const env = { ...process.env, NODE_OPTIONS: '' }
-  const { status, stderr } = spawnSync(process.execPath, args, { cwd: project, env, encoding: 'utf8' })
-  expect(status, stderr).toBe(0)
-  expect(stderr.match(/"[\w ]+" held until/g)).toEqual(['"short" held until', '"short" held until'])
+  const options = { cwd: project, env, encoding: 'utf8' } as const
+  const { status, stdout, stderr } = spawnSync(process.execPath, [...args, '--outputFile=models/out.json'], options)
+  expect(status).toBe(1)
+  const { testResults } = JSON.parse(readFileSync(join(project, 'models/out.json'), 'utf8'))
+  const cases: { title: string; status: string }[] = testResults[0].assertionResults
+  const listStatuses = (id: string) => cases.filter(({ title }) => title.startsWith(id)).map((each) => each.status)
+  for (const id of ['plain', 'concurrent', 'retried'])
+    expect(listStatuses(id), id).toEqual(['failed', 'skipped', 'skipped', 'skipped'])
+  for (const id of ['flaky', 'expected', 'quiet']) expect([...new Set(listStatuses(id))], id).toEqual(['passed'])
+  expect(stripVTControlCharacters(stdout + stderr)).not.toMatch(/^std(err|out) \||kube-orrery\/dist/m)
 })
 
 test('npm test fails if a test reads a field that a plain object lacks', () => {

@@ -1,12 +1,12 @@
-/** A file whose tests pass prints each unmodelled assumption once, and one line for the rest. */
+/** A file whose tests pass prints each unmodelled assumption once, and no others. */
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { stripVTControlCharacters } from 'node:util'
 import { scenario } from 'kube-orrery'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createMachine } from 'xstate'
 import { testCommand } from '#cli/commands/test'
-import { fileSummary } from '#cli/library/file-summary'
 import { testModel } from '#cli/library/vitest/index'
 import { assertScenario } from '#cli/library/vitest/scenario-test'
 import { TestNoteSelector } from '#cli/output/assumptions'
@@ -14,7 +14,7 @@ import { createCluster } from '#cluster/create'
 import { mergeSimulatorAssumptions, toSimulatorAssumption } from '#cluster-core/queries/assumptions'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
 import { useHelm, writeChartOf } from '#test/support/helm'
-import { createWarning, type UnreachedTimer } from '#testing/engine/verdict'
+import { createWarning } from '#testing/engine/verdict'
 import { executeScenario, type ScenarioBody } from '#testing/scenario/scenario'
 
 const POD = `
@@ -46,7 +46,7 @@ function runScenario(file: string, check: ScenarioBody = ({ waitForReady }) => v
     context.run('20s')
     check(context)
   }
-  return assertScenario({ name: 'x', file, options: { nodes: 1, cni: 'flannel' }, body }, {})
+  return assertScenario({ name: 'x', file, options: { nodes: 1, cni: 'flannel' }, body }, { lookAhead: '1m' })
 }
 
 function startPod() {
@@ -56,10 +56,13 @@ function startPod() {
   return cluster
 }
 
-test('scenarios that pass print one line for each file', async () => {
+test('a scenario that passes prints nothing about its images, or about the timers that it has left', async () => {
   const warnings = captureWarnings()
-  for (const file of ['a.ts', 'a.ts', 'b.ts']) await runScenario(file)
-  expect(warnings).toEqual(['a.ts', 'b.ts'].map((file) => `${NOTICE} run: orrery test ${file} --verbose`))
+  await runScenario('a.ts', ({ kubectl, always }) => {
+    kubectl('create cronjob report --image=busybox --schedule="0 0 1 6 *" -- true')
+    always('it exists', (c) => c.exists('cronjob', 'report'))
+  })
+  expect(warnings).toEqual([])
 })
 
 test('unmodelled behaviour is listed once for each file', async () => {
@@ -72,30 +75,14 @@ test('unmodelled behaviour is listed once for each file', async () => {
   expect(warnings.filter((text) => /Assumptions \(1\).*NetworkPolicy/s.test(text))).toHaveLength(2)
 })
 
-test('the line waits for the end of the file, and says how far the shortest look-ahead got', async () => {
-  const warnings = captureWarnings()
-  const passAt = (name: string, heldUntilMs: number, pending: UnreachedTimer[]) => {
-    const coverage = { runs: 1, conditions: 1, checks: [], faults: 0, heldUntilMs, pending }
-    fileSummary.add({ name, file: 'e.ts', advice: '', coverage, assumptions: [] })
-  }
-  const timer = { object: null, description: 'it rings', atMs: 9_000 }
-  fileSummary.defer()
-  await runScenario('e.ts')
-  passAt('complete', 1_000, [])
-  passAt('short', 2_000, [timer])
-  passAt('long', 3_000, [timer])
-  expect(warnings).toEqual([])
-  fileSummary.finish()
-  expect(warnings).toEqual([expect.stringContaining(`"short" held until 2.000s; next: it rings at 9.000s. ${NOTICE}`)])
-})
-
 test.each<[string, ScenarioBody]>([
   ['FAIL', ({ always }) => void always('unready', (c) => !c.pod('app').ready)],
   ['INCONCLUSIVE', () => undefined],
-])('a scenario with the verdict %s lists them', async (verdict, check) => {
+])('a scenario with the verdict %s lists them after it', async (verdict, check) => {
   const warnings = captureWarnings()
-  await expect(runScenario('a.ts', check)).rejects.toThrow(verdict)
-  expect(warnings.join()).toMatch(IN_FULL)
+  const message = await runScenario('a.ts', check).catch((error) => stripVTControlCharacters(error.message))
+  expect(message).toMatch(new RegExp(`^${verdict} .*${IN_FULL.source}`, 's'))
+  expect(warnings).toEqual([])
 })
 
 test('a path of a model that fails lists what an earlier path has left out', async () => {
@@ -112,26 +99,24 @@ test('a path of a model that fails lists what an earlier path has left out', asy
     states: { up: (c) => c.pod('app').ready, good: (c) => c.pod('app').ready, bad: (c) => !c.pod('app').ready },
   })
   await cases[0]?.()
-  expect(warnings.join()).toContain(NOTICE)
-  expect(warnings.join()).not.toMatch(IN_FULL)
-  await expect(cases[1]?.()).rejects.toThrow('FAIL')
-  expect(warnings.join()).toMatch(IN_FULL)
+  await expect(cases[1]?.()).rejects.toThrow(IN_FULL)
+  expect(warnings).toEqual([])
 })
 
 test('a plain cluster lists them only when a matcher fails', () => {
   const warnings = captureWarnings()
   const cluster = startPod()
   expect(cluster).toHaveEvent('Started')
+  expect(() => expect(cluster).toHaveEvent('Killing')).toThrow(new RegExp(`Killing.*${IN_FULL.source}`, 's'))
   expect(warnings).toEqual([])
-  expect(() => expect(cluster).toHaveEvent('Killing')).toThrow('Killing')
-  expect(warnings.join()).toMatch(IN_FULL)
 })
 
 test('orrery test prints one line, and lists them with --verbose', async () => {
   const file = join(directory, 'two.test.ts')
   writeFileSync(
     file,
-    `import { scenario } from 'kube-orrery'
+    `import { stripVTControlCharacters } from 'node:util'
+import { scenario } from 'kube-orrery'
     const body = (s) => { s.apply(${JSON.stringify(POD)}); s.waitForReady({ stableFor: 0 }) }
     export const one = scenario('one', { nodes: 1, cni: 'flannel' }, body)
     export const two = scenario('two', { nodes: 1, cni: 'flannel' }, body)`,
@@ -142,6 +127,24 @@ test('orrery test prints one line, and lists them with --verbose', async () => {
   expect(out.match(/PASS/g)).toHaveLength(2)
   expect(out.match(/.*assum.*/gi)).toEqual([`${NOTICE} add --verbose`])
   expect((await run('--verbose')).out).toMatch(IN_FULL)
+})
+
+test('orrery test prints a failure first, and with --report has one line to inspect it', async () => {
+  captureWarnings()
+  const file = join(directory, 'fails.test.ts')
+  writeFileSync(
+    file,
+    `import { scenario } from 'kube-orrery'
+    export default scenario('fails', { nodes: 1, cni: 'flannel' }, (s) => {
+      s.apply(${JSON.stringify(POD)})
+      s.run('20s')
+      s.assert(s.cluster.pod('ap').ready)
+    })`,
+  )
+  const flags = ['--seeds=1', '--faults=none', '--workers=0', `--report=${file}.html`]
+  const { out } = await runCliCommand(testCommand() as never, file, ...flags)
+  expect(out).toMatch(new RegExp(`^FAIL .*NOT CHECKED.*${IN_FULL.source}`, 's'))
+  expect(out.match(/Inspect: \S+/g)).toEqual([`Inspect: ${file}.html`])
 })
 
 const createService = (name: string, type: string) => ({
@@ -164,7 +167,7 @@ const OBJECTS = [
 function listPrintedFeatures(body: ScenarioBody): string[] {
   const verdict = executeScenario(scenario('test', { nodes: 1 }, body))
   expect(verdict.status).toBe('passed')
-  return new TestNoteSelector().select(verdict, 'a.test.ts').assumptions.map(({ feature }) => feature)
+  return new TestNoteSelector().select(verdict, { file: 'a.test.ts' }).assumptions.map(({ feature }) => feature)
 }
 
 describe('a missing controller is printed only if something has needed it', () => {
@@ -240,19 +243,27 @@ describe('a note', () => {
 
   test('is printed once for the passing tests of a file, and not both as a warning and as an assumption', () => {
     const selector = new TestNoteSelector()
-    expect(selector.select(passed, 'a')).toEqual(notes)
-    expect(selector.select(passed, 'a')).toEqual({ assumptions: [], warnings: [] })
-    expect(selector.select({ ...passed, warnings: [] }, 'a')).toEqual({ assumptions: [], warnings: [] })
+    expect(selector.select(passed, { file: 'a' })).toEqual(notes)
+    expect(selector.select(passed, { file: 'a' })).toEqual({ assumptions: [], warnings: [] })
+    expect(selector.select({ ...passed, warnings: [] }, { file: 'a' })).toEqual({ assumptions: [], warnings: [] })
     const changed = { ...warning, message: 'still missing' }
-    expect(selector.select({ ...passed, warnings: [changed] }, 'a').warnings).toEqual([changed])
-    expect(selector.select(passed, 'b')).toEqual(notes)
+    expect(selector.select({ ...passed, warnings: [changed] }, { file: 'a' }).warnings).toEqual([changed])
+    expect(selector.select(passed, { file: 'b' })).toEqual(notes)
+  })
+
+  test('about the code of a test is printed for each test, but once for the paths of an operator', () => {
+    const unseen = createWarning({ id: 'unseen-step:restart', message: 'restart does nothing' })
+    const verdict = { ok: true, assumptions: [], warnings: [unseen] }
+    const selector = new TestNoteSelector()
+    const select = (operatorCommand?: string) => selector.select(verdict, { file: 'a', operatorCommand }).warnings
+    expect([select(), select(), select('manager'), select('manager')]).toEqual([[unseen], [unseen], [unseen], []])
   })
 
   test('is repeated for a test that fails, with a missing controller that may be the cause', () => {
     const selector = new TestNoteSelector()
-    selector.select(passed, 'a')
+    selector.select(passed, { file: 'a' })
     const ingress = toSimulatorAssumption({ feature: 'ingress', object: 'Ingress/default/web', field: 'spec' })
     const failed = { ...passed, ok: false, assumptions: [tls, other, ingress] }
-    expect(selector.select(failed, 'a')).toEqual({ ...notes, assumptions: [other, ingress] })
+    expect(selector.select(failed, { file: 'a' })).toEqual({ ...notes, assumptions: [other, ingress] })
   })
 })

@@ -71,12 +71,10 @@ function endsAsFailure({ context }: CaseAttempt): boolean {
  * @param remarks The warnings and unchecked parts that no other case shows, as text.
  */
 export function endRepeatedCase({ note, skip }: RepeatedFailure, remarks: string): void {
-  if (skip === undefined) {
-    const error = new Error(`${note}\n${remarks}`.trimEnd())
-    // A runner would print the frames with an excerpt of this library's code.
-    error.stack = String(error)
-    throw error
-  }
-  if (remarks !== '') console.warn(remarks)
-  skip(note)
+  const text = `${note}\n${remarks}`.trimEnd()
+  if (skip !== undefined) return skip(text)
+  const error = new Error(text)
+  // A runner would print the frames with an excerpt of this library's code.
+  error.stack = String(error)
+  throw error
 }

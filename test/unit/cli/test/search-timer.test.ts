@@ -4,11 +4,11 @@ import type { Fault } from '#faults/kinds'
 import { createDiagnostic, createRunResult, type Diagnostic } from '#testing/engine/verdict'
 
 /** Each run takes a second of a budget of a minute. */
-function createSearch() {
+function createSearch(minAnnouncedMs = 0) {
   const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
   onTestFinished(() => stderr.mockRestore())
   let nowMs = 0
-  const timer = new SearchTimer(60_000, () => nowMs)
+  const timer = new SearchTimer(60_000, { now: () => nowMs, minAnnouncedMs })
   const job = { seed: 1, faults: [{ kind: 'crash' } as Fault] }
   function countRuns(planned: number, searchesLeft: number, failures: Diagnostic[] = []): number {
     timer.startSearch('script', searchesLeft)
@@ -69,4 +69,13 @@ test('random runs leave the budget to the fault points of a later search', () =>
 test('time is set aside to confirm a finding', () => {
   const failure = createDiagnostic({ kind: 'always', property: 'safe', message: '' })
   expect(createSearch().countRuns(300, 1, [failure])).toBe(57)
+})
+
+test.each([
+  [9, 0],
+  [10, 1],
+])('a search of %i seconds prints %i estimates if only ten seconds are worth one', (runs, estimates) => {
+  const { countRuns, stderr } = createSearch(10_000)
+  countRuns(runs, 1)
+  expect(stderr).toHaveBeenCalledTimes(estimates)
 })

@@ -54,6 +54,25 @@ test('a failure outranks a misspelled name, which is still shown', () => {
   })
 })
 
+test('a run that ends early gives hints only about names that look misspelled, or that its failure has read', () => {
+  const images = [{ image: 'shop/mailer' }, { image: 'ngnix' }]
+  const webhooks = { admission: { 'later.example.com': () => ({ allowed: true }) } }
+  const { inconclusive, warnings } = executeScenario(
+    scenario('test', { nodes: 0, images, webhooks }, (s) => {
+      s.apply(webDeployment())
+      s.faults.inject({ kind: 'power', host: 'node-1', start: { after: '1h' } })
+      s.always('later', (c) => c.deployment('mailer').replicas < 9)
+      s.always('misspelled', (c) => c.deployment('wbe').replicas < 9)
+      s.eventually('fails', (c) => c.job('migration').succeeded > 0, { within: '1s' })
+    }),
+  )
+  expect([...inconclusive, ...warnings].map(({ property }) => property)).toEqual([
+    'Deployment/default/wbe',
+    'Job/default/migration',
+    'profile ngnix',
+  ])
+})
+
 test('a name matches if its object existed at any time, even before a compaction', () => {
   const { status, cluster } = runQuickly((s) => {
     s.apply(configMap('a'))
@@ -92,6 +111,28 @@ test.each<[string, (faults: FaultInjector) => unknown]>([
   ['node-1', (faults) => faults.heal('cp-1', 'node1')],
   ['kubelet/node-1', (faults) => faults.resume('kublet/node-1')],
   ['kubelet/node-1', (faults) => faults.releaseWatches('kublet/node-1')],
+])('a fault with a misspelled %s ends the script at once: %s', (nearest, inject) => {
+  expect(() => runQuickly((s) => void inject(s.faults))).toThrow(`did you mean "${nearest}"?`)
+})
+
+test.each([
+  ['has fired', 0, 'is judged at the end'],
+  ['is still to come', 60_000, 'throws'],
+])('a fault on an unknown host, when a generated fault %s', (_, after, expected) => {
+  const run = () =>
+    runQuickly((s) => {
+      s.faults.inject({ kind: 'crash', process: 'kubelet/node-1', start: { after } }, { owner: 'generated' })
+      s.run(10)
+      s.faults.powerOff('node-2')
+      s.assert(true)
+    })
+  if (expected !== 'throws') expect(run().inconclusive[0]?.message).toContain('there is no host "node-2"')
+  else expect(run).toThrow('there is no host "node-2"')
+})
+
+test.each<[string, (faults: FaultInjector) => unknown]>([
+  ['node-1', (faults) => faults.inject({ kind: 'power', host: 'node1', start: { after: '1h' } })],
+  ['deployment/web', (faults) => faults.crash('deployment/wbe')],
   ['pods', (faults) => faults.inject({ kind: 'fail-request', resource: 'podz' })],
 ])('a fault with a misspelled %s is inconclusive in a test, and throws after it: %s', (nearest, inject) => {
   const { cluster, ...verdict } = runQuickly((s) => {

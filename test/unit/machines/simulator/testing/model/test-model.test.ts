@@ -342,3 +342,69 @@ it('reports each shrunk path once, and again when that case is retried', async (
     expect.stringContaining('1. a: on'),
   ])
 })
+
+describe('a case that repeats a failure', () => {
+  type Body = (context: object) => Promise<void>
+  function listBodies(changes: object): Body[] {
+    const bodies: Body[] = []
+    testModel({
+      test: (_, body) => bodies.push(body),
+      machine: createMachine({ id: 'm', initial: 'on', states: { on: { on: { a: {}, b: {} } } } }),
+      paths: [['a'], ['a', 'b']].map((types) => types.map((type) => ({ type }))),
+      setup: () => ({}),
+      events: { a: () => expect.unreachable('broken'), b() {} },
+      states: { on: () => true },
+      ...changes,
+    })
+    return bodies
+  }
+  /** Returns the note of a skipped case, or the first line of an error. `skip` is a method, as in `node:test`. */
+  async function run(body: Body | undefined, fields: object): Promise<string | undefined> {
+    const context = {
+      outcome: 'passed',
+      skip(note: string) {
+        this.outcome = `skipped: ${note}`
+      },
+      ...fields,
+    }
+    return body?.(context).then(
+      () => context.outcome,
+      ({ message }) => message.split('\n')[0],
+    )
+  }
+  const NOTE = 'The path "a" fails. The case "m: a" has the report.'
+  const ended = (state: string) => ({ state, duration: 1 })
+
+  it.each([
+    ['has failed for good', { task: { retry: 1, result: ended('fail') } }, true],
+    ['is concurrent', { task: { result: { state: 'run' } } }, true],
+    ['runs under node:test', { diagnostic() {} }, true],
+    ['may still be retried', { task: { retry: 1, result: { state: 'fail' } } }, false],
+    ['may still be repeated', { task: { repeats: 1, result: { state: 'run' } } }, false],
+    ['is expected to fail', { task: { fails: true, result: { state: 'run' } } }, false],
+    ['has counted as a pass', { task: { result: ended('pass') } }, false],
+    ['runs under an unknown runner', {}, false],
+  ])('when the first %s', async (_, context, isSkipped) => {
+    const [first, second] = listBodies({})
+    expect(await run(first, context)).toContain('FAIL')
+    expect(await run(second, context)).toBe(isSkipped ? `skipped: ${NOTE}` : NOTE)
+  })
+
+  it('is skipped after the same exception, whichever case ran first', async () => {
+    const [first, , summary] = listBodies({ setup: () => Promise.reject(new Error('no door')) })
+    expect(await run(summary, { task: {} })).toBe('no door')
+    expect(await run(first, { task: {} })).toMatch(
+      /^skipped: The model throws the same error as in the case "m: 2 paths/,
+    )
+  })
+
+  it('has the report if the first has passed on a retry', async () => {
+    let isBroken = true
+    const [first, second] = listBodies({ events: { a: () => expect(isBroken).toBe(false), b() {} } })
+    await run(first, { task: {} })
+    isBroken = false
+    expect(await run(first, { task: {} })).toBe('passed')
+    isBroken = true
+    expect(await run(second, { task: {} })).toContain('FAIL')
+  })
+})
