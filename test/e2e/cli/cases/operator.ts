@@ -63,7 +63,7 @@ const SEARCHES: readonly Case[] = [
     flags: { '--operator=$OPERATOR': prints(/missing ConfigMap default\/a.*failed again in 3 of 3 repeats/s) },
     async effect({ workspace, output }) {
       await expectNoProcess({ workspace })
-      const [, recording] = /Replay: +orrery replay (\S+) --operator /.exec(output) ?? []
+      const [, recording] = /Replay: +npx orrery replay (\S+) --operator /.exec(output) ?? []
       await workspace.runInProcess(`draw ${recording} --lifecycle widgets --out widgets.svg`)
       expect(workspace.read('widgets.svg')).toContain('Ready')
       for (const view of ['--sequence', '--messages --object widgets/a']) {
@@ -84,7 +84,7 @@ const SEARCHES: readonly Case[] = [
     async prepare(workspace) {
       withOperator('bug')(workspace)
       const { output } = await workspace.run(`${QUICK_TEST} --workers=0`, 1)
-      workspace.variables['RECORDING'] = /Replay: +orrery replay (\S+)/.exec(output)?.[1] ?? ''
+      workspace.variables['RECORDING'] = /Replay: +npx orrery replay (\S+)/.exec(output)?.[1] ?? ''
       await workspace.run('replay $RECORDING --operator=$OPERATOR', 1)
       withOperator()(workspace)
     },
@@ -131,7 +131,7 @@ const SEARCHES: readonly Case[] = [
     prepare: withOperator('bug', 'quit'),
     exitCode: 1,
     async effect(check) {
-      expect(check.output).toMatch(/NOT CHECKED.*exited with code 3.*missing ConfigMap.*killed.*crash the client/s)
+      expect(check.output).toMatch(/missing ConfigMap.*killed.*crash the client.*NOT CHECKED.*exited with code 3/s)
       await expectNoProcess(check)
     },
   },
