@@ -86,7 +86,8 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
   },
   states: {
     absent: (c) => listReplicaSets(c).length === 0,
-    fourOldPods: hasStatus('NewReplicaSetAvailable', [`1: ${OLD_IMAGE} 4/4`]),
+    // The time in this state must not count towards the deadline of the next rollout.
+    fourOldPods: { condition: hasStatus('NewReplicaSetAvailable', [`1: ${OLD_IMAGE} 4/4`]), stableFor: '20s' },
     pausedWithFourOld: hasStatus('DeploymentPaused', [`1: ${OLD_IMAGE} 4/4`]),
     fourNewPods: hasStatus('NewReplicaSetAvailable', [`1: ${OLD_IMAGE} 0/0`, `2: ${NEW_IMAGE} 4/4`]),
     stuckAtThreeOldThreeNew: hasStatus('ReplicaSetUpdated', STUCK),

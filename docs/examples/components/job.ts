@@ -8,7 +8,13 @@ export const machine = createMachine({
   description: 'completions 3, parallelism 2, backoffLimit 2. A podFailurePolicy fails the Job on exit code 42.',
   initial: 'twoRunning',
   states: {
-    twoRunning: { on: { podSucceeds: 'oneDoneTwoRunning', podExitsWith42: 'failedNoneRunning' } },
+    twoRunning: {
+      on: {
+        podSucceeds: 'oneDoneTwoRunning',
+        podExitsWith42: 'failedNoneRunning',
+        podFailsWithLimit0: 'failedWithoutRetry',
+      },
+    },
     oneDoneTwoRunning: { on: { podSucceeds: 'twoDoneOneRunning', suspend: 'oneDoneNoneRunning' } },
     oneDoneNoneRunning: { on: { resume: 'oneDoneTwoRunning' } },
     twoDoneOneRunning: {
@@ -21,6 +27,7 @@ export const machine = createMachine({
     complete: {},
     backoffLimitExceeded: {},
     failedNoneRunning: {},
+    failedWithoutRetry: {},
   },
 })
 
@@ -92,6 +99,10 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     podSucceeds: (c) => exitPod(c, 0),
     podFails: failPod,
     podExitsWith42: (c) => exitPod(c, 42),
+    podFailsWithLimit0(c) {
+      c.kubectl.patch('job/work', { spec: { backoffLimit: 0 } })
+      exitPod(c, 1)
+    },
     suspend: (c) => c.kubectl.patch('job/work', { spec: { suspend: true } }),
     resume: (c) => c.kubectl.patch('job/work', { spec: { suspend: false } }),
   },
@@ -105,6 +116,7 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     complete: has({ active: 0, succeeded: 3, failed: 2, reason: 'CompletionsReached' }),
     backoffLimitExceeded: has({ active: 0, succeeded: 2, failed: 3, reason: 'BackoffLimitExceeded' }),
     failedNoneRunning: has({ active: 0, succeeded: 0, failed: 2, reason: 'PodFailurePolicy' }),
+    failedWithoutRetry: has({ active: 0, succeeded: 0, failed: 2, reason: 'BackoffLimitExceeded' }),
   },
   always: {
     'at most 2 pods run, and no more than the successes still needed': (c) =>

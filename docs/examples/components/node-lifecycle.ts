@@ -22,7 +22,10 @@ export const machine = createMachine({
     },
     taintedUnschedulable: { on: { uncordon: 'ready' } },
     missingHeartbeats: { after: { 50000: 'taintedUnreachable' } },
-    taintedUnreachable: { after: { 300000: 'podTerminating' }, on: { repair: 'evictionCancelled' } },
+    taintedUnreachable: {
+      after: { 300000: 'podTerminating' },
+      on: { repair: 'evictionCancelled', partitionAllNodes: 'evictionsSuspended' },
+    },
     taintedNotReady: { after: { 300000: 'podTerminating' }, on: { repair: 'evictionCancelled' } },
     evictionsSuspended: { on: { repair: 'ready' } },
     evictionCancelled: {},

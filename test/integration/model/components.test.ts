@@ -30,8 +30,8 @@ test.each(NAMES)('%s can be copied alone, is tested, and has a current picture o
 // The guide to the components has a fourth bug, in the Deployment controller.
 test.each([
   ['kubelet', 'probe-worker', 'probe succeeded', true, 'create'],
-  ['node-lifecycle', 'pod-eviction', 'taint is not tolerated', true, 'X'],
-  ['leader-election', 'leader-elector', 'another candidate holds the lease', false, 'X'],
+  ['node-lifecycle', 'pod-eviction', 'taint is not tolerated', true, 'stopRuntime'],
+  ['leader-election', 'leader-elector', 'another candidate holds the lease', false, 'startSecond'],
 ] as const)('the model %s fails if, in %s, "%s" is always %s', async (name, id, guard, result, shortestPath) => {
   const machine = builtInMachines.find((candidate) => candidate.id === id) as AnyStateMachine
   const broken = machine.provide({ guards: { [guard]: createActionHelpers().when(() => result) } })

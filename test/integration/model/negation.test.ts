@@ -35,7 +35,7 @@ const misspell = (cluster: Cluster): Cluster =>
   })
 
 test.each([
-  ['job', createJobModel, 9],
+  ['job', createJobModel, 10],
   ['guide', loadGuideModel, 3],
 ] as const)('%s', async (_, create, conditionsWithNames) => {
   const model = (await create()) as unknown as ModelTest<AnyStateMachine, unknown>
