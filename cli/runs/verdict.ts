@@ -2,6 +2,7 @@
 
 import { Document, visit } from 'yaml'
 import { isBuiltInExperiment } from '#cluster/options/check-settings'
+import { addLabel } from '#cluster-core/queries/read-log'
 import { describeFault, type Fault } from '#faults/kinds'
 import { formatCauses, formatFaults } from '#inspection/explanations/format'
 import { groupBy } from '#runtime/base/collections'
@@ -94,6 +95,7 @@ export function formatFailure(
     `${colorize('red', 'FAIL')}  ${name} (${origin}, at ${formatVirtualTime(atMs)})`,
     ...toRecordedFailure(name, failure).messages.map(indent),
     ...(explanation === undefined ? [] : formatCauses(explanation).split('\n').map(indent)),
+    ...addLabel('Earlier', failure.earlierOutages ?? []).map(indent),
     ...formatFaults(failure.recentFaults ?? [], faults.map(describeFault)).map(indent),
     ...programActivity.map(indent),
     ...(kind === 'internal' ? [indent(INTERNAL_ERROR_ADVICE)] : []),

@@ -1,5 +1,6 @@
 /** Names what stays on the cluster. Nothing here deletes anything. */
 import type { DiscoveredResource } from '#cluster/real-connection/connection'
+import { BUILT_IN_FINALIZERS } from '#cluster-core/diagnosis/finalizers'
 import { isTerminating, type Namespace } from '#protocol/objects'
 import { RUN_LABEL } from '../names.ts'
 import { NAMESPACES_PATH } from '../paths.ts'
@@ -8,13 +9,6 @@ import { suggestCommand } from './kubectl-process.ts'
 import { listMetadata } from './resource-watch.ts'
 import { poll } from './waiting.ts'
 
-/** Kubernetes removes these finalizers itself, once the pods have stopped. */
-const BUILT_IN_FINALIZERS = [
-  'orphan',
-  'foregroundDeletion',
-  'kubernetes.io/pvc-protection',
-  'batch.kubernetes.io/job-tracking',
-]
 const NORMAL_DELETION_MS = 120_000
 
 export async function describeOtherRuns(api: ApiClient): Promise<string[]> {
@@ -42,7 +36,7 @@ export async function describeFinalizers(api: ApiClient, resources: readonly Dis
   const listHeld = async (resource: DiscoveredResource) => {
     const { items } = await listMetadata(api, resource).catch(() => ({ items: [] }))
     return items.flatMap(({ metadata }) => {
-      const finalizers = metadata.finalizers?.filter((name) => !BUILT_IN_FINALIZERS.includes(name)) ?? []
+      const finalizers = metadata.finalizers?.filter((name) => !BUILT_IN_FINALIZERS.has(name)) ?? []
       return finalizers.length > 0 ? [{ resource, name: metadata.name, finalizers }] : []
     })
   }

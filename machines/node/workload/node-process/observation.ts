@@ -49,6 +49,23 @@ export interface ProgramCrashNote extends ProgramCrash {
   readonly lastLines: readonly string[]
 }
 
+/** The topic of the notes about exits, whose keys are the addresses of containers. A crash has its own note instead. */
+export const PROGRAM_EXIT_TOPIC = 'program-exit'
+
+/** The end of a container with a program, unless it has completed by itself. */
+export interface ProgramExitNote extends Pick<ProgramCrashNote, 'pod' | 'container' | 'lastLines'> {
+  /** In milliseconds since the epoch, without the skew of the node's clock. */
+  readonly at: number
+  readonly podUid: string
+  readonly exitCode: number
+  /** What has ended the program. */
+  readonly cause: 'itself' | 'memory' | 'fault' | 'grace period'
+  /** The time that it was given after SIGTERM, or 0 if it was not asked to stop. */
+  readonly graceMs: number
+  /** For `memory`, the limit or the reason of the kernel. */
+  readonly detail?: string | undefined
+}
+
 const MAX_LAST_LINES = 3
 /** A longer line is left out whole, because a part of a Secret would escape redaction. */
 const MAX_LINE_LENGTH = 300

@@ -9,8 +9,9 @@ import {
   volumeSupportsAccessModes,
 } from '#api/storage/binding'
 import { getPodClaims } from '#api/storage/pod-claims'
-import type { PersistentVolumeClaim, Pod } from '#protocol/objects'
+import { isTerminating, type PersistentVolumeClaim, type Pod } from '#protocol/objects'
 import { type Blocker, type DiagnosisReader, describeEvent, formatName } from './blocker.ts'
+import { diagnoseFinalizers } from './finalizers.ts'
 
 const getStorageClass = (reader: DiagnosisReader, claim: PersistentVolumeClaim) =>
   reader.get('storageclasses.storage.k8s.io', getStorageClassName(claim))
@@ -33,6 +34,12 @@ function lacksStaticVolume(reader: DiagnosisReader, claim: PersistentVolumeClaim
     )
 }
 
+/** Whether the claim lacks nothing but a pod that the scheduler can place. */
+export function awaitsScheduler(reader: DiagnosisReader, claim: PersistentVolumeClaim): boolean {
+  const isDelayed = claim.status?.phase === 'Pending' && hasDelayedBinding(reader, claim) && !hasSelectedNode(claim)
+  return isDelayed && !lacksStaticVolume(reader, claim)
+}
+
 /** Whether the scheduler has chosen a node for the pod, and waits until a volume has been provisioned for that node. */
 export const awaitsProvisioning = (reader: DiagnosisReader, pod: Pod): boolean =>
   getPodClaims(pod).some(({ name }) => {
@@ -51,9 +58,9 @@ function diagnosePodClaim(reader: DiagnosisReader, pod: Pod, name: string): Bloc
     const message = `there is no PersistentVolumeClaim ${namespace}/${name}`
     return [{ reason: 'ClaimMissing', object: pod, missingKey: `persistentvolumeclaims/${namespace}/${name}`, message }]
   }
-  const awaitsScheduler =
-    claim.status?.phase === 'Pending' && hasDelayedBinding(reader, claim) && !hasSelectedNode(claim)
-  if (!awaitsScheduler || lacksStaticVolume(reader, claim)) return diagnoseClaim(reader, claim)
+  // A claim that is being deleted is given to no further pod.
+  if (isTerminating(claim) && !pod.spec.nodeName) return diagnoseFinalizers(reader, claim)
+  if (!awaitsScheduler(reader, claim)) return diagnoseClaim(reader, claim)
   if (!pod.spec.nodeName) return []
   const message = `${formatName(claim)} is not bound: its class waits for the scheduler, which a pod with a nodeName bypasses`
   return [{ reason: 'ClaimNotBound', object: claim, message }]

@@ -1,10 +1,14 @@
 /** Finds what blocks an object. Timeout messages, the manifest check and `why` all use this diagnosis. */
 import { matchesLabelSelector } from '#api/selectors/selector'
 import { getPodClaims } from '#api/storage/pod-claims'
+import { isBuiltInGroup } from '#api/versions/other-releases'
+import { parseTime } from '#base/time/time'
 import {
   type ApiObject,
   type CronJob,
+  type HorizontalPodAutoscaler,
   isTerminating,
+  type ObjectTypeByResource,
   type PersistentVolumeClaim,
   type Pod,
   type Service,
@@ -21,8 +25,11 @@ import {
   formatName,
   toDetails,
 } from './blocker.ts'
-import { diagnoseClaim } from './claims.ts'
+import { awaitsScheduler, diagnoseClaim } from './claims.ts'
+import { diagnoseFinalizers } from './finalizers.ts'
 import { diagnosePod, diagnoseService, diagnoseWorkload, findBlockingPod } from './workloads.ts'
+
+type Budget = ObjectTypeByResource['poddisruptionbudgets.policy']
 
 const WORKLOAD_KINDS = /^(Job|Deployment|ReplicationController|(Replica|Stateful|Daemon)Set)$/
 
@@ -40,9 +47,20 @@ export function diagnose(reader: DiagnosisReader, object: ApiObject): Blocker[] 
       return blockers.length > 0 ? blockers : diagnoseLoadBalancer(reader, object as Service)
     }
     case 'v1 PersistentVolumeClaim':
-      return diagnoseClaim(reader, object as PersistentVolumeClaim)
+      return diagnoseClaimAndConsumer(reader, object as PersistentVolumeClaim)
     case 'batch/v1 CronJob':
       return diagnoseSchedule(reader, object as CronJob)
+    case 'autoscaling/v2 HorizontalPodAutoscaler':
+      return diagnoseAutoscaler(reader, object as HorizontalPodAutoscaler)
+    case 'policy/v1 PodDisruptionBudget': {
+      const budget = object as Budget
+      const isExhausted = budget.status?.disruptionsAllowed === 0 && Boolean(budget.status.expectedPods)
+      return isExhausted ? diagnoseBudget(reader, budget) : diagnoseOwnState(reader, object)
+    }
+    case 'v1 Endpoints':
+      return diagnoseEndpoints(reader, object, object.metadata.name)
+    case 'discovery.k8s.io/v1 EndpointSlice':
+      return diagnoseEndpoints(reader, object, object.metadata.labels?.['kubernetes.io/service-name'])
     default: {
       const { namespace, uid } = object.metadata
       const workloads = WORKLOAD_KINDS.test(object.kind ?? '') ? reader.listWorkloads(namespace) : []
@@ -57,19 +75,23 @@ export function diagnoseEviction(reader: DiagnosisReader, { metadata }: Pod): Bl
   return reader
     .list('poddisruptionbudgets.policy', metadata.namespace)
     .filter(({ spec }) => matchesLabelSelector(spec?.selector, metadata.labels))
-    .flatMap((object): Blocker[] => {
-      const { disruptionsAllowed = 0, currentHealthy = 0, desiredHealthy = 0 } = object.status ?? {}
-      const counts = `it needs ${desiredHealthy} healthy pods and has ${currentHealthy}`
-      const covered = reader
-        .list('pods', metadata.namespace)
-        .filter((pod) => matchesLabelSelector(object.spec?.selector, pod.metadata.labels))
-      const awaited = findBlockingPod(covered)
-      const message = `${formatName(object)} allows ${disruptionsAllowed} disruptions: ${counts}`
-      return [
-        { reason: 'DisruptionBudget', object, awaited, message },
-        ...(awaited ? diagnosePod(reader, awaited) : []),
-      ]
-    })
+    .flatMap((budget) => diagnoseBudget(reader, budget))
+}
+
+function diagnoseBudget(reader: DiagnosisReader, object: Budget): Blocker[] {
+  const { disruptionsAllowed = 0, currentHealthy = 0, desiredHealthy = 0 } = object.status ?? {}
+  const { namespace } = object.metadata
+  const isCovered = ({ metadata }: Pod): boolean => matchesLabelSelector(object.spec?.selector, metadata.labels)
+  const awaited = findBlockingPod(reader.list('pods', namespace).filter(isCovered))
+  const counts = `it needs ${desiredHealthy} healthy pods and has ${currentHealthy}`
+  const message = `${formatName(object)} allows ${disruptionsAllowed} disruptions: ${counts}`
+  const blocker: Blocker = { reason: 'DisruptionBudget', object, awaited, message }
+  if (awaited !== undefined) return [blocker, ...diagnosePod(reader, awaited)]
+  // The pod that the budget lacks may never have been created.
+  const workload = reader
+    .listWorkloads(namespace)
+    .find(({ topLevel, problem, pods }) => topLevel && problem !== undefined && pods.some(isCovered))
+  return workload === undefined ? [blocker] : [blocker, ...diagnoseWorkload(reader, workload)]
 }
 
 function diagnoseLoadBalancer(reader: DiagnosisReader, object: Service): Blocker[] {
@@ -81,55 +103,97 @@ function diagnoseLoadBalancer(reader: DiagnosisReader, object: Service): Blocker
   return [{ reason: 'NoLoadBalancer', object, message }]
 }
 
+/** Follows a claim that waits for its first consumer to that pod. */
+function diagnoseClaimAndConsumer(reader: DiagnosisReader, claim: PersistentVolumeClaim): Blocker[] {
+  const blockers = diagnoseClaim(reader, claim)
+  if (!awaitsScheduler(reader, claim)) return blockers
+  const { namespace, name } = claim.metadata
+  const consumers = reader.list('pods', namespace).filter((pod) => getPodClaims(pod).some((each) => each.name === name))
+  const pod = findBlockingPod(consumers)
+  return pod === undefined ? blockers : [...blockers, ...diagnosePod(reader, pod)]
+}
+
 function diagnoseSchedule(reader: DiagnosisReader, object: CronJob): Blocker[] {
   const { spec, status, metadata } = object
   if (spec?.suspend) return [{ reason: 'Suspended', object, message: `${formatName(object)} is suspended` }]
-  const awaited = reader.get('jobs.batch', status?.active?.[0]?.name, metadata.namespace)
+  const active = reader.get('jobs.batch', status?.active?.[0]?.name, metadata.namespace)
   const skipped = describeEvent(reader, [object], ({ reason }) => reason === 'JobAlreadyActive')
-  if (awaited === undefined || skipped === undefined) return diagnoseOther(reader, object)
-  const message = `${formatName(awaited)} is still active`
-  return [{ reason: 'JobStillActive', object, awaited, message }, ...toDetails(object, skipped)]
+  if (active !== undefined && skipped !== undefined) {
+    const message = `${formatName(active)} is still active`
+    const blocker: Blocker = { reason: 'JobStillActive', object, awaited: active, message }
+    return [blocker, ...toDetails(object, skipped), ...diagnose(reader, active)]
+  }
+  // The oldest active run has had the most time. Between runs, only the latest says how they end.
+  const latest = reader
+    .list('jobs.batch', metadata.namespace)
+    .filter((job) => getController(job)?.uid === metadata.uid)
+    .sort((a, b) => parseTime(a.metadata.creationTimestamp ?? '') - parseTime(b.metadata.creationTimestamp ?? ''))
+    .at(-1)
+  const job = active ?? latest
+  const blockers = job === undefined ? [] : diagnose(reader, job)
+  // A Job that merely runs has one blocker, which says that it is not complete yet.
+  const isHeldUp = blockers.length > 1 || (active === undefined && blockers.length > 0)
+  return [...diagnoseOwnState(reader, object), ...(isHeldUp ? follow(reader, object, 'has started', job) : [])]
 }
 
 function diagnoseDeletion(reader: DiagnosisReader, object: ApiObject, dependents: Dependents): Blocker[] {
   if (object.kind === 'Pod') return diagnosePod(reader, object as Pod)
   const cycle = findCycle(object, dependents)
   if (cycle !== undefined) return cycle
-  const prefix = `${formatName(object)} is still Terminating`
-  const { relation, objects } = listAwaitedObjects(reader, object)
-  const awaited = objects.find(isTerminating) ?? objects[0]
-  if (awaited === undefined) {
-    const { finalizers = [] } = object.metadata
-    const message = finalizers.length === 0 ? prefix : `${prefix}: it waits for the finalizer ${finalizers.join(', ')}`
-    return [{ reason: 'Terminating', object, message }, ...toDetails(object, describeEvent(reader, [object]))]
-  }
-  return [
-    { reason: 'Terminating', object, awaited, message: `${prefix}: ${relation} ${formatName(awaited)}` },
-    ...(isTerminating(awaited) ? diagnoseDeletion(reader, awaited, [...dependents, object]) : []),
-  ]
+  const blockers = diagnoseFinalizers(reader, object)
+  const awaited = blockers[0]?.awaited
+  if (awaited === undefined || !isTerminating(awaited)) return blockers
+  return [...blockers, ...diagnoseDeletion(reader, awaited, [...dependents, object])]
 }
 
-/** Lists the objects that a built-in finalizer waits for. */
-function listAwaitedObjects(reader: DiagnosisReader, { kind, metadata }: ApiObject) {
-  const { name, namespace, uid, finalizers = [] } = metadata
-  if (kind === 'Namespace') return { relation: 'it contains', objects: reader.listAll(name) }
-  if (finalizers.includes('kubernetes.io/pvc-protection')) {
-    const usesClaim = (pod: Pod) => pod.spec.nodeName && getPodClaims(pod).some((claim) => claim.name === name)
-    return { relation: 'it is in use by', objects: reader.list('pods', namespace).filter(usesClaim) }
-  }
-  if (finalizers.includes('kubernetes.io/pv-protection')) {
-    const claims = reader.list('persistentvolumeclaims').filter(({ spec }) => spec?.volumeName === name)
-    return { relation: 'it is bound to', objects: claims }
-  }
-  const dependents = finalizers.includes('foregroundDeletion') ? reader.listAll(namespace) : []
-  return {
-    relation: 'it waits for its dependent',
-    objects: dependents.filter((each) => getController(each)?.uid === uid),
-  }
+/**
+ * Goes on to an object that `object` waits for. Returns nothing if that is in order.
+ *
+ * @param relation A verb, such as `scales`.
+ */
+function follow(reader: DiagnosisReader, object: ApiObject, relation: string, awaited?: ApiObject): Blocker[] {
+  const blockers = awaited === undefined ? [] : diagnose(reader, awaited)
+  if (awaited === undefined || blockers.length === 0) return []
+  return [...toDetails(object, `${formatName(object)} ${relation} ${formatName(awaited)}`), ...blockers]
 }
 
-/** For any other kind, including nodes and custom resources: a Ready condition, or a Warning since the last change. */
+function diagnoseAutoscaler(reader: DiagnosisReader, object: HorizontalPodAutoscaler): Blocker[] {
+  const { kind, name } = object.spec.scaleTargetRef
+  const target = listWorkloadObjects(reader, object).find((each) => each.kind === kind && each.metadata.name === name)
+  const problems = ['AbleToScale', 'ScalingActive'].flatMap((type) => {
+    const { status, reason, message } = getObjectCondition(object, type) ?? {}
+    return status === 'False' ? `${formatName(object)} has ${type}=False: ${reason}: ${message}` : []
+  })
+  // The Warning Event repeats the message of a condition.
+  const own = problems.length > 0 ? toDetails(object, ...problems) : diagnoseOwnState(reader, object)
+  return [...own, ...follow(reader, object, 'scales', target)]
+}
+
+const listWorkloadObjects = (reader: DiagnosisReader, { metadata }: ApiObject): ApiObject[] =>
+  reader.listWorkloads(metadata.namespace).map(({ object }) => object)
+
+function diagnoseEndpoints(reader: DiagnosisReader, object: ApiObject, serviceName: string | undefined): Blocker[] {
+  const service = reader.get('services', serviceName, object.metadata.namespace)
+  const blockers = service === undefined ? [] : diagnoseService(reader, service)
+  return [...diagnoseOwnState(reader, object), ...(blockers.length > 0 ? follow(reader, object, 'belongs to', service) : [])]
+}
+
+/** For any other kind. Unless it is ready, a custom resource waits for the workloads and claims that it owns. */
 function diagnoseOther(reader: DiagnosisReader, object: ApiObject): Blocker[] {
+  const blockers = diagnoseOwnState(reader, object)
+  const { apiVersion = '', metadata } = object
+  const isCustom = apiVersion.includes('/') && !isBuiltInGroup(apiVersion.split('/')[0] ?? '')
+  if (!isCustom || getObjectCondition(object, 'Ready')?.status === 'True') return blockers
+  const parts = [...listWorkloadObjects(reader, object), ...reader.list('persistentvolumeclaims', metadata.namespace)]
+  for (const part of parts.filter((each) => each.metadata.ownerReferences?.some(({ uid }) => uid === metadata.uid))) {
+    const rest = follow(reader, object, 'owns', part)
+    if (rest.length > 0) return [...blockers, ...rest]
+  }
+  return blockers
+}
+
+/** Reports a Ready condition that is not true, or a Warning since the last change. */
+function diagnoseOwnState(reader: DiagnosisReader, object: ApiObject): Blocker[] {
   const revision = Number(object.metadata.resourceVersion)
   const warning = describeEvent(
     reader,

@@ -7,6 +7,8 @@ import { describeFault, type Fault } from '#faults/kinds'
 import { getClusterObservers } from '#faults/observers'
 import { type FaultState, listScheduledFaults } from '#faults/schedule'
 import { PodsNotRunningError } from '#faults/targets'
+import { getRedactor } from '#inspection/redaction/cluster-redactor'
+import { describeFacts, type ReportedCluster } from '#inspection/summaries/facts'
 import { ADMIN_USER } from '#protocol/kubectl'
 import { pauseScriptReads } from '#runtime/handles/reads'
 import { Deadline, isObserving, listFiredGeneratedFaults, RECOVERY_MS } from '../waits/default-limits.ts'
@@ -71,18 +73,34 @@ export class CommandRetrier {
       try {
         return attempt(isRepeat ? Math.max(getRemainingMs(), RETRY_INTERVAL_MS) : withinMs, isRepeat)
       } catch (error) {
-        if (!(error instanceof KubectlError) || !isOutage(error)) throw error
+        if (!(error instanceof KubectlError)) throw error
+        if (!isOutage(error)) throw addFacts(cluster, error)
         const isRandom = hasRecentRandomFault(cluster) && !isOwnFailure()
-        if (!isRandom && !this.retriesEveryOutage) throw error
+        if (!isRandom && !this.retriesEveryOutage) throw addFacts(cluster, error)
         if (getRemainingMs() <= 0 && !deadline.isPostponed && !cluster.clock.awaitLateWork()) {
           error.message += `\n  The command was retried for ${within}. Set the option "within" to wait longer.`
-          throw error
+          throw addFacts(cluster, error)
         }
       }
       getClusterObservers(cluster.system).isRepeatingCommand = true
       cluster.clock.run(RETRY_INTERVAL_MS)
     }
   }
+}
+
+/**
+ * Adds the facts about the cluster to the error of a command that got no answer, or has waited in vain. A refusal, such
+ * as NotFound, says all by itself.
+ */
+export function addFacts<E extends KubectlError>(cluster: ReportedCluster, error: E): E {
+  const hasWaited = error.blocker !== undefined || error.reason === 'WaitTimeout'
+  if (!hasWaited && !isOutage(error)) return error
+  const facts = describeFacts(cluster, error.message)
+  if (facts.length === 0) return error
+  const message = [error.message, ...facts.map(getRedactor(cluster).redactText)].join('\n  ')
+  // Node.js prints the stack, which has a copy of the message.
+  const stack = error.stack?.replace(error.message, () => message)
+  return Object.assign(error, { message, stack })
 }
 
 /** A call's precondition did not hold, and random faults had fired. A test is then inconclusive. */

@@ -12,8 +12,8 @@ import { PreconditionError } from '#cluster-core/precondition'
 import { isUnmodelledBehaviour, UnmodelledFeatureError } from '#cluster-core/queries/assumptions'
 import { type ConditionReads, ReadLog } from '#cluster-core/queries/read-log'
 import { listUnrunWorkloads } from '#cluster-core/queries/unrun-workloads'
-import type { ClusterHosts } from '#cluster-core/topology/node-membership'
 import { getRedactor } from '#inspection/redaction/cluster-redactor'
+import { describeFacts, type ReportedCluster } from '#inspection/summaries/facts'
 import { formatVirtualTime } from '#runtime/base/options/duration'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { rejectWaitInCondition } from '#runtime/handles/reads'
@@ -56,7 +56,9 @@ export class WaitTimeoutError extends Error {
     const { details = [], object, isInconclusive = false, reads } = options
     const heading = `${summary} (seed ${cluster.system.seed}, at ${formatVirtualTime(cluster.now)})`
     const redactor = getRedactor(isCluster(cluster) ? cluster : undefined)
-    super(redactor.redactText([heading, ...details].join('\n  ')))
+    // A test lists the facts itself, so they are only in the message.
+    const facts = isCluster(cluster) ? describeFacts(cluster, details.join('\n')) : []
+    super(redactor.redactText([heading, ...details, ...facts].join('\n  ')))
     this.summary = summary
     this.details = details
     this.object = object
@@ -65,7 +67,7 @@ export class WaitTimeoutError extends Error {
   }
 }
 
-const isCluster = (source: object): source is ClusterHosts => 'reader' in source && 'options' in source
+const isCluster = (source: object): source is ReportedCluster => 'reader' in source && 'options' in source
 
 /** Throws if the option `unmodelled` is `'error'` and the run has used a feature that is not modelled. */
 export function rejectUnmodelled(cluster: WaitTarget): void {

@@ -67,6 +67,8 @@ function askAbout(snapshot: TraceSnapshot, { object, reason, message }: Blocker)
       return `Why does ${name} have no ${reason === 'NoLoadBalancer' ? 'external address' : 'ready endpoints'}?`
     case 'CronJob':
       return `Why does ${name} skip runs?`
+    case 'PodDisruptionBudget':
+      return `Why does ${name} allow no disruptions?`
     case 'PersistentVolumeClaim':
       return `Why is ${name} not bound?`
     default:

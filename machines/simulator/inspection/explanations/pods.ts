@@ -1,5 +1,6 @@
 /** The changes that have left a pod unscheduled, unready or terminating. */
 
+import { BUILT_IN_FINALIZERS } from '#cluster-core/diagnosis/finalizers'
 import { matchesLabelSelector } from '#api/selectors/selector'
 import { findEvent } from '#cluster-core/diagnosis/blocker'
 import { STARTING_REASONS } from '#cluster-core/diagnosis/pods'
@@ -10,7 +11,6 @@ import type { Change } from '../changes/types.ts'
 import { listNodeBlockers, listNodeExclusions } from './nodes.ts'
 import { listTemplateChanges } from './templates.ts'
 import {
-  CONTROLLER_MANAGER,
   type History,
   isIntent,
   mergeHistories,
@@ -47,19 +47,11 @@ export function traceNodeLoss(snapshot: TraceSnapshot, pod: Pod): History {
   return mergeHistories({ changes: [readiness] }, snapshot.findNodeOutage(pod.spec.nodeName ?? ''))
 }
 
-const BUILT_IN_FINALIZERS = new Set([
-  'foregroundDeletion',
-  'orphan',
-  'batch.kubernetes.io/job-tracking',
-  'kubernetes.io/pv-protection',
-  'kubernetes.io/pvc-protection',
-])
-
 /** The controller that removes a finalizer must first see the deletion. */
 export function awaitFinalizers(snapshot: TraceSnapshot, object: ApiObject): Partial<History> {
   const { finalizers = [] } = object.metadata
   const writes = [snapshot.findDeletion(object)]
-  const getProgram = (finalizer: string) => (BUILT_IN_FINALIZERS.has(finalizer) ? CONTROLLER_MANAGER : undefined)
+  const getProgram = (finalizer: string) => BUILT_IN_FINALIZERS.get(finalizer)?.program
   return { awaited: finalizers.map((finalizer) => ({ program: getProgram(finalizer), writes })) }
 }
 

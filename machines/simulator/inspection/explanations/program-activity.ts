@@ -1,15 +1,19 @@
 /** Lists what the user's programs sent, received and logged around the faults of a failed run. It claims no cause. */
 import { describeFault } from '#faults/kinds'
 import { type FaultState, nameChosenPods } from '#faults/schedule'
+import { groupToMap } from '#runtime/base/collections'
 import { formatVirtualTime } from '#runtime/base/options/duration'
-import { toLane } from '../trace/program-requests.ts'
-import type { ClusterTrace } from '../trace/trace.ts'
+import { TEST_CLIENT, toLane } from '../trace/program-requests.ts'
+import type { ClusterTrace, FailedCheck } from '../trace/trace.ts'
 
 /** How many calls, and how many log lines, are shown on each side of a moment. */
 const CONTEXT_ROWS = { before: 4, after: 6 }
 /** Shrinking leaves few faults, but a script can inject many. */
 const MAX_FAULTS = 3
 const MAX_TEXT_LENGTH = 200
+/** The kinds of failure whose condition is called until it is decided. */
+const POLLING_KINDS: readonly FailedCheck['kind'][] = ['always', 'eventually', 'wait']
+const MIN_POLLS = 3
 
 interface Row {
   readonly atMs: number
@@ -28,7 +32,7 @@ interface Row {
 export function describeProgramActivity(
   trace: ClusterTrace,
   faults: readonly FaultState[],
-  failedAtMs: number,
+  { atMs: failedAtMs, kind }: Pick<FailedCheck, 'kind'> & { readonly atMs: number },
 ): string[] {
   const calls = trace.requests.map(({ step = 0, from, to, label, sublabel }): Row => {
     const ends = from === to ? '' : `${from} → ${to}: `
@@ -48,10 +52,21 @@ export function describeProgramActivity(
   const faultRows = latestFaults.flatMap(toFaultRows).filter(({ atMs }) => atMs <= failedAtMs)
   const shown = new Set(faultRows)
   // Calls and log lines are selected separately, so that many of one sort cannot crowd out the other.
-  for (const moment of [...faultRows, { atMs: failedAtMs, lanes: [] }])
+  for (const moment of faultRows)
     for (const row of [...selectAround(calls, moment), ...selectAround(logs, moment)]) shown.add(row)
+  const failure = { atMs: failedAtMs, lanes: [] }
+  const lastCalls = POLLING_KINDS.includes(kind) ? omitPolls(calls) : calls
+  for (const row of [...selectAround(lastCalls, failure), ...selectAround(logs, failure)]) shown.add(row)
+  if (shown.size === 0) return []
   const all = [...calls, ...logs, ...faultRows].sort((a, b) => a.atMs - b.atMs || a.step - b.step)
   return ['Calls and log lines of the programs:', ...formatRows(all, shown)]
+}
+
+/** Leaves out what the test has sent or received again and again. The failed condition already says what it read. */
+function omitPolls(calls: readonly Row[]): Row[] {
+  const byText = groupToMap(calls, ({ text }) => text)
+  const isRepeated = ({ text }: Row): boolean => (byText.get(text)?.length ?? 0) >= MIN_POLLS
+  return calls.filter((row) => !(row.lanes.includes(TEST_CLIENT.lane) && isRepeated(row)))
 }
 
 function toFaultRows(state: FaultState): Row[] {

@@ -140,6 +140,16 @@ export interface Leadership {
   readonly label: string
   /** The addresses of the replicas that act as the leader. A deposed leader does so until it notices, if a quorum runs. */
   readonly leaders: readonly string[]
+  /** Set if etcd has no quorum: the most voters that run and reach one member, and the number of all voters. */
+  readonly lostQuorum?: { readonly available: number; readonly voters: number }
+}
+
+/** Counts the most votes that one of the hosts could collect. A vote needs a link in both directions. */
+function countLargestElectorate(trace: ClusterTrace, hosts: readonly string[], step: number): number {
+  const reaches = (from: string, to: string): boolean => !listUnreachableHosts(trace, from, step).includes(to)
+  const countVotes = (candidate: string): number =>
+    hosts.filter((voter) => reaches(candidate, voter) && reaches(voter, candidate)).length
+  return Math.max(0, ...hosts.map(countVotes))
 }
 
 /** Derives who leads a program, such as `etcd` or `kube-scheduler`, from the states of its replicas. */
@@ -152,8 +162,12 @@ export function getLeadership(trace: ClusterTrace, program: string, atStep: numb
   const voters = program === 'etcd' ? listEtcdVoters(trace, step) : replicas.map(({ host }) => host)
   const running = replicas.filter(({ host, health }) => voters.includes(host) && health !== 'stopped')
   // A leader without a quorum commits nothing, although it steps down only after an election timeout.
-  const lacksQuorum = program === 'etcd' && voters.length > 0 && 2 * running.length <= voters.length
-  if (lacksQuorum) return { label: `no quorum: ${running.length}/${voters.length}`, leaders: [] }
+  if (program === 'etcd' && voters.length > 0) {
+    const hosts = running.map(({ host }) => host)
+    const available = countLargestElectorate(trace, hosts, step)
+    const lostQuorum = { available, voters: voters.length }
+    if (2 * available <= voters.length) return { label: `no quorum: ${available}/${voters.length}`, leaders: [], lostQuorum }
+  }
   const leaders = running.filter(({ actor }) => describeStates(trace, actor, step).health === 'healthy')
   if (leaders.length === 0) return { label: 'no leader', leaders: [] }
   const label = `${leaders.map(({ host }) => host).join(' and ')} ${leaders.length === 1 ? 'leads' : 'lead'}`

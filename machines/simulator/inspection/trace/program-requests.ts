@@ -29,7 +29,7 @@ const CALL_FAULT_LABELS: Readonly<Record<Exclude<CallFault['action'], 'hang'>, s
 type Request = Omit<TracedRequest, 'step'>
 
 /** Stands for the sender of `cluster.request` and `cluster.traffic`. */
-const TEST_CLIENT = { lane: 'client', hasProgram: false }
+export const TEST_CLIENT = { lane: 'client', hasProgram: false }
 
 export const toLane = (pod: string): string => `pod/${pod.split('/').at(-1)}`
 const describeStatus = (status: number) => ({ label: `HTTP ${status}`, ...(status >= 500 && { isFailure: true }) })

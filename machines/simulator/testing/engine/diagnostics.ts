@@ -1,8 +1,8 @@
 /** Collects what one run has checked and found. */
 
 import type { Cluster } from '#cluster/cluster'
-import { describeProgramCrash, formatCrashCause, listProgramCrashes } from '#cluster-core/queries/programs'
-import { addLabel } from '#cluster-core/queries/read-log'
+import { describeFacts } from '#inspection/summaries/facts'
+import { describeRecentFaults } from './explain.ts'
 import type { LateFailures } from './late-failures.ts'
 import { suggestStandIn } from './targets.ts'
 import {
@@ -19,8 +19,6 @@ import {
 } from './verdict.ts'
 
 type Outcome = 'failed' | 'inconclusive'
-
-const MAX_LISTED_CRASHES = 3
 
 export class Diagnostics {
   /** How far the run has looked ahead, if at all. */
@@ -49,23 +47,19 @@ export class Diagnostics {
     this.lists.failed = []
   }
 
-  /** Adds a diagnostic without ending the run. */
+  /** Adds a diagnostic without ending the run. It gets the facts about the cluster that it does not mention yet. */
   report(outcome: Outcome, diagnostic: DiagnosticInput): void {
-    const complete = outcome === 'failed' ? this.addCrashes(diagnostic) : diagnostic
-    this.lists[outcome].push(createDiagnostic({ ...this.origin, ...complete }))
+    const { cluster } = this
+    const { message, details: own = [] } = diagnostic
+    const details = [...own, ...describeFacts(cluster, [message, ...own].join('\n'))]
+    // A failure gets its faults later, together with its explanation.
+    if (outcome === 'failed') details.push(...suggestStandIn(cluster))
+    else details.push(...describeRecentFaults(cluster))
+    this.lists[outcome].push(createDiagnostic({ ...this.origin, ...diagnostic, details }))
   }
 
   warn(warning: WarningInput): void {
     this.warnings.push(createWarning({ ...this.origin, ...warning }))
-  }
-
-  /** Adds the latest crashes of programs that a failure does not mention yet. They may or may not be its cause. */
-  private addCrashes(failure: DiagnosticInput): DiagnosticInput {
-    const { details = [] } = failure
-    const text = [failure.message, ...details].join('\n')
-    const crashes = listProgramCrashes(this.cluster.system).filter((crash) => !text.includes(formatCrashCause(crash)))
-    const lines = crashes.slice(-MAX_LISTED_CRASHES).flatMap(describeProgramCrash)
-    return { ...failure, details: [...details, ...addLabel('Crashed', lines), ...suggestStandIn(this.cluster)] }
   }
 
   /**

@@ -3,7 +3,7 @@
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import { getWarningLevel, parseWarningId, type WarningId, type WarningLevels } from '#cluster/options/warnings'
 import { mergeSimulatorAssumptions } from '#cluster-core/queries/assumptions'
-import type { ConditionReads } from '#cluster-core/queries/read-log'
+import { addLabel, type ConditionReads } from '#cluster-core/queries/read-log'
 import { describeFault, type Fault } from '#faults/kinds'
 import type { Explanation } from '#inspection/changes/types'
 import { formatCauses, formatFaults } from '#inspection/explanations/format'
@@ -91,6 +91,8 @@ export interface Diagnostic extends DiagnosticFields {
   readonly explanation?: Explanation | undefined
   /** The faults in effect at the failure, and then the last that has ended. They need not be its causes. */
   readonly recentFaults?: readonly FaultPeriod[]
+  /** The last outage of each control plane component that had recovered by the failure. Absent in a run without faults. */
+  readonly earlierOutages?: readonly string[]
   /** The calls and log lines of the user's programs around the faults and before the failure, as lines of text. */
   readonly programActivity?: readonly string[]
 }
@@ -477,6 +479,7 @@ function formatDiagnostic(label: string, diagnostic: Diagnostic & { readonly fau
     ...details,
     ...faults.map((fault) => `Fault: ${describeFault(fault)}`),
     ...why,
+    ...addLabel('Earlier', diagnostic.earlierOutages ?? []),
     ...formatFaults(recentFaults, faults.map(describeFault)),
     ...programActivity,
   ].join('\n  ')

@@ -1,0 +1,46 @@
+/** What a report says about a live cluster, whatever its test has checked. These facts need not be causes. */
+
+import type { ObjectReader } from '#cluster-core/queries/object-reader'
+import { describeProgramExits } from '#cluster-core/diagnosis/program-exits'
+import { describeProgramCrash, formatCrashCause, listProgramCrashes } from '#cluster-core/queries/programs'
+import { addLabel } from '#cluster-core/queries/read-log'
+import type { ClusterHosts } from '#cluster-core/topology/node-membership'
+import { PROGRAM_EXIT_TOPIC, type ProgramExitNote } from '#node/workload/node-process/observation'
+import type { Event } from '#protocol/objects'
+import { snapshotControlPlane } from '../recording/control-plane-snapshot.ts'
+import { describeOutages } from './control-plane-outages.ts'
+
+export interface ReportedCluster extends ClusterHosts {
+  readonly reader: ObjectReader
+}
+
+const MAX_LISTED_CRASHES = 3
+
+/**
+ * Returns labelled lines: the outages of the control plane, and the crashes and abnormal exits of the user's programs.
+ * A real cluster has none.
+ *
+ * @param shown The text of the report so far, whose facts are not repeated.
+ */
+export function describeFacts(cluster: ReportedCluster, shown = ''): string[] {
+  if (cluster.reader.mirror !== undefined) return []
+  const isNew = (line: string): boolean => !shown.includes(line)
+  const trace = snapshotControlPlane(cluster)
+  return [
+    ...addLabel('Outages', describeOutages(trace, trace.steps.length - 1).filter(isNew)),
+    ...addLabel('Crashed', describeCrashes(cluster, shown)),
+    ...addLabel('Exited', describeExits(cluster).filter(isNew)),
+  ]
+}
+
+function describeExits({ system, options, reader }: ReportedCluster): string[] {
+  const notes = (system.notes.get(PROGRAM_EXIT_TOPIC)?.values() ?? []) as ProgramExitNote[]
+  if (notes.length === 0) return []
+  const events = (reader.isReadable ? reader.list('events') : []) as readonly Event[]
+  return describeProgramExits(notes, events, options.epochMs)
+}
+
+function describeCrashes({ system }: ClusterHosts, shown: string): string[] {
+  const crashes = listProgramCrashes(system).filter((crash) => !shown.includes(formatCrashCause(crash)))
+  return crashes.slice(-MAX_LISTED_CRASHES).flatMap(describeProgramCrash)
+}
