@@ -57,14 +57,16 @@ export function createSearchJobs(setup: ScenarioSetup, scenario: LoadedScenario)
       )
       const failures = verdict.failures.map(({ run, ...failure }) => ({
         ...failure,
-        token: encodeReplayToken(runner.addFailure(run, failure)),
+        token: encodeReplayToken(runner.addFailure(run, failure, verdict.inconclusive)),
       }))
       return { ...verdict, failures }
     },
     /** Returns a token that replays a run which has no failure to show. */
     record({ job, result, run }: RecordedJobResult): string {
       const recording = run ?? keep(withoutConsoleOutput(() => runner.run({ seed: job.seed, faults: result.faults })))
-      return encodeReplayToken(runner.addFailure(recording, result.failures[0] ?? result.inconclusive[0]))
+      return encodeReplayToken(
+        runner.addFailure(recording, result.failures[0] ?? result.inconclusive[0], result.inconclusive),
+      )
     },
   }
 }

@@ -3,6 +3,7 @@
 import { stripVTControlCharacters } from 'node:util'
 import type { AnyStateMachine } from 'xstate'
 import { isRecord } from '#base/collections/records'
+import { addLabel } from '#cluster-core/queries/read-log'
 import { describeFault } from '#faults/kinds'
 import { isExplainable } from '#inspection/explanations/failure'
 import type { ApiObject } from '#protocol/objects'
@@ -56,7 +57,13 @@ export function describeModelRun(
     ),
   )
   const common = summarizeModel(runner, path, { hasEndedEarly: !verdict.ok })
-  const lines = failure ? formatPathFailure(plan, outcome, failure) : formatWarningsAndUnchecked(verdict)
+  const unchecked = addLabel(
+    'Not checked',
+    verdict.inconclusive.map(({ message }) => message),
+  ).map((line) => `  ${line}`)
+  const lines = failure
+    ? [...formatPathFailure(plan, outcome, failure), ...unchecked]
+    : formatWarningsAndUnchecked(verdict)
   const problem = failure ?? verdict.inconclusive[0]
   const summary = {
     ...common,
@@ -64,7 +71,10 @@ export function describeModelRun(
     ...(failure && { failedLine: findFailedLine(outcome.error) }),
     ...(problem && { failure: lines.map((line) => stripVTControlCharacters(filterText(line))) }),
   }
-  return { model: { summary, steps }, ...(problem && { failure: toRecordedFailure(machine.id, problem) }) }
+  return {
+    model: { summary, steps },
+    ...(problem && { failure: toRecordedFailure(machine.id, problem, verdict.inconclusive) }),
+  }
 }
 
 /** Describes the last step of `path`. */

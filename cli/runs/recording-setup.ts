@@ -123,6 +123,10 @@ export interface RunRecording extends Recording<RecordedClusterSetup> {
     readonly name: string
     readonly messages: readonly string[]
     readonly kind: Diagnostic['kind']
+    /** Set if it is only the reason why the test is inconclusive. */
+    readonly isInconclusive?: true
+    /** The test's other reasons why something was not checked. One of them may have caused the failure. */
+    readonly unchecked?: readonly string[]
     /** Set for a finding of the manifest check. */
     readonly severity?: Severity
     readonly object?: string
@@ -137,18 +141,22 @@ export interface RunRecording extends Recording<RecordedClusterSetup> {
 /** What the run of a model adds to the recording of its cluster, if it has one. */
 export type RecordedModelRun = Pick<RunRecording, 'failure'> & Required<Pick<RunRecording, 'model'>>
 
-export const toRecordedFailure = (
-  name: string,
-  { kind, property, object, objectAtMs, message, details, reads, conflict }: Diagnostic,
-) => ({
-  name,
-  messages: [message, ...(kind === 'assertion' ? [`Failed ${property}`] : []), ...details],
-  kind,
-  ...(object !== null && { object }),
-  ...(objectAtMs !== undefined && { objectAtMs }),
-  ...(reads && { reads }),
-  ...(conflict && { conflict }),
-})
+/** @param inconclusive The reasons why the test is inconclusive, of which `diagnostic` may be one. */
+export function toRecordedFailure(name: string, diagnostic: Diagnostic, inconclusive: readonly Diagnostic[] = []) {
+  const { kind, property, object, objectAtMs, message, details, reads, conflict } = diagnostic
+  const unchecked = inconclusive.filter((reason) => reason !== diagnostic).map((reason) => reason.message)
+  return {
+    name,
+    messages: [message, ...(kind === 'assertion' ? [`Failed ${property}`] : []), ...details],
+    kind,
+    ...(inconclusive.includes(diagnostic) && { isInconclusive: true as const }),
+    ...(unchecked.length > 0 && { unchecked }),
+    ...(object !== null && { object }),
+    ...(objectAtMs !== undefined && { objectAtMs }),
+    ...(reads && { reads }),
+    ...(conflict && { conflict }),
+  }
+}
 
 export const isScenarioReference = (setting: RecordedClusterSetup): setting is ScenarioReference =>
   'scenario' in setting

@@ -99,6 +99,7 @@ function isComplete(recording: Partial<RunRecording>): recording is RunRecording
       (Array.isArray(failure?.messages) &&
         [failure.name, failure.object ?? '', ...failure.messages].every((field) => typeof field === 'string') &&
         v.is(v.optional(v.picklist(['error', 'warning', 'info'])), failure.severity) &&
+        v.is(v.optional(v.array(v.string())), failure.unchecked) &&
         v.is(v.optional(conflictSchema), failure.conflict) &&
         (failure.reads === undefined || isConditionReads(failure.reads))))
   )

@@ -130,7 +130,12 @@ export class ScenarioRunner {
   }
 
   /** Returns a recording from which `orrery replay` can run the job again. */
-  record(recording: FinishedRun['cluster']['recording'], job?: SearchJob, diagnostic?: Diagnostic): RunRecording {
+  record(
+    recording: FinishedRun['cluster']['recording'],
+    job?: SearchJob,
+    diagnostic?: Diagnostic,
+    inconclusive?: readonly Diagnostic[],
+  ): RunRecording {
     const { loaded, setup } = this
     const reference = {
       file: loaded.file && relative(process.cwd(), resolve(loaded.file)),
@@ -148,15 +153,29 @@ export class ScenarioRunner {
         ...(loaded.operatorCommand !== undefined && { operatorCommand: loaded.operatorCommand }),
       },
     }
-    return this.addFailure(recorded, diagnostic)
+    return this.addFailure(recorded, diagnostic, inconclusive)
   }
 
   /** Like `record`, for a run of a search. */
-  recordSearchRun({ cluster, result, replayJob }: SearchRun, diagnostic?: Diagnostic): RunRecording {
-    return this.record(cluster.recording, replayJob ?? { seed: result.seed, faults: result.faults }, diagnostic)
+  recordSearchRun(
+    { cluster, result, replayJob }: SearchRun,
+    diagnostic?: Diagnostic,
+    inconclusive?: readonly Diagnostic[],
+  ): RunRecording {
+    return this.record(
+      cluster.recording,
+      replayJob ?? { seed: result.seed, faults: result.faults },
+      diagnostic,
+      inconclusive,
+    )
   }
 
-  addFailure(recording: RunRecording, diagnostic: Diagnostic | undefined): RunRecording {
+  /** @param inconclusive The reasons why the test is inconclusive, of which `diagnostic` may be one. */
+  addFailure(
+    recording: RunRecording,
+    diagnostic: Diagnostic | undefined,
+    inconclusive?: readonly Diagnostic[],
+  ): RunRecording {
     if (diagnostic === undefined) return recording
     const { test } = recording
     const isOfWholeSearch = diagnostic.kind === 'sometimes' || diagnostic.id !== undefined
@@ -164,7 +183,7 @@ export class ScenarioRunner {
     return {
       ...recording,
       ...(needsSearch && { test: { ...test, needsSearch } }),
-      failure: toRecordedFailure(this.loaded.name, diagnostic),
+      failure: toRecordedFailure(this.loaded.name, diagnostic, inconclusive),
     }
   }
 

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import { isAbsolute, join, normalize, relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { KubectlError } from '#cluster/commands/kubectl-result'
+import { formatFaultOperation } from '#inspection/recording/labels'
 import { redactCommandLine } from '#inspection/redaction/redact-command-line'
 import type { ApiRequest } from '#protocol/api'
 import type { KubectlCommandLine, ManifestObject } from '#protocol/kubectl'
@@ -36,6 +37,7 @@ interface Call {
   sendsSecret?: boolean
   /** The redacted command line, if the call is a request of Helm. */
   helmLine?: string | undefined
+  faultTimesMs?: number[]
   /** The name of the condition that the call declares. */
   condition?: string
   hasFailed?: true
@@ -96,8 +98,11 @@ export function recordScript(run: TestRun): () => ScriptStep[] {
   observe(cluster.kubectl.runner, 'command', ['start', 'run', 'attempt', 'request'])
   observe(cluster, 'command', ['addNode', 'removeNode'])
   observe(cluster, 'actor', ['spawn'])
-  cluster.system.observers.operations.subscribe((operation) => {
+  cluster.system.observers.operations.subscribe((operation, atMs) => {
     if (depth === 0 && isSendToSpawnedActor(cluster.system, operation)) begin('actor')
+    // While time passes, the faults are those of the schedule, even if a call has let it pass.
+    const isByCall = depth > 0 && !cluster.clock.isStepping && formatFaultOperation(operation) !== undefined
+    if (isByCall && outer?.kind === 'fault') outer.faultTimesMs = [...(outer.faultTimesMs ?? []), atMs]
   })
   observe(cluster.etcd, 'command', ['removeMember'])
   observe(
@@ -172,6 +177,7 @@ function mergeCalls(calls: readonly Call[]): (Call & SourceLine)[] {
     if (continuesLast && (call.beganAsWait || last.kind === call.kind)) {
       if (last.kind === 'wait') last.kind = call.kind
       last.endMs = call.endMs
+      if (call.faultTimesMs) last.faultTimesMs = [...(last.faultTimesMs ?? []), ...call.faultTimesMs]
       last.sendsSecret ||= call.sendsSecret ?? false
     } else if (merged.length < MAX_LISTED_STEPS) merged.push({ ...call, ...caller })
     else break

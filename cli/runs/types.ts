@@ -20,6 +20,8 @@ export interface ScriptStep extends TestLine {
   /** The virtual times of the call and of its return. */
   readonly startMs: number
   readonly endMs: number
+  /** The virtual time of each operation with which the line has started or ended a fault. */
+  readonly faultTimesMs?: readonly number[] | undefined
   /** Set on the condition, wait, command or assertion that has failed the run. */
   readonly hasFailed?: true
 }

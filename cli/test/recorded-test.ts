@@ -123,7 +123,12 @@ async function runAgain(
       const verdict = test.needsSearch
         ? repeatSearch(runner)
         : judge([result], { isSample: true, isExcerpt, inconclusive })
-      const recording = runner.record(cluster.recording, test.job, verdict.failures[0])
+      const recording = runner.record(
+        cluster.recording,
+        test.job,
+        verdict.failures[0] ?? verdict.inconclusive[0],
+        verdict.inconclusive,
+      )
       return { verdict: withOmissions(verdict, { file: scenario.file, hasHooks: scenario.hasHooks }), recording }
     }
   }

@@ -1,6 +1,7 @@
 /** Chooses the actor whose statechart Details shows. */
 
 import { useMemo } from 'preact/hooks'
+import { isSystemKey } from '#inspection/application/ownership'
 import { listChanges } from '#inspection/changes/changes'
 import type { Change } from '#inspection/changes/types'
 import { listFaultsAt } from '#inspection/explanations/faults'
@@ -12,6 +13,7 @@ import type { ClusterTrace } from '#inspection/trace/trace'
 import { findComponentOfActor } from '#machines/components'
 import type { FrameProps } from '../frame.tsx'
 import { findCurrentChange, isByMessage, type PanelProps } from '../state.ts'
+import { findFailureMarker } from '../steps/entries.ts'
 
 export interface Subject {
   readonly address: string
@@ -94,7 +96,10 @@ function findStoppedComponent(trace: ClusterTrace, step: number): string | undef
   })?.address
 }
 
-/** Returns the user's actor that a failure names, the first component in Why, or else the target of the latest fault. */
+/**
+ * Returns the user's actor that a failure names, the first component in Why, or else the target of the latest fault.
+ * Without any of these, a failure has no subject unless a container has died, and any other step has the latest actor.
+ */
 export function findExplainedActor(trace: ClusterTrace, step: number): string | undefined {
   if (!trace.isCluster) return findDefaultSelection(trace, step, true).actor
   const spawned = findSpawnedActor(trace, step)
@@ -114,7 +119,12 @@ export function findExplainedActor(trace: ClusterTrace, step: number): string | 
   const struck = fault && (findDegradedReplica(trace, fault, step) ?? findActorOfChange(trace, fault))
   const impaired = struck ?? findStoppedComponent(trace, step)
   if (impaired) return impaired
-  const latest = changes.findLast((change) => change.step <= step && !change.isBackground && isByComponent(change))
+  const earlier = changes.filter((change) => change.step <= step && !change.isBackground && isByComponent(change))
+  if (findFailureMarker(trace)?.step === step) {
+    const death = earlier.findLast(({ topic, isFailure, key }) => topic === 'exit' && isFailure && !isSystemKey(key))
+    return death && findActorOfChange(trace, death)
+  }
+  const latest = earlier.at(-1)
   if (latest) return findActorOfChange(trace, latest)
   return trace.actors.find(({ machine }) => machine === 'scheduler')?.address ?? trace.actors[0]?.address
 }
@@ -154,7 +164,7 @@ function findActing(props: PanelProps): Subject | undefined {
   return address === undefined ? undefined : { address, step, failure }
 }
 
-/** Returns undefined for a model, and for a machine without an actor. */
+/** Returns undefined for a model, for a machine without an actor, and for a failure that involves no actor. */
 export function useSubject(props: FrameProps): Subject | undefined {
   const { trace, step, selection, config } = props
   const { actor, component, object, machine, suggested, follow } = selection

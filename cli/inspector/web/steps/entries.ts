@@ -64,16 +64,25 @@ function listMarkerEntries(trace: ClusterTrace): Entry[] {
 /** Lists the scenario's calls, and what else was done to the cluster, such as generated faults. */
 function listCalls(trace: ClusterTrace, script: readonly ScriptStep[]): Entry[] {
   const others = new Set(listMarkerEntries(trace))
+  const faultSteps = new Set(trace.markers.filter(({ kind }) => kind === 'fault').map(({ step }) => step))
+  const takeFaultStep = (atMs: number): number[] => {
+    const step = [...faultSteps].find((each) => trace.getTimeMs(each) === atMs)
+    return step !== undefined && faultSteps.delete(step) ? [step] : []
+  }
   let previousStep = 0
   const calls = script.map((call): Entry => {
+    // One line can have several faults, or only schedule one, so its time does not tell which are its own.
+    const ownFaultSteps = (call.faultTimesMs ?? []).flatMap(takeFaultStep)
+    const ownFaults = [...others].filter(({ kind, step }) => kind === 'fault' && ownFaultSteps.includes(step))
     const isWithinCall = ({ kind, step }: Entry) =>
       kind === call.kind && trace.getTimeMs(step) >= call.startMs && trace.getTimeMs(step) <= call.endMs
-    const marked = [...others].find(isWithinCall)
-    if (marked !== undefined) others.delete(marked)
+    const marked = call.kind === 'fault' ? ownFaults[0] : [...others].find(isWithinCall)
+    for (const entry of [marked, ...ownFaults]) if (entry !== undefined) others.delete(entry)
     // Several steps have the same time, and a call must not appear to come after its successor.
     const firstStepAtStart = Math.min(trace.findStepAt(call.startMs - 1e-6) + 1, trace.findStepAt(call.startMs))
-    previousStep = Math.max(previousStep, marked?.step ?? firstStepAtStart)
-    return { ...marked, step: previousStep, kind: call.kind, text: call.source, call }
+    const step = Math.max(previousStep, marked?.step ?? firstStepAtStart)
+    previousStep = Math.max(step, ...ownFaultSteps)
+    return { ...marked, step, kind: call.kind, text: call.source, call }
   })
   return [...calls, ...others].sort((a, b) => a.step - b.step)
 }

@@ -11,7 +11,7 @@ export const SourceLocation = ({ location }: TestLine) => (
 )
 
 /** Matches a label of the terminal's output, such as `It read:`, with the padding that aligns its lines. */
-const LABEL = /^ *([A-Z][a-z ]+): {2,}/
+const LABEL = /^ *([A-Z][a-z ]+(?=: {2})|Not checked): +/
 
 /** Splits the text of a failure into its message, its blockers and its other paragraphs. */
 export function readFailure({ trace, config: { model } }: FrameProps) {
@@ -57,14 +57,14 @@ export function Failure({ shownLine, ...props }: FrameProps & { shownLine: TestL
   const { message, paragraphs } = readFailure(props)
   const line = config.model?.failedLine ?? config.script?.find(({ hasFailed }) => hasFailed)
   const context = Object.entries(getModelContext(trace, trace.modelSteps.length - 1))
-  const renderParagraphs = (isRead: boolean) =>
+  const renderParagraphs = (isShown: (label?: string) => boolean) =>
     paragraphs
-      .filter(({ label }) => (label === 'It read') === isRead)
+      .filter(({ label }) => isShown(label))
       .map(({ label, lines }) => (
         <div>
           {label && <small class="muted">{label}</small>}
           {lines.map((text) =>
-            isRead ? (
+            label === 'It read' ? (
               <ReadValues line={text} />
             ) : (
               <div>
@@ -79,6 +79,8 @@ export function Failure({ shownLine, ...props }: FrameProps & { shownLine: TestL
       <b>
         <Words text={message} />
       </b>
+      {/* A misspelled name is often why the test has failed. */}
+      {renderParagraphs((label) => label === 'Not checked')}
       {line && line !== shownLine && (
         <div class="failed-line">
           <SourceLocation {...line} />{' '}
@@ -87,7 +89,7 @@ export function Failure({ shownLine, ...props }: FrameProps & { shownLine: TestL
           </code>
         </div>
       )}
-      {renderParagraphs(true)}
+      {renderParagraphs((label) => label === 'It read')}
       {context.length > 0 && (
         <div>
           <small class="muted">Context</small>
@@ -98,7 +100,7 @@ export function Failure({ shownLine, ...props }: FrameProps & { shownLine: TestL
           ))}
         </div>
       )}
-      {renderParagraphs(false)}
+      {renderParagraphs((label) => label !== 'It read' && label !== 'Not checked')}
     </section>
   )
 }

@@ -175,7 +175,10 @@ const listWorkloadObjects = (reader: DiagnosisReader, { metadata }: ApiObject): 
 function diagnoseEndpoints(reader: DiagnosisReader, object: ApiObject, serviceName: string | undefined): Blocker[] {
   const service = reader.get('services', serviceName, object.metadata.namespace)
   const blockers = service === undefined ? [] : diagnoseService(reader, service)
-  return [...diagnoseOwnState(reader, object), ...(blockers.length > 0 ? follow(reader, object, 'belongs to', service) : [])]
+  return [
+    ...diagnoseOwnState(reader, object),
+    ...(blockers.length > 0 ? follow(reader, object, 'belongs to', service) : []),
+  ]
 }
 
 /** For any other kind. Unless it is ready, a custom resource waits for the workloads and claims that it owns. */

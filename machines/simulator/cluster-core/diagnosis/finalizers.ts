@@ -25,16 +25,21 @@ const DEPENDENTS: AwaitedObjects = {
   list: (reader, { metadata: { namespace, uid } }) =>
     reader
       .listAll(namespace)
-      .filter(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.uid === uid && owner.blockOwnerDeletion)),
+      .filter(({ metadata }) =>
+        metadata.ownerReferences?.some((owner) => owner.uid === uid && owner.blockOwnerDeletion),
+      ),
 }
 const CONSUMERS: AwaitedObjects = {
   relation: 'it is in use by',
   list: (reader, { metadata: { namespace, name } }) =>
-    reader.list('pods', namespace).filter((pod) => pod.spec.nodeName && getPodClaims(pod).some((claim) => claim.name === name)),
+    reader
+      .list('pods', namespace)
+      .filter((pod) => pod.spec.nodeName && getPodClaims(pod).some((claim) => claim.name === name)),
 }
 const CLAIMS: AwaitedObjects = {
   relation: 'it is bound to',
-  list: (reader, { metadata }) => reader.list('persistentvolumeclaims').filter(({ spec }) => spec?.volumeName === metadata.name),
+  list: (reader, { metadata }) =>
+    reader.list('persistentvolumeclaims').filter(({ spec }) => spec?.volumeName === metadata.name),
 }
 const INSTANCES: AwaitedObjects = {
   relation: 'it waits for its instance',
@@ -42,7 +47,10 @@ const INSTANCES: AwaitedObjects = {
   list: (reader, { metadata }) => reader.list(metadata.name ?? ''),
 }
 /** The finalizer of a Namespace is in its spec. */
-const CONTENTS: AwaitedObjects = { relation: 'it contains', list: (reader, { metadata }) => reader.listAll(metadata.name) }
+const CONTENTS: AwaitedObjects = {
+  relation: 'it contains',
+  list: (reader, { metadata }) => reader.listAll(metadata.name),
+}
 
 export const BUILT_IN_FINALIZERS: ReadonlyMap<string, BuiltInFinalizer> = new Map([
   ['orphan', { program: CONTROLLER_MANAGER }],

@@ -1,8 +1,8 @@
 /** The changes that have left a pod unscheduled, unready or terminating. */
 
-import { BUILT_IN_FINALIZERS } from '#cluster-core/diagnosis/finalizers'
 import { matchesLabelSelector } from '#api/selectors/selector'
 import { findEvent } from '#cluster-core/diagnosis/blocker'
+import { BUILT_IN_FINALIZERS } from '#cluster-core/diagnosis/finalizers'
 import { STARTING_REASONS } from '#cluster-core/diagnosis/pods'
 import { getObjectCondition, isReady } from '#cluster-core/queries/views'
 import { getContainerStatuses, listBlockingContainers } from '#cluster-core/queries/workloads'
@@ -10,13 +10,7 @@ import type { ApiObject, ObjectTypeByResource, Pod, Service } from '#protocol/ob
 import type { Change } from '../changes/types.ts'
 import { listNodeBlockers, listNodeExclusions } from './nodes.ts'
 import { listTemplateChanges } from './templates.ts'
-import {
-  type History,
-  isIntent,
-  mergeHistories,
-  SCHEDULER,
-  type TraceSnapshot,
-} from './trace-snapshot.ts'
+import { type History, isIntent, mergeHistories, SCHEDULER, type TraceSnapshot } from './trace-snapshot.ts'
 
 const DEFAULT_SCHEDULER = 'default-scheduler'
 

@@ -274,14 +274,15 @@ function selectMessages(
 ): SequenceMessage[] {
   const { background = false, actors = [] } = filter
   const getLane = createLaneResolver([...NODE_COMPONENTS, ...(background ? ['etcd'] : []), ...listReplicated(actors)])
+  const getActorLane = createActorLaneResolver(trace, getLane)
   const writes = new Map([...trace.objects.values()].flat().map((revision) => [revision.cause, revision]))
   const causes = key === undefined ? undefined : collectCauses(trace, key)
   const isRoutine = (id: number) => !writes.has(id) && ROUTINE_LABEL.test(trace.steps[id]?.label ?? '')
   const messages = trace.steps.flatMap(({ atMs, isBackground }, id) => {
     const isSelected = isBackground ? background : causes === undefined || (causes.has(id) && !isRoutine(id))
     if (!isSelected || !isInRange(atMs, filter)) return []
-    if (!trace.isCluster) return toActorMessages(trace, id)
-    const message = toMessage(trace, id, getLane)
+    if (!trace.isCluster || isAmongSpawnedActors(trace, id)) return toActorMessages(trace, id, getActorLane)
+    const message = toMessage(trace, id, getActorLane)
     const write = writes.get(id)
     if (message === undefined || write === undefined) return message ?? []
     return { ...message, label: `${write.json ? 'put' : 'delete'} (rev ${write.revision})` }
@@ -291,11 +292,30 @@ function selectMessages(
   return [...listChangeRows(trace, faults, getLane).filter(isBanner), ...messages].sort((a, b) => a.step - b.step)
 }
 
-/** Without a cluster, each actor has a lane. Timers, faults and changes of state are notes. */
-function toActorMessages(trace: ClusterTrace, id: number): SequenceMessage[] {
+type ActorLaneResolver = (actor: TracedActor) => string
+
+/** The actors of a component share its lane, but each of the user's actors has its own, such as `bakery/oven-1`. */
+function createActorLaneResolver({ isCluster }: ClusterTrace, getLane: LaneResolver): ActorLaneResolver {
+  if (!isCluster) return ({ address }) => address
+  return (actor) => {
+    const { isSpawned, address, process } = actor
+    const isChild = isSpawned && address.startsWith(`${process}/`)
+    return isChild ? getLane(actor) + address.slice(process.length) : getLane(actor)
+  }
+}
+
+/** Whether a spawned actor, or a child of one, hears from another, from its own timer or from the test. */
+function isAmongSpawnedActors({ steps, actors }: ClusterTrace, id: number): boolean {
+  const { actor, sender } = steps[id] as TraceStep
+  return actors[actor]?.isSpawned === true && (sender < 0 || actors[sender]?.isSpawned === true)
+}
+
+/** Draws a step of one of the user's actors. Timers, faults and changes of state are notes. */
+function toActorMessages(trace: ClusterTrace, id: number, getLane: ActorLaneResolver): SequenceMessage[] {
   const { atMs, actor, sender, label, states } = trace.steps[id] as TraceStep
   const toRow = (from: string, to: string, text: string) => ({ step: id, atMs, from, to, label: text })
-  const senderLane = trace.actors[sender]?.address ?? OUTSIDE_LANE
+  const sendingActor = trace.actors[sender]
+  const senderLane = sendingActor === undefined ? OUTSIDE_LANE : getLane(sendingActor)
   const receiver = trace.actors[actor]
   if (receiver === undefined) {
     const { undeliveredTo } = trace.getDetails(id)
@@ -306,7 +326,7 @@ function toActorMessages(trace: ClusterTrace, id: number): SequenceMessage[] {
   }
   // The steps before the first marker only list the actors that were already running.
   if (id < (trace.markers[0]?.step ?? 0)) return []
-  const to = receiver.address
+  const to = getLane(receiver)
   const from = receiver.firstStep === id ? to : senderLane
   const previous = trace.getStates(actor, id - 1)
   const entered = states.filter((state) => !previous.includes(state))
@@ -320,7 +340,7 @@ const isRelay = (actor: TracedActor | undefined): boolean =>
   actor?.machine === 'load-balancer' ||
   (actor?.machine === 'reflector' && actor.component === 'kube-controller-manager')
 
-function toMessage(trace: ClusterTrace, id: number, getLane: LaneResolver): SequenceMessage | undefined {
+function toMessage(trace: ClusterTrace, id: number, getLane: ActorLaneResolver): SequenceMessage | undefined {
   const step = trace.steps[id] as TraceStep
   const receiver = trace.actors[step.actor]
   if (receiver === undefined || isRelay(receiver) || receiver.firstStep === id) return undefined

@@ -2,14 +2,14 @@
 
 import { isWithinState } from '#runtime/diagrams/statechart/model'
 import { listEtcdVoters } from '../trace/etcd-voters.ts'
-import { getStateLabel } from '../trace/state-names.ts'
+import { getStateLabel, getStateWords } from '../trace/state-names.ts'
 import { type ClusterTrace, findAtStep, type TracedActor } from '../trace/trace.ts'
 import { getBoxAddress, getProgram, listReplicas, skipOpeningSteps, type TracedProcess } from './processes.ts'
 
 export type ComponentHealth = 'healthy' | 'standby' | 'degraded' | 'stopped'
 
 export interface ComponentStatus {
-  /** The active state in the words of its chart, or else `stopped` or `paused`. */
+  /** The active state, or else `stopped` or `paused`. That of a built-in process is in lower case, as these are. */
   readonly label: string
   readonly health: ComponentHealth
   /** The actor whose statechart shows the state; -1 if none has started. */
@@ -38,10 +38,11 @@ const HEALTH_BY_STATE = new Map<string, Readonly<Record<string, ComponentHealth>
 
 /** Describes the active states of an actor, whether or not it still runs. */
 function describeStates(trace: ClusterTrace, actor: number, step: number): ComponentStatus {
-  const { machine = '' } = trace.actors[actor] ?? {}
+  const { machine = '', address, process, isSpawned } = trace.actors[actor] ?? {}
   const states = trace.getStates(actor, step)
   const isIn = (state: string) => states.some((path) => isWithinState(path, state))
-  const label = getStateLabel(trace, actor, step)
+  const isBuiltInProcess = trace.isCluster && address === process && !isSpawned
+  const label = isBuiltInProcess ? getStateWords(trace, actor, step) : getStateLabel(trace, actor, step)
   const healthByState = HEALTH_BY_STATE.get(machine)
   if (healthByState === undefined) return { label, health: 'healthy', actor }
   return { label, health: Object.entries(healthByState).find(([state]) => isIn(state))?.[1] ?? 'degraded', actor }
@@ -166,7 +167,8 @@ export function getLeadership(trace: ClusterTrace, program: string, atStep: numb
     const hosts = running.map(({ host }) => host)
     const available = countLargestElectorate(trace, hosts, step)
     const lostQuorum = { available, voters: voters.length }
-    if (2 * available <= voters.length) return { label: `no quorum: ${available}/${voters.length}`, leaders: [], lostQuorum }
+    if (2 * available <= voters.length)
+      return { label: `no quorum: ${available}/${voters.length}`, leaders: [], lostQuorum }
   }
   const leaders = running.filter(({ actor }) => describeStates(trace, actor, step).health === 'healthy')
   if (leaders.length === 0) return { label: 'no leader', leaders: [] }
@@ -197,5 +199,5 @@ export function listStatusSteps(trace: ClusterTrace, addresses: readonly string[
   return [...changes].filter(Number.isFinite).sort((a, b) => a - b)
 }
 
-/** For example `Pre-candidate` or `ready, no etcd`. */
+/** For example `pre-candidate` or `ready, no etcd`. */
 export const formatStatus = ({ label, problem }: ComponentStatus): string => (problem ? `${label}, ${problem}` : label)

@@ -1,7 +1,7 @@
 /** What a report says about a live cluster, whatever its test has checked. These facts need not be causes. */
 
-import type { ObjectReader } from '#cluster-core/queries/object-reader'
 import { describeProgramExits } from '#cluster-core/diagnosis/program-exits'
+import type { ObjectReader } from '#cluster-core/queries/object-reader'
 import { describeProgramCrash, formatCrashCause, listProgramCrashes } from '#cluster-core/queries/programs'
 import { addLabel } from '#cluster-core/queries/read-log'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'

@@ -25,6 +25,20 @@ export function getStateLabel(trace: ClusterTrace, actor: number, step: number):
   const statechart = trace.statecharts.get(machine)
   const states = trace.getStates(actor, step)
   const heading = statechart && states.map((path) => getFlowHeadings(statechart).get(path)).find(Boolean)
-  const region = machine === 'etcd' && states.some((path) => isWithinState(path, 'serving')) ? 'serving.role' : ''
-  return heading ?? (nameState(trace, actor, step, region) || 'running')
+  return heading ?? nameMainState(trace, actor, step)
+}
+
+function nameMainState(trace: ClusterTrace, actor: number, step: number): string {
+  const isServing = trace.getStates(actor, step).some((path) => isWithinState(path, 'serving'))
+  const region = trace.actors[actor]?.machine === 'etcd' && isServing ? 'serving.role' : ''
+  return nameState(trace, actor, step, region) || 'running'
+}
+
+/** Names the state of an actor in lower-case words, such as `waiting for caches`. */
+export function getStateWords(trace: ClusterTrace, actor: number, step: number): string {
+  const name = nameMainState(trace, actor, step)
+  return name
+    .replaceAll(/(?<=[a-z])(?=[A-Z])/g, ' ')
+    .toLowerCase()
+    .replace(/^pre /, 'pre-')
 }
