@@ -151,7 +151,7 @@ test('a command without a quorum shows its error, both stops and the remaining m
   const page = await open(context, await createReport(runCommand(), 'quorum.ts', QUORUM))
   expect(await readInSight(page, '.step-error')).toContain('context deadline exceeded')
   expect(await readInSight(page, '.why .row')).toMatch(/stop etcd\/cp-2.*stop etcd\/cp-1/s)
-  await expectText(page.locator('.subject h3')).toBe('etcd/cp-3: Pre-candidate')
+  await expectText(page.locator('.subject h3')).toBe('etcd/cp-3: pre-candidate')
 })
 
 const FULL_DISK = `import { scenario } from 'kube-orrery'
@@ -188,4 +188,45 @@ test('a failure opens on the actor that it has read, and a join shows the new me
   expect(await readSubject(page)).toBe('etcd/cp-4')
   await page.locator('.entry').first().click()
   expect(await readSubject(page)).toBe('door/node-1')
+})
+
+const UNRELATED = `import { scenario } from 'kube-orrery'
+export default scenario('unrelated', { nodes: 2 }, ({ kubectl, faults, run, assert }) => {
+  kubectl('create deployment web --image=nginx')
+  faults.inject({ kind: 'power', host: 'node-11', start: '10s' })
+  run('20s')
+  assert(false, 'wrong')
+})
+`
+
+test('a failure that involves no component opens on none, and shows what was not checked', async (context) => {
+  const page = await openPage(context, pathToFileURL(await createReport(runCommand(), 'no.ts', UNRELATED)).href, LAPTOP)
+  await poll(() => readInSight(page, '.step-error')).toMatch(/wrong.*Not checked.*there is no host "node-11"/s)
+  expect(await readSubject(page)).toBeNull()
+  expect(await listInSight(page, '.chip-state')).toEqual(expect.arrayContaining(['leader', 'ready', 'synced']))
+})
+
+const TWO_FAULTS = `import { scenario } from 'kube-orrery'
+export default scenario('two', { nodes: 2 }, ({ faults, run, assert }) => {
+  faults.inject({ kind: 'crash', process: 'kube-scheduler/cp-1', start: '10s' })
+  faults.powerOff('node-1'); faults.partition('node-2', 'cp-1')
+  faults.stop('kube-proxy/node-2')
+  run('10s')
+  assert(false)
+})
+`
+
+test('a line with two faults is one step, and a scheduled fault is another when it starts', async (context) => {
+  const page = await open(context, await createReport(runCommand(), 'two.ts', TWO_FAULTS))
+  const texts = await page.locator('.entry-text').allTextContents()
+  expect(texts.map((text) => text.replace(/\(.*/, ''))).toEqual([
+    'faults.inject',
+    'faults.powerOff',
+    'faults.stop',
+    'run',
+    'crash kube-scheduler/cp-1',
+    'assert',
+  ])
+  await page.locator('.entry').nth(2).click()
+  expect(await readSubject(page)).toBe('kube-proxy/node-2')
 })

@@ -114,7 +114,7 @@ test('a report opens at the failure, and the map follows the timeline', async (c
   await expectText(getRegion(page, 'Failure')).toContain('stays available')
   await expectText(getRegion(page, 'Steps')).toContain("cluster.faults.powerOff('node-2') outage.mjs:5")
   await expectText(getRegion(page, 'Why')).toContain('node-2 lost power')
-  await expectText(getRegion(page, 'cp-1')).toMatch(/scheduler leading.*etcd Leader/)
+  await expectText(getRegion(page, 'cp-1')).toMatch(/scheduler leading.*etcd leader/)
   await expectText(getRegion(page, 'node-2')).toContain('off, NotReady')
   await page.keyboard.press('[')
   await expectText(getRegion(page, 'node-2')).toContain('off, Ready')

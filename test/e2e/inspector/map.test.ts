@@ -199,7 +199,7 @@ test('a lost quorum shows on the Map and in the lanes, which move the cursor', a
   await poll(() => listInSight(page, '.chip[data-program=etcd]')).toEqual([
     'etcd stopped',
     'etcd stopped',
-    'etcd Pre-candidate',
+    'etcd pre-candidate',
   ])
   expect(await listInSight(page, '.leaders span')).toEqual(['no leader', 'no leader', 'no quorum: 1/3'])
   expect(await listInSight(page, '[data-program=kube-apiserver][data-health=degraded]')).toHaveLength(3)
@@ -207,14 +207,14 @@ test('a lost quorum shows on the Map and in the lanes, which move the cursor', a
     'no quorum: 1/3',
     'stopped',
     'stopped',
-    'Pre-candidate',
+    'pre-candidate',
   ])
   expect(await listSmallTexts(page)).toEqual([])
 
   const member = page.locator('[data-place="etcd/cp-1"]')
   await getLane(page, 'etcd/cp-1').locator('.segment').first().hover()
   await page.mouse.down()
-  await expectText(member).toMatch(/Follower|Leader/)
+  await expectText(member).toMatch(/follower|leader/)
   await getLane(page, 'etcd/cp-1').getByText('stopped').hover()
   await page.mouse.up()
   await expectText(member).toBe('etcd stopped')

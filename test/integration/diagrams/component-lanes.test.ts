@@ -25,7 +25,7 @@ test('a lost quorum shows in the lanes, even if a member was stopped before the 
   const lanes = readLanes(trace)
   expect(lanes.etcd).toEqual([expect.stringMatching(/^cp-[13] leads$/), 'no quorum: 1/3'])
   expect(lanes['etcd/cp-2']).toEqual(['stopped'])
-  expect(lanes['etcd/cp-3']?.at(-1)).toBe('Pre-candidate')
+  expect(lanes['etcd/cp-3']?.at(-1)).toBe('pre-candidate')
   expect(lanes['kube-scheduler']?.at(-1)).toBe('no leader')
   expect(Object.keys(readLanes(trace, ['etcd']))).toEqual(['etcd', 'etcd/cp-1', 'etcd/cp-2', 'etcd/cp-3'])
   expect(readLanes(trace, ['kube-apiserver/cp-3'])).toEqual({ 'kube-apiserver/cp-3': ['ready', 'ready, no etcd'] })
@@ -39,7 +39,7 @@ test('the quorum is lost before the leader notices', () => {
     cluster.run('500ms')
   })
   const lanes = readLanes(trace)
-  expect(Object.values(lanes)).toContainEqual(['Leader'])
+  expect(Object.values(lanes)).toContainEqual(['leader'])
   expect(lanes.etcd?.at(-1)).toBe('no quorum: 1/3')
 })
 

@@ -107,3 +107,19 @@ test('a request waits for a response that the search delays while it is under wa
   expect(checkScenario(sync, { faults: ['delay-response'], seeds: 1, every: '10h' }).failures).toEqual([])
   expect(longestMs).toBeGreaterThan(5_000)
 })
+
+test('a failure lists the programs that have died, also in a pod that is gone, and not its own polls', () => {
+  const verdict = runWithBasket(({ kubectl, faults, request, run, eventually }) => {
+    kubectl('run worker --image=basket')
+    run('10s')
+    faults.inject({ kind: 'crash', pods: 'pod/worker', oom: true })
+    run('20s')
+    kubectl('delete pod worker other --grace-period=5')
+    eventually('an item is added', () => request('http://basket/count').body === '1', { within: '30s' })
+  })
+  const text = formatDiagnostics(verdict)
+  expect(text).toMatch(/Exited: +container worker of Pod default\/worker was OOMKilled.*\n.*still ran 5s after SIGTERM/)
+  expect(text).not.toContain('default/other')
+  // The calls that follow a fault are still shown.
+  expect(text.match(/GET \/count/g)?.length).toBeLessThanOrEqual(3)
+})

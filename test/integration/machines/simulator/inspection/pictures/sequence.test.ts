@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import { createMachine, sendParent, sendTo } from 'xstate'
 import { createSampleManifest } from '#cli/inspector/sample-manifest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
@@ -282,4 +283,25 @@ test.each([
   const ends = edges.flatMap(({ source, target }) => [source, target])
   expect(nodes.filter(({ kind, id }) => kind === 'state' && !ends.includes(id))).toEqual([])
   expect(ends.includes('/cloud-api')).toBe('cloud' in options)
+})
+
+test('a spawned actor exchanges messages with its child and with the test, also if it was spawned before the trace', () => {
+  const oven = createMachine({ id: 'oven', on: { BAKE: { actions: sendParent({ type: 'BAKED' }) } } })
+  const bakery = createMachine({
+    id: 'bakery',
+    invoke: { id: 'oven', src: oven },
+    on: { ORDER: { actions: sendTo('oven', { type: 'BAKE' }) } },
+  })
+  const fork = cluster.fork()
+  const actor = fork.spawn(bakery)
+  const baking = recordTrace(fork, () => {
+    actor.send({ type: 'ORDER' })
+    fork.run('1s')
+  })
+  const { messages } = selectSequence(baking, { messages: true, actors: ['bakery'] })
+  expect(messages.map(({ from, to, label }) => `${from} → ${to}: ${label}`)).toEqual([
+    'outside → bakery: ORDER',
+    'bakery → bakery/oven-1: BAKE',
+    'bakery/oven-1 → bakery: BAKED',
+  ])
 })
