@@ -78,7 +78,7 @@ test('a host that comes or goes is no outage, and only one side of a partition i
   expect(Object.keys(readLanes(trace))).toEqual(['kubelet/node-2'])
   const lanes = readLanes(trace, ['kubelet'])
   expect(lanes['kubelet/node-1']).toEqual(['registered'])
-  expect(lanes['kubelet/node-2']?.[0]).toBe('connectingToRuntime')
+  expect(lanes['kubelet/node-2']?.[0]).toBe('connecting to runtime')
   expect(lanes['kubelet/node-2']?.at(-1)).toBe('registered, cut off')
   expect(getComponentStatus(trace, 'kube-scheduler/cp-1', trace.steps.length - 1).health).toBe('healthy')
 })
