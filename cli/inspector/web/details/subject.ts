@@ -98,7 +98,8 @@ function findStoppedComponent(trace: ClusterTrace, step: number): string | undef
 
 /**
  * Returns the user's actor that a failure names, the first component in Why, or else the target of the latest fault.
- * Without any of these, a failure has no subject unless a container has died, and any other step has the latest actor.
+ * Without any of these, a failure has the actor of the object in Why, a container that has died, or else none. Any other
+ * step has the latest actor.
  */
 export function findExplainedActor(trace: ClusterTrace, step: number): string | undefined {
   if (!trace.isCluster) return findDefaultSelection(trace, step, true).actor
@@ -121,6 +122,8 @@ export function findExplainedActor(trace: ClusterTrace, step: number): string | 
   if (impaired) return impaired
   const earlier = changes.filter((change) => change.step <= step && !change.isBackground && isByComponent(change))
   if (findFailureMarker(trace)?.step === step) {
+    const object = causes.findLast(({ key }) => trace.objects.has(key))?.key
+    if (object !== undefined) return findActorOfObject(trace, object, step)
     const death = earlier.findLast(({ topic, isFailure, key }) => topic === 'exit' && isFailure && !isSystemKey(key))
     return death && findActorOfChange(trace, death)
   }
