@@ -358,7 +358,7 @@ describe('eventually', () => {
           {
             kind: 'eventually',
             message: 'eventually: x (the control plane cannot write, so the status is stale)',
-            details: [],
+            details: expect.arrayContaining([expect.stringMatching(/^Outages: /)]),
           },
         ],
       })
