@@ -2,6 +2,7 @@
 
 import { matchesLabelSelector } from '#api/selectors/selector'
 import { findEvent } from '#cluster-core/diagnosis/blocker'
+import { BUILT_IN_FINALIZERS } from '#cluster-core/diagnosis/finalizers'
 import { STARTING_REASONS } from '#cluster-core/diagnosis/pods'
 import { getObjectCondition, isReady } from '#cluster-core/queries/views'
 import { getContainerStatuses, listBlockingContainers } from '#cluster-core/queries/workloads'
@@ -9,14 +10,7 @@ import type { ApiObject, ObjectTypeByResource, Pod, Service } from '#protocol/ob
 import type { Change } from '../changes/types.ts'
 import { listNodeBlockers, listNodeExclusions } from './nodes.ts'
 import { listTemplateChanges } from './templates.ts'
-import {
-  CONTROLLER_MANAGER,
-  type History,
-  isIntent,
-  mergeHistories,
-  SCHEDULER,
-  type TraceSnapshot,
-} from './trace-snapshot.ts'
+import { type History, isIntent, mergeHistories, SCHEDULER, type TraceSnapshot } from './trace-snapshot.ts'
 
 const DEFAULT_SCHEDULER = 'default-scheduler'
 
@@ -47,19 +41,11 @@ export function traceNodeLoss(snapshot: TraceSnapshot, pod: Pod): History {
   return mergeHistories({ changes: [readiness] }, snapshot.findNodeOutage(pod.spec.nodeName ?? ''))
 }
 
-const BUILT_IN_FINALIZERS = new Set([
-  'foregroundDeletion',
-  'orphan',
-  'batch.kubernetes.io/job-tracking',
-  'kubernetes.io/pv-protection',
-  'kubernetes.io/pvc-protection',
-])
-
 /** The controller that removes a finalizer must first see the deletion. */
 export function awaitFinalizers(snapshot: TraceSnapshot, object: ApiObject): Partial<History> {
   const { finalizers = [] } = object.metadata
   const writes = [snapshot.findDeletion(object)]
-  const getProgram = (finalizer: string) => (BUILT_IN_FINALIZERS.has(finalizer) ? CONTROLLER_MANAGER : undefined)
+  const getProgram = (finalizer: string) => BUILT_IN_FINALIZERS.get(finalizer)?.program
   return { awaited: finalizers.map((finalizer) => ({ program: getProgram(finalizer), writes })) }
 }
 
