@@ -5,28 +5,28 @@ import { createMachine } from 'xstate'
 
 export const machine = createMachine({
   id: 'kubelet',
-  description: 'failureThreshold is 3. The grace period is 20 s, of which the preStop hook takes 8 s.',
+  description: 'Three restart policies; a failureThreshold of 3; a grace period of 20 s, of which preStop takes 8 s.',
   initial: 'absent',
   states: {
     absent: {
       on: {
         create: 'starting',
-        policyNeverExits1: 'failed',
-        policyOnFailureExits0: 'succeeded',
-        policyOnFailureExits1: 'restarted',
-        policyAlwaysExits0: 'restarted',
+        neverExits1: 'failed',
+        onFailureExits0: 'succeeded',
+        onFailureExits1: 'restarted',
+        alwaysExits0: 'restarted',
       },
     },
     failed: {},
     succeeded: {},
-    restarted: { on: { keepExiting: { meta: { answer: 'waits 10s, 20s, 40s, 80s' } } } },
-    starting: { on: { failLiveness3Times: { meta: { answer: 'no effect' } }, passStartupProbe: 'ready' } },
+    restarted: { on: { backOff: { meta: { answer: '10s 20s 40s 80s' } } } },
+    starting: { on: { failLiveness3x: { meta: { answer: 'no effect' } }, passStartupProbe: 'ready' } },
     ready: {
       on: {
-        failLivenessTwice: { meta: { answer: 'no effect' } },
-        failLiveness3Times: { target: 'starting', meta: { answer: 'restarted' } },
-        failReadinessTwice: { meta: { answer: 'no effect' } },
-        failReadiness3Times: { target: 'ready', meta: { answer: 'unready until it passes' } },
+        failLiveness2x: { meta: { answer: 'no effect' } },
+        failLiveness3x: { target: 'starting', meta: { answer: 'restarted' } },
+        failReadiness2x: { meta: { answer: 'no effect' } },
+        failReadiness3x: { target: 'ready', meta: { answer: 'briefly unready' } },
         delete: 'runningPreStop',
       },
     },
@@ -72,7 +72,7 @@ const probe = (kind: string, codes: string) => (c: Cluster) => {
   c.run('12s')
   if (c.pod('web').restarts > restarts || !isRunning(c)) return 'restarted'
   exec(c, `rm /tmp/${kind}`)
-  return readReady(c)?.lastTransitionTime === since ? 'no effect' : 'unready until it passes'
+  return readReady(c)?.lastTransitionTime === since ? 'no effect' : 'briefly unready'
 }
 
 /** Waits for four more restarts, and returns how long the container was down before each. */
@@ -85,25 +85,25 @@ function measureBackOff(c: Cluster): string {
     const isOnTime = waitMs / 1000 >= expected - 1 && waitMs / 1000 <= expected + 17
     return `${isOnTime ? expected : waitMs / 1000}s`
   })
-  return `waits ${waits.join(', ')}`
+  return waits.join(' ')
 }
 
 export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<typeof machine, Cluster> => ({
   machine,
   setup: () => createCluster({ nodes: 1, ...clusterOptions }),
   events: {
-    policyNeverExits1: createExiting('Never', 1),
-    policyOnFailureExits0: createExiting('OnFailure', 0),
-    policyOnFailureExits1: createExiting('OnFailure', 1),
-    policyAlwaysExits0: createExiting('Always', 0),
-    keepExiting: measureBackOff,
+    neverExits1: createExiting('Never', 1),
+    onFailureExits0: createExiting('OnFailure', 0),
+    onFailureExits1: createExiting('OnFailure', 1),
+    alwaysExits0: createExiting('Always', 0),
+    backOff: measureBackOff,
     create: (c) => create(c, CONTAINER, { terminationGracePeriodSeconds: 20 }),
     passStartupProbe: (c) => exec(c, 'touch /tmp/started'),
     // A success in between must reset the count.
-    failLivenessTwice: probe('liveness', '1 1 0 1 1'),
-    failReadinessTwice: probe('readiness', '1 1 0 1 1'),
-    failLiveness3Times: probe('liveness', '1 1 1'),
-    failReadiness3Times: probe('readiness', '1 1 1'),
+    failLiveness2x: probe('liveness', '1 1 0 1 1'),
+    failReadiness2x: probe('readiness', '1 1 0 1 1'),
+    failLiveness3x: probe('liveness', '1 1 1'),
+    failReadiness3x: probe('readiness', '1 1 1'),
     delete: (c) => c.kubectl('delete pod web --wait=false'),
     exit: (c) => exec(c, 'touch /tmp/exit'),
   },

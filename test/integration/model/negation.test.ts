@@ -14,7 +14,7 @@ import { listActiveKeys, type PlannedPath } from '#testing/model/path'
 import { runPath } from '#testing/model/run-path'
 import type { ParsedModelTest } from '#testing/model/test-options'
 import { planModelTest } from '#testing/model/test-plan'
-import { createModel as createJobModel } from '../../../docs/examples/components/job.ts'
+import { createModel as createApiServerModel } from '../../../docs/examples/components/api-server.ts'
 
 type Condition = ParsedModelTest['states'][string]['condition']
 
@@ -35,7 +35,7 @@ const misspell = (cluster: Cluster): Cluster =>
   })
 
 test.each([
-  ['job', createJobModel, 10],
+  ['api-server', createApiServerModel, 4],
   ['guide', loadGuideModel, 3],
 ] as const)('%s', async (_, create, conditionsWithNames) => {
   const model = (await create()) as unknown as ModelTest<AnyStateMachine, unknown>
