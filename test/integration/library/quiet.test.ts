@@ -115,8 +115,7 @@ test('orrery test prints one line, and lists them with --verbose', async () => {
   const file = join(directory, 'two.test.ts')
   writeFileSync(
     file,
-    `import { stripVTControlCharacters } from 'node:util'
-import { scenario } from 'kube-orrery'
+    `import { scenario } from 'kube-orrery'
     const body = (s) => { s.apply(${JSON.stringify(POD)}); s.waitForReady({ stableFor: 0 }) }
     export const one = scenario('one', { nodes: 1, cni: 'flannel' }, body)
     export const two = scenario('two', { nodes: 1, cni: 'flannel' }, body)`,

@@ -3,9 +3,11 @@ import { createMachine } from 'xstate'
 import { type Cluster, createCluster } from '#machines/index'
 import { runModel } from '#machines/testing'
 
-const create = (name: string) => (cluster: Cluster) => cluster.kubectl.attempt(`create configmap ${name}`).exitCode
+const create = (cluster: Cluster) => cluster.kubectl.attempt('create configmap a').exitCode
+const hasSettled = (cluster: Cluster) =>
+  Date.now() - Date.parse(cluster.object('configmaps', 'a')?.metadata.creationTimestamp ?? '') >= 4_000
 
-function runChain(answers: { readonly first?: number; readonly second?: number }, overlap = false) {
+function runChain(answers: { readonly first?: number; readonly second?: boolean }, overlap = false) {
   return runModel({
     machine: createMachine({
       initial: 'none',
@@ -16,9 +18,9 @@ function runChain(answers: { readonly first?: number; readonly second?: number }
       },
     }),
     setup: () => createCluster({ apiOnly: true }),
-    events: { first: create('a'), second: create('b') },
+    events: { first: create, second: hasSettled },
     states: { '*': (cluster) => cluster.exists('namespaces', 'default') },
-    stableFor: '1s',
+    stableFor: '5s',
     overlap,
   })
 }
@@ -29,9 +31,13 @@ test('an answer sees a step that no condition sees', async () => {
   expect(warnings.map(({ id }) => id)).toEqual(['unseen-step:second'])
 })
 
-test('a wrong answer fails on a cluster, but not where its event overlaps another', async () => {
-  const { failures } = await runChain({ first: 0, second: 1 }, true)
-  expect(failures).toMatchObject([
-    { message: 'second answered 0, but the model expects 1', steps: [{}, { event: 'first' }, { event: 'second' }] },
-  ])
+test('a wrong answer fails on a cluster', async () => {
+  const { failures } = await runChain({ first: 0, second: false })
+  expect(failures).toMatchObject([{ message: 'second answered true, but the model expects false' }])
+})
+
+test('the answer of an overlapping event is not checked', async () => {
+  const { status, coverage } = await runChain({ first: 0, second: true }, true)
+  expect(status).toBe('passed')
+  expect(coverage.paths).toBeGreaterThan(3)
 })

@@ -14,7 +14,7 @@ const read = (file: string): string => readFileSync(new URL(file, FOLDER), 'utf8
 const load = (name: string) => import(new URL(`${name}.ts`, FOLDER).href)
 
 test.each(NAMES)('%s can be copied alone, is tested, and has a current picture of one slide', async (name) => {
-  const imports = [...read(`${name}.ts`).matchAll(/^import .* from '(.*)'$/gm)].map(([, specifier]) => specifier)
+  const imports = [...read(`${name}.ts`).matchAll(/\bfrom '(.*)'$/gm)].map(([, specifier]) => specifier)
   expect(['kube-orrery', 'kube-orrery/testing', 'xstate', 'node:assert/strict']).toEqual(
     expect.arrayContaining(imports),
   )
@@ -32,9 +32,10 @@ test.each([
   ['kubelet', 'probe-worker', 'probe succeeded', true, 'create'],
   ['node-lifecycle', 'pod-eviction', 'taint is not tolerated', true, 'stopRuntime'],
   ['leader-election', 'leader-elector', 'another candidate holds the lease', false, 'startSecond'],
-] as const)('the model %s fails if, in %s, "%s" is always %s', async (name, id, guard, result, shortestPath) => {
+] as const)('the model %s fails if, in %s, "%s" is always %s', async (name, id, guard, result, type) => {
   const machine = builtInMachines.find((candidate) => candidate.id === id) as AnyStateMachine
   const broken = machine.provide({ guards: { [guard]: createActionHelpers().when(() => result) } })
-  const { failures } = await runModel((await load(name)).createModel({ machines: [broken] }))
-  expect(failures[0]?.events.map(({ type }) => type).join(' → ')).toBe(shortestPath)
+  const model = (await load(name)).createModel({ machines: [broken] })
+  const { failures } = await runModel({ ...model, paths: [[{ type }]] })
+  expect(failures).toMatchObject([{ kind: 'eventually', events: [{ type }] }])
 })

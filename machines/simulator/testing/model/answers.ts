@@ -1,9 +1,8 @@
 /** Compares what an action returns with the `meta.answer` of the transition that its step takes. */
 
-import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode, AnyTransitionDefinition } from 'xstate'
+import type { AnyStateMachine, AnyTransitionDefinition } from 'xstate'
 import { UsageError } from '#runtime/base/options/usage-error'
-import { listStateNodes, listTransitions } from '#runtime/statechart/coverage'
-import { getActiveStates } from '#runtime/statechart/xstate-internals'
+import { listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
 import { isDeepEqual } from '../engine/assertions.ts'
 import { RunEndedError } from '../engine/errors.ts'
 import { formatData } from './changed-context.ts'
@@ -17,13 +16,13 @@ export interface ExpectedAnswer {
   readonly value: unknown
 }
 
-const declaresAnswer = (state: AnyStateNode): boolean =>
-  listTransitions(state).some(({ definition }) => hasAnswer(definition as AnyTransitionDefinition))
+export const hasAnswers = (machine: AnyStateMachine): boolean => listTransitionDefinitions(machine).some(hasAnswer)
 
-export const hasAnswers = (machine: AnyStateMachine): boolean => listStateNodes(machine).some(declaresAnswer)
-
-/** Whether a transition from a snapshot has an answer, which then checks the state of the system. */
-export const offersAnswer = (snapshot: AnyMachineSnapshot): boolean => getActiveStates(snapshot).some(declaresAnswer)
+/** Whether every step of a model is checked by its answer, so that its states need no conditions. */
+export function answersEveryEvent(machine: AnyStateMachine): boolean {
+  const transitions = listTransitionDefinitions(machine).filter(({ eventType }) => eventType !== '')
+  return transitions.length > 0 && transitions.every(hasAnswer)
+}
 
 /**
  * Returns the answer of the last step of `path`, or undefined if the model gives none.

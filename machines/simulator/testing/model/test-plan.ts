@@ -13,7 +13,7 @@ import { createMachineModel, type MachineModelOptions, resolveSettings, startMac
 import type { SearchSettings } from '../graph/search.ts'
 import { handlesEventType, isWildcard, listHandledEventTypes, matchesEventType } from '../graph/step.ts'
 import { chooseTimerOrder } from '../graph/timer-order.ts'
-import { offersAnswer } from './answers.ts'
+import { answersEveryEvent } from './answers.ts'
 import { enumeratePaths } from './enumerated-paths.ts'
 import { followGivenPaths } from './given-paths.ts'
 import { IgnoredEvents } from './ignored-events.ts'
@@ -377,9 +377,9 @@ const findTransitions = ({ machine }: ParsedModelTest, type: string) =>
     .flatMap(listTransitions)
     .filter(({ event }) => matchesEventType(event, type))
 
-/** Whether a condition, an assertion or the answer of a transition checks a snapshot. */
+/** Whether a condition, an assertion or an answer checks each step that leads to a snapshot. */
 export const hasCheck = (test: ParsedModelTest, snapshot: AnyMachineSnapshot): boolean =>
-  listActiveKeys(snapshot).some((key) => hasConditionOrAssertion(test, key)) || offersAnswer(snapshot)
+  listActiveKeys(snapshot).some((key) => hasConditionOrAssertion(test, key)) || answersEveryEvent(test.machine)
 
 const hasConditionOrAssertion = ({ states, assertions }: ParsedModelTest, key: string): boolean =>
   Object.hasOwn(states, key) || Object.hasOwn(assertions, key)

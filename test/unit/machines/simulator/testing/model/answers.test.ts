@@ -118,13 +118,13 @@ test('a timer with an answer needs an action', async () => {
   await expect(runMachine(machine, {})).rejects.toThrow('which returns the answer of its transition')
 })
 
-test('a state without an answer still needs a condition', async () => {
+test('states need conditions unless every transition has an answer', async () => {
   const machine = createMachine({
     initial: 'open',
-    states: { open: { on: { close: { target: 'closed', meta: { answer: 1 } } } }, closed: {} },
+    states: { open: { on: { close: 'closed' } }, closed: { on: { open: { target: 'open', meta: { answer: 1 } } } } },
   })
-  await expect(runModel({ machine, setup: () => ({}), events: { close: () => 1 } })).rejects.toThrow(
-    'add a condition or an assertion for "closed"',
+  await expect(runModel({ machine, setup: () => ({}), events: { close: () => 1, open: () => 1 } })).rejects.toThrow(
+    'add a condition or an assertion for "open"',
   )
 })
 
