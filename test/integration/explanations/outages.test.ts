@@ -101,3 +101,15 @@ test('a failure lists an outage that is over with its times, but not one that ha
     expect(text.match(/kube-scheduler ha.*/g)).toEqual(['kube-scheduler has no leader'])
   }
 })
+
+test('a run that is inconclusive only because of names lists the facts once', () => {
+  const { inconclusive } = runBody(({ faults, run, eventually }) => {
+    for (const host of HOSTS) faults.stop(`kube-scheduler/${host}`)
+    run('1s')
+    eventually('no pod is ready', (c) => !c.pod('one').ready && !c.pod('two').ready, { stableFor: 0 })
+  })
+  expect(inconclusive.map(({ details }) => details.join().includes('kube-scheduler has no leader'))).toEqual([
+    true,
+    false,
+  ])
+})

@@ -100,7 +100,7 @@ export interface Kubectl {
    * `config set-context`, else `default`, but a `list` without one spans all namespaces. A cluster-scoped resource
    * ignores it.
    *
-   * @throws {UsageError} For the verb `watch`.
+   * @throws {UsageError} For the verb `watch`, and for a `create`, `update` or `patch` without a `body`.
    * @throws {KubectlError} When the response is an error, or none arrives in time.
    */
   request(request: Omit<ApiRequest, 'type' | 'user'>, limit?: LimitOptions): ApiResponse

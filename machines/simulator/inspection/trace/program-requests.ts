@@ -92,6 +92,8 @@ export class RequestTracker {
     const { packet, outcome } = event as PacketReply
     const { payload } = packet
     if (!client?.hasProgram || payload.kind !== 'http' || outcome.kind !== 'response') return undefined
+    // The kubelet's probe is sent in the name of the container that it probes.
+    if (payload.isProbe) return undefined
     const label = `${payload.method ?? 'GET'} ${payload.path}`
     return { from: client.lane, to: payload.host, label, sublabel: `HTTP ${outcome.status ?? 'response missing'}` }
   }

@@ -85,7 +85,19 @@ export class Diagnostics {
    * an ID is a warning.
    */
   require(id: string, problem?: RequirementProblem, outcome: Outcome = 'inconclusive'): void {
-    this.requirements.push(createRequirement(id, problem, this.origin, outcome))
+    const isInconclusive = problem !== undefined && problem.id === undefined && outcome === 'inconclusive'
+    const complete = isInconclusive ? this.addFactsToFirstReason(problem) : problem
+    this.requirements.push(createRequirement(id, complete, this.origin, outcome))
+  }
+
+  /** A run that has only unmet requirements has no other diagnostic that would show the facts. */
+  private addFactsToFirstReason(problem: RequirementProblem): RequirementProblem {
+    const { cluster, lists, requirements } = this
+    const hasReport = lists.failed.length > 0 || lists.inconclusive.length > 0
+    if (hasReport || requirements.some(({ unmet }) => unmet?.outcome === 'inconclusive')) return problem
+    const facts = describeFacts(cluster, problem.message)
+    if (facts.length === 0) return problem
+    return { ...problem, details: [...(problem.details ?? []), ...facts, ...describeRecentFaults(cluster)] }
   }
 
   /** @internal */

@@ -7,6 +7,7 @@ import {
   isWithinState,
   listActiveStatePaths,
   listTransitionDefinitions,
+  type StatechartTransition,
 } from '#runtime/diagrams/statechart/model'
 import type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
 import { formatStatePath, listStateNodes, listTransitions } from '#runtime/statechart/coverage'
@@ -30,6 +31,12 @@ function listFailedStates(path: PlannedPath, property: string): string[] {
   return mismatched.length > 0 ? mismatched : active
 }
 
+/** In an outline, an arrow leads to the target, so the answer has none. */
+function formatLabel({ answer, ...transition }: StatechartTransition): string {
+  const label = formatTransitionLabel(transition, false)
+  return answer === undefined ? label : `${label} (answers ${answer})`.trimStart()
+}
+
 /** If the outline would exceed this many lines, it shows only the states and transitions on the path. */
 const MAX_OUTLINE_LINES = 30
 
@@ -50,7 +57,7 @@ export function formatPathChart(plan: ModelPlan, path: PlannedPath, property: st
   const describeTransitions = (node: AnyStateNode) =>
     listTransitions(node).map(({ definition, text, targets }) => {
       const transition = statechart.transitions[definitions.indexOf(definition)]
-      const label = (transition && formatTransitionLabel(transition, false)) || 'always'
+      const label = (transition && formatLabel(transition)) || 'always'
       const target = targets.length === 0 ? '' : ` → ${targets.map(formatStatePath).join(', ')}`
       const isOnPath = !transitions.unreached.includes(text)
       return { depth: node.path.length + 1, text: `${isOnPath ? '●' : '○'} ${label}${target}`, isOnPath }

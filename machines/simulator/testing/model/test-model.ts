@@ -131,14 +131,19 @@ async function judgeAttempt(
     return { repeated }
   }
   const { verdict, failed } = judged
-  if (verdict.failures.length === 0) return judged
+  if (verdict.ok) return judged
   const { key, summary } = identifyFailure(verdict, failed?.path)
   const repeated = reported.findRepetition(key, attempt, (name) => `${summary} The case "${name}" has the report.`)
-  return repeated === undefined ? judged : { repeated, verdict }
+  if (repeated === undefined) return judged
+  // The other case has printed the very same reasons.
+  return { repeated, verdict: verdict.failures.length === 0 ? { ...verdict, inconclusive: [] } : verdict }
 }
 
 /** @param path The shrunk path of the first failure. A warning at the level `'fail'` has none. */
-function identifyFailure({ failures }: Verdict, path: PlannedPath | undefined): { key: string; summary: string } {
+function identifyFailure(verdict: Verdict, path: PlannedPath | undefined): { key: string; summary: string } {
+  const { failures, inconclusive } = verdict
+  if (failures.length === 0)
+    return { key: `inconclusive\n${inconclusive.map(getDiagnosticKey).join()}`, summary: 'The case is inconclusive.' }
   const keys = failures.map(getDiagnosticKey)
   if (path === undefined) return { key: `warnings\n${keys.join()}`, summary: 'A warning fails the model.' }
   return { key: `path\n${getPathKey(path)}\n${keys[0]}`, summary: `The path "${formatPath(path)}" fails.` }

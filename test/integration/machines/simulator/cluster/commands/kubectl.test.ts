@@ -253,3 +253,9 @@ test('a request to watch is refused at once', () => {
   expect(() => cluster.kubectl.request({ verb: 'watch', resource: 'pods' })).toThrow("use cluster.watch$('pods')")
   expect(cluster.now).toBe(base.now)
 })
+
+test.each(['create', 'update', 'patch'] as const)('a request to %s without a body is refused', (verb) => {
+  expect(() => base.fork().kubectl.request({ verb, resource: 'configmaps', name: 'a' })).toThrow(
+    'needs the field "body"',
+  )
+})

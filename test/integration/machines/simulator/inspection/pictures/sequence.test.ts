@@ -121,7 +121,9 @@ test('faults are drawn among messages', () => {
 
 test('an empty diagram is blamed only on the filters that were given', () => {
   const idle = recordTrace(cluster.fork(), () => undefined)
-  expect(() => drawSequence(idle)).toThrow(/^the run has no changes; draw its messages instead$/)
+  expect(() => drawSequence(idle)).toThrow(
+    /^the run has no changes; draw its messages instead, with the option "messages"$/,
+  )
   expect(() => drawSequence(trace, { toMs: 1 })).toThrow('no changes in this time range; widen it')
 })
 

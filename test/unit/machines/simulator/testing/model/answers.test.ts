@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { type AnyStateMachine, assign, createMachine } from 'xstate'
 import { drawStatechart } from '#machines/diagrams'
 import { runModel } from '#machines/testing'
+import { describeStatechart } from '#runtime/diagrams/statechart/model'
 
 const lock = createMachine({
   id: 'lock',
@@ -51,6 +52,7 @@ test.each([
 ])('%s fails at the shortest path', async (_, refusal, message) => {
   const { failures } = await runLock(refusal)
   expect(failures).toMatchObject([{ message, events: [{ type: 'acquire' }, { type: 'acquire' }] }])
+  expect(failures[0]?.details.join()).toContain('● acquire (answers 201) → held')
   expect(failures[0]?.details.join()).not.toContain('must return')
 })
 
@@ -132,4 +134,16 @@ test.each(['svg', 'mermaid'] as const)('a picture in %s shows the answers', asyn
   const picture = await drawStatechart(lock, { format })
   for (const label of ['acquire → 201', 'release → 404 Not Found', 'acquire → false']) expect(picture).toContain(label)
   expect(picture).not.toContain('ignored')
+})
+
+test.each([
+  ['a function', () => 1, '…'],
+  ['a Set', new Set([1]), '…'],
+  ['a list', [1], '[1]'],
+  ['an object', { a: 1 }, '{"a":1}'],
+  ['null', null, 'null'],
+  ['an empty string', '', '""'],
+])('a picture has a text for %s', (_, answer, text) => {
+  const { transitions } = describeStatechart(createMachine({ on: { ask: { meta: { answer } } } }))
+  expect(transitions).toMatchObject([{ answer: text }])
 })

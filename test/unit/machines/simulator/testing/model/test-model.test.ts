@@ -1,6 +1,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import { createMachine } from 'xstate'
 import { type ModelTest, runModel, testModel } from '#machines/testing'
+import { RunEndedError } from '#testing/engine/errors'
 
 const machine = createMachine({
   id: 'door',
@@ -396,6 +397,15 @@ describe('a case that repeats a failure', () => {
     expect(await run(first, { task: {} })).toMatch(
       /^skipped: The model throws the same error as in the case "m: 2 paths/,
     )
+  })
+
+  it('is skipped if it is inconclusive for the same reason', async () => {
+    const giveUp = () => {
+      throw new RunEndedError('inconclusive', { kind: 'coverage', property: 'door', message: 'the door is unknown' })
+    }
+    const [first, second] = listBodies({ events: { a: giveUp, b() {} } })
+    expect(await run(first, { task: {} })).toContain('the door is unknown')
+    expect(await run(second, { task: {} })).toBe('skipped: The case is inconclusive. The case "m: a" has the report.')
   })
 
   it('has the report if the first has passed on a retry', async () => {
