@@ -1,20 +1,17 @@
-/**
- * What the API server promises about one object. An answer is the status code, followed by the reason of an error or
- * by the event that a watch receives. A request that causes no event has not changed the object.
- */
+/** What the API server promises about one object. A request that causes no watch event has not changed it. */
+import assert from 'node:assert/strict'
 import { type Cluster, type ClusterOptions, createCluster, KubectlError } from 'kube-orrery'
 import type { ModelTest } from 'kube-orrery/testing'
 import { createMachine } from 'xstate'
 
 export const machine = createMachine({
   id: 'api-server',
-  description: 'An answer has the status code, and then the reason of an error or the event that a watch receives.',
+  description: 'An answer has the status, and the event that a watch receives. A dry run gets the same status only.',
   initial: 'absent',
   states: {
     absent: {
       on: {
         create: { target: 'stored', meta: { answer: '201 ADDED' } },
-        createDryRun: { meta: { answer: '201' } },
         createInvalid: { meta: { answer: '422 Invalid' } },
         update: { meta: { answer: '404 NotFound' } },
         delete: { meta: { answer: '404 NotFound' } },
@@ -25,9 +22,8 @@ export const machine = createMachine({
         create: { meta: { answer: '409 AlreadyExists' } },
         update: { meta: { answer: '200 MODIFIED' } },
         updateUnchanged: { meta: { answer: '200' } },
-        updateDryRun: { meta: { answer: '200' } },
         updateStale: { meta: { answer: '409 Conflict' } },
-        deleteDryRun: { meta: { answer: '200' } },
+        updateInvalid: { meta: { answer: '422 Invalid' } },
         deleteOtherUid: { meta: { answer: '409 Conflict' } },
         addFinalizer: { target: 'hasFinalizer', meta: { answer: '200 MODIFIED' } },
         delete: { target: 'absent', meta: { answer: '200 DELETED' } },
@@ -35,15 +31,18 @@ export const machine = createMachine({
     },
     hasFinalizer: {
       on: {
-        deleteDryRun: { meta: { answer: '200' } },
+        deleteOtherUid: { meta: { answer: '409 Conflict' } },
         removeFinalizer: { target: 'stored', meta: { answer: '200 MODIFIED' } },
         delete: { target: 'terminating', meta: { answer: '200 MODIFIED' } },
+        addSecondAndDelete: 'heldByTwo',
       },
     },
+    heldByTwo: { on: { removeFinalizer: { target: 'terminating', meta: { answer: '200 MODIFIED' } } } },
     terminating: {
       on: {
         create: { meta: { answer: '409 AlreadyExists' } },
         update: { meta: { answer: '200 MODIFIED' } },
+        updateStale: { meta: { answer: '409 Conflict' } },
         addFinalizer: { meta: { answer: '422 Invalid' } },
         replaceFinalizer: { meta: { answer: '422 Invalid' } },
         delete: { meta: { answer: '200' } },
@@ -60,9 +59,11 @@ const readMetadata = (c: Cluster) => c.object('configmaps', NAME)?.metadata
 const listFinalizers = (c: Cluster) => readMetadata(c)?.finalizers ?? []
 const isTerminating = (c: Cluster) => readMetadata(c)?.deletionTimestamp !== undefined
 
-/** Sends one request, and returns its answer. */
-function send(c: Cluster, verb: 'create' | 'update' | 'delete', body?: object, options = {}): string {
-  const answer: unknown[] = []
+type Verb = 'create' | 'update' | 'delete'
+
+/** Sends one request, and returns its status and the events that it has caused. */
+function sendOnce(c: Cluster, verb: Verb, body: object | undefined, options: object) {
+  let status: string
   const events: string[] = []
   const watch = c.watch$('configmaps', 'default').subscribe(({ type, object }) => {
     if (object.metadata.name === NAME) events.push(type)
@@ -70,19 +71,28 @@ function send(c: Cluster, verb: 'create' | 'update' | 'delete', body?: object, o
   // A new watch begins with an ADDED for each object that exists.
   events.length = 0
   try {
-    answer.push(c.kubectl.request({ verb, resource: 'configmaps', name: NAME, body, options }).code)
+    status = String(c.kubectl.request({ verb, resource: 'configmaps', name: NAME, body, options }).code)
   } catch (error) {
     if (!(error instanceof KubectlError) || error.status === undefined) throw error
-    answer.push(error.status.code, error.status.reason)
+    status = `${error.status.code} ${error.status.reason}`
   }
   c.run('500ms')
   watch.unsubscribe()
-  return [...answer, ...events].join(' ')
+  return { status, events }
+}
+
+/** Sends a request as a dry run and then for real, and returns its answer. */
+function send(c: Cluster, verb: Verb, body?: object, options = {}): string {
+  const dryRun = sendOnce(c, verb, body, { ...options, dryRun: true })
+  assert.deepEqual(dryRun.events, [], 'a dry run changes nothing')
+  const { status, events } = sendOnce(c, verb, body, options)
+  assert.equal(dryRun.status, status, `the dry run answered ${dryRun.status}, but the request ${status}`)
+  return [status, ...events].join(' ')
 }
 
 /** Replaces the object with a copy that has other metadata. */
-const update = (c: Cluster, changes: object, options = {}) =>
-  send(c, 'update', { ...CONFIG_MAP, metadata: { name: NAME, ...readMetadata(c), ...changes } }, options)
+const update = (c: Cluster, changes: object) =>
+  send(c, 'update', { ...CONFIG_MAP, metadata: { name: NAME, ...readMetadata(c), ...changes } })
 
 const createNewLabels = (c: Cluster) => ({ labels: { after: `version-${readMetadata(c)?.resourceVersion}` } })
 
@@ -91,23 +101,26 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
   setup: () => createCluster({ apiOnly: true, ...clusterOptions }),
   events: {
     create: (c) => send(c, 'create', CONFIG_MAP),
-    createDryRun: (c) => send(c, 'create', CONFIG_MAP, { dryRun: true }),
     createInvalid: (c) => send(c, 'create', { ...CONFIG_MAP, data: { 'no spaces': '' } }),
     update: (c) => update(c, createNewLabels(c)),
     updateUnchanged: (c) => update(c, {}),
-    updateDryRun: (c) => update(c, createNewLabels(c), { dryRun: true }),
-    updateStale: (c) => update(c, { ...createNewLabels(c), resourceVersion: '1' }),
+    updateStale: (c) => update(c, { resourceVersion: `${Number(readMetadata(c)?.resourceVersion) - 1}` }),
+    updateInvalid: (c) => update(c, { labels: { 'no spaces': '' } }),
     addFinalizer: (c) => update(c, { finalizers: [...listFinalizers(c), `example.com/f${listFinalizers(c).length}`] }),
     replaceFinalizer: (c) => update(c, { finalizers: ['example.com/other'] }),
-    removeFinalizer: (c) => update(c, { finalizers: [] }),
+    removeFinalizer: (c) => update(c, { finalizers: listFinalizers(c).slice(1) }),
+    addSecondAndDelete(c) {
+      update(c, { finalizers: [...listFinalizers(c), 'example.com/second'] })
+      send(c, 'delete')
+    },
     delete: (c) => send(c, 'delete', undefined, { propagationPolicy: 'Background' }),
-    deleteDryRun: (c) => send(c, 'delete', undefined, { dryRun: true }),
     deleteOtherUid: (c) => send(c, 'delete', undefined, { preconditions: { uid: 'other' } }),
   },
   states: {
     absent: (c) => readMetadata(c) === undefined,
     stored: (c) => readMetadata(c) !== undefined && listFinalizers(c).length === 0,
     hasFinalizer: (c) => listFinalizers(c).length === 1 && !isTerminating(c),
+    heldByTwo: (c) => listFinalizers(c).length === 2 && isTerminating(c),
     terminating: (c) => listFinalizers(c).length === 1 && isTerminating(c),
   },
   // On a real cluster, a finalizer would keep the test's namespace from being deleted.

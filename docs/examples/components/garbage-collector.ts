@@ -2,7 +2,7 @@
  * What the garbage collector promises about the three kinds of deletion. The objects are ConfigMaps:
  *
  *   owner ─┬─ child ── grandchild    Both set blockOwnerDeletion. A finalizer holds the grandchild.
- *          ├─ nonblocking            It does not set blockOwnerDeletion. A finalizer holds it.
+ *          ├─ loose, plain           Their blockOwnerDeletion is false and absent. Finalizers hold them.
  *          └─ shared ── coowner      It has two owners.
  */
 import { type Cluster, type ClusterOptions, createCluster } from 'kube-orrery'
@@ -19,11 +19,14 @@ export const machine = createMachine({
       on: {
         referToOwnerUid: { meta: { answer: 'kept' } },
         referToOtherUid: { meta: { answer: 'collected' } },
+        changeToOtherUid: { meta: { answer: 'collected' } },
+        deleteCoowner: 'coownerGone',
         deleteInBackground: 'ownerGoneAtOnce',
         deleteInForeground: 'ownerWaitsForGrandchild',
         deleteAndOrphan: 'ownerGoneDependentsStay',
       },
     },
+    coownerGone: {},
     ownerGoneAtOnce: { on: { releaseGrandchild: 'sharedDependentStays' } },
     ownerWaitsForGrandchild: { on: { releaseGrandchild: 'sharedDependentStays' } },
     ownerGoneDependentsStay: {},
@@ -33,23 +36,26 @@ export const machine = createMachine({
 })
 
 const FINALIZERS = ['example.com/hold']
+const NOT_BLOCKING = { blockOwnerDeletion: false }
 
 const create = (c: Cluster, name: string, metadata: object = {}) =>
   c.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, labels: { test: 'ownership' }, ...metadata } })
 
-function referTo(c: Cluster, name: string, blockOwnerDeletion = true) {
+function referTo(c: Cluster, name: string, fields: object = { blockOwnerDeletion: true }) {
   const uid = c.object('configmaps', name)?.metadata.uid
-  return { apiVersion: 'v1', kind: 'ConfigMap', name, uid, blockOwnerDeletion }
+  return { apiVersion: 'v1', kind: 'ConfigMap', name, uid, ...fields }
 }
 
 function release(c: Cluster, name: string): void {
   if (c.exists('configmaps', name)) c.kubectl.patch(`configmap/${name}`, { metadata: { finalizers: null } })
 }
 
-/** Creates a dependent with the given reference, and answers with what has become of it. */
-function tryReference(c: Cluster, reference: object): string {
-  create(c, 'extra', { labels: {}, ownerReferences: [reference] })
-  c.run('5s')
+/** Creates a dependent that has each reference in turn, and answers with what has become of it. */
+function tryReferences(c: Cluster, ...references: object[]): string {
+  for (const reference of references) {
+    create(c, 'extra', { labels: {}, ownerReferences: [reference] })
+    c.run('5s')
+  }
   const answer = c.exists('configmaps', 'extra') ? 'kept' : 'collected'
   c.kubectl('delete configmap extra --ignore-not-found')
   return answer
@@ -68,6 +74,10 @@ const has = (expected: Record<string, string[] | 'terminating'>) => (c: Cluster)
   )
 }
 
+const FAMILY = { owner: [], child: ['owner'], grandchild: ['child'], loose: ['owner'], plain: ['owner'] }
+const SHARED = { coowner: [], shared: ['coowner'] }
+const HELD = { loose: 'terminating', plain: 'terminating' } as const
+
 export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<typeof machine, Cluster> => ({
   machine,
   setup() {
@@ -76,13 +86,15 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     create(c, 'coowner')
     create(c, 'child', { ownerReferences: [referTo(c, 'owner')] })
     create(c, 'grandchild', { ownerReferences: [referTo(c, 'child')], finalizers: FINALIZERS })
-    create(c, 'nonblocking', { ownerReferences: [referTo(c, 'owner', false)], finalizers: FINALIZERS })
+    create(c, 'loose', { ownerReferences: [referTo(c, 'owner', NOT_BLOCKING)], finalizers: FINALIZERS })
+    create(c, 'plain', { ownerReferences: [referTo(c, 'owner', {})], finalizers: FINALIZERS })
     create(c, 'shared', { ownerReferences: [referTo(c, 'owner'), referTo(c, 'coowner')] })
     return c
   },
   events: {
-    referToOwnerUid: (c) => tryReference(c, referTo(c, 'owner')),
-    referToOtherUid: (c) => tryReference(c, { ...referTo(c, 'owner'), uid: 'of-an-earlier-owner' }),
+    referToOwnerUid: (c) => tryReferences(c, referTo(c, 'owner')),
+    referToOtherUid: (c) => tryReferences(c, referTo(c, 'owner', { uid: 'other' })),
+    changeToOtherUid: (c) => tryReferences(c, referTo(c, 'owner'), referTo(c, 'owner', { uid: 'other' })),
     deleteInBackground: (c) => c.kubectl('delete configmap owner --cascade=background --wait=false'),
     deleteInForeground: (c) => c.kubectl('delete configmap owner --cascade=foreground --wait=false'),
     deleteAndOrphan: (c) => c.kubectl('delete configmap owner --cascade=orphan --wait=false'),
@@ -90,38 +102,22 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     deleteCoowner: (c) => c.kubectl('delete configmap coowner'),
   },
   states: {
-    owned: has({
-      owner: [],
-      coowner: [],
-      child: ['owner'],
-      grandchild: ['child'],
-      nonblocking: ['owner'],
-      shared: ['owner', 'coowner'],
-    }),
-    ownerGoneAtOnce: has({ coowner: [], grandchild: 'terminating', nonblocking: 'terminating', shared: ['coowner'] }),
+    owned: has({ ...FAMILY, coowner: [], shared: ['owner', 'coowner'] }),
+    coownerGone: has({ ...FAMILY, shared: ['owner'] }),
+    ownerGoneAtOnce: has({ ...SHARED, ...HELD, grandchild: 'terminating' }),
     ownerWaitsForGrandchild: has({
+      ...SHARED,
+      ...HELD,
       owner: 'terminating',
-      coowner: [],
       child: 'terminating',
       grandchild: 'terminating',
-      nonblocking: 'terminating',
-      shared: ['coowner'],
     }),
-    ownerGoneDependentsStay: has({
-      coowner: [],
-      child: [],
-      grandchild: ['child'],
-      nonblocking: [],
-      shared: ['coowner'],
-    }),
-    sharedDependentStays: has({ coowner: [], nonblocking: 'terminating', shared: ['coowner'] }),
-    sharedDependentGone: has({ nonblocking: 'terminating' }),
+    ownerGoneDependentsStay: has({ ...SHARED, child: [], grandchild: ['child'], loose: [], plain: [] }),
+    sharedDependentStays: has({ ...SHARED, ...HELD }),
+    sharedDependentGone: has(HELD),
   },
   // On a real cluster, a finalizer would keep the test's namespace from being deleted.
-  teardown(c) {
-    release(c, 'grandchild')
-    release(c, 'nonblocking')
-  },
+  teardown: (c) => ['grandchild', 'loose', 'plain'].forEach((name) => release(c, name)),
   within: '20s',
   stableFor: '5s',
 })

@@ -11,9 +11,10 @@ export const machine = createMachine({
     absent: {
       on: {
         create: 'starting',
-        neverExits1: 'failed',
+        neverExits2: 'failed',
         onFailureExits0: 'succeeded',
         onFailureExits1: 'restarted',
+        onFailureExits143: 'restarted',
         alwaysExits0: 'restarted',
       },
     },
@@ -28,9 +29,12 @@ export const machine = createMachine({
         failReadiness2x: { meta: { answer: 'no effect' } },
         failReadiness3x: { target: 'ready', meta: { answer: 'briefly unready' } },
         delete: 'runningPreStop',
+        deleteIn2s: 'preStopCutShort',
       },
     },
     runningPreStop: { after: { 8000: 'gotSigterm' } },
+    // A container always gets two seconds between SIGTERM and SIGKILL.
+    preStopCutShort: { after: { 4000: 'killedAfterGrace' } },
     gotSigterm: { after: { 12000: 'killedAfterGrace' }, on: { exit: 'removedAtOnce' } },
     killedAfterGrace: {},
     removedAtOnce: {},
@@ -42,8 +46,9 @@ function create(c: Cluster, container: object, fields: object) {
   const spec = { containers: [{ name: 'web', image: 'busybox:1.36', ...container }], ...fields }
   c.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec })
 }
+/** The container runs so long that a back-off which counted from its start would be visibly too short. */
 const createExiting = (restartPolicy: string, exitCode: number) => (c: Cluster) =>
-  create(c, { command: shell(`sleep 5; exit ${exitCode}`) }, { restartPolicy })
+  create(c, { command: shell(`sleep 20; exit ${exitCode}`) }, { restartPolicy })
 
 /** Each run of this probe takes its exit code from the first line of a file, and removes that line. */
 const createProbe = (file: string) => ({
@@ -92,19 +97,21 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
   machine,
   setup: () => createCluster({ nodes: 1, ...clusterOptions }),
   events: {
-    neverExits1: createExiting('Never', 1),
+    neverExits2: createExiting('Never', 2),
     onFailureExits0: createExiting('OnFailure', 0),
     onFailureExits1: createExiting('OnFailure', 1),
+    onFailureExits143: createExiting('OnFailure', 143),
     alwaysExits0: createExiting('Always', 0),
     backOff: measureBackOff,
     create: (c) => create(c, CONTAINER, { terminationGracePeriodSeconds: 20 }),
     passStartupProbe: (c) => exec(c, 'touch /tmp/started'),
     // A success in between must reset the count.
-    failLiveness2x: probe('liveness', '1 1 0 1 1'),
-    failReadiness2x: probe('readiness', '1 1 0 1 1'),
-    failLiveness3x: probe('liveness', '1 1 1'),
-    failReadiness3x: probe('readiness', '1 1 1'),
+    failLiveness2x: probe('liveness', '1 2 0 1 2'),
+    failReadiness2x: probe('readiness', '1 2 0 1 2'),
+    failLiveness3x: probe('liveness', '1 2 42'),
+    failReadiness3x: probe('readiness', '1 2 42'),
     delete: (c) => c.kubectl('delete pod web --wait=false'),
+    deleteIn2s: (c) => c.kubectl('delete pod web --wait=false --grace-period=2'),
     exit: (c) => exec(c, 'touch /tmp/exit'),
   },
   states: {
@@ -115,6 +122,7 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     starting: (c) => isRunning(c) && readStatus(c)?.started === false && !c.pod('web').ready,
     ready: (c) => c.pod('web').ready,
     runningPreStop: (c) => isTerminating(c) && !c.logs('web').includes('SIGTERM'),
+    preStopCutShort: isTerminating,
     gotSigterm: (c) => isTerminating(c) && c.logs('web').includes('SIGTERM'),
     killedAfterGrace: (c) => !c.exists('pods', 'web'),
     removedAtOnce: { condition: (c) => !c.exists('pods', 'web'), within: '5s' },
