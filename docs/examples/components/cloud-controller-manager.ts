@@ -19,6 +19,8 @@ export const machine = createMachine({
       on: {
         changePort: { target: 'provisioned', meta: { answer: 'new port serves' } },
         changeToClusterIP: 'noLoadBalancer',
+        changeToNodePort: 'noLoadBalancer',
+        delete: 'noService',
         deleteInOutage: 'heldByFinalizer',
         excludeNode: 'nodeNotATarget',
         stopInstance: 'nodeTaintedShutdown',
@@ -28,7 +30,14 @@ export const machine = createMachine({
     noLoadBalancer: {},
     heldByFinalizer: { on: { endOutage: 'noService' } },
     nodeNotATarget: { on: { includeNode: 'provisioned' } },
-    nodeTaintedShutdown: { on: { startInstance: 'provisioned', deleteInstanceInOutage: 'nodeKept' } },
+    nodeTaintedShutdown: {
+      on: {
+        changePort: { target: 'nodeTaintedShutdown', meta: { answer: 'new port serves' } },
+        excludeAndInclude: { target: 'nodeTaintedShutdown', meta: { answer: 'left and rejoined' } },
+        startInstance: 'provisioned',
+        deleteInstanceInOutage: 'nodeKept',
+      },
+    },
     nodeKept: { on: { endOutage: 'nodeDeleted' } },
     nodeDeleted: {},
   },
@@ -72,18 +81,24 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     createInOutage: inOutage(create),
     createWithOtherClass: (c) => create(c, { loadBalancerClass: 'example.com/other' }),
     changePort(c) {
-      c.kubectl.patch(
-        'service/web',
-        { spec: { ports: [{ port: readPort(c) + 1, targetPort: 80 }] } },
-        { type: 'merge' },
-      )
+      const ports = [{ port: readPort(c) + 1, targetPort: 80 }]
+      c.kubectl.patch('service/web', { spec: { ports } }, { type: 'merge' })
       c.run('1m')
       return isServing(c) ? 'new port serves' : 'new port fails'
     },
     changeToClusterIP: (c) => c.kubectl.patch('service/web', { spec: { type: 'ClusterIP' } }),
+    changeToNodePort: (c) => c.kubectl.patch('service/web', { spec: { type: 'NodePort' } }),
+    delete: (c) => c.kubectl('delete service web --wait=false'),
     deleteInOutage: inOutage((c) => c.kubectl('delete service web --wait=false')),
     excludeNode: (c) => c.kubectl(`label node node-2 ${EXCLUDE}=true`),
     includeNode: (c) => c.kubectl(`label node node-2 ${EXCLUDE}-`),
+    excludeAndInclude(c) {
+      c.kubectl(`label node node-2 ${EXCLUDE}=`)
+      c.runUntil(() => hasTargets(c, 'node-1'), { within: '30s' })
+      c.kubectl(`label node node-2 ${EXCLUDE}-`)
+      c.run('30s')
+      return hasTargets(c, 'node-1', 'node-2') ? 'left and rejoined' : 'left for good'
+    },
     stopInstance: (c) => c.faults.inject({ kind: 'stop-instance', node: 'node-2' }),
     startInstance: endFaults,
     deleteInstance,

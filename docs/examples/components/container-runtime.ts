@@ -14,6 +14,8 @@ export const machine = createMachine({
         pullMissingImage: { meta: { answer: 'ErrImagePull' } },
         pullPrivateImage: { meta: { answer: 'ErrImagePull' } },
         pullPrivateImageWithSecret: { meta: { answer: 'Running' } },
+        pullAlways: { meta: { answer: 'Running' } },
+        useCachedInOutage: { meta: { answer: 'Running' } },
         pullAlwaysInOutage: { meta: { answer: 'ErrImagePull' } },
         stopKubelet: 'servingWithoutKubelet',
         stopRuntime: 'servingWithoutRuntime',
@@ -21,7 +23,11 @@ export const machine = createMachine({
       },
     },
     servingWithoutKubelet: { on: { start: 'serving', killContainer: 'waitingForKubelet' } },
-    servingWithoutRuntime: { on: { start: 'sameContainer', killContainer: 'waitingForRuntime' } },
+    servingWithoutRuntime: {
+      on: { start: 'sameContainer', killContainer: 'waitingForRuntime', exitWith0: 'exitedUnseen' },
+    },
+    exitedUnseen: { on: { start: 'restartedWithCode0' } },
+    restartedWithCode0: {},
     sameContainer: {
       on: { useCachedInOutage: { meta: { answer: 'Running' } }, killContainer: 'restartedWithExitCode' },
     },
@@ -58,8 +64,11 @@ function pull({ cluster }: System, container: object, imagePullSecrets: object[]
   const readState = () => readStatus(cluster, 'second')?.state
   cluster.runUntil(() => readState() !== undefined && readState()?.waiting?.reason !== 'ContainerCreating')
   const answer = readState()?.waiting?.reason ?? cluster.pod('second').phase
+  // The kubelet retries a failed pull after 10 and then 20 seconds, and each retry must fail too.
+  if (answer !== 'Running') cluster.run('1m')
+  const isLate = answer !== 'Running' && cluster.pod('second').phase !== 'Pending'
   cluster.kubectl('delete pod second')
-  return answer
+  return isLate ? 'Running after a retry' : answer
 }
 
 /** Starts a pod with the image of `web` while the registry is down. */
@@ -90,12 +99,14 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     pullMissingImage: (s) => pull(s, { image: 'example.com/missing:1' }),
     pullPrivateImage: (s) => pull(s, { image: 'example.com/private:1' }),
     pullPrivateImageWithSecret: (s) => pull(s, { image: 'example.com/private:2' }, [{ name: 'login' }]),
+    pullAlways: (s) => pull(s, { image: 'example.com/web:1', imagePullPolicy: 'Always' }),
     pullAlwaysInOutage: (s) => pullInOutage(s, 'Always'),
     useCachedInOutage: (s) => pullInOutage(s, 'IfNotPresent'),
     stopKubelet: ({ cluster }) => cluster.faults.stop('kubelet/node-1'),
     stopRuntime: ({ cluster }) => cluster.faults.stop(`${clusterOptions.runtime ?? 'containerd'}/node-1`),
     start: ({ cluster }) => cluster.faults.list().forEach((fault) => fault.end()),
     killContainer: ({ cluster }) => cluster.faults.inject({ kind: 'crash', pods: 'pod/web', exitCode: 42 }),
+    exitWith0: ({ cluster }) => cluster.faults.inject({ kind: 'crash', pods: 'pod/web', exitCode: 0 }),
     reboot: ({ cluster }) => cluster.faults.inject({ kind: 'power', host: 'node-1', duration: '1s' }),
   },
   states: {
@@ -105,8 +116,10 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     sameContainer: (s) => isServing(s) && canExec(s) && isSameContainer(s),
     waitingForKubelet: (s) => !isServing(s),
     waitingForRuntime: (s) => !isServing(s),
+    exitedUnseen: (s) => !isServing(s),
+    restartedWithCode0: (s) => hasRestarted(s, 0) && isServing(s),
     restartedWithExitCode: (s) => hasRestarted(s, 42) && isServing(s),
-    restartedInNewSandbox: (s) => hasRestarted(s, 255) && readIp(s.cluster) !== s.ip,
+    restartedInNewSandbox: (s) => hasRestarted(s, 255) && readIp(s.cluster) !== s.ip && !isServing(s),
   },
   within: '30s',
   stableFor: '5s',

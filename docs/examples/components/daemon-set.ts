@@ -1,14 +1,11 @@
-/**
- * What the DaemonSet controller promises as nodes come, change and go. Two nodes stay as they are, and the
- * events act on a third.
- */
+/** What the DaemonSet controller promises as nodes come, change and go. Two nodes stay, and events act on a third. */
 import { type Cluster, type ClusterOptions, createCluster, isReady } from 'kube-orrery'
 import type { ModelTest } from 'kube-orrery/testing'
 import { createMachine } from 'xstate'
 
 export const machine = createMachine({
   id: 'daemon-set',
-  description: 'Events act on a third node. An update has maxUnavailable 1, and a surge has maxSurge 1.',
+  description: 'Events act on a third node. An update by N sets maxUnavailable, a surge maxSurge, and a bad image.',
   initial: 'twoPods',
   states: {
     twoPods: { on: { addNode: 'threePods' } },
@@ -19,8 +16,10 @@ export const machine = createMachine({
         removeNode: 'podGoneWithNode',
         unlabelNode: 'podDeleted',
         taintNoSchedule: 'taintedKeepsPod',
-        updateToMissingImage: 'stuckAtTwoOldOneNew',
-        surgeToMissingImage: 'stuckAtThreeOldOneNew',
+        updateBy1: 'stuckAtTwoOldOneNew',
+        updateBy2: 'stuckAtOneOldTwoNew',
+        surgeBy1: 'stuckAtThreeOldOneNew',
+        surgeBy2: 'stuckAtThreeOldTwoNew',
       },
     },
     podGoneWithNode: {},
@@ -29,6 +28,8 @@ export const machine = createMachine({
     taintedWithoutPod: { on: { untaint: 'threePods' } },
     stuckAtTwoOldOneNew: { on: { fixImage: 'threeNewPods' } },
     stuckAtThreeOldOneNew: { on: { fixImage: 'threeNewPods' } },
+    stuckAtOneOldTwoNew: { on: { fixImage: 'threeNewPods' } },
+    stuckAtThreeOldTwoNew: { on: { fixImage: 'threeNewPods' } },
     threeNewPods: {},
   },
 })
@@ -37,6 +38,8 @@ const NODE = 'node-3'
 const OLD_IMAGE = 'nginx:1.26'
 const NEW_IMAGE = 'nginx:1.27'
 const MISSING_IMAGE = 'registry.invalid/nginx:1.28'
+/** This image starts, but does not listen on the port of the readiness probe. */
+const UNREADY_IMAGE = 'redis:7'
 
 const DAEMON_SET = `
 apiVersion: apps/v1
@@ -56,7 +59,15 @@ const listReadyPods = (c: Cluster) => listPods(c).filter(isReady)
 const countServedNodes = (c: Cluster) => new Set(listReadyPods(c).map(({ spec }) => spec.nodeName)).size
 const findPod = (c: Cluster) => listPods(c).find(({ spec }) => spec.nodeName === NODE)
 const setImage = (image: string) => (c: Cluster) => c.kubectl(`set image daemonset/agent agent=${image}`)
-const readMaxSurge = (c: Cluster) => Number(c.daemonSet('agent').object?.spec.updateStrategy?.rollingUpdate?.maxSurge)
+const readLimits = (c: Cluster) => c.daemonSet('agent').object?.spec.updateStrategy?.rollingUpdate
+
+const update = (image: string, maxUnavailable: number, maxSurge: number) => (c: Cluster) => {
+  c.kubectl.patch('daemonset/agent', { spec: { updateStrategy: { rollingUpdate: { maxUnavailable, maxSurge } } } })
+  setImage(image)(c)
+  c.run('20s')
+  // Any change makes the controller look at the stuck pods again.
+  c.kubectl.patch('daemonset/agent', { spec: { revisionHistoryLimit: 5 } })
+}
 
 function deletePod(c: Cluster): string {
   c.kubectl(`delete pod ${findPod(c)?.metadata.name}`)
@@ -64,13 +75,11 @@ function deletePod(c: Cluster): string {
   return findPod(c) === undefined ? 'not replaced' : 'replaced'
 }
 
-/** Returns a condition on the images of all pods. Those that can start are ready, each on a node of its own. */
+/** Returns a condition on the images of all pods. Those that work are ready, each on a node of its own. */
 const has = (images: string[]) => (c: Cluster) => {
   const actual = listPods(c).map(({ spec }) => spec.containers[0]?.image)
-  return (
-    actual.sort().join() === images.join() &&
-    countServedNodes(c) === images.filter((image) => image !== MISSING_IMAGE).length
-  )
+  const working = images.filter((image) => image === OLD_IMAGE || image === NEW_IMAGE)
+  return actual.sort().join() === images.join() && countServedNodes(c) === working.length
 }
 const isTainted = (c: Cluster) => c.node(NODE).object?.spec?.taints?.some(({ key }) => key === 'reserved')
 const skipsThirdNode = (c: Cluster) => has([OLD_IMAGE, OLD_IMAGE])(c) && findPod(c) === undefined
@@ -78,10 +87,8 @@ const skipsThirdNode = (c: Cluster) => has([OLD_IMAGE, OLD_IMAGE])(c) && findPod
 export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<typeof machine, Cluster> => ({
   machine,
   setup() {
-    const cluster = createCluster({
-      nodePools: [{ name: 'workers', size: 2, labels: { agent: 'enabled' } }],
-      ...clusterOptions,
-    })
+    const nodePools = [{ name: 'workers', size: 2, labels: { agent: 'enabled' } }]
+    const cluster = createCluster({ nodePools, ...clusterOptions })
     cluster.apply(DAEMON_SET)
     return cluster
   },
@@ -97,12 +104,10 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     labelNode: (c) => c.kubectl(`label node ${NODE} agent=enabled`),
     taintNoSchedule: (c) => c.kubectl(`taint node ${NODE} reserved:NoSchedule`),
     untaint: (c) => c.kubectl(`taint node ${NODE} reserved-`),
-    updateToMissingImage: setImage(MISSING_IMAGE),
-    surgeToMissingImage(c) {
-      const rollingUpdate = { maxSurge: 1, maxUnavailable: 0 }
-      c.kubectl.patch('daemonset/agent', { spec: { updateStrategy: { rollingUpdate } } })
-      setImage(MISSING_IMAGE)(c)
-    },
+    updateBy1: update(MISSING_IMAGE, 1, 0),
+    updateBy2: update(UNREADY_IMAGE, 2, 0),
+    surgeBy1: update(UNREADY_IMAGE, 0, 1),
+    surgeBy2: update(MISSING_IMAGE, 0, 2),
     fixImage: setImage(NEW_IMAGE),
   },
   states: {
@@ -113,13 +118,16 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     taintedKeepsPod: (c) => isTainted(c) && has([OLD_IMAGE, OLD_IMAGE, OLD_IMAGE])(c),
     taintedWithoutPod: skipsThirdNode,
     stuckAtTwoOldOneNew: has([OLD_IMAGE, OLD_IMAGE, MISSING_IMAGE]),
-    stuckAtThreeOldOneNew: has([OLD_IMAGE, OLD_IMAGE, OLD_IMAGE, MISSING_IMAGE]),
+    stuckAtThreeOldOneNew: has([OLD_IMAGE, OLD_IMAGE, OLD_IMAGE, UNREADY_IMAGE]),
+    stuckAtOneOldTwoNew: has([OLD_IMAGE, UNREADY_IMAGE, UNREADY_IMAGE]),
+    stuckAtThreeOldTwoNew: has([OLD_IMAGE, OLD_IMAGE, OLD_IMAGE, MISSING_IMAGE, MISSING_IMAGE]),
     threeNewPods: has([NEW_IMAGE, NEW_IMAGE, NEW_IMAGE]),
   },
   always: {
-    'there are no more pods than nodes, plus maxSurge': (c) => listPods(c).length <= 3 + readMaxSurge(c),
-    'an update leaves 2 nodes with a ready pod, or all 3 with maxSurge': (c) =>
-      c.daemonSet('agent').image === OLD_IMAGE || countServedNodes(c) >= 2 + readMaxSurge(c),
+    'there are no more pods than nodes, plus maxSurge': (c) =>
+      listPods(c).length <= 3 + Number(readLimits(c)?.maxSurge),
+    'an update leaves at most maxUnavailable nodes without a ready pod': (c) =>
+      c.daemonSet('agent').image === OLD_IMAGE || countServedNodes(c) >= 3 - Number(readLimits(c)?.maxUnavailable),
   },
   within: '2m',
   stableFor: '5s',

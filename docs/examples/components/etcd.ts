@@ -14,11 +14,12 @@ export const machine = createMachine({
         writeAndCutAllPower: { target: 'threeMembers', meta: { answer: 'acknowledged' } },
         read: { meta: { answer: 'no write is lost' } },
         stopFollower: { target: 'twoMembers', meta: { answer: 'same leader' } },
+        isolateFollower: { target: 'isolatedFollower', meta: { answer: 'same leader' } },
         stopLeader: { target: 'twoMembers', meta: { answer: 'new leader' } },
-        isolateLeader: { target: 'oldLeaderSteppedDown', meta: { answer: 'new leader' } },
+        isolateLeader: { target: 'isolatedFollower', meta: { answer: 'new leader' } },
       },
     },
-    oldLeaderSteppedDown: {
+    isolatedFollower: {
       on: {
         write: { meta: { answer: 'acknowledged' } },
         reconnect: { target: 'threeMembers', meta: { answer: 'same leader' } },
@@ -28,12 +29,13 @@ export const machine = createMachine({
       on: {
         write: { meta: { answer: 'acknowledged' } },
         swapLeaderForStaleMember: { target: 'twoMembers', meta: { answer: 'up-to-date member leads' } },
-        startMembers: 'threeMembers',
+        startMember: { target: 'threeMembers', meta: { answer: 'same leader' } },
+        isolateFollowerAndWrite: { target: 'noQuorumNoLeader', meta: { answer: 'refused' } },
         stopFollowerAndWrite: { target: 'noQuorumNoLeader', meta: { answer: 'refused' } },
         stopFollowerAndRead: { target: 'noQuorumNoLeader', meta: { answer: 'refused' } },
       },
     },
-    noQuorumNoLeader: { on: { startMembers: 'threeMembers' } },
+    noQuorumNoLeader: { on: { repair: 'threeMembers' } },
   },
 })
 
@@ -46,6 +48,8 @@ const list = ({ cluster }: System, role: string) =>
 const find = (s: System, role: string) => list(s, role)[0] ?? assert.fail(`no member is ${role}`)
 const hasRoles = (s: System, leaders: number, followers: number) =>
   list(s, 'leader').length === leaders && list(s, 'follower').length === followers
+const stop = (s: System, role: string): unknown => s.cluster.faults.stop(find(s, role))
+const isolate = (s: System, role: string) => s.cluster.faults.partition(find(s, role).replace('etcd/', ''), '*')
 const endFaults = ({ cluster }: System) => cluster.faults.list().forEach((fault) => fault.end())
 
 /** Tries a command for 20 seconds, because the load balancer may choose an API server whose member is down. */
@@ -80,11 +84,11 @@ function watchLeader(s: System, change: () => void): string {
   return find(s, 'leader') === before ? 'same leader' : 'new leader'
 }
 
-/** Stops the last follower, and sends a request before the leader steps down. Only the leader's API server is left. */
-function loseQuorum(s: System, request: (s: System) => string): string {
+/** Loses the last follower, and sends a request before the leader steps down. Only the leader's API server is left. */
+function loseQuorum(s: System, lose: typeof stop, request: (s: System) => string): string {
   for (const role of ['follower', 'down']) s.cluster.faults.stop(find(s, role).replace('etcd', 'kube-apiserver'))
   assert.equal(write(s), 'acknowledged')
-  s.cluster.faults.stop(find(s, 'follower'))
+  lose(s, 'follower')
   return request(s)
 }
 
@@ -94,18 +98,21 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
   events: {
     write,
     read,
-    stopFollower: (s) => watchLeader(s, () => s.cluster.faults.stop(find(s, 'follower'))),
-    stopLeader: (s) => watchLeader(s, () => s.cluster.faults.stop(find(s, 'leader'))),
-    isolateLeader: (s) => watchLeader(s, () => s.cluster.faults.partition(find(s, 'leader').replace('etcd/', ''), '*')),
+    stopFollower: (s) => watchLeader(s, () => stop(s, 'follower')),
+    isolateFollower: (s) => watchLeader(s, () => isolate(s, 'follower')),
+    stopLeader: (s) => watchLeader(s, () => stop(s, 'leader')),
+    isolateLeader: (s) => watchLeader(s, () => isolate(s, 'leader')),
     reconnect: (s) => watchLeader(s, () => endFaults(s)),
-    startMembers: endFaults,
-    stopFollowerAndWrite: (s) => loseQuorum(s, write),
-    stopFollowerAndRead: (s) => loseQuorum(s, read),
+    startMember: (s) => watchLeader(s, () => endFaults(s)),
+    repair: endFaults,
+    isolateFollowerAndWrite: (s) => loseQuorum(s, isolate, write),
+    stopFollowerAndWrite: (s) => loseQuorum(s, stop, write),
+    stopFollowerAndRead: (s) => loseQuorum(s, stop, read),
     swapLeaderForStaleMember(s) {
       write(s)
       const upToDate = find(s, 'follower')
       s.cluster.faults.start(find(s, 'down'))
-      s.cluster.faults.stop(find(s, 'leader'))
+      stop(s, 'leader')
       s.cluster.run('10s')
       return find(s, 'leader') === upToDate ? 'up-to-date member leads' : 'stale member leads'
     },
@@ -117,9 +124,9 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
   },
   states: {
     threeMembers: (s) => hasRoles(s, 1, 2),
-    oldLeaderSteppedDown: (s) => hasRoles(s, 1, 2),
+    isolatedFollower: (s) => hasRoles(s, 1, 2),
     twoMembers: (s) => hasRoles(s, 1, 1),
-    noQuorumNoLeader: (s) => hasRoles(s, 0, 1),
+    noQuorumNoLeader: (s) => hasRoles(s, 0, 3 - list(s, 'down').length),
   },
   assertions: { threeMembers: (s) => assert.equal(read(s), 'no write is lost') },
   within: '30s',

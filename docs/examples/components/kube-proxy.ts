@@ -23,7 +23,7 @@ export const machine = createMachine({
     blueUnready: { on: { request: { meta: { answer: 'green' } }, repairBlue: 'bothReady' } },
     blueTerminating: { on: { request: { meta: { answer: 'green' } }, failGreen: 'onlyTerminatingLeft' } },
     onlyTerminatingLeft: { on: { request: { meta: { answer: 'blue' } }, failBlue: 'noneServing' } },
-    noneServing: { on: { request: { meta: { answer: 'refused' } } } },
+    noneServing: { on: { request: { meta: { answer: 'refused' } }, requestNodePort: { meta: { answer: 'refused' } } } },
     internalPolicyLocal: {
       on: {
         request: { meta: { answer: 'blue' } },
@@ -38,6 +38,7 @@ export const machine = createMachine({
         requestNodePort: { meta: { answer: 'blue' } },
         healthCheck: { meta: { answer: 200 } },
         deleteBlue: 'localTerminating',
+        failBlue: 'noneServingLocally',
       },
     },
     localTerminating: {
@@ -47,7 +48,9 @@ export const machine = createMachine({
         failBlue: 'noneServingLocally',
       },
     },
-    noneServingLocally: { on: { requestNodePort: { meta: { answer: 'timeout' } } } },
+    noneServingLocally: {
+      on: { requestNodePort: { meta: { answer: 'timeout' } }, healthCheck: { meta: { answer: 503 } } },
+    },
   },
 })
 
@@ -84,6 +87,7 @@ function send(c: Cluster, url: string, from: 'node/node-1' | 'outside'): string 
 }
 const request = (c: Cluster) => send(c, `http://${c.object('services', 'web')?.spec?.clusterIP}`, 'node/node-1')
 const requestNodePort = (c: Cluster) => send(c, 'http://node-1:30080', 'outside')
+const isServedBy = (c: Cluster, pods: string) => request(c) === pods && requestNodePort(c) === pods
 function healthCheck(c: Cluster) {
   const port = c.object('services', 'web')?.spec?.healthCheckNodePort
   return c.request(`http://node-1:${port}`, { from: 'outside' }).status
@@ -111,17 +115,17 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     setExternalLocal: (c) => c.kubectl.patch('service/web', { spec: { externalTrafficPolicy: 'Local' } }),
   },
   states: {
-    bothReady: (c) => request(c) === 'blue, green',
-    blueUnready: (c) => request(c) === 'green',
-    blueTerminating: (c) => request(c) === 'green',
-    onlyTerminatingLeft: (c) => request(c) === 'blue',
+    bothReady: (c) => isServedBy(c, 'blue, green'),
+    blueUnready: (c) => isServedBy(c, 'green'),
+    blueTerminating: (c) => isServedBy(c, 'green'),
+    onlyTerminatingLeft: (c) => isServedBy(c, 'blue'),
     noneServing: (c) => request(c) === 'refused',
     internalPolicyLocal: (c) => request(c) === 'blue',
     // IPVS refuses the connection, and the other modes drop its packets.
     localRequestsFail: (c) => request(c) === (clusterOptions.proxyMode === 'ipvs' ? 'refused' : 'timeout'),
     externalPolicyLocal: (c) => requestNodePort(c) === 'blue',
     localTerminating: (c) => healthCheck(c) === 503,
-    noneServingLocally: (c) => requestNodePort(c) === 'timeout',
+    noneServingLocally: (c) => requestNodePort(c) === 'timeout' && request(c) === 'green',
   },
   within: '10s',
   stableFor: 0,

@@ -26,9 +26,14 @@ export const machine = createMachine({
       after: { 300000: 'podTerminating' },
       on: { repair: 'evictionCancelled', partitionAllNodes: 'evictionsSuspended' },
     },
-    taintedNotReady: { after: { 300000: 'podTerminating' }, on: { repair: 'evictionCancelled' } },
+    taintedNotReady: {
+      after: { 300000: 'podTerminating' },
+      on: { repair: 'evictionCancelled', partitionNode: 'taintsSwapped' },
+    },
+    taintsSwapped: {},
     evictionsSuspended: { on: { repair: 'ready' } },
-    evictionCancelled: {},
+    evictionCancelled: { on: { stopRuntimeAgain: 'taintedAgain' } },
+    taintedAgain: { after: { 300000: 'podTerminating' } },
     podTerminating: { on: { repair: 'podDeleted' } },
     podDeleted: {},
   },
@@ -81,6 +86,7 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
       return isUntouched(c, 'web') ? 'not evicted' : 'evicted at once'
     },
     stopRuntime: (c) => c.faults.stop('containerd/node-1'),
+    stopRuntimeAgain: (c) => c.faults.stop('containerd/node-1'),
     partitionNode: (c) => c.faults.partition('node-1', '*'),
     partitionAllNodes: (c) => ['node-1', 'node-2'].forEach((node) => c.faults.partition(node, '*')),
     repair: (c) => c.faults.list().forEach((fault) => fault.end()),
@@ -92,6 +98,8 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     taintedUnreachable: (c) =>
       hasNode(c, 'Unknown', 'unreachable:NoExecute', 'unreachable:NoSchedule') && !c.pod('web').ready,
     taintedNotReady: (c) => hasNode(c, 'False', 'not-ready:NoExecute', 'not-ready:NoSchedule'),
+    taintedAgain: (c) => hasNode(c, 'False', 'not-ready:NoExecute', 'not-ready:NoSchedule'),
+    taintsSwapped: (c) => hasNode(c, 'Unknown', 'unreachable:NoExecute', 'unreachable:NoSchedule'),
     evictionsSuspended: { condition: (c) => hasNode(c, 'Unknown', 'unreachable:NoSchedule'), stableFor: '2m' },
     // This window outlasts the toleration.
     evictionCancelled: { condition: (c) => hasNode(c, 'True') && c.pod('web').ready, stableFor: '5m' },
@@ -108,6 +116,7 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     },
     podTerminating(c) {
       const condition = c.pod('web').object?.status?.conditions?.find(({ type }) => type === 'DisruptionTarget')
+      assert.equal(condition?.status, 'True')
       assert.equal(condition?.reason, 'DeletionByTaintManager')
     },
   },

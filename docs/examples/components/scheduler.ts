@@ -12,7 +12,8 @@ export const machine = createMachine({
   initial: 'empty',
   states: {
     empty: { on: { createGated: 'gated', taint: 'tainted', addTwoPods: 'oneThirdFree' } },
-    gated: { on: { removeGate: 'bound' } },
+    gated: { on: { removeFirstGate: 'stillGated' } },
+    stillGated: { on: { removeLastGate: 'bound' } },
     tainted: {
       on: {
         tryToleration: { meta: { answer: 'bound' } },
@@ -30,6 +31,7 @@ export const machine = createMachine({
         tryNonPreempting: { meta: { answer: 'Insufficient cpu' } },
         create2CpusAtPriority1: 'waitingForRoom',
         create2CpusAtPriority3: 'evictingPriority1',
+        create2GiAtPriority2: 'evictingPriority1',
       },
     },
     waitingForRoom: { on: { lowestPodEnds: 'bound' } },
@@ -56,6 +58,8 @@ function createPod(c: Cluster, name: string, requests: Record<string, string>, s
     spec: { containers, terminationGracePeriodSeconds: 3600, ...spec },
   })
 }
+const removeGate = (c: Cluster) =>
+  c.kubectl(`patch pod web --type=json -p '[{"op": "remove", "path": "/spec/schedulingGates/0"}]'`)
 const endPod = (c: Cluster, name: string) => c.kubectl(`delete pod ${name} --force --grace-period=0`)
 
 /** Returns `bound`, `evicted`, or the reason for which a pod is pending. */
@@ -90,13 +94,15 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     try1001m: (c) => tryPod(c, { cpu: '1001m' }),
     try3CpusAtPriority2: (c) => tryPod(c, { cpu: '3' }, { priorityClassName: 'p2' }),
     tryNonPreempting: (c) => tryPod(c, { cpu: '2' }, { priorityClassName: 'p4' }),
-    tryToleration: (c) => tryPod(c, {}, { tolerations: [TOLERATION] }),
+    tryToleration: (c) => tryPod(c, {}, { tolerations: [...NEAR_MISSES, TOLERATION] }),
     tryOtherToleration: (c) => tryPod(c, {}, { tolerations: NEAR_MISSES }),
     create: (c) => createPod(c, 'web', {}),
-    createGated: (c) => createPod(c, 'web', {}, { schedulingGates: [{ name: 'example.com/hold' }] }),
+    createGated: (c) => createPod(c, 'web', {}, { schedulingGates: [{ name: 'first' }, { name: 'last' }] }),
     create2CpusAtPriority1: (c) => createPod(c, 'web', { cpu: '2' }, { priorityClassName: 'p1' }),
     create2CpusAtPriority3: (c) => createPod(c, 'web', { cpu: '2' }, { priorityClassName: 'p3' }),
-    removeGate: (c) => c.kubectl.patch('pod/web', { spec: { schedulingGates: null } }),
+    create2GiAtPriority2: (c) => createPod(c, 'web', { cpu: '1', memory: '2Gi' }, { priorityClassName: 'p2' }),
+    removeFirstGate: removeGate,
+    removeLastGate: removeGate,
     taint: (c) => c.kubectl(`taint node ${NODE} team=red:NoSchedule`),
     untaint: (c) => c.kubectl(`taint node ${NODE} team-`),
     addTwoPods(c) {
@@ -110,6 +116,7 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
   states: {
     empty: (c) => c.get('pods', 'default').length === 0,
     gated: has({ web: 'SchedulingGated' }),
+    stillGated: (c) => has({ web: 'SchedulingGated' })(c) && c.pod('web').object?.spec.schedulingGates?.length === 1,
     tainted: (c) => c.node(NODE).object?.spec?.taints?.some(({ key }) => key === 'team'),
     repelled: has({ web: 'untolerated taint' }),
     oneThirdFree: has({ lowest: 'bound', higher: 'bound' }),
