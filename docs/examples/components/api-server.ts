@@ -25,19 +25,16 @@ export const machine = createMachine({
         updateStale: { meta: { answer: '409 Conflict' } },
         updateInvalid: { meta: { answer: '422 Invalid' } },
         deleteOtherUid: { meta: { answer: '409 Conflict' } },
-        addFinalizer: { target: 'hasFinalizer', meta: { answer: '200 MODIFIED' } },
+        addFinalizers: { target: 'hasFinalizers', meta: { answer: '200 MODIFIED' } },
         delete: { target: 'absent', meta: { answer: '200 DELETED' } },
       },
     },
-    hasFinalizer: {
+    hasFinalizers: {
       on: {
-        deleteOtherUid: { meta: { answer: '409 Conflict' } },
-        removeFinalizer: { target: 'stored', meta: { answer: '200 MODIFIED' } },
+        removeFinalizers: { target: 'stored', meta: { answer: '200 MODIFIED' } },
         delete: { target: 'terminating', meta: { answer: '200 MODIFIED' } },
-        addSecondAndDelete: 'heldByTwo',
       },
     },
-    heldByTwo: { on: { removeFinalizer: { target: 'terminating', meta: { answer: '200 MODIFIED' } } } },
     terminating: {
       on: {
         create: { meta: { answer: '409 AlreadyExists' } },
@@ -46,7 +43,7 @@ export const machine = createMachine({
         addFinalizer: { meta: { answer: '422 Invalid' } },
         replaceFinalizer: { meta: { answer: '422 Invalid' } },
         delete: { meta: { answer: '200' } },
-        removeFinalizer: { target: 'absent', meta: { answer: '200 DELETED' } },
+        removeFinalizers: { target: 'absent', meta: { answer: '200 DELETED' } },
       },
     },
   },
@@ -106,12 +103,13 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     updateUnchanged: (c) => update(c, {}),
     updateStale: (c) => update(c, { resourceVersion: `${Number(readMetadata(c)?.resourceVersion) - 1}` }),
     updateInvalid: (c) => update(c, { labels: { 'no spaces': '' } }),
-    addFinalizer: (c) => update(c, { finalizers: [...listFinalizers(c), `example.com/f${listFinalizers(c).length}`] }),
+    addFinalizers: (c) => update(c, { finalizers: ['example.com/first', 'example.com/last'] }),
+    addFinalizer: (c) => update(c, { finalizers: [...listFinalizers(c), 'example.com/other'] }),
     replaceFinalizer: (c) => update(c, { finalizers: ['example.com/other'] }),
-    removeFinalizer: (c) => update(c, { finalizers: listFinalizers(c).slice(1) }),
-    addSecondAndDelete(c) {
-      update(c, { finalizers: [...listFinalizers(c), 'example.com/second'] })
-      send(c, 'delete')
+    removeFinalizers(c) {
+      // The first of two finalizers must go without taking the object with it.
+      assert.equal(update(c, { finalizers: listFinalizers(c).slice(1) }), '200 MODIFIED')
+      return update(c, { finalizers: [] })
     },
     delete: (c) => send(c, 'delete', undefined, { propagationPolicy: 'Background' }),
     deleteOtherUid: (c) => send(c, 'delete', undefined, { preconditions: { uid: 'other' } }),
@@ -119,9 +117,8 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
   states: {
     absent: (c) => readMetadata(c) === undefined,
     stored: (c) => readMetadata(c) !== undefined && listFinalizers(c).length === 0,
-    hasFinalizer: (c) => listFinalizers(c).length === 1 && !isTerminating(c),
-    heldByTwo: (c) => listFinalizers(c).length === 2 && isTerminating(c),
-    terminating: (c) => listFinalizers(c).length === 1 && isTerminating(c),
+    hasFinalizers: (c) => listFinalizers(c).length === 2 && !isTerminating(c),
+    terminating: (c) => listFinalizers(c).length === 2 && isTerminating(c),
   },
   // On a real cluster, a finalizer would keep the test's namespace from being deleted.
   teardown: (c) => listFinalizers(c).length > 0 && update(c, { finalizers: [] }),

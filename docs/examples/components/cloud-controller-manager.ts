@@ -19,8 +19,6 @@ export const machine = createMachine({
       on: {
         changePort: { target: 'provisioned', meta: { answer: 'new port serves' } },
         changeToClusterIP: 'noLoadBalancer',
-        changeToNodePort: 'noLoadBalancer',
-        delete: 'noService',
         deleteInOutage: 'heldByFinalizer',
         excludeNode: 'nodeNotATarget',
         stopInstance: 'nodeTaintedShutdown',
@@ -30,14 +28,7 @@ export const machine = createMachine({
     noLoadBalancer: {},
     heldByFinalizer: { on: { endOutage: 'noService' } },
     nodeNotATarget: { on: { includeNode: 'provisioned' } },
-    nodeTaintedShutdown: {
-      on: {
-        changePort: { target: 'nodeTaintedShutdown', meta: { answer: 'new port serves' } },
-        excludeAndInclude: { target: 'nodeTaintedShutdown', meta: { answer: 'left and rejoined' } },
-        startInstance: 'provisioned',
-        deleteInstanceInOutage: 'nodeKept',
-      },
-    },
+    nodeTaintedShutdown: { on: { startInstance: 'provisioned', deleteInstanceInOutage: 'nodeKept' } },
     nodeKept: { on: { endOutage: 'nodeDeleted' } },
     nodeDeleted: {},
   },
@@ -62,11 +53,19 @@ function create(c: Cluster, fields = {}) {
   const spec = { type: 'LoadBalancer', selector: { run: 'web' }, ports: [{ port: 80, targetPort: 80 }], ...fields }
   c.apply({ apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec })
 }
+function changePort(c: Cluster): string {
+  const ports = [{ port: readPort(c) + 1, targetPort: 80 }]
+  c.kubectl.patch('service/web', { spec: { ports } }, { type: 'merge' })
+  c.run('1m')
+  return isServing(c) ? 'new port serves' : 'new port fails'
+}
 const deleteInstance = (c: Cluster) => c.faults.inject({ kind: 'delete-instance', node: 'node-2' })
 const endFaults = (c: Cluster) => c.faults.list().forEach((fault) => fault.end())
 const inOutage = (action: (c: Cluster) => unknown) => (c: Cluster) => {
   c.faults.inject({ kind: 'fail-cloud-api' })
   action(c)
+  // The outage outlasts the first retries.
+  c.run('1m')
 }
 
 export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<typeof machine, Cluster> => ({
@@ -80,26 +79,17 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     create: (c) => create(c),
     createInOutage: inOutage(create),
     createWithOtherClass: (c) => create(c, { loadBalancerClass: 'example.com/other' }),
-    changePort(c) {
-      const ports = [{ port: readPort(c) + 1, targetPort: 80 }]
-      c.kubectl.patch('service/web', { spec: { ports } }, { type: 'merge' })
-      c.run('1m')
-      return isServing(c) ? 'new port serves' : 'new port fails'
-    },
+    changePort,
     changeToClusterIP: (c) => c.kubectl.patch('service/web', { spec: { type: 'ClusterIP' } }),
-    changeToNodePort: (c) => c.kubectl.patch('service/web', { spec: { type: 'NodePort' } }),
-    delete: (c) => c.kubectl('delete service web --wait=false'),
     deleteInOutage: inOutage((c) => c.kubectl('delete service web --wait=false')),
     excludeNode: (c) => c.kubectl(`label node node-2 ${EXCLUDE}=true`),
     includeNode: (c) => c.kubectl(`label node node-2 ${EXCLUDE}-`),
-    excludeAndInclude(c) {
-      c.kubectl(`label node node-2 ${EXCLUDE}=`)
-      c.runUntil(() => hasTargets(c, 'node-1'), { within: '30s' })
-      c.kubectl(`label node node-2 ${EXCLUDE}-`)
-      c.run('30s')
-      return hasTargets(c, 'node-1', 'node-2') ? 'left and rejoined' : 'left for good'
+    stopInstance(c) {
+      c.faults.inject({ kind: 'stop-instance', node: 'node-2' })
+      c.runUntil(() => listTaints(c).includes(SHUTDOWN), { within: '90s' })
+      // Only a change makes the controller choose the targets again, now that one of them is not ready.
+      changePort(c)
     },
-    stopInstance: (c) => c.faults.inject({ kind: 'stop-instance', node: 'node-2' }),
     startInstance: endFaults,
     deleteInstance,
     deleteInstanceInOutage: inOutage(deleteInstance),

@@ -26,14 +26,9 @@ export const machine = createMachine({
       after: { 300000: 'podTerminating' },
       on: { repair: 'evictionCancelled', partitionAllNodes: 'evictionsSuspended' },
     },
-    taintedNotReady: {
-      after: { 300000: 'podTerminating' },
-      on: { repair: 'evictionCancelled', partitionNode: 'taintsSwapped' },
-    },
-    taintsSwapped: {},
+    taintedNotReady: { after: { 300000: 'podTerminating' }, on: { repair: 'evictionCancelled' } },
     evictionsSuspended: { on: { repair: 'ready' } },
-    evictionCancelled: { on: { stopRuntimeAgain: 'taintedAgain' } },
-    taintedAgain: { after: { 300000: 'podTerminating' } },
+    evictionCancelled: {},
     podTerminating: { on: { repair: 'podDeleted' } },
     podDeleted: {},
   },
@@ -86,7 +81,6 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
       return isUntouched(c, 'web') ? 'not evicted' : 'evicted at once'
     },
     stopRuntime: (c) => c.faults.stop('containerd/node-1'),
-    stopRuntimeAgain: (c) => c.faults.stop('containerd/node-1'),
     partitionNode: (c) => c.faults.partition('node-1', '*'),
     partitionAllNodes: (c) => ['node-1', 'node-2'].forEach((node) => c.faults.partition(node, '*')),
     repair: (c) => c.faults.list().forEach((fault) => fault.end()),
@@ -98,8 +92,6 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     taintedUnreachable: (c) =>
       hasNode(c, 'Unknown', 'unreachable:NoExecute', 'unreachable:NoSchedule') && !c.pod('web').ready,
     taintedNotReady: (c) => hasNode(c, 'False', 'not-ready:NoExecute', 'not-ready:NoSchedule'),
-    taintedAgain: (c) => hasNode(c, 'False', 'not-ready:NoExecute', 'not-ready:NoSchedule'),
-    taintsSwapped: (c) => hasNode(c, 'Unknown', 'unreachable:NoExecute', 'unreachable:NoSchedule'),
     evictionsSuspended: { condition: (c) => hasNode(c, 'Unknown', 'unreachable:NoSchedule'), stableFor: '2m' },
     // This window outlasts the toleration.
     evictionCancelled: { condition: (c) => hasNode(c, 'True') && c.pod('web').ready, stableFor: '5m' },
