@@ -6,7 +6,7 @@ import { createMachine } from 'xstate'
 
 export const machine = createMachine({
   id: 'api-server',
-  description: 'An answer has the status, and the event that a watch receives. A dry run gets the same status only.',
+  description: 'An answer is the status and the watch event. A dry run of each request has that status, but no event.',
   initial: 'absent',
   states: {
     absent: {

@@ -5,7 +5,7 @@ import { createMachine } from 'xstate'
 
 export const machine = createMachine({
   id: 'daemon-set',
-  description: 'Events act on a third node. An update by N sets maxUnavailable, a surge maxSurge, and a bad image.',
+  description: 'Events act on a third node. Updates (maxUnavailable) and surges (maxSurge) roll out a bad image.',
   initial: 'twoPods',
   states: {
     twoPods: { on: { addNode: 'threePods' } },

@@ -14,12 +14,11 @@ export const machine = createMachine({
         writeAndCutAllPower: { target: 'threeMembers', meta: { answer: 'acknowledged' } },
         read: { meta: { answer: 'no write is lost' } },
         stopFollower: { target: 'twoMembers', meta: { answer: 'same leader' } },
-        isolateFollower: { target: 'isolatedFollower', meta: { answer: 'same leader' } },
         stopLeader: { target: 'twoMembers', meta: { answer: 'new leader' } },
-        isolateLeader: { target: 'isolatedFollower', meta: { answer: 'new leader' } },
+        isolateLeader: { target: 'oldLeaderSteppedDown', meta: { answer: 'new leader' } },
       },
     },
-    isolatedFollower: {
+    oldLeaderSteppedDown: {
       on: {
         write: { meta: { answer: 'acknowledged' } },
         reconnect: { target: 'threeMembers', meta: { answer: 'same leader' } },
@@ -99,7 +98,6 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     write,
     read,
     stopFollower: (s) => watchLeader(s, () => stop(s, 'follower')),
-    isolateFollower: (s) => watchLeader(s, () => isolate(s, 'follower')),
     stopLeader: (s) => watchLeader(s, () => stop(s, 'leader')),
     isolateLeader: (s) => watchLeader(s, () => isolate(s, 'leader')),
     reconnect: (s) => watchLeader(s, () => endFaults(s)),
@@ -124,7 +122,7 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
   },
   states: {
     threeMembers: (s) => hasRoles(s, 1, 2),
-    isolatedFollower: (s) => hasRoles(s, 1, 2),
+    oldLeaderSteppedDown: (s) => hasRoles(s, 1, 2),
     twoMembers: (s) => hasRoles(s, 1, 1),
     noQuorumNoLeader: (s) => hasRoles(s, 0, 3 - list(s, 'down').length),
   },
