@@ -53,11 +53,19 @@ function create(c: Cluster, fields = {}) {
   const spec = { type: 'LoadBalancer', selector: { run: 'web' }, ports: [{ port: 80, targetPort: 80 }], ...fields }
   c.apply({ apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec })
 }
+function changePort(c: Cluster): string {
+  const ports = [{ port: readPort(c) + 1, targetPort: 80 }]
+  c.kubectl.patch('service/web', { spec: { ports } }, { type: 'merge' })
+  c.run('1m')
+  return isServing(c) ? 'new port serves' : 'new port fails'
+}
 const deleteInstance = (c: Cluster) => c.faults.inject({ kind: 'delete-instance', node: 'node-2' })
 const endFaults = (c: Cluster) => c.faults.list().forEach((fault) => fault.end())
 const inOutage = (action: (c: Cluster) => unknown) => (c: Cluster) => {
   c.faults.inject({ kind: 'fail-cloud-api' })
   action(c)
+  // The outage outlasts the first retries.
+  c.run('1m')
 }
 
 export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<typeof machine, Cluster> => ({
@@ -71,20 +79,17 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     create: (c) => create(c),
     createInOutage: inOutage(create),
     createWithOtherClass: (c) => create(c, { loadBalancerClass: 'example.com/other' }),
-    changePort(c) {
-      c.kubectl.patch(
-        'service/web',
-        { spec: { ports: [{ port: readPort(c) + 1, targetPort: 80 }] } },
-        { type: 'merge' },
-      )
-      c.run('1m')
-      return isServing(c) ? 'new port serves' : 'new port fails'
-    },
+    changePort,
     changeToClusterIP: (c) => c.kubectl.patch('service/web', { spec: { type: 'ClusterIP' } }),
     deleteInOutage: inOutage((c) => c.kubectl('delete service web --wait=false')),
     excludeNode: (c) => c.kubectl(`label node node-2 ${EXCLUDE}=true`),
     includeNode: (c) => c.kubectl(`label node node-2 ${EXCLUDE}-`),
-    stopInstance: (c) => c.faults.inject({ kind: 'stop-instance', node: 'node-2' }),
+    stopInstance(c) {
+      c.faults.inject({ kind: 'stop-instance', node: 'node-2' })
+      c.runUntil(() => listTaints(c).includes(SHUTDOWN), { within: '90s' })
+      // Only a change makes the controller choose the targets again, now that one of them is not ready.
+      changePort(c)
+    },
     startInstance: endFaults,
     deleteInstance,
     deleteInstanceInOutage: inOutage(deleteInstance),

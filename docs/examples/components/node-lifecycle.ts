@@ -108,6 +108,7 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     },
     podTerminating(c) {
       const condition = c.pod('web').object?.status?.conditions?.find(({ type }) => type === 'DisruptionTarget')
+      assert.equal(condition?.status, 'True')
       assert.equal(condition?.reason, 'DeletionByTaintManager')
     },
   },
