@@ -56,7 +56,7 @@ const createProbe = (file: string) => ({
   periodSeconds: 1,
 })
 const CONTAINER = {
-  command: shell(`trap 'echo SIGTERM' TERM; until test -f /tmp/exit; do sleep 1; done`),
+  command: shell(`trap 'echo SIGTERM' TERM; until test -f /tmp/exit; do sleep 1 & wait; done`),
   startupProbe: { exec: { command: shell('test -f /tmp/started') }, periodSeconds: 1, failureThreshold: 600 },
   livenessProbe: { ...createProbe('/tmp/liveness'), terminationGracePeriodSeconds: 1 },
   readinessProbe: createProbe('/tmp/readiness'),
