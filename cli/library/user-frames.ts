@@ -4,7 +4,9 @@ import { InvalidTestError } from '../common/errors.ts'
 import { listFailureOrigins, MAX_STACK_FRAMES, parseStackFrame } from '../runs/script.ts'
 
 /** Reports a bug of the simulator, so its stack stays whole. */
-class InternalFailureError extends Error {}
+class InternalFailureError extends Error {
+  override name = 'InternalFailureError'
+}
 
 const FRAME_START_PATTERN = /^ {4}at /
 /** The errors that JavaScript itself throws when code has a bug. */
