@@ -12,10 +12,10 @@ import type { PictureRule } from './types.ts'
 type Sample = Readonly<Record<string, string>>
 
 const ROLE_LABELS = {
-  leader: 'Leader',
-  follower: 'Follower',
-  preCandidate: 'Pre-candidate',
-  candidate: 'Candidate',
+  leader: 'leader',
+  follower: 'follower',
+  preCandidate: 'pre-candidate',
+  candidate: 'candidate',
   leading: 'leading',
   standby: 'standby',
 }
@@ -67,7 +67,7 @@ function* checkInstant(trace: ClusterTrace, atMs: number, sample: Sample): Gener
   const boxes = summarizeHosts(trace, step).flatMap(({ processes }) => processes)
   const members = Object.keys(sample).filter((address) => address.startsWith('etcd/'))
   const hasQuorum = 2 * members.filter((address) => !isDown(sample[address])).length > members.length
-  const hasEtcdLeader = hasQuorum && Object.values(sample).includes('Leader')
+  const hasEtcdLeader = hasQuorum && Object.values(sample).includes('leader')
   for (const [address, label] of Object.entries(sample)) {
     const [program = ''] = address.split('/')
     const fact = `${address} is ${label} at ${atMs} ms`
@@ -86,7 +86,7 @@ function* checkInstant(trace: ClusterTrace, atMs: number, sample: Sample): Gener
       yield `${fact}, but its lane says ${segment?.label} (${segment?.tone})`
     if (label === 'running') continue
     const leadership = getLeadership(trace, program, step)
-    const leads = label === 'leading' || (label === 'Leader' && hasQuorum)
+    const leads = label === 'leading' || (label === 'leader' && hasQuorum)
     if (leadership.leaders.includes(address) !== leads) yield `${fact}, but the Map says ${leadership.label}`
   }
 }
