@@ -40,6 +40,7 @@ interface ScriptScope {
 
 let current: VirtualGlobals | undefined
 let script: ScriptScope | undefined
+let virtualDate: DateConstructor | undefined
 let replacements: ReturnType<typeof createReplacements> | undefined
 const NativeDate = Date
 const nativeRandom = Math.random
@@ -76,7 +77,7 @@ export function withOfferedDate<T>(setup: () => T): T {
 export function offerScriptClock(clock: ScriptClock): void {
   if (!script?.takesOffers) return
   script.clock = clock
-  installDate(getReplacements().Date)
+  installDate(getVirtualDate())
 }
 
 function runInScope<T>(clock: ScriptClock | undefined, takesOffers: boolean, code: () => T): T {
@@ -84,10 +85,10 @@ function runInScope<T>(clock: ScriptClock | undefined, takesOffers: boolean, cod
   const savedDate = Date
   const savedConstructor = NativeDate.prototype.constructor
   // Fake timers that were installed during a script put the replacement back when they end.
-  const outsideDate = outer?.outsideDate ?? (savedDate === replacements?.Date ? NativeDate : savedDate)
+  const outsideDate = outer?.outsideDate ?? (savedDate === virtualDate ? NativeDate : savedDate)
   const scope: ScriptScope = { clock, outsideDate, takesOffers }
   script = scope
-  if (clock !== undefined) installDate(getReplacements().Date)
+  if (clock !== undefined) installDate(getVirtualDate())
   try {
     return code()
   } finally {
@@ -112,7 +113,8 @@ function readScriptClock(): number {
 
 /** Each global has its own statement, because a loop over their names would cost more than a step. */
 function replaceGlobals(): () => void {
-  const virtual = getReplacements()
+  replacements ??= createReplacements()
+  const virtual = replacements
   const { performancePrototype, cryptoPrototype } = virtual
   const savedConstructor = NativeDate.prototype.constructor
   const saved = {
@@ -139,25 +141,29 @@ function replaceGlobals(): () => void {
   }
 }
 
-function getReplacements(): ReturnType<typeof createReplacements> {
-  replacements ??= createReplacements()
-  return replacements
+/** A script needs only this replacement, so it also runs where the other globals do not exist. */
+function getVirtualDate(): DateConstructor {
+  virtualDate ??= createVirtualDate()
+  return virtualDate
+}
+
+function createVirtualDate(): DateConstructor {
+  const readClock = virtualize('Date', ({ clockMs }) => Math.floor(clockMs), readScriptClock)
+  return new Proxy(NativeDate, {
+    apply: () => new NativeDate(readClock()).toString(),
+    construct: (target, args, subclass) => Reflect.construct(target, args.length > 0 ? args : [readClock()], subclass),
+    get: (target, key) => (key === 'now' ? readClock : Reflect.get(target, key)),
+  })
 }
 
 /** Runs on first use, because Node.js loads `crypto` and `performance` only when they are read. */
 function createReplacements() {
   const performancePrototype: Pick<typeof performance, 'now'> = Reflect.get(globalThis, 'Performance')?.prototype ?? {}
   const cryptoPrototype: Pick<typeof crypto, 'randomUUID'> = Reflect.get(globalThis, 'Crypto')?.prototype ?? {}
-  const readClock = virtualize('Date', ({ clockMs }) => Math.floor(clockMs), readScriptClock)
   return {
     performancePrototype,
     cryptoPrototype,
-    Date: new Proxy(NativeDate, {
-      apply: () => new NativeDate(readClock()).toString(),
-      construct: (target, args, subclass) =>
-        Reflect.construct(target, args.length > 0 ? args : [readClock()], subclass),
-      get: (target, key) => (key === 'now' ? readClock : Reflect.get(target, key)),
-    }),
+    Date: getVirtualDate(),
     setTimeout: createRefusedTimer('setTimeout'),
     setInterval: createRefusedTimer('setInterval'),
     random: virtualize('Math.random', drawFraction, nativeRandom),
