@@ -58,8 +58,12 @@ function findApiServerOutage(
 export const describeOutages = (trace: ClusterTrace, step: number): string[] =>
   listOutages(trace, step).map(({ subject, lack }) => `${subject} has ${lack}`)
 
-/** Describes the last outage of each program that works again at `endStep`, with its times. */
-export function describeEarlierOutages(trace: ClusterTrace, endStep: number): string[] {
+/**
+ * Describes the last outage of each program that works again at `endStep`, with its times.
+ *
+ * @param sinceMs The virtual time of the first fault. An outage that began before it is an election of the boot.
+ */
+export function describeEarlierOutages(trace: ClusterTrace, sinceMs: number, endStep: number): string[] {
   const addresses = listControlPlaneProcesses(trace).map(({ address }) => address)
   const steps = listStatusSteps(trace, addresses).filter((step) => step <= endStep)
   const open = new Map<string, { readonly outage: ProgramOutage; readonly startMs: number }[]>()
@@ -72,6 +76,7 @@ export function describeEarlierOutages(trace: ClusterTrace, endStep: number): st
     for (const [program, phases] of open) {
       if (outages.some((outage) => outage.program === program)) continue
       open.delete(program)
+      if (phases.some(({ startMs }) => startMs < sinceMs)) continue
       const text = describeLongestPhase(phases, nowMs)
       if (text !== undefined) ended.set(program, text)
     }

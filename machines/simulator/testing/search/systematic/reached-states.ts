@@ -69,8 +69,9 @@ export function describeStuckResources(observer: WriteObserver, reference: Write
   return listReachedStates(reference).flatMap((expected) => {
     const object = objects.find((each) => getId(each) === expected.object)
     const status = object && formatStatus(readState(object))
-    if (status === undefined || status === formatStatus(expected)) return []
-    return `${expected.object} ends with ${status}; without faults it reaches ${formatStatus(expected)}`
+    const expectedStatus = formatStatus({ ...expected, fields: {} })
+    if (status === undefined || status === expectedStatus) return []
+    return `${expected.object} ends with ${status}; without faults it reaches ${expectedStatus}`
   })
 }
 

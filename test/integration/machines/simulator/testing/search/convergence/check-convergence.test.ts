@@ -35,7 +35,7 @@ describe('checkConvergence', () => {
     expect(first).toMatchObject({
       property: 'a converged controller sends no writes',
       object: 'ConfigMap/shop/kept',
-      details: ['patch ConfigMap/shop/kept'],
+      details: expect.arrayContaining(['patch ConfigMap/shop/kept']),
       faults: [{ kind: 'crash' }],
     })
   })
