@@ -159,6 +159,7 @@ test('a path that hangs is torn down, and holds up no other', async () => {
   })
   const timeout = { reason: { message: expect.stringContaining('did not finish within 1 ms') } }
   const pass = { status: 'fulfilled' }
-  expect(await Promise.allSettled(bodies.map((body) => body()))).toMatchObject([timeout, pass, pass, timeout])
+  const repeated = { reason: { message: expect.stringContaining('The case "(machine): hang" has the report') } }
+  expect(await Promise.allSettled(bodies.map((body) => body()))).toMatchObject([timeout, pass, pass, repeated])
   expect(teardown).toHaveBeenCalledTimes(3)
 })
