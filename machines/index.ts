@@ -85,7 +85,6 @@ export { UnmodelledFeatureError } from './simulator/cluster-core/queries/assumpt
 export type { EtcdMemberStatus } from './simulator/cluster-core/queries/etcd-status.ts'
 export type { PodSchedulingAttempt } from './simulator/cluster-core/queries/explain-scheduling.ts'
 export type { LogEntry, LogQuery } from './simulator/cluster-core/queries/logs.ts'
-export { StorageUnavailableError } from './simulator/cluster-core/queries/object-reader.ts'
 export type { ProgramActorSnapshot } from './simulator/cluster-core/queries/programs.ts'
 export type { ReleaseView } from './simulator/cluster-core/queries/release-view.ts'
 export type * from './simulator/cluster-core/queries/resource-types.ts'

@@ -10,7 +10,6 @@ import { ApiHttpHandlers } from './api-handlers.ts'
 import type { ClusterCertificates, ServingCertificates } from './certificates.ts'
 import { ExternalClientGateway } from './client-gateway.ts'
 import type { DataDirectory } from './data-directory/data-directory.ts'
-import type { ExternalEtcdGateway } from './etcd-gateway.ts'
 import { SchedulerExtenderGateway } from './extender-gateway.ts'
 import { ServedHistory } from './history.ts'
 import { createApiHttpsServer } from './https-server.ts'
@@ -43,8 +42,6 @@ export interface ClusterServerOptions {
   readonly tls?: ServingCertificates
   /** Warnings about the server's configuration, which clients receive with discovery responses. */
   readonly warnings?: readonly string[]
-  /** The gateway to the external etcd, if the cluster uses one. */
-  readonly store?: ExternalEtcdGateway
   /** Called when a simulation step throws, which stops the simulation. */
   readonly onFatalError: (error: unknown) => void
   readonly logError: (error: unknown) => void
@@ -62,8 +59,7 @@ export async function serveCluster(cluster: Cluster, options: ClusterServerOptio
   const { dataDirectory, maxLeadMs } = options
   const { serving, own } = await loadCertificates(options)
   const { speed: pace, quietMs = LOCKSTEP_CLIENT_IDLE_MS, onFatalError: onError } = options
-  const { store } = options
-  const countOutboundCalls = () => extenders.pendingCount + webhooks.blockingCount + (store?.pendingCount ?? 0)
+  const countOutboundCalls = () => extenders.pendingCount + webhooks.blockingCount
   // An observer's exception or a failed assertion is thrown after its step is complete, so the cluster can go on.
   let deferredError: unknown
   cluster.system.observers.deferredErrors.subscribe((error) => {
@@ -90,7 +86,6 @@ export async function serveCluster(cluster: Cluster, options: ClusterServerOptio
   gateway.onWatchableResponse = () => live.keepRunningFor(estimateWatchDelayMs(cluster.options))
   const webhooks: WebhookGateway = new WebhookGateway(cluster.system, live, options.allowedWebhookHosts)
   const extenders = new SchedulerExtenderGateway(cluster, live.notifyActivity, options.allowedWebhookHosts)
-  if (store !== undefined) store.onActivity = live.scheduleTick
   const handlers = new ApiHttpHandlers(cluster, gateway, live, options.logError)
   cluster.system.observers.internalErrors.subscribe(options.logError)
   cluster.system.observers.operations.subscribe(({ op }) => {
@@ -116,7 +111,6 @@ export async function serveCluster(cluster: Cluster, options: ClusterServerOptio
     live.close()
     history.close()
     webhooks.close()
-    store?.close()
     dataDirectory?.close()
     server.close()
     for (const socket of sockets) socket.destroy()

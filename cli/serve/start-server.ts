@@ -21,8 +21,6 @@ export type ServerSpeed = 'real' | 'max' | 'paused' | 'lockstep' | `${number}x`
 
 /** The options of `createCluster`, and those of the server. */
 export interface StartServerOptions extends ClusterOptions {
-  /** The number of simulated etcd members: 1, 3 or 5. */
-  readonly etcd?: number
   /** Default `'real'`. */
   readonly speed?: ServerSpeed
   /** The port on 127.0.0.1. Default: any free port. */

@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { EtcdHttpClient } from '#cli/serve/etcd-http-client'
+import { EtcdHttpClient } from './etcd/gateway/http-client.ts'
 
 /** Returns the version of the `etcd` binary on the PATH, or undefined if there is none. */
 export function getInstalledEtcdVersion(): string | undefined {
@@ -17,9 +17,6 @@ export interface RealEtcd {
   readonly store: EtcdHttpClient
   readonly url: string
   readonly dataDir: string
-  /** Suspends the process with SIGSTOP until `resume`. */
-  pause(): void
-  resume(): void
   /** Kills the process with SIGKILL and waits for it to exit. */
   kill(): Promise<void>
   /** Starts etcd again on the same data directory. Rejects if it is not ready within 30 s. */
@@ -79,8 +76,6 @@ async function startOnFreePorts(extraFlags: readonly string[]): Promise<RealEtcd
     url: clientUrl,
     dataDir,
     stop,
-    pause: () => void child.kill('SIGSTOP'),
-    resume: () => void child.kill('SIGCONT'),
     kill: () =>
       new Promise((resolve) => {
         child.once('exit', () => resolve())

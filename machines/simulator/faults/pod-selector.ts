@@ -111,7 +111,7 @@ export const listLivePods = (target: PodTarget, cluster: ClusterHosts): readonly
 /** Returns false while the API cannot be read. */
 export function hasPodEnded({ metadata }: Pod, { system, options }: ClusterHosts): boolean {
   const reader = new ObjectReader(system, options)
-  if (!reader.isServing || !reader.isReadable) return false
+  if (!reader.isServing) return false
   const pod = reader.find('pods', metadata.name, metadata.namespace) as Pod | undefined
   return pod === undefined || pod.metadata.uid !== metadata.uid || isPodTerminal(pod)
 }

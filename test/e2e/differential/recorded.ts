@@ -4,10 +4,10 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { poll } from '#cli/real-cluster/worker/waiting'
-import type { EtcdHttpClient } from '#cli/serve/etcd-http-client'
-import type { EtcdGatewayJson } from '#control-plane/etcd/gateway/wire'
 import type { EtcdRequest, EtcdResponse, EtcdWatchRequest, EtcdWatchResponse } from '#protocol/etcd'
-import { etcdResponseToJson, parseEtcdGatewayRequest } from '#test/support/etcd/gateway'
+import type { EtcdHttpClient } from '#test/support/etcd/gateway/http-client'
+import { etcdResponseToJson, parseEtcdGatewayRequest } from '#test/support/etcd/gateway/server'
+import type { EtcdGatewayJson } from '#test/support/etcd/gateway/wire'
 import { getInstalledEtcdVersion } from '#test/support/real-etcd'
 import { RealEtcdClient } from './etcd.ts'
 

@@ -346,7 +346,6 @@ test.each([
 test('bad input and a lost quorum are refused', () => {
   expect(() => createCluster({ etcdQuota: '4MB' })).toThrow('a quantity such as 4Mi')
   expect(() => createCluster({ etcdQuota: '4m' })).toThrow('at least 1Mi')
-  expect(() => createCluster({ etcd: ['http://127.0.0.1:1'] }).etcd.status()).toThrow('needs the simulated etcd')
   const cluster = createCluster({ nodes: 0, controlPlanes: 3 })
   for (const method of ['status', 'compact', 'defragment', 'disarm', 'snapshot'] as const)
     expect(() => Reflect.apply(cluster.etcd[method], cluster.etcd, ['cp-2'])).toThrow(`${method} takes no arguments`)

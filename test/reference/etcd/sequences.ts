@@ -7,7 +7,7 @@ import {
   etcdResponseToJson,
   parseEtcdGatewayRequest,
   watchEventToJson,
-} from '#test/support/etcd/gateway'
+} from '#test/support/etcd/gateway/server'
 import { EtcdTestCluster } from '#test/support/etcd/test-cluster'
 import { createCaseFamily, type RecordingFamily } from '../family.ts'
 import { readJsonLines } from '../recording-files.ts'

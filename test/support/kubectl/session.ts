@@ -3,14 +3,11 @@ import { execFile, spawn, spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import type { ExternalEtcdGateway } from '#cli/serve/etcd-gateway'
-import { startClusterOnExternalEtcd } from '#cli/serve/external-etcd'
 import { type ClusterServer, serveCluster } from '#cli/serve/serve-cluster'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { ClusterOptions } from '#cluster-core/options/options'
 import { parseSimulationPace } from '#runtime/actor-system/drivers/pacing'
-import { startEtcd } from '../real-etcd.ts'
 
 export interface KubectlResult {
   readonly code: number
@@ -26,27 +23,13 @@ export interface KubectlRunOptions {
   readonly env?: Readonly<Record<string, string>>
 }
 
-interface StartedCluster {
-  readonly cluster: Cluster
-  readonly store?: ExternalEtcdGateway
-  readonly stop?: () => void
-}
-/** With `ORRERY_ETCD=real`, the cluster is stored in a real etcd. */
-async function startCluster(options: ClusterOptions): Promise<StartedCluster> {
-  if (process.env['ORRERY_ETCD'] !== 'real') return { cluster: createCluster(options) }
-  const { url, stop } = await startEtcd()
-  return { ...(await startClusterOnExternalEtcd([url], options)), stop }
-}
-
 export class KubectlSession {
   readonly cluster: Cluster
   readonly server: ClusterServer
   readonly folder: string
   private readonly env: NodeJS.ProcessEnv
-  private readonly stop: (() => void) | undefined
 
-  private constructor(cluster: Cluster, server: ClusterServer, folder: string, stop?: () => void) {
-    this.stop = stop
+  private constructor(cluster: Cluster, server: ClusterServer, folder: string) {
     this.cluster = cluster
     this.server = server
     this.folder = folder
@@ -55,7 +38,7 @@ export class KubectlSession {
 
   static async start(speed: string, options: ClusterOptions = {}, quietMs?: number): Promise<KubectlSession> {
     const folder = mkdtempSync(join(tmpdir(), 'orrery-'))
-    const { cluster, store, stop } = await startCluster({
+    const cluster = createCluster({
       epochMs: Math.floor(Date.now() / 1_000) * 1_000 - 7_000,
       ...options,
     })
@@ -64,14 +47,13 @@ export class KubectlSession {
     }
     const kubeconfig = join(folder, 'kubeconfig')
     const quiet = quietMs === undefined ? {} : { quietMs }
-    const serverOptions = { port: 0, kubeconfig, onFatalError: fail, logError: fail, ...quiet, ...(store && { store }) }
+    const serverOptions = { port: 0, kubeconfig, onFatalError: fail, logError: fail, ...quiet }
     const server = await serveCluster(cluster, { speed: parseSimulationPace(speed), ...serverOptions })
-    return new KubectlSession(cluster, server, folder, stop)
+    return new KubectlSession(cluster, server, folder)
   }
 
   end(): void {
     this.server.close()
-    this.stop?.()
     rmSync(this.folder, { recursive: true, force: true })
   }
 

@@ -37,11 +37,11 @@ export function findStoredObject(
   reader: ObjectReader,
   { resource, name, namespace }: ObjectName,
 ): ApiObject | undefined {
-  return name !== undefined && canRead(reader, resource) ? reader.find(resource, name, namespace) : undefined
+  return name !== undefined && isServed(reader, resource) ? reader.find(resource, name, namespace) : undefined
 }
 
-const canRead = (reader: ObjectReader, resource: string): boolean =>
-  reader.isReadable && findResourceByName(reader.profile, resource) !== undefined
+const isServed = (reader: ObjectReader, resource: string): boolean =>
+  findResourceByName(reader.profile, resource) !== undefined
 
 function guardRequest(reader: ObjectReader, request: AdminRequest): Partial<RepeatPlan> {
   const { verb, subresource, patchType, options, body } = request
@@ -94,7 +94,7 @@ function watchCreation(reader: ObjectReader, target: ObjectName): () => ApiObjec
   const { resource, namespace, name, generateName } = target
   const list = (): ApiObject[] => {
     if (name !== undefined) return [findStoredObject(reader, target) ?? []].flat()
-    if (generateName === undefined || !canRead(reader, resource)) return []
+    if (generateName === undefined || !isServed(reader, resource)) return []
     return reader.list(resource, namespace).filter(({ metadata }) => metadata.generateName === generateName)
   }
   const before = new Set(list().map(({ metadata }) => metadata.uid))
@@ -104,7 +104,7 @@ function watchCreation(reader: ObjectReader, target: ObjectName): () => ApiObjec
 function watchDeletion(reader: ObjectReader, target: ObjectName) {
   const readUid = () => findStoredObject(reader, target)?.metadata.uid
   const uid = readUid()
-  return { uid, isGone: (): boolean => uid !== undefined && reader.isReadable && readUid() !== uid }
+  return { uid, isGone: (): boolean => uid !== undefined && readUid() !== uid }
 }
 
 type Comparison = (before: ApiObject, after: ApiObject) => boolean
@@ -112,7 +112,7 @@ type Comparison = (before: ApiObject, after: ApiObject) => boolean
 function watchChange(reader: ObjectReader, target: ObjectName, hasChanged: Comparison): () => boolean {
   const before = findStoredObject(reader, target)
   return () => {
-    if (before === undefined || !reader.isReadable) return false
+    if (before === undefined) return false
     const after = findStoredObject(reader, target)
     // Removing the last finalizer removes the object.
     if (after === undefined) return before.metadata.deletionTimestamp !== undefined

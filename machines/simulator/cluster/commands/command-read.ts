@@ -20,7 +20,7 @@ export function describeCommandRead(reader: ObjectReader, title: string, result:
 /** A command can print any part or encoding of a secret, so its output itself proves nothing. */
 function mayPrintSecret(reader: ObjectReader, title: string): boolean {
   // A real cluster is not asked for more objects for the sake of a report.
-  if (reader.mirror !== undefined || !reader.isReadable) return true
+  if (reader.mirror !== undefined) return true
   const words = title.split(/\W+/)
   if (CONTAINER_SETTING.test(title) || words.some(isCredentialName)) return true
   const readsContainer = words.includes('exec') || words.includes('logs')

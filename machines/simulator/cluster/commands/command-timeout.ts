@@ -29,7 +29,7 @@ export function explainFailedWaits(cluster: ObservedCluster, result: KubectlResu
   const details = new Set([...waits.flatMap((wait) => explainCommandTimeout(cluster, wait)), ...(result.details ?? [])])
   const { reader } = cluster
   const goals = waits.filter(({ until }) => until.for !== 'delete')
-  if (goals.length === 0 || !reader.isServing || !reader.isReadable) return { ...result, details: [...details] }
+  if (goals.length === 0 || !reader.isServing) return { ...result, details: [...details] }
   const targets = goals.flatMap((wait) => findStoredObject(reader, wait) ?? [])
   const others = describeOtherWorkloads(cluster, targets).filter((line) => !details.has(line))
   const heading = others.length > 0 ? ['These problems of other workloads may be unrelated:'] : []
@@ -58,7 +58,7 @@ export function explainCommandTimeout(
   remainingPods: readonly Pod[] = [],
 ): readonly string[] {
   const { reader } = cluster
-  if (!reader.isServing || !reader.isReadable) return ['No API server with a running etcd is serving.']
+  if (!reader.isServing) return ['No API server with a running etcd is serving.']
   const wait = flow?.command === 'wait' ? flow : undefined
   const isDeletion = wait?.until.for === 'delete'
   const awaited = isDeletion ? [wait] : remainingPods.map(({ metadata }) => ({ resource: 'pods', ...metadata }))

@@ -15,7 +15,6 @@ import {
 import { hasCaughtUp } from '#cluster-core/queries/objects'
 import { hasStackedEtcd, listCurrentEtcdMembers } from '#cluster-core/topology/control-planes'
 import { requireNamed } from '#cluster-core/topology/node-membership'
-import { usesExternalEtcd } from '#cluster-core/topology/topology'
 import { type EtcdMemberContext, isRaftLeader, readEtcdDisk } from '#control-plane/etcd/context'
 import { RESTORE_DISK_KEY, type RestoreSettings } from '#control-plane/etcd/maintenance/restore'
 import { getMemberName, getPeerUrl, toNumericMemberId } from '#control-plane/etcd/membership/identity'
@@ -82,7 +81,6 @@ export class EtcdMaintenance {
   status(...none: []): EtcdMemberStatus[] {
     refuseArguments('status', none, 'lists every member')
     const { system, options } = this.cluster
-    this.requireSimulatedEtcd()
     system.idle.noteTimeRead()
     const members = readEtcdStatus(system, options)
     const formatRoles = () => members.map(({ member, role }) => `${member} = ${role}`).join(', ')
@@ -167,7 +165,6 @@ export class EtcdMaintenance {
     const { cluster } = this
     const { system } = cluster
     const { bumpRevision } = parseOptions(restoreSchema, options, 'etcd.restore')
-    this.requireSimulatedEtcd()
     if (!system.internals.disks.has(snapshot?.id))
       throw new UsageError(
         'etcd.restore: expected a result of etcd.snapshot() on this cluster, or on its original before the fork',
@@ -190,7 +187,6 @@ export class EtcdMaintenance {
    * @throws {UsageError} When there is no such member, or etcd still refuses after two minutes.
    */
   removeMember(name: string): void {
-    this.requireSimulatedEtcd()
     const host = getMemberName(String(name))
     requireNamed('etcd member', host, this.listMembers())
     this.requireOtherVoter('etcd.removeMember', host)
@@ -325,14 +321,8 @@ export class EtcdMaintenance {
     return (this.cluster.system.internals.disks.get(member) ?? EMPTY_DISK).written
   }
 
-  private requireSimulatedEtcd(): void {
-    if (usesExternalEtcd(this.cluster.options))
-      throw new UsageError('cluster.etcd needs the simulated etcd; use etcdctl for an external one')
-  }
-
   private listRunning(): EtcdMemberContext[] {
     const { system, options } = this.cluster
-    this.requireSimulatedEtcd()
     return listConfiguredEtcdMembers(system, options).flatMap((member) => readContext(system, member) ?? [])
   }
 

@@ -1,6 +1,6 @@
 /**
- * Installs an application with a sequence of kubectl commands. The steps yield what they wait for, so the caller can
- * advance time synchronously, or asynchronously when etcd is external.
+ * Installs an application with a sequence of kubectl commands. The steps yield what they wait for, and the caller
+ * advances time.
  */
 
 import { isAnnotationWarning } from '#api/assumptions/annotations'

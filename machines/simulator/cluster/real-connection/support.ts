@@ -79,7 +79,6 @@ export function listIgnoredOptions(options: ClusterOptions): string[] {
   // `false` and 0 turn an option off.
   const refused = given.find((name) => OPTION_SUPPORT[name] === 'refused' && Boolean(options[name]))
   if (refused !== undefined) throw createRefusal(`the option ${refused}`)
-  if (Array.isArray(options.etcd)) throw createRefusal('an external etcd')
   for (const { image, program } of options.images ?? [])
     if (program !== undefined) throw createRefusal(`the program for the image ${image}`)
   return given.filter((name) => OPTION_SUPPORT[name] === 'ignored')

@@ -64,7 +64,7 @@ export function sendRequest(
 /** A script takes no time between two calls, so its request would overtake the policy that it has just applied. */
 function waitForPolicies(cluster: RequestCluster): void {
   const { options, reader, system } = cluster
-  if (options.cni === 'flannel' || !reader.isReadable) return
+  if (options.cni === 'flannel') return
   const stored = reader.list(NETWORK_POLICIES)
   const hasStoredPolicies = (node: string): boolean => {
     const known = readContext(system, netfilterActor.at(node))?.policy?.policies
@@ -116,7 +116,7 @@ export function adviseOnFailure(cluster: RequestCluster, { failure }: RequestRes
 /** Says in the failure's `reason` if the request has preceded kube-proxy's next sync, which the node cannot know. */
 export function withProxyLagHint(cluster: DiagnosedCluster, result: RequestResult): RequestResult {
   const { failure } = result
-  if (failure === undefined || !cluster.reader.isReadable) return result
+  if (failure === undefined) return result
   // A fault may keep kube-proxy from syncing at all.
   if (listScheduledFaults(cluster.system).some(({ status }) => status === 'active')) return result
   if (findUnsyncedService(createLiveReader(cluster), failure) === undefined) return result

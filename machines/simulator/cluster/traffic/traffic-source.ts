@@ -115,7 +115,6 @@ export function resolveTrafficSource(
  * HTTPRoute, that would hide a rule that is missing or misspelt.
  */
 function isIngressHost({ reader, options }: TrafficCluster, { scheme, host, port }: ParsedUrl): boolean {
-  if (!reader.isReadable) return false
   // A private name, such as `shop.local`, counts only if a route declares it.
   const isClusterName = !host.includes('.') || /\.(?:svc|cluster\.local)\.?$/.test(host)
   if (isClusterName || !(isPublicName(host) || isDeclaredHost(reader, host))) return false

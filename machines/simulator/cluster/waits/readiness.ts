@@ -191,7 +191,6 @@ export function describeBlockers(cluster: ObservedCluster, objects: readonly Api
 
 /** Describes a wait that has timed out. */
 export function describeUnmetCondition(cluster: ObservedCluster, log: ReadLog) {
-  if (!cluster.reader.isReadable) return { details: log.describeReads() }
   // This comes first, because it finds out which object the condition has read last.
   const reads = log.describeFailure()
   const [named, listed] = [log.listObjects('object'), log.listObjects('items')]

@@ -8,7 +8,6 @@ import {
 import { getCloudProvider } from '#cluster-core/options/cloud-options'
 import { listCurrentApiServers, listCurrentEtcdMembers } from '#cluster-core/topology/control-planes'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
-import { usesExternalEtcd } from '#cluster-core/topology/topology'
 import { getAddressHost } from '#runtime/actor/contract'
 import { listActiveStatePaths } from '#runtime/diagrams/statechart/model'
 import { ClusterTrace } from '../trace/trace.ts'
@@ -17,7 +16,7 @@ import { readTopology } from './topology.ts'
 
 /** Lists the address and the machine of each process that the control plane should be running. */
 function listExpectedProcesses({ system, options }: ClusterHosts): (readonly [address: string, machine: string])[] {
-  const members = usesExternalEtcd(options) ? [] : listCurrentEtcdMembers(system, options)
+  const members = listCurrentEtcdMembers(system, options)
   const servers = listCurrentApiServers(system, options)
   const elected = options.apiOnly ? [] : [kubeControllerManagerActor, kubeSchedulerActor]
   if (!options.apiOnly && getCloudProvider(options) !== undefined) elected.push(cloudControllerManagerActor)

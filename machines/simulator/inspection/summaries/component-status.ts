@@ -120,8 +120,6 @@ export function isCutOff(trace: ClusterTrace, host: string, step: number): boole
 
 function reachesEtcd(trace: ClusterTrace, host: string, step: number): boolean {
   const members = listReplicas(trace, 'etcd')
-  // The members of an external etcd are not in the trace, so only the API server's own state tells its health.
-  if (members.length === 0) return true
   if (getLeadership(trace, 'etcd', step).leaders.length === 0) return false
   const unreachable = listUnreachableHosts(trace, host, step)
   // An API server with a local member uses no other.

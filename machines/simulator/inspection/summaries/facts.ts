@@ -36,7 +36,7 @@ export function describeFacts(cluster: ReportedCluster, shown = ''): string[] {
 function describeExits({ system, options, reader }: ReportedCluster): string[] {
   const notes = (system.notes.get(PROGRAM_EXIT_TOPIC)?.values() ?? []) as ProgramExitNote[]
   if (notes.length === 0) return []
-  const events = reader.isReadable ? (reader.list('events') as Event[]) : []
+  const events = reader.list('events') as Event[]
   return describeProgramExits(notes, events, options.epochMs)
 }
 

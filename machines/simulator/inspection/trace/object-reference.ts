@@ -39,7 +39,7 @@ function toReference(trace: ClusterTrace, key: string): string {
 }
 
 function describeUnknownObject(trace: ClusterTrace, reference: string): string {
-  if (trace.objects.size === 0) return `${reference}: the run has no objects; with an external etcd, none are recorded`
+  if (trace.objects.size === 0) return `${reference}: the run has no objects`
   const [name = '', kind] = reference.split('/').reverse()
   const addresses = trace.actors
     .map(({ address }) => address)

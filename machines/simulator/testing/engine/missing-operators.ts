@@ -19,7 +19,7 @@ export function describeMissingOperators(cluster: Cluster): string[] {
 
 function listUnoperatedObjects(cluster: Cluster): ApiObject[] {
   const { reader, options, system, real } = cluster
-  if (real !== undefined || system.internals.externalHandlers.has(OPERATOR_ADDRESS) || !reader.isReadable) return []
+  if (real !== undefined || system.internals.externalHandlers.has(OPERATOR_ADDRESS)) return []
   const scalers = OPERATED_KINDS.filter(({ role }) => role === 'scaler')
     .filter(({ resource }) => findResourceByName(reader.profile, resource) !== undefined)
     .filter(({ resource }) => !hasControllerForCrd(options.controllers, `CustomResourceDefinition/${resource}`))

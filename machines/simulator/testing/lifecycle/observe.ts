@@ -160,7 +160,7 @@ function listReachableStates(start: string, edges: readonly Edge[]): Set<string>
  * not affect the run. Forks of the cluster are not observed. `state` gets a Secret with its values redacted.
  *
  * @param resource Any name that kubectl accepts, such as `pods` or `pvc`.
- * @throws {UsageError} When the API does not serve the resource, an option is invalid, or etcd is external.
+ * @throws {UsageError} When the API does not serve the resource, or an option is invalid.
  * @example
  * const lifecycle = observeLifecycle(cluster, 'pods')
  * cluster.apply(manifests)

@@ -1,5 +1,5 @@
 /** Translates the recorder's free-text descriptions of operations into etcd requests. */
-import { type EtcdGatewayJson, parseEtcdGatewayRequest } from '#test/support/etcd/gateway'
+import { type EtcdGatewayJson, parseEtcdGatewayRequest } from '#test/support/etcd/gateway/server'
 
 /** The cluster state that an operation may refer to. Members are identified by actor address. */
 export interface RaftOperationContext {

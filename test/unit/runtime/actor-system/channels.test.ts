@@ -249,18 +249,14 @@ describe('an external address', () => {
     expect([harness.system.internals.externalChannels.size, harness.system.internals.inbound.size]).toEqual([0, 0])
   })
 
-  test('can serve calls and streams', () => {
+  test('can respond to calls, and learn that a stream is closed', () => {
     const { play: harness, received } = withExternalHandler()
     harness.perform('client/a', call('gate/outside', REQUEST, 'one'), openStream('gate/outside', OPENED, 'two')).wait(1)
     const [callId, streamId] = received.map((entry) => (entry as [string, unknown, number])[2]) as [number, number]
     const from = 'gate/outside'
     harness.system.operate({ op: 'respond', to: 'client/a', from, number: callId, event: RESPONSE })
-    harness.system.operate({ op: 'push', to: 'client/a', from, number: streamId, event: NEWS })
     harness.wait(1)
-    expect(harness.received('client/a').map(({ type, channel }) => [type, channel])).toEqual([
-      ['response', 'one'],
-      ['news', 'two'],
-    ])
+    expect(harness.received('client/a').map(({ type, channel }) => [type, channel])).toEqual([['response', 'one']])
     harness.perform('client/a', closeChannel('two')).wait(1)
     expect(received.at(-1)).toEqual(['message', { type: 'stream.closed', stream: streamId }, 0])
   })

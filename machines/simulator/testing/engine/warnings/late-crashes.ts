@@ -123,7 +123,7 @@ export function listLivenessKills({ cluster }: RunContext, goal: Goal): WarningI
   const { reader, real, now } = cluster
   const { trueSinceRevision = Infinity } = goal
   // On a real cluster, reading the Events would take time.
-  if (real !== undefined || !reader.isReadable || reader.revision <= trueSinceRevision) return []
+  if (real !== undefined || reader.revision <= trueSinceRevision) return []
   // A probe is meant to kill a container that a fault has disabled.
   if (countStartedFaults(cluster) > 0) return []
   const isInWindow = ({ metadata }: Event): boolean => Number(metadata.resourceVersion) > trueSinceRevision

@@ -16,7 +16,7 @@ export function monitorUndeclaredPorts(run: RunContext): Monitor | undefined {
   let examined: unknown
   const examine = (): void => {
     examined = system.notes.get(ASSUMED_PORT_TOPIC)
-    if (examined === undefined || !reader.isReadable) return
+    if (examined === undefined) return
     for (const warning of listWarnings(cluster))
       if (!warnings.has(warning.message)) warnings.set(warning.message, warning)
   }

@@ -150,13 +150,12 @@ export class WindowDelay {
   private findPresent({ apiVersion, kind, metadata }: ApiObject): ApiObject | undefined {
     const { reader } = this.run.cluster
     const resource = findResourceByKind(reader.profile, apiVersion, kind)
-    if (resource === undefined || !reader.isReadable) return undefined
+    if (resource === undefined) return undefined
     return reader.find(resource, metadata.name ?? '', metadata.namespace)
   }
 
   /** Returns a phrase such as `went from 0 to 1 succeeded pods`, or undefined if the workload is as before. */
   private describeChange({ object, before }: WatchedWorkload): string | undefined {
-    if (!this.run.cluster.reader.isReadable) return undefined
     const present = this.findPresent(object)
     if (present === undefined) return 'was removed'
     const changes = describeProgress(before, countProgress(present))

@@ -1,12 +1,7 @@
 import { expect, test } from 'vitest'
 import { findResourceByName } from '#api/schema/schema'
 import { createCluster } from '#cluster/create'
-import {
-  findLatestEtcdStore,
-  findLatestWatchCache,
-  getStoredObject,
-  listCachedObjects,
-} from '#cluster-core/queries/objects'
+import { findLatestEtcdStore, findLatestWatchCache, getStoredObject } from '#cluster-core/queries/objects'
 
 const { system, profile, reader } = createCluster({ nodes: 1 })
 const store = findLatestEtcdStore(system, ['etcd/cp-1'])
@@ -28,13 +23,8 @@ test('reads objects with their resourceVersion, from all namespaces or one', () 
   expect(getStoredObject(store, getResourceInfo('namespaces'), 'none')).toBeUndefined()
 })
 
-test('the watch cache has the same objects as the etcd store', () => {
+test('findLatestWatchCache ignores API servers that are not running', () => {
   const cache = findLatestWatchCache(system, ['kube-apiserver/cp-9', 'kube-apiserver/cp-1'])
   expect(cache?.revision).toBeGreaterThan(1)
   expect(findLatestWatchCache(system, ['kube-apiserver/cp-9'])).toBeUndefined()
-  for (const namespace of [undefined, 'kube-system', 'kube-s'])
-    expect(listCachedObjects(cache, getResourceInfo('configmaps'), namespace).values()).toEqual(
-      reader.list('configmaps', namespace),
-    )
-  expect(listCachedObjects(undefined, getResourceInfo('namespaces')).size).toBe(0)
 })

@@ -5,7 +5,6 @@ import { createCluster } from '#cluster/create'
 import { listEtcdMembers } from '#cluster-core/topology/topology'
 import type { EtcdRequest } from '#protocol/etcd'
 import { runTest, type TestRun } from '#testing/engine/run'
-import { judge } from '#testing/engine/verdict'
 import { configMap, deployed, getSeconds, runBody } from './fixtures.ts'
 
 test('an error of the operating system fails the test, like any other exception', () => {
@@ -95,18 +94,4 @@ test('the etcdLinearizable option allows for the expiry of a lease that was gran
   }
   const { result } = runTest(cluster, readLater, { etcdLinearizable: true })
   expect(result.failures).toEqual([])
-})
-
-test('an external etcd leaves linearizability undecided, and also a query while it is unreachable', () => {
-  const cluster = createCluster({ nodes: 0, etcd: ['http://127.0.0.1:2379'], images: [{ image: 'nginx' }] })
-  const { result } = runTest(cluster, (run) => run.conditions.always('x', (c) => !c.exists('cm', 'a')), {
-    etcdLinearizable: true,
-  })
-  expect(judge([result])).toMatchObject({
-    status: 'inconclusive',
-    inconclusive: [
-      { kind: 'coverage', property: 'storage' },
-      { kind: 'coverage', property: 'etcd is consistent' },
-    ],
-  })
 })

@@ -11,7 +11,7 @@ const withVariables = (...names: string[]) => [{ env: names.map((name) => ({ nam
 
 function isShown(title: string, pods: readonly object[], fields = {}): boolean {
   const list = (resource: string) => (resource === 'pods' ? pods : [])
-  const reader = { isReadable: true, list, ...fields } as unknown as ObjectReader
+  const reader = { list, ...fields } as unknown as ObjectReader
   const result = { exitCode: 0, stdout: 'out', stderr: '', warnings: [] }
   return describeCommandRead(reader, title, result) === `${title}: exitCode = 0, stdout = "out"`
 }
@@ -30,6 +30,6 @@ test.each([
   expect(isShown(title, pods)).toBe(expected)
 })
 
-test.each([{ mirror: {} }, { isReadable: false }])('no output is shown if the pods are unknown: %j', (fields) => {
-  expect(isShown('kubectl get pods', [], fields)).toBe(false)
+test('no output is shown on a real cluster, whose pods are unknown', () => {
+  expect(isShown('kubectl get pods', [], { mirror: {} })).toBe(false)
 })

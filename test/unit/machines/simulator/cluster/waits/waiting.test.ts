@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { StatusFreshness } from '#cluster/waits/waiting'
+import { resolveClusterOptions } from '#cluster-core/options/options'
+import { ActorSystem } from '#runtime/actor-system/actor-system'
 
 /** A wait that begins at time 0 and revision 1, with one node whose lease was written at that revision. */
 function startWait() {
@@ -14,13 +16,13 @@ function startWait() {
   }
   let lastWriteMs = 0
   const clock = { postponeSkipping: () => undefined, findLastWriteMs: () => lastWriteMs }
-  // No trial write is made with an external etcd.
-  const options = { etcd: { endpoints: [] } }
+  // The trial write fails, because the fork has no API server.
+  const fork = () => new ActorSystem(new Map())
   const freshness = new StatusFreshness({
     reader,
     clock,
-    options,
-    system: { idle: { skippedMs: 0, lastActivityMs: 0 } },
+    options: resolveClusterOptions({}),
+    system: { fork, idle: { skippedMs: 0, lastActivityMs: 0 } },
   } as unknown as Cluster)
   freshness.update(0)
   const writeAt = (nowMs: number): void => {

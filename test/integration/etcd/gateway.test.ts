@@ -1,21 +1,21 @@
 /** Tests both sides of the JSON gateway against requests and responses recorded from a real etcd. */
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
+import type { EtcdErrorResponse, EtcdResponse, EtcdWatchResponse } from '#protocol/etcd'
+import { getRecordingsDir, readJsonLines } from '#test/reference/recording-files'
 import {
   decodeEtcdGatewayResponse,
   decodeWatchResponse,
   encodeEtcdGatewayRequest,
-} from '#control-plane/etcd/gateway/client'
-import { type EtcdGatewayJson, fromEtcdWireJson, toEtcdWireJson } from '#control-plane/etcd/gateway/wire'
-import type { EtcdErrorResponse, EtcdResponse, EtcdWatchResponse } from '#protocol/etcd'
-import { getRecordingsDir, readJsonLines } from '#test/reference/recording-files'
+} from '#test/support/etcd/gateway/client'
 import {
   decodeEtcdGatewayRequest,
   encodeEtcdGatewayResponse,
   encodeWatchResponse,
   etcdResponseToJson,
   parseEtcdGatewayRequest,
-} from '#test/support/etcd/gateway'
+} from '#test/support/etcd/gateway/server'
+import { type EtcdGatewayJson, fromEtcdWireJson, toEtcdWireJson } from '#test/support/etcd/gateway/wire'
 
 interface Step {
   readonly path: string

@@ -1,6 +1,6 @@
 /**
- * The client side of etcd's JSON gateway. It encodes protocol requests and decodes responses, so that simulated
- * components can use a real etcd.
+ * The client side of etcd's JSON gateway. It encodes protocol requests and decodes responses, so that tests can
+ * send the same requests to the simulated etcd and to a real one.
  */
 import type {
   EtcdErrorResponse,
@@ -20,7 +20,7 @@ import type {
   TxnReply,
   TxnRequest,
 } from '#protocol/etcd'
-import { ETCD_ADMIN_REPLY_PARSERS, serializeEtcdAdminRequest } from './admin.ts'
+import { ETCD_ADMIN_REPLY_PARSERS, serializeEtcdAdminRequest } from './client-admin.ts'
 import { type EtcdGatewayJson, fromEtcdWireJson, toEtcdWireJson } from './wire.ts'
 
 /** Returns the path and wire-format body to POST. Fields with default values are omitted. */

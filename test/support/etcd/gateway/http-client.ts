@@ -1,14 +1,10 @@
-/** Sends the simulator's etcd requests to a real etcd through its JSON gateway. See docs/decisions/0009. */
+/** Sends the simulator's etcd requests to a real etcd through its JSON gateway. */
 import { Agent, request as httpRequest, type IncomingMessage } from 'node:http'
 import { createInterface } from 'node:readline'
-import {
-  decodeEtcdGatewayResponse,
-  decodeWatchResponse,
-  encodeEtcdGatewayRequest,
-} from '#control-plane/etcd/gateway/client'
-import type { EtcdGatewayJson } from '#control-plane/etcd/gateway/wire'
 import type { EtcdErrorResponse, EtcdRequest, EtcdResponse, EtcdWatchRequest, EtcdWatchResponse } from '#protocol/etcd'
 import { getErrorMessage } from '#runtime/base/error-message'
+import { decodeEtcdGatewayResponse, decodeWatchResponse, encodeEtcdGatewayRequest } from './client.ts'
+import type { EtcdGatewayJson } from './wire.ts'
 
 /** This gRPC code means that the outcome is unknown and the request may be retried on another member. */
 const GRPC_UNAVAILABLE = 14

@@ -1,6 +1,5 @@
 /** The server side of the JSON gateway for etcd's Cluster and Maintenance services. */
-import { toLowerCase, toNumber, toStrings } from '#control-plane/etcd/gateway/admin'
-import type { EtcdGatewayJson } from '#control-plane/etcd/gateway/wire'
+
 import type { EtcdRequest } from '#protocol/etcd'
 import type {
   AlarmKind,
@@ -10,6 +9,8 @@ import type {
   EtcdStatusReply,
   HashKvReply,
 } from '#protocol/etcd-admin'
+import { toLowerCase, toNumber, toStrings } from './client-admin.ts'
+import type { EtcdGatewayJson } from './wire.ts'
 
 export const ETCD_ADMIN_REQUEST_PARSERS: Readonly<Record<string, (body: EtcdGatewayJson) => EtcdRequest>> = {
   '/v3/cluster/member/add': ({ peerURLs, isLearner }) => ({

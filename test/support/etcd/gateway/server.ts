@@ -5,7 +5,6 @@
  */
 
 import { getOwnProperty } from '#base/collections/own-property'
-import { type EtcdGatewayJson, fromEtcdWireJson, toEtcdWireJson } from '#control-plane/etcd/gateway/wire'
 import type {
   DeleteRangeReply,
   EtcdErrorResponse,
@@ -29,7 +28,8 @@ import type {
   TxnReply,
   TxnRequest,
 } from '#protocol/etcd'
-import { ETCD_ADMIN_REPLY_SERIALIZERS, ETCD_ADMIN_REQUEST_PARSERS } from './gateway-admin.ts'
+import { ETCD_ADMIN_REPLY_SERIALIZERS, ETCD_ADMIN_REQUEST_PARSERS } from './server-admin.ts'
+import { type EtcdGatewayJson, fromEtcdWireJson, toEtcdWireJson } from './wire.ts'
 
 export type { EtcdGatewayJson }
 
