@@ -11,7 +11,7 @@ import type { WarningInput } from '../verdict.ts'
 export function monitorUndeclaredPorts(run: RunContext): Monitor | undefined {
   const { cluster, options, diagnostics } = run
   if (options.isBuiltIn || options.scope === 'matcher' || !run.isWarningOn('undeclared-port')) return undefined
-  const { system, reader } = cluster
+  const { system } = cluster
   const warnings = new Map<string, WarningInput>()
   let examined: unknown
   const examine = (): void => {
