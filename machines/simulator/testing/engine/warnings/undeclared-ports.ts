@@ -11,12 +11,12 @@ import type { WarningInput } from '../verdict.ts'
 export function monitorUndeclaredPorts(run: RunContext): Monitor | undefined {
   const { cluster, options, diagnostics } = run
   if (options.isBuiltIn || options.scope === 'matcher' || !run.isWarningOn('undeclared-port')) return undefined
-  const { system, reader } = cluster
+  const { system } = cluster
   const warnings = new Map<string, WarningInput>()
   let examined: unknown
   const examine = (): void => {
     examined = system.notes.get(ASSUMED_PORT_TOPIC)
-    if (examined === undefined || !reader.isReadable) return
+    if (examined === undefined) return
     for (const warning of listWarnings(cluster))
       if (!warnings.has(warning.message)) warnings.set(warning.message, warning)
   }
