@@ -100,7 +100,7 @@ test('every known failure belongs to an existing family', () => {
 })
 
 describe('the search budget', () => {
-  test('is frozen at the values in docs/reference/fidelity.md', () => {
+  test('is frozen at the values in docs/internals/fidelity-tests.md', () => {
     expect(SEARCH_BUDGET).toMatchObject({
       controllers: { seeds: 24, latencies: [0.02, 4, 12, 30].map((jitterMs) => ({ jitterMs })) },
       faults: { seeds: 8 },

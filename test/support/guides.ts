@@ -3,7 +3,7 @@ import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } fro
 import { basename, join } from 'node:path'
 
 /** These pages are generated, and their generators have their own tests. */
-const GENERATED_PAGES = ['docs/reference/api-report.md', 'docs/reference/cli.md', 'docs/reference/findings.md']
+const GENERATED_PAGES = ['docs/reference/cli.md', 'docs/reference/findings.md']
 
 /** The examples of this page need Helm. */
 export const HELM_GUIDE = 'docs/guides/helm.md'

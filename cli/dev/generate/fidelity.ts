@@ -1,17 +1,23 @@
-/** Writes the tables of feature gates and assumptions into `docs/reference/fidelity.md`. Run by `npm run docs`. */
-import { readFileSync, writeFileSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
+/** Renders the tables of feature gates and assumptions in their reference pages. */
+import { readFileSync } from 'node:fs'
 import { SIMULATION_GAPS } from '#api/assumptions/features'
 import { FEATURE_GATES, type FeatureGateSpec, STORED_GATE_EFFECTS } from '#api/versions/gate-table'
 import { KUBERNETES_VERSIONS } from '#api/versions/releases'
 import { replaceSection } from './section.ts'
 
-export const FIDELITY_DOC_URL = new URL('../../../docs/reference/fidelity.md', import.meta.url)
+export const FIDELITY_PAGE = 'docs/reference/fidelity.md'
+export const ASSUMPTIONS_PAGE = 'docs/reference/assumptions.md'
 
-/** @throws When the page lacks the comments that delimit a generated section. */
-export function updateFidelityDocTable(page: string): string {
-  const withGates = replaceSection(page, 'machines/shared/api/versions/gate-table.ts', formatUnmodelledFeatureGates())
-  return replaceSection(withGates, 'machines/shared/api/assumptions/features.ts', formatAssumptions())
+/** Returns the page with a current table of the gates that are only stored. The rest is written by hand. */
+export function renderFidelityReference(): string {
+  const page = readFileSync(FIDELITY_PAGE, 'utf8')
+  return replaceSection(page, 'machines/shared/api/versions/gate-table.ts', formatUnmodelledFeatureGates())
+}
+
+/** Returns the page with a current table of assumptions. The text before that table is written by hand. */
+export function renderAssumptionsReference(): string {
+  const page = readFileSync(ASSUMPTIONS_PAGE, 'utf8')
+  return replaceSection(page, 'machines/shared/api/assumptions/features.ts', formatAssumptions())
 }
 
 function formatAssumptions(): string {
@@ -30,6 +36,3 @@ function formatUnmodelledFeatureGates(): string {
   })
   return `| In the simulator | Gates |\n|---|---|\n${rows.join('')}`
 }
-
-if (process.argv[1] === fileURLToPath(import.meta.url))
-  writeFileSync(FIDELITY_DOC_URL, updateFidelityDocTable(readFileSync(FIDELITY_DOC_URL, 'utf8')))

@@ -1,5 +1,5 @@
 /**
- * Writes the CLI reference, the config schema, the machines' entry point, the inspector's layouts and the lifecycle
+ * Writes the generated pages, the config schema, the machines' entry point, the inspector's layouts and the lifecycle
  * diagrams: `npm run docs`.
  */
 import { writeFileSync } from 'node:fs'
@@ -8,11 +8,11 @@ import { lifecycleMachines } from '#inspection/lifecycle/machines'
 import { drawStatechart } from '#runtime/diagrams/statechart/draw'
 import { renderCliReference } from './cli-reference.ts'
 import { CONFIG_SCHEMA_PATH, renderConfigSchema } from './config-schema.ts'
+import { ASSUMPTIONS_PAGE, FIDELITY_PAGE, renderAssumptionsReference, renderFidelityReference } from './fidelity.ts'
 import { renderFindingsReference } from './findings.ts'
 import { FLOW_LAYOUTS_PATH, renderFlowLayouts } from './flow-layouts.ts'
 import { KUBECTL_PAGE, renderKubectlReference } from './kubectl-reference.ts'
 import { renderMachineExports } from './machine-exports.ts'
-import { MODEL_COVERAGE_PAGE, renderModelCoverageReference } from './model-coverage.ts'
 import { renderShellToolsReference, SHELL_TOOLS_PAGE } from './shell-tools.ts'
 import { renderWarningsReference, WARNINGS_PAGE } from './warnings.ts'
 
@@ -20,9 +20,10 @@ writeFileSync('machines/machines.ts', await renderMachineExports())
 writeFileSync('docs/reference/cli.md', await renderCliReference())
 writeFileSync(FINDINGS_PAGE, renderFindingsReference())
 writeFileSync(WARNINGS_PAGE, renderWarningsReference())
+writeFileSync(FIDELITY_PAGE, renderFidelityReference())
+writeFileSync(ASSUMPTIONS_PAGE, renderAssumptionsReference())
 writeFileSync(KUBECTL_PAGE, renderKubectlReference())
 writeFileSync(SHELL_TOOLS_PAGE, renderShellToolsReference())
-writeFileSync(MODEL_COVERAGE_PAGE, renderModelCoverageReference())
 writeFileSync(CONFIG_SCHEMA_PATH, renderConfigSchema())
 writeFileSync(FLOW_LAYOUTS_PATH, await renderFlowLayouts())
 for (const machine of lifecycleMachines)

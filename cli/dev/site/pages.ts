@@ -8,8 +8,8 @@ const INDEX = 'docs/README.md'
 /** Unlike the package, the site has the pages for contributors. */
 const INTERNALS = '\n## For contributors\n\n- [Internals](internals/README.md)\n'
 const GALLERY = 'docs/reference/statecharts/README.md'
-/** These pages repeat the API reference, or list the pages that a search should find instead. */
-const EXCLUDED_FROM_SEARCH = /^docs\/reference\/(api-report|(api|statecharts)\/(.*\/)?README)\.md$/
+/** These pages list the pages that a search should find instead. */
+const EXCLUDED_FROM_SEARCH = /^docs\/reference\/(api|statecharts)\/(.*\/)?README\.md$/
 const HIGHLIGHTED_LANGUAGES = ['go', 'js', 'json', 'ts', 'yaml']
 
 export const isImage = (path: string): boolean => /\.(svg|png|gif)$/.test(path)

@@ -1,8 +1,8 @@
+import { readFileSync } from 'node:fs'
 import { createTestModel, getPathsFromEvents, getShortestPaths, getSimplePaths } from '@xstate/graph'
 import { describe, expect, it } from 'vitest'
 import { type AnyStateMachine, setup } from 'xstate'
 import { pathsCommand } from '#cli/commands/paths'
-import { renderModelCoverageRow } from '#cli/dev/generate/model-coverage'
 import { createCluster } from '#cluster/create'
 import { builtInMachines } from '#machines/catalogue'
 import { leaderElectorMachine, podLifecycleMachine } from '#machines/machines'
@@ -16,7 +16,28 @@ import {
 } from '#machines/testing'
 import { assertBuiltInModel } from '#test/support/built-in-model'
 import { runCliCommand } from '#test/support/cli'
-import { sampleRows } from '#test/support/soak'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
+import {
+  COVERAGE_SNAPSHOT,
+  describeCoverageFalls,
+  parseCoverageSnapshot,
+  renderCoverageRow,
+  renderCoverageSnapshot,
+} from './built-in-coverage.ts'
+
+const MAIN_MACHINES = [
+  'etcd',
+  'api-request',
+  'scheduler',
+  'deployment',
+  'kubelet',
+  'pod-worker',
+  'container',
+  'kube-proxy',
+]
+
+const ADVICE_ON_A_FALL =
+  'Extend the sample runs in machines/simulator/testing/graph/runs. To accept a fall, edit its row in built-in-coverage.md by hand.'
 
 const models = new Map<string, MachineModel<AnyStateMachine>>()
 const getMachine = (id: string) => builtInMachines.find((machine) => machine.id === id) as AnyStateMachine
@@ -28,15 +49,30 @@ function getModel(id: string): MachineModel<AnyStateMachine> {
 
 describe('models of built-in machines', { timeout: 120_000 }, () => {
   // `npm run soak -- --only machine-models` checks all machines.
-  it.each(['etcd', 'api-request', 'scheduler', 'deployment', 'kubelet', 'pod-worker', 'container', 'kube-proxy'])(
-    '%s reaches all its states on paths that replay',
-    (id) => assertBuiltInModel(getModel(id)),
-  )
+  it.each(MAIN_MACHINES)('%s reaches all its states on paths that replay', (id) => assertBuiltInModel(getModel(id)))
 
-  it('the reference counts the transitions that the shortest paths take', () => {
+  it('the coverage has not fallen, and matches its snapshot', { timeout: 1_800_000 }, async () => {
+    const recorded = parseCoverageSnapshot(readFileSync(COVERAGE_SNAPSHOT, 'utf8'))
+    const ids = builtInMachines.map(({ id }) => id)
+    // A new or deleted controller shifts the events of the sample runs, and so can lower the coverage of any machine.
+    const hasSameMachines = ids.length === recorded.size && ids.every((id) => recorded.has(id))
+    const measuresAll = IS_SOAK || !hasSameMachines
+    const rows = new Map<string, string>(measuresAll ? [] : recorded)
+    for (const id of measuresAll ? ids : MAIN_MACHINES) {
+      // Keeping the models of all machines would hold every recorded snapshot in memory.
+      const model = models.get(id) ?? createMachineModel(getMachine(id))
+      rows.set(id, renderCoverageRow(model))
+    }
+    // This comes first, so that `-u` cannot write a fall into the snapshot.
+    const falls = describeCoverageFalls(recorded, rows)
+    if (falls.length > 0) expect.fail([...falls, ADVICE_ON_A_FALL].join('\n'))
+    await expect(renderCoverageSnapshot(rows)).toMatchFileSnapshot(COVERAGE_SNAPSHOT)
+  })
+
+  it('the snapshot counts the transitions that the shortest paths take', () => {
     const model = getModel('etcd')
     const { reached, total } = model.getCoverage(getShortestPaths(model.logic, model.options)).transitions
-    expect(renderModelCoverageRow(model)).toContain(`| ${reached}/${total} |`)
+    expect(renderCoverageRow(model)).toContain(`| ${reached}/${total} |`)
   })
 
   it.each(['maxDepth', 'maxStates'])('says that %s keeps a state out of reach', (limit) => {

@@ -1,6 +1,11 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { FIDELITY_DOC_URL, updateFidelityDocTable } from '#cli/dev/generate/fidelity'
+import {
+  ASSUMPTIONS_PAGE,
+  FIDELITY_PAGE,
+  renderAssumptionsReference,
+  renderFidelityReference,
+} from '#cli/dev/generate/fidelity'
 import { defineController } from '#cluster/controller-runtime/define-controller'
 import { formatSimulatorAssumptions } from '#cluster-core/queries/assumptions'
 import { type Cluster, createCluster, UnmodelledFeatureError } from '#machines/index'
@@ -186,7 +191,7 @@ test('unmodelled: "error" rejects unmodelled features and allows assumed behavio
   expect(() => cluster.runUntil(() => false, { within: '20s' })).toThrow(UnmodelledFeatureError)
 })
 
-test('the fidelity page lists the current registry (update it with `npm run docs`)', () => {
-  const page = readFileSync(FIDELITY_DOC_URL, 'utf8')
-  expect(page).toBe(updateFidelityDocTable(page))
+test('the reference lists the current assumptions and gates', () => {
+  expect(readFileSync(ASSUMPTIONS_PAGE, 'utf8'), 'run npm run docs').toBe(renderAssumptionsReference())
+  expect(readFileSync(FIDELITY_PAGE, 'utf8'), 'run npm run docs').toBe(renderFidelityReference())
 })

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { SIMULATION_GAPS, type SimulationGapId } from '#api/assumptions/features'
-import { FIDELITY_DOC_URL } from '#cli/dev/generate/fidelity'
+import { FIDELITY_PAGE } from '#cli/dev/generate/fidelity'
 import { type Cluster, createCluster, type Fault } from '#machines/index'
 
 const base = createCluster({ nodes: 1, ingress: true, images: [{ image: 'busy', cpuMillis: 200 }] })
@@ -430,7 +430,7 @@ test('a running container may fill an expanded volume', () => {
 })
 
 test('the fidelity page links only to assumptions that exist', () => {
-  const links = [...readFileSync(FIDELITY_DOC_URL, 'utf8').matchAll(/\[`([\w-]+)`\]\(#assumptions\)/g)]
+  const links = [...readFileSync(FIDELITY_PAGE, 'utf8').matchAll(/\[`([\w-]+)`\]\(assumptions\.md\)/g)]
   expect(links).not.toEqual([])
   expect(Object.keys(SIMULATION_GAPS)).toEqual(expect.arrayContaining(links.map(([, id]) => id)))
 })
