@@ -26,8 +26,7 @@ export const WARNINGS = {
   },
   'stopped-actor': {
     group: 'Conditions',
-    meaning:
-      'An `always` ended while an actor that it read was not running, or an `eventually` asked such an actor for its state, and held although no other actor matched. Such an actor matches no state.',
+    meaning: 'A condition read an actor that was not running, and such an actor matches no state.',
     cure: "Look the actor up inside the condition, or read the snapshot's `status` if it may be stopped.",
     subject: CONDITION,
   },
@@ -80,20 +79,19 @@ export const WARNINGS = {
   'late-crash': {
     group: 'Conditions',
     meaning:
-      'A container that had been running crashed for the first time after the script had ended. Or, before any fault, a liveness probe killed a container during a stability window that held.',
+      'A container crashed for the first time after the script had ended, or a liveness probe killed it during a stability window.',
     cure: 'Fix the crash. To fail on it, add an `always` on the restarts.',
     subject: 'the workload, such as `Deployment/default/web`',
   },
   'short-look-ahead': {
     group: 'Conditions',
-    meaning:
-      'A busy cluster ended the look-ahead within ten minutes, or before a timer that was already pending when it began, other than that of a CronJob.',
+    meaning: 'The cluster was so busy that the look-ahead ended within ten minutes, or before a pending timer.',
     cure: "Set `lookAhead` to the time that matters, such as `'24h'`. It is then followed in full.",
   },
   'unread-traffic': {
     group: 'Conditions',
     meaning:
-      'The test read the results of its traffic only before any request had finished. Or requests failed, and it read nothing, or only their latency.',
+      'The test read the results of its traffic before any request had finished, or never looked at the requests that failed.',
     cure: 'Check `failed` in an `always`, or after time has passed.',
     subject: 'the host of the URL',
   },
@@ -107,14 +105,14 @@ export const WARNINGS = {
   'timing-gap': {
     group: 'Conditions',
     meaning:
-      'A command, a fault or a change of traffic waited for the stability window of an `eventually`, and meanwhile a workload that a recent wait had read changed, or traffic went on or ran out. Or traffic paused for over a minute, because the workload that sends it had no running pod.',
-    cure: 'The delay is often intended: give its length as `stableFor`, and start traffic with `requests` after it. Otherwise give the `eventually` the option `stableFor: 0`, but acting at once can come before the last change takes effect. Send traffic from a workload that keeps running.',
+      'An action [waited for the stability window](#an-action-comes-too-late) of an `eventually`, and a workload or the traffic changed meanwhile. The warning also reports traffic that paused because its sender had no running pod.',
+    cure: 'If the delay is intended, give its length as `stableFor`, and otherwise set `stableFor: 0`. Send traffic from a workload that keeps running.',
     subject: 'the name of the `eventually` or, for traffic, the host of the URL',
   },
   'redirected-traffic': {
     group: 'Conditions',
     meaning:
-      'The only successes of some traffic were redirects from an HTTPRoute. Redirects are not followed, so it has checked no pod. A single request is not reported.',
+      'The only successes of some traffic were redirects from an HTTPRoute. Redirects are not followed, so it has checked no pod.',
     cure: 'Send the traffic to the URL that the redirect leads to. To test the redirect itself, check the `status` of a `request`.',
     subject: 'the host of the URL',
   },
@@ -148,8 +146,8 @@ export const WARNINGS = {
   'undeclared-dependency': {
     group: 'Setup',
     meaning:
-      'A container without `dependsOn` answered a request of the test, or completed a Job, while a Service that its settings name was absent or had no ready endpoint, or a NetworkPolicy kept the pod from reaching it. A denial also counts for an external host that a variable or an argument names with a port, except for a web address, port 80 or 443, and its own address, as in `ADVERTISE_ADDR`. Or a call in `dependsOn` was left out because of its format. Or the `paths` of a dependency had no effect: the test requested only paths below one of them, or an exec probe passes one to a program that is not simulated.',
-    cure: 'Add the profile, or change the policy, the address, the path or the probe, as the warning says. If the program needs no Service, give it `dependsOn: []`.',
+      'A container without `dependsOn` answered a request or completed a Job, although it could not have reached a host that its settings name. The warning also reports an entry of `dependsOn` that had no effect.',
+    cure: 'Make the change that the warning names. If the program needs no Service, give it `dependsOn: []`.',
     subject: 'the workload, such as `Deployment/default/api`',
   },
   'guessed-peer': {
@@ -162,7 +160,7 @@ export const WARNINGS = {
   'written-object': {
     group: 'Setup',
     meaning:
-      'A missing Secret or ConfigMap got a placeholder, because a workload [may have written it](inputs.md#objects-that-a-program-writes). A workload that is no hook may also only read it. A hook may have the name for something else, if the setting or command with the name says neither secret nor configmap.',
+      'A missing Secret or ConfigMap got a placeholder, because a workload [may have written it](inputs.md#objects-that-a-program-writes).',
     cure: 'If the program writes the object, list it under `creates` in its profile. Otherwise add the object to the test.',
     subject: 'the object, such as `Secret/default/tls`',
   },
@@ -191,7 +189,7 @@ export const WARNINGS = {
   kubectl: {
     group: 'Setup',
     meaning:
-      '`apply`, kubectl or Helm printed a warning, as for a deprecated API or `memory: 256m`. It appears once, with the objects that it is about. Or the selector of a kubectl command matched no object, or a wait or test of Helm checked nothing.',
+      '`apply`, kubectl or Helm printed a warning, as for a deprecated API or `memory: 256m`, or a command had nothing to act on.',
     cure: 'Correct the command or the manifest.',
     subject: 'the verb, such as `apply` or `install`',
   },
@@ -345,7 +343,7 @@ export const WARNINGS = {
   'changed-replay': {
     group: 'Command line',
     meaning: 'A replay differs from its recording, because the test or a program has changed.',
-    cure: 'Nothing, if you are checking a fix. The verdict is that of the new run.',
+    cure: 'This is expected if you are checking a fix. The verdict is that of the new run.',
   },
 } as const satisfies Readonly<Record<string, WarningDefinition>>
 
