@@ -1,8 +1,7 @@
 /** Runs the README's examples of the three uses on the starter's manifests. */
-import { appendFileSync, cpSync, readFileSync, symlinkSync, unlinkSync } from 'node:fs'
+import { appendFileSync, cpSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
-import { importModule } from '#cli/input/import-module'
+import { beforeEach, expect, test } from 'vitest'
 import { type CliResult, createTempDirectory, runCliCommand } from '#test/support/cli'
 import { loadCommand } from '#test/support/commands'
 import { extractExamples } from '#test/support/guides'
@@ -36,15 +35,11 @@ test.each([
   expect(readFileSync(file, 'utf8')).toContain(label)
 })
 
-test('the script about a built-in actor prints what its comments say', async () => {
-  symlinkSync(join(root, 'node_modules'), 'node_modules', 'junction')
-  onTestFinished(() => unlinkSync(join(project, 'node_modules')))
-  const log = vi.spyOn(console, 'log').mockReturnValue()
-  onTestFinished(() => log.mockRestore())
-  await importModule(join(project, 'health.ts'))
-  const quoted = [...readme.matchAll(/^console\.log\(.* \/\/ (.*)$/gm)].map(([, output]) => output)
-  expect(quoted).toHaveLength(2)
-  expect(log.mock.calls.flat()).toEqual(quoted)
+// docs/examples/components/components.test.ts runs this model.
+test("the lines of a component's model are in the file that the reader copies", () => {
+  const removeIndentation = (code: string) => code.replaceAll(/^ +/gm, '')
+  const quoted = /^```ts fragment\n(.+?)^```/ms.exec(readme)?.[1] ?? expect.unreachable()
+  expect(removeIndentation(readFileSync('node-lifecycle.ts', 'utf8'))).toContain(removeIndentation(quoted))
 })
 
 test('the model passes, and its paths cover it', async () => {
