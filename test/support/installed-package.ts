@@ -67,7 +67,7 @@ export async function installPackage(
   for (const name of names) {
     const [other, path] = [otherVersions[name], join(project, 'node_modules', name)]
     // Through a link, a package would find the peers beside its real folder instead of the project's.
-    if (other !== undefined && readManifest(other).peerDependencies) cpSync(other, path, { recursive: true })
+    if (other !== undefined && hasReplacedPeer(other, otherVersions)) cpSync(other, path, { recursive: true })
     else link(other ?? join(ROOT, 'node_modules', name), path)
   }
   for (const name of [...names, PACKAGE_NAME]) linkExecutables(project, name)
@@ -95,6 +95,10 @@ async function packOnce(folder: string): Promise<string> {
 }
 
 const readManifest = (folder: string): PackageManifest => JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
+
+function hasReplacedPeer(folder: string, otherVersions: Readonly<Record<string, string>>): boolean {
+  return Object.keys(readManifest(folder).peerDependencies ?? {}).some((peer) => peer in otherVersions)
+}
 
 function link(target: string, path: string): void {
   mkdirSync(dirname(path), { recursive: true })
