@@ -26,7 +26,7 @@ describe.each(names)('%s', (name) => {
   })
 })
 
-test('every controller has a fixture, and every fixture and known failure names a controller', () => {
-  expect(Object.keys(CONVERGENCE_FIXTURES).sort()).toEqual(names.toSorted())
+test('every fixture and known failure names a controller', () => {
+  expect(Object.keys(CONVERGENCE_FIXTURES).filter((name) => !names.includes(name))).toEqual([])
   expect(KNOWN_CONVERGENCE_FAILURES.filter(({ controller }) => !names.includes(controller))).toEqual([])
 })

@@ -240,7 +240,11 @@ function buildModelGraph<M extends AnyStateMachine>(
     for (const run of BUILT_IN_SAMPLE_RUNS)
       if (run.machines.test(`${builtIn.component}/${machine.id}`) && !guided.hasReachedAllStates)
         guided.add(recordSamples(run))
-    for (const run of BUILT_IN_SAMPLE_RUNS) if (!guided.hasStarted) guided.add(recordSamples(run))
+    if (!guided.hasStarted)
+      throw new Error(
+        `No sample run starts the built-in machine ${machine.id}. In machines/simulator/testing/graph/runs/index.ts, ` +
+          `add a run that does, or let the "machines" of such a run match "${builtIn.component}/${machine.id}".`,
+      )
   }
   for (const run of runs ?? []) guided.add(recordSamples(run))
   if (!guided.hasStarted)

@@ -45,7 +45,7 @@ import {
 } from './workloads.ts'
 
 interface BuiltInSampleRun extends SampleRun {
-  /** Matches the `component/id` of the machines that use this run. Other machines use it only as a fallback. */
+  /** Matches the `component/id` of the machines that use this run. */
   readonly machines: RegExp
 }
 
@@ -63,7 +63,7 @@ export const BUILT_IN_SAMPLE_RUNS: readonly BuiltInSampleRun[] = [
     run: runApiRequestsScenario,
   },
   {
-    machines: /traffic|sender|network-client|router|ingress/,
+    machines: /traffic|sender|network-client|router|ingress|cpu-scheduler/,
     options: { nodes: 1, ingress: true },
     run: runDataPathScenario,
   },
@@ -87,13 +87,13 @@ export const BUILT_IN_SAMPLE_RUNS: readonly BuiltInSampleRun[] = [
   { machines: /^kwok/, options: { nodes: 0, fakeNodes: 1 }, run: runFakeNodesScenario },
   { machines: /^cloud/, options: { nodes: 3, cloud: 'gcp' }, run: runCloudScenario },
   {
-    machines: /^csi|attach|expand|pod-volume|filesystem/,
+    machines: /^csi|csi-(claim|volume|expansion|node)$|attach|expand|pod-volume|filesystem/,
     options: { nodes: 1, cloud: 'aws' },
     run: runStorageScenario,
   },
   { machines: /csr|cluster-info|bootstrap-token/, options: NODE_BOOTSTRAP_OPTIONS, run: runNodeBootstrapScenario },
   {
-    machines: /^host|(eviction|shutdown)-manager|flannel/,
+    machines: /^host|(eviction|shutdown)-manager|flannel|oom-killer/,
     options: { nodes: 2, runtime: 'docker', proxyMode: 'nftables' },
     run: runNodePressureScenario,
   },
