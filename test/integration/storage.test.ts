@@ -269,14 +269,14 @@ describe('cloud disks', () => {
 
   test('wait for a failing cloud API, and outlive a deleted instance', () => {
     const cluster = createCluster({ cloud: 'aws', nodes: 2 })
-    cluster.faults.failCloudApi({ error: 'out of order' })
+    const outage = cluster.faults.inject({ kind: 'fail-cloud-api', error: 'out of order' })
     cluster.apply([claim(), deployment('Recreate')])
     cluster.run('10s')
     expect(events(cluster, 'ProvisioningFailed').join()).toContain('out of order')
-    cluster.faults.restoreCloudApi()
+    outage.end()
     cluster.waitForReady()
     cluster.exec('deployment/web', 'echo kept > /data/log; sleep 1')
-    cluster.faults.deleteInstance(attachedNodes(cluster)[0] ?? '')
+    cluster.faults.inject({ kind: 'delete-instance', node: attachedNodes(cluster)[0] ?? '' })
     cluster.run('10m')
     expect(cluster.exec('deployment/web', 'cat /data/log').stdout).toBe('kept\n')
   })

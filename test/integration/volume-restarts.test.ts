@@ -72,7 +72,7 @@ function expectLost(cluster: Cluster, lost: readonly string[], container?: strin
 
 function cyclePower({ faults }: Cluster): void {
   faults.powerOff('node-1')
-  faults.restoreDiskSpeed('node-1')
+  for (const handle of faults.list()) if (handle.fault.kind === 'slow-disk') handle.end()
   faults.powerOn('node-1')
 }
 const crashContainer = ({ faults }: Cluster) => faults.crash('pod/app')
@@ -106,7 +106,7 @@ test.each<[string, string[], ((cluster: Cluster) => unknown)[]]>([
 
 test('a power loss keeps the completed writes to a slow disk', () => {
   const cluster = running.fork()
-  cluster.faults.slowDisk('node-1', '1m')
+  cluster.faults.inject({ kind: 'slow-disk', host: 'node-1', latency: '1m' })
   exec(cluster, WRITE)
   cyclePower(cluster)
   cluster.run('1m')

@@ -1,4 +1,4 @@
-/** The table of fault kinds. To add a kind, add an entry to the file of its family in `kinds/`. */
+/** The table of fault kinds. To add a kind, add an entry to the file of its family in `kinds/`, and its fields to `fields.ts`. */
 
 import * as v from 'valibot'
 import { closedObject } from '#base/schema'
@@ -14,6 +14,7 @@ import {
   type TableEntry,
   wholeNumberSchema,
 } from './definition.ts'
+import type { FaultFieldsByKind } from './fields.ts'
 import { CACHE_FAULTS } from './kinds/caches.ts'
 import { CLIENT_FAULTS } from './kinds/clients.ts'
 import { CLOUD_FAULTS } from './kinds/cloud.ts'
@@ -28,7 +29,7 @@ import { REQUEST_FAULTS } from './kinds/requests.ts'
 import { OPERATOR_CONTROLLER } from './senders.ts'
 import { checkRequestFilter, describeRequests, getRole } from './targets.ts'
 
-const FAULT_TABLE = {
+export const FAULT_TABLE = {
   ...PROCESS_FAULTS,
   ...HOST_FAULTS,
   ...POD_FAULTS,
@@ -79,7 +80,6 @@ export interface FaultTiming {
   /** Default: until the fault is ended. Instantaneous kinds, such as `crash`, ignore it; `delete` and those with `pods` reject it. */
   readonly duration?: Duration | undefined
 }
-type FaultFields<K extends FaultKind> = Parameters<(typeof FAULT_TABLE)[K]['describe']>[0]
 
 /**
  * A fault, as JSON data.
@@ -88,7 +88,7 @@ type FaultFields<K extends FaultKind> = Parameters<(typeof FAULT_TABLE)[K]['desc
  * const fault: Fault = { kind: 'partition', from: 'node-1', to: 'cp-1', start: { after: '10s' }, duration: '1m' }
  */
 export type Fault<K extends FaultKind = FaultKind> = {
-  [Kind in K]: { readonly kind: Kind } & Readonly<FaultFields<Kind>> & FaultTiming
+  [Kind in K]: { readonly kind: Kind } & Readonly<FaultFieldsByKind[Kind]> & FaultTiming
 }[K]
 
 type AnyFaultDefinition = TableEntry<object, never>

@@ -37,11 +37,8 @@ const countSchema = v.union(
 
 export const POD_FIELDS = {
   pods: selectorSchema,
-  /** The namespace of `pods`. Default `'default'`. */
   namespace: v.optional(nameSchema),
-  /** A number, a percentage, which is rounded up, or `'all'`, which also covers later pods. Default 1. */
   count: describedField(countSchema, 'how many of the selected pods: a number, a percentage or "all" (default: 1)'),
-  /** Set in reports: the pods that the fault chose in that run. It does not affect the choice. */
   chosen: v.optional(v.pipe(v.array(v.string()), v.readonly())),
 }
 

@@ -6,7 +6,7 @@ const buildService = (fields = '') =>
 
 test('outside requests do not bypass a pending load balancer', () => {
   const cluster = createCluster({ cloud: 'aws', nodes: 1 })
-  cluster.faults.failCloudApi()
+  cluster.faults.inject({ kind: 'fail-cloud-api' })
   cluster.apply(buildService())
   cluster.run('10s')
   expect(() => cluster.request('http://web', { from: 'outside' })).toThrow('load balancer of Service web is pending')

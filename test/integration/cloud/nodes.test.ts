@@ -46,7 +46,7 @@ test('without a cloud, nodes join a working zone, leave, and replay', () => {
   expect(replay.get('nodes')).toEqual(cluster.get('nodes'))
   expect([fork.addNode(), cluster.addNode()]).toEqual(['node-3', 'node-4'])
   cluster.removeNode('node-4')
-  expect(() => cluster.faults.stopInstance('node-1')).toThrow('needs a cloud')
+  expect(() => cluster.faults.inject({ kind: 'stop-instance', node: 'node-1' })).toThrow('needs a cloud')
   expect(() => cluster.faults.zoneOutage('x')).toThrow('choose from zone-a, zone-b')
 })
 
@@ -126,7 +126,7 @@ test('a trace shows instances and health checks as they change', () => {
   const trace = recordTrace(cluster, () => {
     cluster.apply(SERVICE)
     cluster.run('10s')
-    cluster.faults.stopInstance('node-1')
+    cluster.faults.inject({ kind: 'stop-instance', node: 'node-1' })
     cluster.run('30s')
   })
   const health = trace.topologies.flatMap(({ loadBalancers }) => loadBalancers?.[0]?.nodes['node-1'] ?? [])

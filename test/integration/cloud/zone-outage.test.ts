@@ -63,7 +63,7 @@ test('powerOn does not boot an instance that is stopped or in a failed zone', ()
   const cluster = createCluster({ cloud: 'aws', zones: 3 })
   const nodes = ['node-1', 'node-2', 'node-3']
   cluster.faults.zoneOutage('eu-west-1a')
-  cluster.faults.stopInstance('node-2')
+  cluster.faults.inject({ kind: 'stop-instance', node: 'node-2' })
   cluster.faults.powerOff('node-3')
   cluster.run('1s')
   for (const node of nodes) cluster.faults.powerOn(node)

@@ -193,7 +193,7 @@ test('a write that is lost after a restore is still reported', () => {
   const monitor = monitorInvariants(cluster)
   cluster.etcd.restore(cluster.etcd.snapshot())
   cluster.apply(configMap('a'))
-  cluster.faults.loseDisk('etcd/cp-1')
+  cluster.faults.inject({ kind: 'lose-disk', process: 'etcd/cp-1' })
   cluster.faults.crash('etcd/cp-1')
   cluster.run('5s')
   expect(monitor.violation?.description).toBe('no acknowledged write is lost')

@@ -17,16 +17,16 @@ function deploy(cloud: 'aws' | 'gcp' | 'azure'): Cluster {
 const why = (cluster: Cluster, target: string): string => formatCauses(cluster.why(target))
 
 test.each([
-  ['gcp', 'deleteInstance', 'node-2', 'the instance of node-2 was deleted'],
-  ['gcp', 'stopInstance', 'node-2', 'the instance of node-2 was stopped'],
-  ['gcp', 'interruptSpot', 'node-2', 'interrupt spot instance node-2'],
-  ['aws', 'interruptSpot', 'node-2', 'interrupt spot instance node-2'],
-  ['azure', 'interruptSpot', 'node-2', 'interrupt spot instance node-2'],
-  ['aws', 'zoneOutage', 'eu-west-1b', 'zone outage eu-west-1b'],
-] as const)('on %s, %s explains the Node, its pod and the workload', (cloud, fault, target, cause) => {
+  ['gcp', { kind: 'delete-instance', node: 'node-2' }, 'the instance of node-2 was deleted'],
+  ['gcp', { kind: 'stop-instance', node: 'node-2' }, 'the instance of node-2 was stopped'],
+  ['gcp', { kind: 'interrupt-spot', node: 'node-2' }, 'interrupt spot instance node-2'],
+  ['aws', { kind: 'interrupt-spot', node: 'node-2' }, 'interrupt spot instance node-2'],
+  ['azure', { kind: 'interrupt-spot', node: 'node-2' }, 'interrupt spot instance node-2'],
+  ['aws', { kind: 'zone-outage', zone: 'eu-west-1b' }, 'zone outage eu-west-1b'],
+] as const)('on %s, %j explains the Node, its pod and the workload', (cloud, fault, cause) => {
   const cluster = deploy(cloud)
   const [pod] = cluster.get('pods', 'default')
-  cluster.faults[fault](target)
+  cluster.faults.inject(fault)
   const faultAtMs = cluster.now
   cluster.run('7m')
   const trace = cluster.history.trace()
@@ -41,9 +41,9 @@ test.each([
 
 test('an instance that has started again is not blamed for a later outage', () => {
   const cluster = deploy('aws')
-  cluster.faults.stopInstance('node-2')
+  const stop = cluster.faults.inject({ kind: 'stop-instance', node: 'node-2' })
   cluster.run('1m')
-  cluster.faults.startInstance('node-2')
+  stop.end()
   cluster.run('2m')
   cluster.faults.powerOff('node-2')
   cluster.run('5s')
@@ -53,7 +53,7 @@ test('an instance that has started again is not blamed for a later outage', () =
 test('a failed condition on the list of Nodes names the interruption', () => {
   const story = scenario('test', {}, ({ always, cluster, run }) => {
     always('node-2 exists', (c) => c.get('nodes').some(({ metadata }) => metadata.name === 'node-2'))
-    cluster.faults.interruptSpot('node-2')
+    cluster.faults.inject({ kind: 'interrupt-spot', node: 'node-2' })
     run('2m')
   })
   const report = formatDiagnostics(runScenario(story, { cluster: deploy('gcp') }))

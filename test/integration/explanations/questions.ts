@@ -654,7 +654,7 @@ export const QUESTIONS: Readonly<Record<string, Question>> = {
     lines: [/^kube-controller-manager on cp-1 crashed$/, /cannot act on the Deployment/],
   },
   'a pod that its kubelet evicted': {
-    script: after(web(), (c) => c.faults.consumeMemory(nodeOf(c), '500Gi')),
+    script: after(web(), (c) => c.faults.inject({ kind: 'consume-memory', host: nodeOf(c), quantity: '500Gi' })),
     question: /Completed\?$/,
     lines: [/^fault: consume/, /it was evicted: The node was low on resource: memory/],
   },

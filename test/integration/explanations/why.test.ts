@@ -53,7 +53,7 @@ describe('with many Deployments on one slow disk', () => {
     whole.append(chunk)
     listChanges(growing.append(chunk))
   }
-  cluster.faults.slowDisk('cp-1', '20ms')
+  cluster.faults.inject({ kind: 'slow-disk', host: 'cp-1', latency: '20ms' })
   cluster.apply(names.map((name) => web({ name, replicas: 3 })).join(''))
   for (let i = 0; i < 4; i++) runAndList()
   recorder.stop()

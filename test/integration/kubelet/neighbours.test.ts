@@ -62,7 +62,7 @@ test.each([
 
 test('what the host used before the first container counts, and is blamed', () => {
   const cluster = createSingleNodeCluster()
-  cluster.faults.consumeMemory('node-1', '7Gi')
+  cluster.faults.inject({ kind: 'consume-memory', host: 'node-1', quantity: '7Gi' })
   cluster.apply([buildPod('api', {}, {}, 'memory: 2Gi')])
   cluster.run('8s')
   expect(explain(cluster, 'api')).toMatch(/fault: consume 7Gi.*processes outside pods needed 7Gi/s)

@@ -41,13 +41,13 @@ test('memory pressure evicts by excess over requests, then priority, until there
     buildPod('critical', {}, CRITICAL, 'memory: 1Gi'),
   ])
   cluster.run('20s')
-  cluster.faults.consumeMemory('node-1', '1536Mi')
+  cluster.faults.inject({ kind: 'consume-memory', host: 'node-1', quantity: '1536Mi' })
   // The new kubelet has to learn all usage again.
   cluster.faults.crash('kubelet/node-1')
   cluster.run('30s')
   // Each amount fills the node exactly. With more, the kernel would act before the kubelet.
   for (const quantity of ['2560Mi', '3Gi']) {
-    cluster.faults.consumeMemory('node-1', quantity)
+    cluster.faults.inject({ kind: 'consume-memory', host: 'node-1', quantity })
     cluster.run('20s')
   }
   const evictions = listEvents(cluster, 'Evicted')
@@ -84,11 +84,11 @@ test('an emptyDir above its sizeLimit evicts its pod, and a full disk all but cr
     buildPod('full', writer, volume('20Mi')),
     buildPod('critical', {}, CRITICAL),
   ])
-  cluster.faults.consumeDisk('node-1', '84Gi')
+  cluster.faults.inject({ kind: 'consume-disk', host: 'node-1', quantity: '84Gi' })
   cluster.run('90s')
   expect(getPodStatus(cluster, 'over').message).toBe('Usage of EmptyDir volume "v" exceeds the limit "5Mi". ')
   expect(['over', 'full'].map((name) => formatPhase(cluster, name))).toEqual(['Failed Evicted', 'Running'])
-  cluster.faults.consumeDisk('node-1', '86Gi')
+  cluster.faults.inject({ kind: 'consume-disk', host: 'node-1', quantity: '86Gi' })
   cluster.run('30s')
   expect(['full', 'critical'].map((name) => formatPhase(cluster, name))).toEqual([
     'Failed Evicted TerminationByKubelet',

@@ -98,7 +98,7 @@ test('the object statechart handles lost and late responses, and is fully covere
     ['waitingForExternalSystem', { type: 'external.exception', error: new Error('no paper') }],
     ['waitingForExternalSystem', { type: 'external.failure', message: 'injected' }],
   ] as const
-  cluster.faults.slowDisk('cp-1', '200ms')
+  cluster.faults.inject({ kind: 'slow-disk', host: 'cp-1', latency: '200ms' })
   for (const [i, [state, event]] of events.entries()) {
     cluster.apply({ ...note, spec: { text: String(i) } })
     cluster.runUntil(() => actor.getSnapshot().matches(state))

@@ -69,7 +69,7 @@ const SHORTHANDS: Readonly<Record<string, Shorthand>> = {
   'restore-disk': {
     usage: '<host>',
     summary: 'Ends slow-disk.',
-    run: ({ faults }, host) => faults.restoreDiskSpeed(host),
+    run: ({ faults }, host) => faults.repair({ kind: 'slow-disk', host, latency: 0 }),
   },
   'restore-zone': {
     usage: '<zone>',
@@ -79,12 +79,18 @@ const SHORTHANDS: Readonly<Record<string, Shorthand>> = {
   'start-instance': {
     usage: '<node>',
     summary: 'Ends stop-instance.',
-    run: ({ faults }, node) => faults.startInstance(node),
+    run: ({ faults }, node) => faults.repair({ kind: 'stop-instance', node }),
   },
   'restore-cloud-api': {
     usage: '',
     summary: 'Ends fail-cloud-api and throttle-cloud-api.',
-    run: ({ faults }) => faults.restoreCloudApi(),
+    run({ faults }) {
+      faults.repair({ kind: 'throttle-cloud-api' })
+      for (const handle of faults.list()) {
+        const isActiveInScript = handle.owner === 'script' && handle.status === 'active'
+        if (isActiveInScript && handle.fault.kind === 'fail-cloud-api') handle.end()
+      }
+    },
   },
   'add-node': { usage: '[pool]', summary: 'Adds a worker.', run: (cluster, pool) => cluster.addNode({ pool }) },
   'remove-node': {

@@ -60,7 +60,7 @@ function getGracePeriods({ gracePeriod, criticalPodsGracePeriod }: GracePeriods)
   return { totalMs, criticalPodsMs: toMilliseconds(criticalPodsGracePeriod ?? Math.floor(totalMs / 3)) }
 }
 
-type Offset = Duration | `-${Exclude<Duration, number>}`
+export type Offset = Duration | `-${Exclude<Duration, number>}`
 const offsetSchema = v.custom<Offset>(
   (value) => (typeof value === 'string' ? isDuration(value.replace(/^-/, '')) : Number.isFinite(value)),
   ({ received }) => `expected a duration such as 90s or -2m, but got ${received}`,

@@ -19,9 +19,7 @@ import { choosePods, describePods, listLivePods, POD_FIELDS, requirePods } from 
 import { checkRequestFilter, findResource, requireObjectName } from '../targets.ts'
 
 const DELETE_FIELDS = {
-  /** Rounded up to whole seconds. Default: that of the pod. */
   gracePeriod: v.optional(durationSchema),
-  /** Removes a pod from the API without waiting for its containers to stop. */
   force: v.optional(v.boolean()),
 }
 type Deletion = Input<typeof DELETE_FIELDS>

@@ -11,10 +11,10 @@ const buildPodWithVolume = (name: string, source: object) =>
 export function runCloudScenario(cluster: Cluster): void {
   cluster.apply([buildPod('web'), buildService('web', { type: 'LoadBalancer' })])
   cluster.run('60s')
-  cluster.faults.stopInstance('node-1')
-  cluster.faults.deleteInstance('node-2')
+  const stop = cluster.faults.inject({ kind: 'stop-instance', node: 'node-1' })
+  cluster.faults.inject({ kind: 'delete-instance', node: 'node-2' })
   cluster.run('70s')
-  cluster.faults.startInstance('node-1')
+  stop.end()
   cluster.kubectl.delete('service/web')
 }
 
@@ -28,10 +28,10 @@ export function runCloudRepairsScenario(cluster: Cluster): void {
   })
   kubectl('label node/node-1 topology.kubernetes.io/zone-')
   kubectl.patch('node/node-1', { status: { addresses: null } }, { subresource: 'status' })
-  faults.stopInstance('node-2')
+  faults.inject({ kind: 'stop-instance', node: 'node-2' })
   cluster.run('5m')
-  faults.interruptSpot('node-1')
-  faults.throttleCloudApi(1)
+  faults.inject({ kind: 'interrupt-spot', node: 'node-1' })
+  faults.inject({ kind: 'throttle-cloud-api', perSecond: 1 })
   cluster.run('1s')
 }
 
@@ -98,7 +98,7 @@ export function runNodeBootstrapScenario(cluster: Cluster): void {
 export function runNodePressureScenario(cluster: Cluster): void {
   cluster.apply(['node-1', 'node-2'].map((nodeName) => buildPod(nodeName, {}, { nodeName })))
   cluster.run('10s')
-  cluster.faults.consumeMemory('node-1', '8150Mi')
+  cluster.faults.inject({ kind: 'consume-memory', host: 'node-1', quantity: '8150Mi' })
   cluster.faults.inject({ kind: 'consume-memory', pods: 'pod/node-1', quantity: '1Gi', duration: '1s' })
   cluster.faults.shutdown('node-2')
   cluster.run('40s')

@@ -88,9 +88,8 @@ test('delay, skew, disk and reset faults are applied with durations in milliseco
   const operations = observeOperations(cluster)
   cluster.faults.delay('node-1', 'cp-1', '1s')
   cluster.faults.skew('node-1', '2m')
-  cluster.faults.slowDisk('cp-1', '20ms')
-  cluster.faults.restoreDiskSpeed('cp-1')
-  cluster.faults.loseDisk('etcd/cp-1')
+  cluster.faults.inject({ kind: 'slow-disk', host: 'cp-1', latency: '20ms' }).end()
+  cluster.faults.inject({ kind: 'lose-disk', process: 'etcd/cp-1' })
   cluster.faults.reset('node-1', 'cp-1')
   expect(operations).toEqual([
     { op: 'delay', from: 'node-1', to: 'cp-1', ms: 1_000 },
@@ -107,17 +106,17 @@ test('a fault on an unknown process or host throws', () => {
   expect(() => base.fork().faults.powerOff('node-9')).toThrow(/node-9/)
 })
 
-test.each(['holdWatches', 'releaseWatches'] as const)('%s rejects a misspelled address', (method) => {
+test('stale-cache rejects a misspelled address', () => {
   const { faults } = base.fork()
-  expect(() => faults[method]('reflector/cp-1/kube-scheduler/pod')).toThrow(
+  expect(() => faults.inject({ kind: 'stale-cache', address: 'reflector/cp-1/kube-scheduler/pod' })).toThrow(
     'there is no actor "reflector/cp-1/kube-scheduler/pod"; did you mean "reflector/cp-1/kube-scheduler/pods"?',
   )
 })
 
 test('held watches can be released after their actor has crashed', () => {
   const { faults, system } = base.fork()
-  faults.holdWatches('reflector/cp-1/kube-scheduler/pods')
+  const hold = faults.inject({ kind: 'stale-cache', address: 'reflector/cp-1/kube-scheduler/pods' })
   faults.crash('kube-scheduler/cp-1')
-  faults.releaseWatches('reflector/cp-1/kube-scheduler/pods')
+  hold.end()
   expect(system.internals.heldStreams.size).toBe(0)
 })

@@ -190,7 +190,7 @@ describe('composition', () => {
     expect(listPartitions(cluster)).not.toContain('node-1>cp-1')
     expect(listPartitions(cluster)).toContain('node-1>node-2')
     expect(fault.status).toBe('active')
-    cluster.faults.deleteInstance('node-2')
+    cluster.faults.inject({ kind: 'delete-instance', node: 'node-2' })
     cluster.faults.heal(host, '*')
     expect([fault.status, listPartitions(cluster)]).toEqual(['ended', []])
   })
@@ -247,7 +247,7 @@ describe('composition', () => {
       { kind: 'zone-outage', zone: 'x' },
     ] as const
     const handles = faults.map((fault) => cluster.faults.inject(fault, GENERATED))
-    cluster.faults.deleteInstance(host)
+    cluster.faults.inject({ kind: 'delete-instance', node: host })
     cluster.run(10)
     for (const handle of handles) expect(handle).toMatchObject({ owner: 'generated', status: 'ended', injected: 0 })
   })
@@ -263,7 +263,7 @@ describe('composition', () => {
 
   test("powerOn releases the script's memory only if it reboots the host", () => {
     const { faults } = forkCluster()
-    faults.consumeMemory(host, '1Gi')
+    faults.inject({ kind: 'consume-memory', host, quantity: '1Gi' })
     faults.powerOn(host)
     expect(faults.list()[0]?.status).toBe('active')
     faults.powerOff(host)

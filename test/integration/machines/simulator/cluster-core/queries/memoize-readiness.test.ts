@@ -30,7 +30,7 @@ test.each([1, 3] as const)(
 
     for (let i = 1; i <= controlPlanes; i++) {
       cluster.faults.crash(`etcd/cp-${i}`)
-      cluster.faults.loseDisk(`etcd/cp-${i}`)
+      cluster.faults.inject({ kind: 'lose-disk', process: `etcd/cp-${i}` })
     }
     cluster.run('30s')
     expect(read(cluster, 'default').workloads).toEqual([])

@@ -31,7 +31,7 @@ test.each([1, 3] as const)(
     const members = Array.from({ length: controlPlanes }, (_, i) => `etcd/cp-${i + 1}`)
     for (const member of members) {
       cluster.faults.crash(member)
-      cluster.faults.loseDisk(member)
+      cluster.faults.inject({ kind: 'lose-disk', process: member })
     }
     cluster.run('30s')
     expect(listNames(cluster)).toEqual([])

@@ -107,10 +107,10 @@ test.each<[string, (faults: FaultInjector) => unknown]>([
   ['node-1', (faults) => faults.powerOff('node1')],
   ['node-1', (faults) => faults.powerOn('node1')],
   ['node-1', (faults) => faults.shutdown('node1')],
-  ['node-1', (faults) => faults.consumeMemory('node1', '1Gi')],
+  ['node-1', (faults) => faults.inject({ kind: 'consume-memory', host: 'node1', quantity: '1Gi' })],
   ['node-1', (faults) => faults.heal('cp-1', 'node1')],
   ['kubelet/node-1', (faults) => faults.resume('kublet/node-1')],
-  ['kubelet/node-1', (faults) => faults.releaseWatches('kublet/node-1')],
+  ['kubelet/node-1', (faults) => faults.inject({ kind: 'stale-cache', address: 'kublet/node-1' })],
 ])('a fault with a misspelled %s ends the script at once: %s', (nearest, inject) => {
   expect(() => runQuickly((s) => void inject(s.faults))).toThrow(`did you mean "${nearest}"?`)
 })

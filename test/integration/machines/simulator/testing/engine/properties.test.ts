@@ -119,7 +119,7 @@ describe('always', () => {
     const counts = new Set<number>()
     runBody(
       (s) => {
-        s.faults.slowDisk('cp-1', '200ms')
+        s.faults.inject({ kind: 'slow-disk', host: 'cp-1', latency: '200ms' })
         s.always('x', (c) => counts.add(c.get('configmaps', 'default').length).size > 0)
         for (const name of 'abcdef') s.kubectl.runner.start({ command: 'apply', objects: s.read(configMap(name)) })
         s.run('3s')

@@ -43,7 +43,7 @@ test('the etcdLinearizable option passes a restart of etcd, unless it has lost a
     runBody(
       ({ apply, faults, run }) => {
         apply(configMap('a'))
-        if (losesDisk) faults.loseDisk('etcd/cp-1')
+        if (losesDisk) faults.inject({ kind: 'lose-disk', process: 'etcd/cp-1' })
         faults.powerOff('cp-1')
         faults.powerOn('cp-1')
         run('10s')
