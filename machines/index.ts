@@ -44,10 +44,61 @@ export {
 } from './shared/client/errors.ts'
 export type { Status } from './shared/protocol/api.ts'
 export type { CloudInstance, CloudProvider } from './shared/protocol/cloud.ts'
-export type * from './shared/protocol/extender.ts'
+export type {
+  PermitAllowed,
+  PermitPluginInput,
+  PermitRejected,
+  PermitRequest,
+  PermitResponse,
+} from './shared/protocol/extender.ts'
 export type { KubectlFailure } from './shared/protocol/kubectl.ts'
-export type * from './shared/protocol/metrics.ts'
-export type * from './shared/protocol/objects.ts'
+export type {
+  ApiObject,
+  admission,
+  apps,
+  autoscaling,
+  batch,
+  ConfigMap,
+  CronJob,
+  CsiDriver,
+  certificates,
+  coordination,
+  core,
+  DaemonSet,
+  Deployment,
+  discovery,
+  EndpointSlice,
+  Endpoints,
+  Event,
+  flowcontrol,
+  HorizontalPodAutoscaler,
+  Job,
+  Lease,
+  meta,
+  Namespace,
+  Node,
+  networking,
+  ObjectMeta,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Pod,
+  PodDisruptionBudget,
+  policy,
+  ReplicaSet,
+  ResourceName,
+  rbac,
+  resource,
+  runtimes,
+  Secret,
+  Service,
+  ServiceAccount,
+  StatefulSet,
+  StorageClass,
+  scheduling,
+  storage,
+  storagemigration,
+  VolumeAttachment,
+} from './shared/protocol/objects.ts'
 export type { AdmissionRequest, AdmissionResponse, WebhookFunctions } from './shared/protocol/webhook.ts'
 export type { ImageBehaviour } from './shared/protocol/workload.ts'
 export type { Cluster } from './simulator/cluster/cluster.ts'

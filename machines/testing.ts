@@ -6,7 +6,20 @@
 
 export { type CheckManifestsOptions, checkManifests } from '#check/check-manifests'
 export type { FindingCause } from '#check/rules/index'
-export type * from '#check/types'
+export type {
+  BaseSummary,
+  CheckStatus,
+  ExperimentJob,
+  Finding,
+  HarmKind,
+  ManifestCheckReport,
+  ManifestCoverage,
+  Measurement,
+  ObjectChange,
+  SuggestedPatch,
+  UntestedObject,
+  Violation,
+} from '#check/types'
 export type {
   BuiltInExperimentName,
   CheckSettings,

@@ -14,7 +14,7 @@ type Delay<Args> = (args: Args) => number
 
 /**
  * Declares a timer whose tick changes nothing but heartbeat times and counters, so that the runtime may skip it while
- * nothing else happens. It takes a named delay of `setup`, or the effect of `setTimer`.
+ * nothing else happens. It takes a named delay of `setup`, or in a built-in machine the effect of `setTimer`.
  *
  * @example
  * setup({ delays: { 'heartbeat interval': periodic(1_000), 'peer timeout': periodic(5_000, { heartbeatMs: 1_000 }) } })
@@ -34,7 +34,7 @@ export function periodic(timer: Declarable, options: PeriodicOptions<unknown> = 
 
 /**
  * Declares a timer that always fires on time, but that no test needs to wait for, such as the expiry of a cache entry.
- * It takes a named delay of `setup`, or the effect of `setTimer`.
+ * It takes a named delay of `setup`, or in a built-in machine the effect of `setTimer`.
  */
 export function housekeeping(timer: SetTimerEffect): SetTimerEffect
 export function housekeeping<Args>(delay: number | Delay<Args>): Delay<Args>

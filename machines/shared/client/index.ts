@@ -4,15 +4,33 @@
  * @module kube-orrery/controller
  */
 
-export type * from '#protocol/api'
-export type * from '#protocol/cache'
+export type {
+  ApiRequest,
+  ApiResponse,
+  ApiVerb,
+  ListResult,
+  PatchType,
+  RequestOptions,
+  Status,
+  StatusDetails,
+  Subresource,
+  UserInfo,
+} from '#protocol/api'
+export type {
+  CacheDelta,
+  CacheIndexName,
+  InformerCache,
+  InformerCaches,
+  ObjectReconcilerInput,
+  SyncFinished,
+  SyncRequested,
+} from '#protocol/cache'
 export type {
   ControllerDefinition,
   ControllerDescriptor,
   EnqueueRequest,
   InformerSubscription,
 } from './controller/definition.ts'
-export { newControllerRef } from './controller/owner-references.ts'
 export { isPodActive } from './controller/pod-utils.ts'
 export { type ControllerRegistration, defineQueueController } from './controller/registration.ts'
 export { finishSync, recordEvent } from './controller/sync.ts'
