@@ -79,7 +79,7 @@ const crashContainer = ({ faults }: Cluster) => faults.crash('pod/app')
 const crashRuntime = ({ faults }: Cluster) => faults.crash('containerd/node-1')
 const crashKubelet = ({ faults }: Cluster) => faults.crash('kubelet/node-1')
 const deletePod = ({ kubectl }: Cluster) => kubectl.delete('pod/app')
-const createPod = (cluster: Cluster) => cluster.apply(toPod('app', 'true'))
+const applyPod = (cluster: Cluster) => cluster.apply(toPod('app', 'true'))
 const shutDown = ({ faults }: Cluster) => faults.shutdown('node-1', { gracePeriod: '30s' })
 const powerOn = ({ faults }: Cluster) => faults.powerOn('node-1')
 const POD_SCOPED = ['tmp', 'memory', 'disk', 'ephemeral']
@@ -92,8 +92,8 @@ test.each<[string, string[], ((cluster: Cluster) => unknown)[]]>([
   ['a restart of the runtime', [], [crashRuntime]],
   ['a restart of all three', ['tmp'], [crashKubelet, crashRuntime, crashContainer]],
   ['a power loss', ['tmp', 'memory'], [cyclePower]],
-  ['a new pod', POD_SCOPED, [deletePod, createPod]],
-  ['a new pod after a graceful shutdown', POD_SCOPED, [shutDown, powerOn, deletePod, createPod]],
+  ['a new pod', POD_SCOPED, [deletePod, applyPod]],
+  ['a new pod after a graceful shutdown', POD_SCOPED, [shutDown, powerOn, deletePod, applyPod]],
 ])('%s empties only %j', (_, lost, steps) => {
   const cluster = running.fork()
   exec(cluster, WRITE)

@@ -4,6 +4,7 @@ import { formatRfc3339, formatRfc3339Micro } from '#base/time/time'
 import { buildCreateRequest, buildDeleteRequest, buildPatchRequest, buildUpdateRequest } from '#client/requests'
 import type { ApiRequest, RequestOptions, Subresource } from '#protocol/api'
 import type { ApiObject, Lease, Node, Pod, ResourceName } from '#protocol/objects'
+import { makePod } from '#test/support/make-pod'
 import { TEST_ADMIN_USER } from './convergence/script.ts'
 import type { ConvergenceTestUserAction, Reactor } from './convergence/types.ts'
 
@@ -73,16 +74,16 @@ export const deleteObjectAction = (
 export const CLUSTER_SCOPED = { namespace: '' }
 
 /** Builds a pod that is running and ready with the given IP by default. */
-export const makePod = (
+export const makePodWithIp = (
   name: string,
   ip: string,
   rest: Fields = {},
   status: Fields = makeRunningPodStatus(ip),
 ): ApiObject =>
-  makeNamespacedObject('v1', 'Pod', name, {
+  makePod(name, {
+    metadata: { ...DEFAULT, ...(rest['metadata'] as object) },
     spec: { containers: [{ name: 'c', image: 'i' }], ...(rest['spec'] as object) },
     status,
-    ...meta(rest),
   })
 const meta = ({ metadata = {} }: Fields): Fields => ({ metadata })
 

@@ -1,6 +1,8 @@
 /** Inputs and assertions that the cases of several commands share. */
+
 import { expect } from 'vitest'
 import type { TraceChunk } from '#inspection/trace/trace'
+import { makePod } from '#test/support/make-pod'
 import { listTracedObjects, readPageTrace } from '#test/support/report-page'
 import type { Assertion, Case } from './case.ts'
 import type { Invocation } from './workspace.ts'
@@ -20,12 +22,8 @@ export const createConfigMap = (name: string, data = {}) => ({
 
 const CONTAINER = { name: 'web', image: 'nginx:1.27', ports: [{ containerPort: 80 }] }
 
-export const createPod = (name: string, spec = {}, metadata = {}) => ({
-  apiVersion: 'v1',
-  kind: 'Pod',
-  metadata: { name, ...metadata },
-  spec: { containers: [CONTAINER], ...spec },
-})
+export const makeWebPod = (name: string, spec = {}, metadata = {}) =>
+  makePod(name, { metadata, container: CONTAINER, spec })
 
 export const createDeployment = (spec = {}, podSpec = {}, name = 'web') => ({
   apiVersion: 'apps/v1',
@@ -40,7 +38,7 @@ export const createDeployment = (spec = {}, podSpec = {}, name = 'web') => ({
 
 const LATE_CRASH = { annotations: { 'orrery.dev/behaviour': 'exitAfter: 120m; exitCode: 1' } }
 /** It passes only if the look-ahead is shorter than two hours. */
-export const CRASHING_LATE = { 'web.yaml': toYaml(createPod('web', {}, LATE_CRASH)) }
+export const CRASHING_LATE = { 'web.yaml': toYaml(makeWebPod('web', {}, LATE_CRASH)) }
 
 export const createNode = (name: string, cpu = '4') => ({
   apiVersion: 'v1',

@@ -1,5 +1,5 @@
 /** One paused cluster for the commands that are clients of `orrery serve`. Each case finds it in the same state. */
-import { createPod, SERVICE, SERVING, toYaml } from './fixtures.ts'
+import { makeWebPod, SERVICE, SERVING, toYaml } from './fixtures.ts'
 import { Workspace } from './workspace.ts'
 
 const createContainer = (name: string, script: string) => ({ name, image: 'busybox', command: ['sh', '-c', script] })
@@ -7,11 +7,11 @@ const say = (name: string, text: string) => createContainer(name, `echo ${text};
 
 const APPLICATION = toYaml(
   SERVICE,
-  createPod('web', {
+  makeWebPod('web', {
     nodeName: 'node-1',
     containers: [createContainer('main', 'echo early; sleep 40; echo late; sleep 9999'), say('sidecar', 'beside')],
   }),
-  createPod('other', { nodeName: 'node-2', containers: [say('main', 'elsewhere')] }, { namespace: 'kube-public' }),
+  makeWebPod('other', { nodeName: 'node-2', containers: [say('main', 'elsewhere')] }, { namespace: 'kube-public' }),
 )
 
 class SharedServer {

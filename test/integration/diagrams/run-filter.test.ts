@@ -1,4 +1,5 @@
 /** Every filter of a run applies to every view of it. */
+
 import { expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
 import { listNotes } from '#inspection/changes/notes'
@@ -13,17 +14,16 @@ import {
 } from '#machines/diagrams'
 import type { PersistentVolumeClaim } from '#protocol/objects'
 import { layoutStatechartView } from '#runtime/diagrams/statechart/layout'
+import { makePod } from '#test/support/make-pod'
 
-const createPod = (name: string) =>
-  `{ apiVersion: v1, kind: Pod, metadata: { name: ${name} }, spec: { containers: [{ name: app, image: nginx }] } }`
 const NOTE = `Another pod ${'follows the first one, and '.repeat(5)}becomes ready.`
 const cluster = createCluster({ nodes: 1 })
 const trace = recordTrace(cluster, () => {
-  cluster.apply(createPod('early'))
+  cluster.apply(makePod('early'))
   cluster.waitForReady()
   cluster.run('2s')
   cluster.note(NOTE)
-  cluster.apply(createPod('late'))
+  cluster.apply(makePod('late'))
   cluster.waitForReady()
   cluster.kubectl.cordon('node-1')
   cluster.run('1s')
@@ -73,7 +73,7 @@ test('the architecture', async () => {
 
 test('the architecture has the control plane above the nodes, and each pod on its node', async () => {
   const large = createCluster({ nodes: 4 })
-  large.apply(createPod('early').replace('spec: {', 'spec: { nodeName: node-2,'))
+  large.apply(makePod('early', { spec: { nodeName: 'node-2' } }))
   large.waitForReady()
   const layout = await layoutStatechartView(createArchitectureView(recordTrace(large, () => undefined)))
   const [controlPlane = expect.unreachable(), ...nodes] = layout.nodes.filter(({ kind }) => kind === 'group')
@@ -164,7 +164,7 @@ test('a default sequence diagram begins at the first note, and has no lane that 
 
 test('a default diagram of messages leaves out the end of the boot', () => {
   const booted = createCluster({ nodes: 2 })
-  const run = recordTrace(booted, () => booted.apply(createPod('web')))
+  const run = recordTrace(booted, () => booted.apply(makePod('web')))
   expect(drawSequence(run, { messages: true, fromMs: 0 })).toContain('patch nodes')
   expect(drawSequence(run, { messages: true })).toMatch(/^(?!.*patch nodes).*create pods/s)
 })

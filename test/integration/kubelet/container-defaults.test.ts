@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { describeBlockers } from '#cluster/waits/readiness'
-import { buildPod, createSingleNodeCluster, getPodStatus } from './helpers.ts'
+import { createSingleNodeCluster, getPodStatus, makeSleepingPod } from './helpers.ts'
 
 const pod = (container: string, spec = '', behaviour = '', name = 'a') => `
 apiVersion: v1
@@ -181,7 +181,7 @@ test('the kubelet kills a pod whose name was reused while it was down', () => {
     name: 'a',
     options: { gracePeriodSeconds: 0 },
   })
-  cluster.apply(buildPod('a'))
+  cluster.apply(makeSleepingPod('a'))
   cluster.run('2s')
   expect(cluster.request(oldUrl).status).toBe(200)
   cluster.faults.start('kubelet/node-1')

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { decodeJwtClaims } from '#api/authentication/jwt'
 import type { ApiObject, core } from '#protocol/objects'
-import { buildPod, createSingleNodeCluster, execScript, getPodStatus, listEvents } from './helpers.ts'
+import { createSingleNodeCluster, execScript, getPodStatus, listEvents, makeSleepingPod } from './helpers.ts'
 
 function deploy(...objects: readonly ApiObject[]) {
   const cluster = createSingleNodeCluster()
@@ -22,7 +22,7 @@ const buildSources = (value: string) => [
   buildObject('Secret', 's', { stringData: { k: value } }),
 ]
 const buildReader = (source: Omit<core.Volume, 'name'>) =>
-  buildPod(
+  makeSleepingPod(
     'p',
     {
       volumeMounts: [
@@ -38,7 +38,11 @@ test('a container has the variables of Services that existed when it started', (
     { name: 'URL', value: 'http://$(MY_DB_SERVICE_HOST)' },
     { name: 'MY_DB_PORT', value: 'own' },
   ]
-  const cluster = deploy(buildService('my-db', '10.96.7.7'), buildService('headless', 'None'), buildPod('p', { env }))
+  const cluster = deploy(
+    buildService('my-db', '10.96.7.7'),
+    buildService('headless', 'None'),
+    makeSleepingPod('p', { env }),
+  )
   cluster.apply(buildService('late', '10.96.7.8'))
   const script = 'echo $URL $MY_DB_PORT $KUBERNETES_PORT $HEADLESS_PORT $LATE_PORT'
   expect(execScript(cluster, 'p', script)).toBe('http://10.96.7.7 own tcp://10.96.0.1:443\n')
@@ -46,7 +50,7 @@ test('a container has the variables of Services that existed when it started', (
 
 test('hostAliases and hostNetwork change the files in /etc', () => {
   const cluster = deploy(
-    buildPod('p', {}, { hostNetwork: true, hostAliases: [{ ip: '10.1.2.3', hostnames: ['a', 'b'] }] }),
+    makeSleepingPod('p', {}, { hostNetwork: true, hostAliases: [{ ip: '10.1.2.3', hostnames: ['a', 'b'] }] }),
   )
   expect(execScript(cluster, 'p', 'hostname; tail -n 1 /etc/hosts; cat /etc/resolv.conf')).toBe(
     'node-1\n10.1.2.3\ta\tb\nnameserver 192.168.0.1\n',

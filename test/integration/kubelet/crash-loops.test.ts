@@ -1,7 +1,7 @@
 /** The expected values for 1.34 were observed on a real cluster of 1.34.3. */
 import { expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
-import { buildPod, getPodStatus } from './helpers.ts'
+import { getPodStatus, makeSleepingPod } from './helpers.ts'
 
 const CRASHING = { command: ['sh', '-c', 'sleep 2; exit 1'], resources: { requests: { cpu: '10m' } } }
 const SIDECAR = { name: 's', image: 'busybox:1.36', command: ['sleep', '1000000'], restartPolicy: 'Always' }
@@ -13,7 +13,7 @@ test.each([
   ['1.34', 'Running'],
 ] as const)('in %s, a pod with a sidecar is %s during CrashLoopBackOff', (kubernetesVersion, phase) => {
   const cluster = createCluster({ nodes: 1, kubernetesVersion })
-  cluster.apply(buildPod('p', CRASHING, { initContainers: [SIDECAR] }))
+  cluster.apply(makeSleepingPod('p', CRASHING, { initContainers: [SIDECAR] }))
   cluster.runUntil(
     () => getPodStatus(cluster, 'p').containerStatuses?.[0]?.state?.waiting?.reason === 'CrashLoopBackOff',
   )
@@ -28,7 +28,7 @@ test.each([
 ] as const)('in %s, `%s` in the backoff after 3 restarts leads to %i', (kubernetesVersion, command, restarts) => {
   const cluster = createCluster({ nodes: 1, kubernetesVersion })
   const getContainer = () => getPodStatus(cluster, 'p').containerStatuses?.[0]
-  cluster.apply(buildPod('p', CRASHING))
+  cluster.apply(makeSleepingPod('p', CRASHING))
   cluster.runUntil(() => getContainer()?.state?.waiting?.message?.startsWith('back-off 40s') === true)
   cluster.kubectl(command)
   cluster.run('8s')

@@ -3,10 +3,10 @@ import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { core } from '#protocol/objects'
-import { buildPod, createSingleNodeCluster } from './helpers.ts'
+import { createSingleNodeCluster, makeSleepingPod } from './helpers.ts'
 
 function interruptDeletion(cluster: Cluster, program: string, container: Partial<core.Container>, behaviour?: string) {
-  const pod = buildPod('web', container, { terminationGracePeriodSeconds: 20 }, behaviour)
+  const pod = makeSleepingPod('web', container, { terminationGracePeriodSeconds: 20 }, behaviour)
   // The finalizer keeps the pod's last status.
   cluster.apply({ ...pod, metadata: { ...pod.metadata, finalizers: ['example.com/keep'] } })
   cluster.runUntil((c) => c.pod('web').ready)

@@ -1,23 +1,25 @@
 /** Runs pods on a single-node cluster and looks inside their containers. */
+
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { core, Event, Pod } from '#protocol/objects'
+import { makePod } from '#test/support/make-pod'
 
 let booted: Cluster | undefined
 export const createSingleNodeCluster = (): Cluster => (booted ??= createCluster({ nodes: 1 })).fork()
 
 /** Builds a pod whose container `c` ignores SIGTERM. */
-export const buildPod = (
+export const makeSleepingPod = (
   name: string,
   container: Partial<core.Container> = {},
   spec: Partial<core.PodSpec> = {},
   behaviour?: string,
-): Pod => ({
-  apiVersion: 'v1',
-  kind: 'Pod',
-  metadata: { name, ...(behaviour === undefined ? {} : { annotations: { 'orrery.dev/behaviour': behaviour } }) },
-  spec: { containers: [{ name: 'c', image: 'busybox:1.36', command: ['sleep', '1000000'], ...container }], ...spec },
-})
+): Pod =>
+  makePod(name, {
+    metadata: behaviour === undefined ? {} : { annotations: { 'orrery.dev/behaviour': behaviour } },
+    container: { name: 'c', image: 'busybox:1.36', command: ['sleep', '1000000'], ...container },
+    spec,
+  })
 
 export const getPodStatus = (cluster: Cluster, name: string): core.PodStatus => cluster.pod(name).object?.status ?? {}
 

@@ -1,7 +1,7 @@
 /** What one container's declared usage does to the others on a node of 4 cores and 8Gi. */
 import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
-import { buildPod, createSingleNodeCluster, getPodStatus, listEvents } from './helpers.ts'
+import { createSingleNodeCluster, getPodStatus, listEvents, makeSleepingPod } from './helpers.ts'
 
 const ONCE = { restartPolicy: 'Never' } as const
 const explain = (cluster: Cluster, name: string) =>
@@ -16,7 +16,7 @@ const listKilled = (cluster: Cluster) =>
     return exit?.reason === 'OOMKilled' && exit.exitCode === 137
   })
 
-function deployInTurn(...pods: ReturnType<typeof buildPod>[]): Cluster {
+function deployInTurn(...pods: ReturnType<typeof makeSleepingPod>[]): Cluster {
   const cluster = createSingleNodeCluster()
   for (const pod of pods) {
     cluster.apply([pod])
@@ -35,8 +35,8 @@ test.each([
   'of an api with %j and an agent with %j, the kernel kills the %s',
   (container, spec, victim, neighbour, isAssumed) => {
     const cluster = deployInTurn(
-      buildPod('api', container, ONCE, 'memory: 4Gi'),
-      buildPod('agent', {}, { ...ONCE, ...spec }, 'memory: 6Gi'),
+      makeSleepingPod('api', container, ONCE, 'memory: 4Gi'),
+      makeSleepingPod('agent', {}, { ...ONCE, ...spec }, 'memory: 6Gi'),
     )
     expect(listKilled(cluster)).toEqual([victim])
     expect(listEvents(cluster, 'SystemOOM')).toMatchObject([{ type: 'Warning', involvedObject: { name: 'node-1' } }])
@@ -50,7 +50,10 @@ test.each([
   ['15s', [], 1],
   ['10ms', ['api'], 0],
 ] as const)('growth by 60Mi every %s kills %j and evicts %i pods', (interval, killed, evictions) => {
-  const cluster = deployInTurn(buildPod('api', {}, ONCE, 'memory: 5Gi'), buildPod('agent', {}, ONCE, 'memory: 2900Mi'))
+  const cluster = deployInTurn(
+    makeSleepingPod('api', {}, ONCE, 'memory: 5Gi'),
+    makeSleepingPod('agent', {}, ONCE, 'memory: 2900Mi'),
+  )
   cluster.run('3s')
   for (let i = 0; i < 4; i++) {
     cluster.faults.inject({ kind: 'consume-memory', pods: 'pod/agent', quantity: '60Mi' })
@@ -63,13 +66,18 @@ test.each([
 test('what the host used before the first container counts, and is blamed', () => {
   const cluster = createSingleNodeCluster()
   cluster.faults.inject({ kind: 'consume-memory', host: 'node-1', quantity: '7Gi' })
-  cluster.apply([buildPod('api', {}, {}, 'memory: 2Gi')])
+  cluster.apply([makeSleepingPod('api', {}, {}, 'memory: 2Gi')])
   cluster.run('8s')
   expect(explain(cluster, 'api')).toMatch(/fault: consume 7Gi.*processes outside pods needed 7Gi/s)
 })
 
 const createServer = (cpu: string) =>
-  buildPod('api', { image: 'nginx', command: ['nginx'], resources: { requests: { cpu } } }, {}, 'requestCpu: 50ms')
+  makeSleepingPod(
+    'api',
+    { image: 'nginx', command: ['nginx'], resources: { requests: { cpu } } },
+    {},
+    'requestCpu: 50ms',
+  )
 const getUrl = (cluster: Cluster) => `http://${getPodStatus(cluster, 'api').podIP}`
 const timeRequest = (cluster: Cluster) => cluster.request(getUrl(cluster), { timeout: '1m' }).durationMs
 
@@ -80,7 +88,7 @@ test.each([
 ])('with a request of %s, beside stress with the limits %j, a response takes %i ms', (cpu, limits, durationMs) => {
   const command = ['stress', '--cpu', '8', '--timeout', '60s']
   const stress = { image: 'polinux/stress', command, resources: { requests: { cpu: '1875m' }, limits } }
-  const cluster = deployInTurn(buildPod('agent', stress, ONCE), createServer(cpu))
+  const cluster = deployInTurn(makeSleepingPod('agent', stress, ONCE), createServer(cpu))
   expect(timeRequest(cluster)).toBeCloseTo(durationMs, -1)
   cluster.run('30s')
   expect(timeRequest(cluster)).toBeCloseTo(50, -1)
@@ -88,11 +96,14 @@ test.each([
 
 test.each(['stress --cpu 4', 'stress-ng --vm 4'])('`%s` in a shell goes on slowing its neighbour', (script) => {
   const stress = { image: 'shop/tools', command: ['sh', '-c', script], resources: { requests: { cpu: '1875m' } } }
-  expect(timeRequest(deployInTurn(buildPod('agent', stress, ONCE), createServer('125m')))).toBeCloseTo(200, -1)
+  expect(timeRequest(deployInTurn(makeSleepingPod('agent', stress, ONCE), createServer('125m')))).toBeCloseTo(200, -1)
 })
 
 test('the neighbour that starves a container is named, and the harm ends with its fault', () => {
-  const cluster = deployInTurn(createServer('125m'), buildPod('agent', { resources: { requests: { cpu: '1875m' } } }))
+  const cluster = deployInTurn(
+    createServer('125m'),
+    makeSleepingPod('agent', { resources: { requests: { cpu: '1875m' } } }),
+  )
   cluster.faults.inject({ kind: 'consume-cpu', pods: 'pod/agent', quantity: '4', duration: '5s' })
   cluster.traffic(getUrl(cluster), { perSecond: 10, requests: 30 })
   cluster.run('3s')
@@ -112,8 +123,8 @@ test.each([
   ['stress --vm 1 --vm-bytes 9G', limitTo('6Gi'), '3Gi', ['api', 'agent']],
 ])('`%s` with %j, beside an api that uses %s, kills %j', (command, resources, memory, killed) => {
   const cluster = deployInTurn(
-    buildPod('api', {}, ONCE, `memory: ${memory}`),
-    buildPod('agent', { image: 'shop/tools', command: command.split(' '), resources }, ONCE),
+    makeSleepingPod('api', {}, ONCE, `memory: ${memory}`),
+    makeSleepingPod('agent', { image: 'shop/tools', command: command.split(' '), resources }, ONCE),
   )
   expect(listKilled(cluster)).toEqual(killed)
   expect(explain(cluster, 'api').includes('while container c of Pod default/agent needed')).toBe(killed.includes('api'))
@@ -126,7 +137,7 @@ test.each([
   'head -c 9000m /dev/zero | tail',
   'sort /dev/zero',
 ])('`%s` is reported as not simulated', (script) => {
-  const cluster = deployInTurn(buildPod('agent', { command: ['sh', '-c', script] }, ONCE))
+  const cluster = deployInTurn(makeSleepingPod('agent', { command: ['sh', '-c', script] }, ONCE))
   expect(listKilled(cluster)).toEqual([])
   expect(cluster.assumptions.map(({ feature }) => feature)).toEqual([expect.stringMatching(/shell-syntax|image-file/)])
 })
@@ -139,6 +150,6 @@ test.each([
   ['stress-ng --vm 1 --vm-bytes 80%', 'cpu: 1', ['memory']],
 ])('`%s` with the annotation %j reports %j as not counted', (command, annotation, kinds) => {
   const container = { image: 'shop/tools', command: command.split(' ') }
-  const { assumptions } = deployInTurn(buildPod('agent', container, ONCE, annotation))
+  const { assumptions } = deployInTurn(makeSleepingPod('agent', container, ONCE, annotation))
   expect(assumptions.flatMap(({ detail = '' }) => /whose (.*) usage/.exec(detail)?.[1] ?? [])).toEqual(kinds)
 })

@@ -1,29 +1,29 @@
 /** Deadlines, grace periods and message sizes at their limits. */
+
 import { expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
+import { makePod } from '#test/support/make-pod'
 
 const base = createCluster({ nodes: 1, kubernetesVersion: '1.33' })
-const buildPod = (name: string, script: string, spec = {}, containerCount = 1) => ({
-  apiVersion: 'v1',
-  kind: 'Pod',
-  metadata: { name },
-  spec: {
-    restartPolicy: 'Never',
-    containers: Array.from({ length: containerCount }, (_, i) => ({
-      name: `c${i}`,
-      image: 'busybox',
-      command: ['sh', '-c', script],
-    })),
-    ...spec,
-  },
-})
+const makeScriptPod = (name: string, script: string, spec = {}, containerCount = 1) =>
+  makePod(name, {
+    spec: {
+      restartPolicy: 'Never',
+      containers: Array.from({ length: containerCount }, (_, i) => ({
+        name: `c${i}`,
+        image: 'busybox',
+        command: ['sh', '-c', script],
+      })),
+      ...spec,
+    },
+  })
 
 test.each([
   ['exit 0', false],
   ['sleep 1d', true],
 ])('a pod that runs "%s" exceeds its deadline: %s', (script, expected) => {
   const cluster = base.fork()
-  cluster.apply(buildPod('app', script, { activeDeadlineSeconds: 30 }))
+  cluster.apply(makeScriptPod('app', script, { activeDeadlineSeconds: 30 }))
   cluster.run('1m')
   expect(cluster.events().some(({ reason }) => reason === 'DeadlineExceeded')).toBe(expected)
 })
@@ -33,7 +33,7 @@ test.each([
   ['shares 12 KiB with those of the other containers', 4, 'é'.repeat(1_536)],
 ])('a termination message %s', (_, containerCount, expected) => {
   const cluster = base.fork()
-  cluster.apply(buildPod('app', `printf a${'é'.repeat(2_047)}yz > /dev/termination-log`, {}, containerCount))
+  cluster.apply(makeScriptPod('app', `printf a${'é'.repeat(2_047)}yz > /dev/termination-log`, {}, containerCount))
   cluster.run('30s')
   expect(cluster.object('pods', 'app')?.status?.containerStatuses?.[0]?.state?.terminated?.message).toBe(expected)
 })
@@ -46,7 +46,7 @@ test.each([
   cluster.kubectl('create quota lasting --hard=pods=2 --scopes=NotTerminating')
   cluster.kubectl('create quota timed --hard=pods=1 --scopes=Terminating')
   cluster.run('2s')
-  for (const name of ['a', 'b']) cluster.apply(buildPod(name, 'sleep 1d'))
+  for (const name of ['a', 'b']) cluster.apply(makeScriptPod(name, 'sleep 1d'))
   cluster.run('20s')
   const setDeadline = (name: string, seconds: number) =>
     cluster.kubectl(`patch pod ${name} -p '{"spec":{"activeDeadlineSeconds":${seconds}}}'`)

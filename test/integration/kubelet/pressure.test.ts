@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
-import { buildPod, createSingleNodeCluster, getPodStatus, listEvents } from './helpers.ts'
+import { createSingleNodeCluster, getPodStatus, listEvents, makeSleepingPod } from './helpers.ts'
 
 const CRITICAL = { priorityClassName: 'system-node-critical' }
 const listTaints = (cluster: Cluster) => (cluster.node('node-1').object?.spec?.taints ?? []).map(({ key }) => key)
@@ -14,12 +14,12 @@ test('only known usage above the memory limit is an OOM kill', () => {
   const limit = (memory: string) => ({ resources: { limits: { memory } } })
   const stress = { image: 'polinux/stress', command: ['stress', '--vm', '1', '--vm-bytes', '250M'] }
   const pods = [
-    buildPod('over', limit('64Mi'), {}, 'memory: 200Mi'),
-    buildPod('under', limit('512Mi'), {}, 'memory: 200Mi'),
-    buildPod('assumed', { image: 'mysql', command: ['mysqld'], ...limit('8Mi') }),
-    buildPod('stress-over', { ...stress, ...limit('100Mi') }),
-    buildPod('stress-under', { ...stress, ...limit('300Mi') }),
-    buildPod('child', { command: ['sh', '-c', 'tail /dev/zero; sleep 1000'], ...limit('64Mi') }),
+    makeSleepingPod('over', limit('64Mi'), {}, 'memory: 200Mi'),
+    makeSleepingPod('under', limit('512Mi'), {}, 'memory: 200Mi'),
+    makeSleepingPod('assumed', { image: 'mysql', command: ['mysqld'], ...limit('8Mi') }),
+    makeSleepingPod('stress-over', { ...stress, ...limit('100Mi') }),
+    makeSleepingPod('stress-under', { ...stress, ...limit('300Mi') }),
+    makeSleepingPod('child', { command: ['sh', '-c', 'tail /dev/zero; sleep 1000'], ...limit('64Mi') }),
   ]
   cluster.apply(pods)
   cluster.run('1m')
@@ -34,11 +34,11 @@ test('memory pressure evicts by excess over requests, then priority, until there
   const cluster = createSingleNodeCluster()
   cluster.apply('{apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, metadata: {name: high}, value: 10}')
   cluster.apply([
-    buildPod('within', { resources: { requests: { memory: '3Gi' } } }, {}, 'memory: 2Gi'),
-    buildPod('high', {}, { priorityClassName: 'high' }, 'memory: 2Gi; termCode: 0'),
-    buildPod('a-small', {}, {}, 'memory: 512Mi'),
-    buildPod('large', {}, {}, 'memory: 1Gi; ignoresTerm: true'),
-    buildPod('critical', {}, CRITICAL, 'memory: 1Gi'),
+    makeSleepingPod('within', { resources: { requests: { memory: '3Gi' } } }, {}, 'memory: 2Gi'),
+    makeSleepingPod('high', {}, { priorityClassName: 'high' }, 'memory: 2Gi; termCode: 0'),
+    makeSleepingPod('a-small', {}, {}, 'memory: 512Mi'),
+    makeSleepingPod('large', {}, {}, 'memory: 1Gi; ignoresTerm: true'),
+    makeSleepingPod('critical', {}, CRITICAL, 'memory: 1Gi'),
   ])
   cluster.run('20s')
   cluster.faults.inject({ kind: 'consume-memory', host: 'node-1', quantity: '1536Mi' })
@@ -59,8 +59,8 @@ test('memory pressure evicts by excess over requests, then priority, until there
   expect(formatPhase(cluster, 'high')).toBe('Succeeded TerminationByKubelet')
 
   cluster.apply([
-    buildPod('best-effort', {}, { nodeName: 'node-1' }),
-    buildPod('burstable', { resources: { requests: { cpu: '1' } } }, { nodeName: 'node-1' }),
+    makeSleepingPod('best-effort', {}, { nodeName: 'node-1' }),
+    makeSleepingPod('burstable', { resources: { requests: { cpu: '1' } } }, { nodeName: 'node-1' }),
   ])
   cluster.run('4m')
   expect(getPodStatus(cluster, 'best-effort').message).toBe(
@@ -80,9 +80,9 @@ test('an emptyDir above its sizeLimit evicts its pod, and a full disk all but cr
   }
   const volume = (sizeLimit: string) => ({ volumes: [{ name: 'v', emptyDir: { sizeLimit } }] })
   cluster.apply([
-    buildPod('over', writer, volume('5Mi')),
-    buildPod('full', writer, volume('20Mi')),
-    buildPod('critical', {}, CRITICAL),
+    makeSleepingPod('over', writer, volume('5Mi')),
+    makeSleepingPod('full', writer, volume('20Mi')),
+    makeSleepingPod('critical', {}, CRITICAL),
   ])
   cluster.faults.inject({ kind: 'consume-disk', host: 'node-1', quantity: '84Gi' })
   cluster.run('90s')
@@ -99,7 +99,7 @@ test('an emptyDir above its sizeLimit evicts its pod, and a full disk all but cr
 
 test('a graceful shutdown ends regular pods, then critical pods, then the host', () => {
   const cluster = createSingleNodeCluster()
-  cluster.apply([buildPod('regular'), buildPod('critical', {}, CRITICAL)])
+  cluster.apply([makeSleepingPod('regular'), makeSleepingPod('critical', {}, CRITICAL)])
   cluster.run('10s')
   cluster.faults.shutdown('node-1')
   cluster.run('1s')

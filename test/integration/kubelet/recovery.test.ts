@@ -2,12 +2,12 @@
 import { describe, expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
 import type { core } from '#protocol/objects'
-import { buildPod, createSingleNodeCluster, execScript, getPodStatus, listEvents } from './helpers.ts'
+import { createSingleNodeCluster, execScript, getPodStatus, listEvents, makeSleepingPod } from './helpers.ts'
 
 function startServer(container: Partial<core.Container> = {}, spec: Partial<core.PodSpec> = {}) {
   const cluster = createSingleNodeCluster()
   cluster.kubectl('create secret generic key --from-literal=KEY=old')
-  cluster.apply(buildPod('web', {}, { containers: [{ name: 'c', image: 'nginx:1.27', ...container }], ...spec }))
+  cluster.apply(makeSleepingPod('web', {}, { containers: [{ name: 'c', image: 'nginx:1.27', ...container }], ...spec }))
   cluster.kubectl('label pod web app=web')
   cluster.kubectl('expose pod web --port=80')
   cluster.run('20s')
@@ -58,7 +58,7 @@ test('an overwritten pod status is restored at the next tick, whenever it was ov
 
 test('a restarted kubelet notices an exit that precedes its list of pods', () => {
   const cluster = createSingleNodeCluster()
-  cluster.apply(buildPod('task', { command: ['sleep', '25'] }, { restartPolicy: 'Never' }))
+  cluster.apply(makeSleepingPod('task', { command: ['sleep', '25'] }, { restartPolicy: 'Never' }))
   cluster.run('10s')
   cluster.faults.inject({ kind: 'partition', from: 'node-1', duration: '25s' })
   cluster.faults.crash('kubelet/node-1')

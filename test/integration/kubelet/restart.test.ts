@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { ClusterOptions } from '#cluster-core/options/options'
-import { buildPod, listEvents } from './helpers.ts'
+import { listEvents, makeSleepingPod } from './helpers.ts'
 
 const exec = { command: ['test', '!', '-e', '/tmp/broken'] }
 const probes = {
@@ -19,7 +19,7 @@ const sidecar = {
 
 function start(options: ClusterOptions = {}): Cluster {
   const cluster = createCluster({ nodes: 1, ...options })
-  cluster.apply(buildPod('web', probes, { initContainers: [sidecar] }))
+  cluster.apply(makeSleepingPod('web', probes, { initContainers: [sidecar] }))
   cluster.waitForReady()
   cluster.run('15s')
   return cluster
@@ -71,7 +71,7 @@ test('only a kubelet that starts later than the cluster delays the first probe a
   const nodes = ['node-1', 'node-2', cluster.addNode()]
   cluster.run('30s')
   const readinessProbe = { exec, periodSeconds: 86_400 }
-  for (const nodeName of nodes) cluster.apply(buildPod(nodeName, { readinessProbe }, { nodeName }))
+  for (const nodeName of nodes) cluster.apply(makeSleepingPod(nodeName, { readinessProbe }, { nodeName }))
   cluster.run('10s')
   expect(nodes.map((name) => cluster.pod(name).ready)).toEqual([false, true, false])
 })
@@ -79,7 +79,7 @@ test('only a kubelet that starts later than the cluster delays the first probe a
 test('the kubelet of a node in a cluster dump probes at once', () => {
   const dump = createCluster({ nodes: 1 }).kubectl('get nodes -o json')
   const cluster = createCluster({ objects: JSON.parse(dump).items })
-  cluster.apply(buildPod('web', { readinessProbe: { exec, periodSeconds: 86_400 } }))
+  cluster.apply(makeSleepingPod('web', { readinessProbe: { exec, periodSeconds: 86_400 } }))
   cluster.run('10s')
   expect(cluster.pod('web').ready).toBe(true)
 })

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import type { Pod } from '#protocol/objects'
-import { buildPod, createSingleNodeCluster, execScript, getPodStatus } from './helpers.ts'
+import { createSingleNodeCluster, execScript, getPodStatus, makeSleepingPod } from './helpers.ts'
 
 const buildServer = (name: string, image = 'nginx', spec: Partial<Pod['spec']> = {}) =>
-  buildPod(name, {}, { containers: [{ name: 'c', image }], ...spec })
+  makeSleepingPod(name, {}, { containers: [{ name: 'c', image }], ...spec })
 const user = { runAsUser: 1_000, runAsGroup: 3_000, fsGroup: 2_000, supplementalGroups: [4_000] }
 const preStop = { exec: { command: ['sh', '-c', 'kill 1'] } }
 
@@ -18,9 +18,9 @@ function fork(): Cluster {
       buildServer('unknown', 'example.com/app'),
       buildServer('unknown-user', 'example.com/app', { securityContext: user }),
       buildServer('shared', 'nginx', { shareProcessNamespace: true }),
-      buildPod('hook', {}, { containers: [{ name: 'c', image: 'nginx', lifecycle: { preStop } }] }),
-      buildPod('root', { securityContext: { readOnlyRootFilesystem: true } }),
-      buildPod('user', {}, { securityContext: user, hostname: 'a', subdomain: 'b' }),
+      makeSleepingPod('hook', {}, { containers: [{ name: 'c', image: 'nginx', lifecycle: { preStop } }] }),
+      makeSleepingPod('root', { securityContext: { readOnlyRootFilesystem: true } }),
+      makeSleepingPod('user', {}, { securityContext: user, hostname: 'a', subdomain: 'b' }),
     ])
     deployed.waitForReady()
   }
@@ -96,7 +96,7 @@ test.each<[string, string | string[], string]>([
 test('a script that reads a device with `dd` is reported as not simulated', () => {
   const cluster = fork()
   const scripts = ['cat /dev/zero | dd of=/f count=1', 'dd of=/f count=1 < /dev/urandom', 'dd if=/dev/xvda of=/f']
-  cluster.apply(scripts.map((script, i) => buildPod(`dd-${i}`, { command: ['sh', '-c', script] })))
+  cluster.apply(scripts.map((script, i) => makeSleepingPod(`dd-${i}`, { command: ['sh', '-c', script] })))
   cluster.run('10s')
   expect(cluster.assumptions.map(({ detail }) => detail)).toEqual(
     expect.arrayContaining(['cat /dev/zero', '/dev/urandom', 'dd from /dev/xvda']),

@@ -1,10 +1,12 @@
 /** One suite for every container runtime. `RUNTIMES` holds all that may differ. */
+
 import { readdirSync, readFileSync } from 'node:fs'
 import { beforeAll, describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import type { Event } from '#protocol/objects'
-import { createPod, createScriptPod, getContainerStatus } from './fixtures.ts'
+import type { Event, Pod } from '#protocol/objects'
+import { makePod } from '#test/support/make-pod'
+import { createScriptPod, getContainerStatus } from './fixtures.ts'
 
 const LONG_NAMES = { image: 'docker.io/library/nginx:1.27', imageID: 'docker.io/library/nginx@sha256:' }
 const RUNTIMES = [
@@ -48,10 +50,10 @@ describe.each(RUNTIMES)('$runtime', ({ runtime, ...expected }) => {
         { image: 'quay.io/acme/app:1' },
       ],
     })
-    base.apply(createPod('web', { readinessProbe: { exec: { command: ['true'] } } }))
+    base.apply(makePod('web', { container: { readinessProbe: { exec: { command: ['true'] } } } }))
     base.run('20s')
   })
-  const runPod = (pod: ReturnType<typeof createPod>) => {
+  const runPod = (pod: Pod) => {
     const cluster = base.fork()
     cluster.apply(pod)
     cluster.run('20s')
@@ -73,16 +75,18 @@ describe.each(RUNTIMES)('$runtime', ({ runtime, ...expected }) => {
     expect(cluster.searchLogs({ pod: 'job' })).toMatchObject([{ text: 'bye' }])
   })
   test('reports a missing image', () => {
-    const events = runPod(createPod('typo', { image: 'nginx:typo' })).get('events') as readonly Event[]
+    const events = runPod(makePod('typo', { container: { image: 'nginx:typo' } })).get('events') as readonly Event[]
     expect(events.map(({ message }) => message).join()).toContain(expected.pullError)
   })
   test('reports a missing command', () => {
-    const cluster = runPod(createPod('bad', { image: 'busybox', command: ['nope'] }, { restartPolicy: 'Never' }))
+    const cluster = runPod(
+      makePod('bad', { container: { image: 'busybox', command: ['nope'] }, spec: { restartPolicy: 'Never' } }),
+    )
     expect(getContainerStatus(cluster, 'bad')?.state).toMatchObject(expected.badCommand)
   })
   test('resolves short image names', () => {
-    expect(runPod(createPod('app', { image: 'acme/app:1' })).pod('app').ready).toBe(expected.searchesQuay)
-    expect(runPod(createPod('app', { image: 'docker.io/acme/app:1' })).pod('app').ready).toBe(false)
+    expect(runPod(makePod('app', { container: { image: 'acme/app:1' } })).pod('app').ready).toBe(expected.searchesQuay)
+    expect(runPod(makePod('app', { container: { image: 'docker.io/acme/app:1' } })).pod('app').ready).toBe(false)
   })
   test.each(['crash', 'stop'] as const)('recovers from a daemon %s', (fault) => {
     const cluster = base.fork()

@@ -1,12 +1,13 @@
 import { beforeAll, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import { createPod, getContainerStatus } from './fixtures.ts'
+import { makePod } from '#test/support/make-pod'
+import { getContainerStatus } from './fixtures.ts'
 
 const NAME = 'web-node-1'
 let base: Cluster
 beforeAll(() => {
-  base = createCluster({ nodes: 1, staticPods: { 'node-1': [createPod('web')] } })
+  base = createCluster({ nodes: 1, staticPods: { 'node-1': [makePod('web')] } })
   base.runUntil(() => base.pod(NAME).ready)
 })
 
@@ -20,7 +21,7 @@ test('a deleted mirror pod is recreated, and the container keeps running', () =>
 
 test('a changed manifest replaces the pod, and the change survives a reboot', () => {
   const cluster = base.fork()
-  cluster.staticPods.write('node-1', createPod('web', { image: 'nginx:1.28' }))
+  cluster.staticPods.write('node-1', makePod('web', { container: { image: 'nginx:1.28' } }))
   cluster.run('25s')
   cluster.faults.powerOff('node-1')
   cluster.faults.powerOn('node-1')
@@ -54,7 +55,9 @@ test('the mirror pods of a cluster dump keep running', () => {
 
 test('bad input names the problem', () => {
   expect(() => createCluster({ nodes: 1, staticPods: { 'node-2': [] } })).toThrow('choose from node-1')
-  expect(() => base.staticPods.write('node-1', createPod('web', { name: 'A' }))).toThrow('spec.containers[0].name')
-  expect(() => base.staticPods.write('cp-1', createPod('web'))).toThrow('no kubelet is running on "cp-1"')
+  expect(() => base.staticPods.write('node-1', makePod('web', { container: { name: 'A' } }))).toThrow(
+    'spec.containers[0].name',
+  )
+  expect(() => base.staticPods.write('cp-1', makePod('web'))).toThrow('no kubelet is running on "cp-1"')
   expect(() => base.staticPods.remove('node-1', 'db')).toThrow('it has: default/web-node-1')
 })

@@ -2,7 +2,8 @@ import { beforeAll, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { isReady } from '#cluster-core/queries/views'
-import { createPod, getContainerStatus } from './fixtures.ts'
+import { makePod } from '#test/support/make-pod'
+import { getContainerStatus } from './fixtures.ts'
 
 const namespace = 'kube-system'
 const URL = 'tcp://kubernetes:443'
@@ -42,7 +43,7 @@ test('system pods are no workloads of the user, and make no assumptions', () => 
   const cluster = base.fork()
   expect(() => cluster.waitForReady()).toThrow('the cluster has no workloads')
   expect(cluster.assumptions).toEqual([])
-  cluster.apply({ ...createPod('mine'), metadata: { name: 'mine', namespace } })
+  cluster.apply({ ...makePod('mine'), metadata: { name: 'mine', namespace } })
   expect(() => cluster.waitForReady({ within: '20s' })).toThrow('kube-system/mine')
 })
 

@@ -3,13 +3,8 @@ import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { encodeProtobuf } from '#control-plane/kube-apiserver/http/protobuf/encode'
 import { Client as HttpClient } from '#test/support/api-server/fuzz-client'
+import { makePod } from '#test/support/make-pod'
 
-const buildPod = (spec: object = {}, container: object = {}) => ({
-  apiVersion: 'v1',
-  kind: 'Pod',
-  metadata: { name: 'web', namespace: 'default' },
-  spec: { containers: [{ name: 'web', image: 'nginx', ...container }], ...spec },
-})
 const listDropped = ({ assumptions }: Cluster) =>
   assumptions
     .filter(({ feature }) => feature === 'dropped-field')
@@ -28,7 +23,7 @@ describe('a dropped field is reported', () => {
     ['application/vnd.kubernetes.protobuf', encodeProtobuf, '?fieldValidation=Strict'],
   ])('in a request in %s', (type, encode, query) => {
     const cluster = oldest.fork()
-    const body = encode(buildPod({ hostnameOverride: 'a' }))
+    const body = encode(makePod('web', { spec: { hostnameOverride: 'a' } }))
     const response = new HttpClient(cluster).send({
       method: 'POST',
       path: PODS + query,
@@ -42,16 +37,19 @@ describe('a dropped field is reported', () => {
 
   test('unless it is empty, or in a status that the request does not write', () => {
     const cluster = oldest.fork()
-    const body = { ...buildPod({ resources: {} }, { resizePolicy: [] }), status: { observedGeneration: 1 } }
+    const body = {
+      ...makePod('web', { container: { resizePolicy: [] }, spec: { resources: {} } }),
+      status: { observedGeneration: 1 },
+    }
     expect(new HttpClient(cluster).send({ method: 'POST', path: PODS, body }).code).toBe(201)
     expect(listDropped(cluster)).toEqual([])
   })
 
   test('in an ephemeral container', () => {
     const cluster = oldest.fork()
-    cluster.apply(JSON.stringify(buildPod()))
+    cluster.apply(JSON.stringify(makePod('web')))
     const ephemeralContainers = [{ name: 'debug', image: 'busybox', securityContext: { procMount: 'Unmasked' } }]
-    const body = buildPod({ ephemeralContainers })
+    const body = makePod('web', { spec: { ephemeralContainers } })
     new HttpClient(cluster).send({ method: 'PUT', path: `${PODS}/web/ephemeralcontainers`, body })
     expect(listDropped(cluster)).toEqual([expect.stringContaining('[0].securityContext.procMount: ProcMountType')])
   })
@@ -71,7 +69,7 @@ spec:
       jsonPatch: { expression: "[JSONPatch{op: 'add', path: '/spec/schedulingGroup', value: {'podGroupName': 'a'}}]" }
 ---
 { apiVersion: admissionregistration.k8s.io/v1, kind: MutatingAdmissionPolicyBinding, metadata: { name: gang }, spec: { policyName: gang } }`)
-    cluster.apply(JSON.stringify(buildPod()))
+    cluster.apply(JSON.stringify(makePod('web')))
     expect(cluster.object('pods', 'web')?.spec).not.toHaveProperty('schedulingGroup')
     expect(listDropped(cluster)).toEqual([
       'Pod/default/web spec.schedulingGroup: GenericWorkload is off by default in every supported release',
@@ -80,13 +78,14 @@ spec:
 
   test('in a dump and in static pods', () => {
     const status = { nodeInfo: { kubeletVersion: 'v1.34.3', swap: { capacity: 1 } } }
-    const manifest = (name: string) => JSON.stringify({ ...buildPod({ hostUsers: false }), metadata: { name } })
+    const manifest = (name: string) =>
+      JSON.stringify({ ...makePod('web', { spec: { hostUsers: false } }), metadata: { name } })
     const cluster = createCluster({
       kubernetesVersion: '1.32',
       objects: [
         { apiVersion: 'v1', kind: 'Node', metadata: { name: 'a' }, status },
         { apiVersion: 'resource.k8s.io/v1', kind: 'DeviceClass', metadata: { name: 'gpu' } },
-        buildPod({ hostnameOverride: 'a' }),
+        makePod('web', { spec: { hostnameOverride: 'a' } }),
       ] as never,
       staticPods: { a: [manifest('installed')] },
     })
@@ -116,7 +115,7 @@ describe('a refusal names the release that accepts', () => {
 
   test('an object that a dropped field leaves invalid', () => {
     const env = [{ name: 'A', valueFrom: { fileKeyRef: { volumeName: 'v', path: 'a', key: 'A' } } }]
-    const pod = JSON.stringify(buildPod({ volumes: [{ name: 'v', emptyDir: {} }] }, { env }))
+    const pod = JSON.stringify(makePod('web', { container: { env }, spec: { volumes: [{ name: 'v', emptyDir: {} }] } }))
     expect(() => createCluster({ kubernetesVersion: '1.34', apiOnly: true }).apply(pod)).toThrow(
       'valueFrom.fileKeyRef was dropped: EnvFiles is on by default from Kubernetes 1.35',
     )
@@ -125,13 +124,17 @@ describe('a refusal names the release that accepts', () => {
   test('a pod that only newer Pod Security Standards forbid', () => {
     const cluster = newest.fork()
     cluster.kubectl.label('namespace/default', { 'pod-security.kubernetes.io/enforce': 'baseline' })
-    const apply = (container: object) => () => cluster.apply(JSON.stringify(buildPod({}, container)))
+    const apply = (container: object) => () => cluster.apply(JSON.stringify(makePod('web', { container })))
     expect(apply({ livenessProbe: { tcpSocket: { host: 'a', port: 80 } } })).toThrow('Kubernetes 1.33 accepts this pod')
     expect(apply({ securityContext: { privileged: true } })).toThrow(/^(?!.*accepts).*violates PodSecurity/s)
   })
 
   test('a resize', () => {
-    const response = new HttpClient(oldest.fork()).send({ method: 'PUT', path: `${PODS}/web/resize`, body: buildPod() })
+    const response = new HttpClient(oldest.fork()).send({
+      method: 'PUT',
+      path: `${PODS}/web/resize`,
+      body: makePod('web'),
+    })
     expect(response).toMatchObject({ code: 404, headers: { warning: expect.stringContaining('from Kubernetes 1.33') } })
   })
 })
@@ -139,7 +142,7 @@ describe('a refusal names the release that accepts', () => {
 test('a StatefulSet needs no serviceName', () => {
   const cluster = newest.fork()
   const labels = { app: 'db' }
-  const template = { metadata: { labels }, spec: buildPod().spec }
+  const template = { metadata: { labels }, spec: makePod('web').spec }
   cluster.apply({
     apiVersion: 'apps/v1',
     kind: 'StatefulSet',

@@ -1,15 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
 import { type ClusterOptions, resolveClusterOptions } from '#cluster-core/options/options'
+import { makePod } from '#test/support/make-pod'
 
 const createApi = (options: ClusterOptions) => createCluster({ apiOnly: true, ...options })
-const buildPod = (spec: object = {}, container: object = {}) =>
-  JSON.stringify({
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: { name: 'web' },
-    spec: { containers: [{ name: 'web', image: 'nginx', ...container }], ...spec },
-  })
 
 describe('options', () => {
   test.each(['1.34', 1.34, 'v1.34.3'])('reads the version %j', (version) => {
@@ -49,7 +43,7 @@ describe('gated fields', () => {
     ],
   ] as const)('%j drops a field and says where it exists', (options, detail) => {
     const cluster = createApi(options)
-    cluster.apply(buildPod({ hostUsers: false }))
+    cluster.apply(makePod('web', { spec: { hostUsers: false } }))
     expect(cluster.object('pods', 'web')?.spec).not.toHaveProperty('hostUsers')
     expect(cluster.assumptions).toContainEqual(
       expect.objectContaining({ ...HOST_USERS, feature: 'dropped-field', detail }),
@@ -59,16 +53,16 @@ describe('gated fields', () => {
   test('a field that is kept but not simulated is an assumption, unless its value changes nothing', () => {
     const cluster = createApi({ kubernetesVersion: '1.34' })
     const neutral = cluster.fork()
-    neutral.apply(buildPod({ hostUsers: true }))
+    neutral.apply(makePod('web', { spec: { hostUsers: true } }))
     expect(neutral.assumptions).toEqual([])
-    cluster.apply(buildPod({ hostUsers: false }))
+    cluster.apply(makePod('web', { spec: { hostUsers: false } }))
     expect(cluster.object('pods', 'web')?.spec?.hostUsers).toBe(false)
     expect(cluster.assumptions).toMatchObject([{ ...HOST_USERS, feature: 'stored-feature' }])
   })
 
   test('a field that a JSON patch adds is reported', () => {
     const cluster = createApi({ kubernetesVersion: '1.32' })
-    cluster.apply(buildPod())
+    cluster.apply(makePod('web'))
     const value = [{ resourceName: 'cpu', restartPolicy: 'NotRequired' }]
     const patch = [{ op: 'add', path: '/spec/containers/0/resizePolicy', value }]
     cluster.kubectl.patch('pod/web', patch, { type: 'json' })

@@ -1,6 +1,8 @@
 /** The application that was recorded. node-1 runs the client; node-2, the usual target, runs one pod of every app. */
+
 import type * as core from 'kubernetes-types/core/v1.js'
 import type { Manifest } from '#cluster-core/queries/resource-types'
+import { makePod } from '#test/support/make-pod'
 import type { Experiment } from './recording.ts'
 
 export const SERVICE_IPS = { web: '10.96.0.50', db: '10.96.0.51' }
@@ -39,8 +41,11 @@ function buildObject(apiVersion: string, kind: string, name: string, spec: objec
   return { apiVersion, kind, metadata: { name, labels: { app: name } }, spec }
 }
 
-function buildPod(name: string, container: core.Container, spec: Partial<core.PodSpec> = {}): Manifest {
-  return buildObject('v1', 'Pod', name, { affinity: PREFER_NODE_2, containers: [container], ...spec })
+function makePodOnNode2(name: string, container: core.Container, spec: Partial<core.PodSpec> = {}): Manifest {
+  return makePod(name, {
+    metadata: { labels: { app: name } },
+    spec: { affinity: PREFER_NODE_2, containers: [container], ...spec },
+  })
 }
 
 function buildTemplate({ tolerationSeconds = 20 }: Experiment, app: string, spec: core.PodSpec): core.PodTemplateSpec {
@@ -70,15 +75,15 @@ function buildRichWorkloads(): Manifest[] {
   return [
     { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' }, data: { MODE: 'fast' } },
     { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'db' }, stringData: { password: 'example' } },
-    buildPod('env', { ...IDLE, envFrom: [{ configMapRef: { name: 'settings' } }] }),
-    buildPod('mount', { ...IDLE, volumeMounts: [{ name: 'v', mountPath: '/settings' }] }, { volumes }),
-    buildPod('exec', { ...IDLE, readinessProbe: execProbe, livenessProbe: execProbe }),
-    buildPod(
+    makePodOnNode2('env', { ...IDLE, envFrom: [{ configMapRef: { name: 'settings' } }] }),
+    makePodOnNode2('mount', { ...IDLE, volumeMounts: [{ name: 'v', mountPath: '/settings' }] }, { volumes }),
+    makePodOnNode2('exec', { ...IDLE, readinessProbe: execProbe, livenessProbe: execProbe }),
+    makePodOnNode2(
       'sidecar',
       { ...SERVER, startupProbe: { ...HTTP_PROBE, periodSeconds: 5 } },
       { initContainers: [sidecar] },
     ),
-    buildPod('stubborn', buildShell('sleep', '86400'), { restartPolicy: 'OnFailure' }),
+    makePodOnNode2('stubborn', buildShell('sleep', '86400'), { restartPolicy: 'OnFailure' }),
   ]
 }
 
@@ -106,7 +111,7 @@ export function buildWorkloads(experiment: Experiment): Manifest[] {
     buildObject('apps/v1', 'StatefulSet', 'db', { serviceName: 'db', selector: selectApp('db'), template: db }),
     buildObject('apps/v1', 'DaemonSet', 'agent', { selector: selectApp('agent'), template: agent }),
     buildJob(experiment, 'long', 86_400),
-    buildPod('bare', IDLE),
+    makePodOnNode2('bare', IDLE),
     buildObject('v1', 'Pod', 'client', { nodeSelector: { [HOSTNAME_LABEL]: 'node-1' }, containers: [IDLE] }),
   ]
 }

@@ -22,7 +22,7 @@ import {
   type SchedulingQueue,
 } from '#control-plane/kube-scheduler/queue/queue'
 import type { Node, Pod } from '#protocol/objects'
-import { makeNode, makePod } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 import { createCaseFamily, type RecordingFamily } from '../family.ts'
 import { readSchedulerRecords, type SchedulerRecord } from './records.ts'
 
@@ -90,7 +90,12 @@ function applyStep(
   const key = `default/${step.pod}`
   switch (step.op) {
     case 'add':
-      return addPodToQueue(queue, buildPod(step.pod as string, pods), at, getGatingPlugin(pods[step.pod as string]))
+      return addPodToQueue(
+        queue,
+        restoreTracedPod(step.pod as string, pods),
+        at,
+        getGatingPlugin(pods[step.pod as string]),
+      )
     case 'pop': {
       const taken = popNextPod(queue)
       if (taken === undefined) return queue
@@ -130,11 +135,11 @@ const isFlushDue = ({ pods }: SchedulingQueue, at: number) =>
 
 const getGatingPlugin = (options: PodOptions | undefined) => (options?.gated === true ? 'SchedulingGates' : undefined)
 
-function buildPod(name: string, pods: Trace['pods']): Pod {
+function restoreTracedPod(name: string, pods: Trace['pods']): Pod {
   const { nodeSelector, priority } = pods[name] as PodOptions
   const containers = [{ name: 'c', resources: { requests: { cpu: '2' } } }]
   const spec = { containers, priority: priority ?? 0, ...(nodeSelector === undefined ? {} : { nodeSelector }) }
-  return makePod(name, { spec } as object)
+  return makePodWithRequests(name, { spec } as object)
 }
 
 const buildNode = (cpu: string, labels: object = {}, spec: object = {}): Node =>
@@ -147,7 +152,7 @@ const CHANGES: Readonly<Record<string, { previous?: Node | Pod; current?: Node |
   'node added: 1 cpu, label disk=ssd': { current: buildNode('1', SSD) },
   'node added: 4 cpu, no labels, no taints': { current: buildNode('4') },
   'taint x:NoSchedule removed from a 4 cpu node': { previous: buildNode('4', {}, TAINTED), current: buildNode('4') },
-  'assigned pod deleted (cpu 1)': { previous: makePod('gone', { spec: { nodeName: 'n' } }) },
+  'assigned pod deleted (cpu 1)': { previous: makePodWithRequests('gone', { spec: { nodeName: 'n' } }) },
 }
 const toClusterEvent = ({ event, what }: Step): SchedulingEvent => ({
   event: event as SchedulingEventType,

@@ -67,7 +67,7 @@ function replaySequence(record: Sequence, steps: readonly Step[]): ReplayOutcome
   let cache = buildRecordedSchedulerCache(record)
   let start = 0
   for (const [i, step] of steps.entries()) {
-    const pod = buildPod(record, step.pod)
+    const pod = restoreArrivedPod(record, step.pod)
     const actual = attemptScheduling(pod, cache, start, profile)
     let misses = diffStep(step, actual)
     start = actual.next
@@ -108,7 +108,7 @@ function withStartTime({ pod }: PodInfo, i: number): PodInfo {
   return toPodInfo({ ...pod, status: { ...pod.status, startTime } } as Pod)
 }
 
-function buildPod({ arrivals, templates }: Sequence, name: string): PodInfo {
+function restoreArrivedPod({ arrivals, templates }: Sequence, name: string): PodInfo {
   const template = templates[arrivals.find(([pod]) => pod === name)?.[1] ?? ''] as Pod
   const metadata = { ...template.metadata, name, uid: `default-${name}` }
   return toPodInfo(applyRecordedPodDefaults({ ...template, metadata } as Pod))

@@ -29,7 +29,7 @@ const WIDGET: Owner = { kind: 'widget', name: 'a', controller: true, block: true
 const ROLE: Owner = { kind: 'role', name: '$NS-r' }
 const IGNORE_DISRUPTIONS = { action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] }
 
-const buildPod = (spec: object = {}) => ({
+const buildPodTemplate = (spec: object = {}) => ({
   metadata: { labels: LABELS },
   spec: { nodeSelector: { 'kubernetes.io/hostname': 'shared' }, containers: [{ name: 'c', image: 'app:1' }], ...spec },
 })
@@ -38,11 +38,11 @@ const buildClaim = (storageClassName: string) => ({
   spec: { accessModes: ['ReadWriteOnce'], storageClassName, resources: { requests: { storage: '1Gi' } } },
 })
 const buildService = (spec: object) => ({ spec: { selector: LABELS, ports: [{ port: 80 }], ...spec } })
-const createPod = (name: string) => create('pod', name, buildPod())
+const createFromTemplate = (name: string) => create('pod', name, buildPodTemplate())
 const createWorkload = (kind: Kind, spec: object = {}) =>
-  create(kind, 'a', { spec: { selector: SELECTOR, template: buildPod(), ...spec } })
+  create(kind, 'a', { spec: { selector: SELECTOR, template: buildPodTemplate(), ...spec } })
 const createJob = (spec: object) =>
-  create('job', 'a', { spec: { template: buildPod({ restartPolicy: 'Never' }), ...spec } })
+  create('job', 'a', { spec: { template: buildPodTemplate({ restartPolicy: 'Never' }), ...spec } })
 const createBudget = (spec: object) => create('pdb', 'a', { spec: { selector: SELECTOR, ...spec } })
 const ownedBy = (owner: Owner, operation: WriteOperation): WriteOperation => ({ ...operation, owners: [owner] })
 
@@ -62,8 +62,8 @@ const OPERATIONS: Readonly<Record<string, readonly Operation[]>> = {
   ],
   budgetOfCustomOwner: [
     CREATE_WIDGET,
-    ownedBy(WIDGET, createPod('p')),
-    ownedBy(WIDGET, createPod('q')),
+    ownedBy(WIDGET, createFromTemplate('p')),
+    ownedBy(WIDGET, createFromTemplate('q')),
     createBudget({ maxUnavailable: 1 }),
     evict('p'),
     evict('q'),
@@ -83,8 +83,8 @@ const OPERATIONS: Readonly<Record<string, readonly Operation[]>> = {
   ],
   foregroundClass: [create('priority', '$NS-p', { value: 5 }), remove('priority', '$NS-p', 'Foreground')],
   duplicateOwner: [CREATE_WIDGET, { ...ownedBy(WIDGET, create('cm', 'm')), twice: true }],
-  evictTerminating: [createPod('p'), HOLD_TERMINATION, remove('pod', 'p'), evict('p')],
-  evictFinished: [createPod('p'), addFinalizer('pod', 'p'), { do: 'fail', name: 'p' }, evict('p')],
+  evictTerminating: [createFromTemplate('p'), HOLD_TERMINATION, remove('pod', 'p'), evict('p')],
+  evictFinished: [createFromTemplate('p'), addFinalizer('pod', 'p'), { do: 'fail', name: 'p' }, evict('p')],
   evictJobPod: [
     createJob({ backoffLimit: 0, podFailurePolicy: { rules: [IGNORE_DISRUPTIONS] } }),
     HOLD_TERMINATION,
@@ -95,8 +95,8 @@ const OPERATIONS: Readonly<Record<string, readonly Operation[]>> = {
   quotaScope: [
     create('quota', 'a', { spec: { hard: { pods: '1' }, scopes: ['Terminating'] } }),
     create('quota', 'b', { spec: { hard: { pods: '5' }, scopes: ['NotTerminating'] } }),
-    createPod('p'),
-    createPod('q'),
+    createFromTemplate('p'),
+    createFromTemplate('q'),
     patchSpec('pod', 'p', { activeDeadlineSeconds: 9_000 }),
     patchSpec('pod', 'q', { activeDeadlineSeconds: 9_000 }),
   ],
@@ -117,7 +117,7 @@ const OPERATIONS: Readonly<Record<string, readonly Operation[]>> = {
   ],
   serviceTypes: [
     apply('svc', 'a', buildService({ type: 'LoadBalancer', externalTrafficPolicy: 'Local' })),
-    createPod('p'),
+    createFromTemplate('p'),
     { do: 'replace', kind: 'svc', name: 'a', body: buildService({ type: 'NodePort' }) },
     patchSpec('svc', 'a', { selector: null }),
     remove('pod', 'p'),
@@ -127,7 +127,7 @@ const OPERATIONS: Readonly<Record<string, readonly Operation[]>> = {
     create('pvc', 'data', buildClaim('now')),
     remove('pv', 0),
     patch('pv', 0, { metadata: { finalizers: null } }),
-    create('pod', 'p', buildPod({ volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] })),
+    create('pod', 'p', buildPodTemplate({ volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] })),
   ],
 }
 

@@ -5,13 +5,13 @@ import {
   CRASHING_LATE,
   createDeployment,
   createNode,
-  createPod,
   createReporterAssertions,
   createScenario,
   createSchedulerConfiguration,
   IDLE_PROGRAM,
   leavesExitPending,
   MODEL,
+  makeWebPod,
   NEVER_RESTARTING,
   prints,
   recordRun,
@@ -147,7 +147,7 @@ const requestCpu = (cpu: string) => ({
 })
 const SCHEDULING = {
   'nodes.yaml': toYaml(createNode('small', '2'), createNode('large', '16')),
-  'pod.yaml': toYaml(createPod('web', requestCpu('1'))),
+  'pod.yaml': toYaml(makeWebPod('web', requestCpu('1'))),
   'packing.yaml': createSchedulerConfiguration({
     profiles: [{ pluginConfig: [{ name: 'NodeResourcesFit', args: { scoringStrategy: { type: 'MostAllocated' } } }] }],
   }),

@@ -3,41 +3,41 @@ import { describe, expect, test } from 'vitest'
 import { loadProgram } from '#cli/library/node'
 import { type Cluster, type ClusterOptions, createCluster, scenario } from '#machines/index'
 import { exploreFaults } from '#machines/testing'
+import { makePod } from '#test/support/make-pod'
 import { IS_SOAK } from '#test/support/soak'
 
 const loadImages = async (name: string) => [
   { image: 'own', program: await loadProgram(new URL(`${name}.mjs`, import.meta.url)) },
 ]
 const MANIFESTS = readFileSync(new URL('app.yaml', import.meta.url), 'utf8')
-const createPod = (name: string, env: object[] = []) => ({
-  apiVersion: 'v1',
-  kind: 'Pod',
-  metadata: { name, labels: { app: name } },
-  spec: {
-    restartPolicy: 'OnFailure',
-    terminationGracePeriodSeconds: 1,
-    containers: [
-      {
-        name: 'app',
-        image: 'own',
-        env,
-        volumeMounts: [
-          { name: 'data', mountPath: '/data' },
-          { name: 'config', mountPath: '/config' },
-        ],
-      },
-    ],
-    volumes: [
-      { name: 'data', persistentVolumeClaim: { claimName: 'data' } },
-      { name: 'config', configMap: { name: 'report' } },
-    ],
-  },
-})
+const makeProgramPod = (name: string, env: object[] = []) =>
+  makePod(name, {
+    metadata: { labels: { app: name } },
+    spec: {
+      restartPolicy: 'OnFailure',
+      terminationGracePeriodSeconds: 1,
+      containers: [
+        {
+          name: 'app',
+          image: 'own',
+          env,
+          volumeMounts: [
+            { name: 'data', mountPath: '/data' },
+            { name: 'config', mountPath: '/config' },
+          ],
+        },
+      ],
+      volumes: [
+        { name: 'data', persistentVolumeClaim: { claimName: 'data' } },
+        { name: 'config', configMap: { name: 'report' } },
+      ],
+    },
+  })
 
 async function start(program: string, options: ClusterOptions = {}): Promise<Cluster> {
   const cluster = createCluster({ nodes: 1, localVolumes: true, images: await loadImages(program), ...options })
   cluster.apply(MANIFESTS)
-  cluster.apply([createPod('app')])
+  cluster.apply([makeProgramPod('app')])
   cluster.waitForReady()
   cluster.run('6s')
   return cluster
@@ -59,7 +59,7 @@ test("a program shares its container's files and volumes", async () => {
   expect(readLines(cluster).at(-1)).toBe('1 shell,starts')
   cluster.kubectl.delete('pod/app')
   cluster.runUntil(() => !cluster.exists('pods', 'app'))
-  cluster.apply([createPod('app')])
+  cluster.apply([makeProgramPod('app')])
   cluster.waitForReady()
   expect(cluster.exec('app', ['cat', '/data/starts']).stdout).toBe('xx')
 })
@@ -110,10 +110,10 @@ describe('a systematic search', () => {
     const options = { nodes: 1, localVolumes: true, images: await loadImages('charge') }
     const payment = scenario('charges once', options, ({ cluster, apply, waitForReady, runUntil, assert }) => {
       apply(MANIFESTS)
-      apply([createPod('payments', [{ name: 'ROLE', value: 'payments' }])])
+      apply([makeProgramPod('payments', [{ name: 'ROLE', value: 'payments' }])])
       waitForReady()
       cluster.run('2s')
-      apply([createPod('app', [{ name: 'KEY', value: key }])])
+      apply([makeProgramPod('app', [{ name: 'KEY', value: key }])])
       runUntil(() => cluster.exists('pods', 'app') && cluster.pod('app').phase === 'Succeeded')
       assert.equal(cluster.logs('payments'), 'charged\n')
     })

@@ -76,7 +76,7 @@ export function createVolumeTheme(context: ThemeContext): Theme {
         csi: { driver: CSI_DRIVER, volumeHandle: `$NS-v${size}` },
       },
     })
-  const createPod = (source: object) =>
+  const createPodWithVolume = (source: object) =>
     create('pod', `p${between(1, 5)}`, generatePod(context, { volumes: [{ name: 'v', ...source }] }))
   const changes: Changes = [
     [5, createSubject],
@@ -86,11 +86,13 @@ export function createVolumeTheme(context: ThemeContext): Theme {
     [1.5, () => patchSpec('pv', anyIndex(), { claimRef: null })],
     [1, () => patchSpec('pv', anyIndex(), { persistentVolumeReclaimPolicy: oneOf('Retain', 'Delete') })],
     [1.5, () => patchSpec('pvc', anyIndex(), { resources: { requests: { storage: oneOf('1Gi', '3Gi', '5Gi') } } })],
-    [3.75, () => createPod({ persistentVolumeClaim: { claimName: anyClaim() } })],
+    [3.75, () => createPodWithVolume({ persistentVolumeClaim: { claimName: anyClaim() } })],
     [
       1.25,
       () =>
-        createPod({ ephemeral: { volumeClaimTemplate: { spec: generateClaimSpec(context, oneOf('now', 'late')) } } }),
+        createPodWithVolume({
+          ephemeral: { volumeClaimTemplate: { spec: generateClaimSpec(context, oneOf('now', 'late')) } },
+        }),
     ],
   ]
   return { createSubject, changes }

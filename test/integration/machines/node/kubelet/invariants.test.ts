@@ -8,7 +8,7 @@ import { handlePodDeltas } from '#node/kubelet/pod-manager'
 import { EMPTY_POD_MANAGER_STATE } from '#node/kubelet/pod-manager-state'
 import type { InformerCacheChanged } from '#protocol/cache'
 import type { ApiObject, Node, Pod } from '#protocol/objects'
-import { createPod, createPodWorkerInput, KUBELET_DEPENDENCIES } from '#test/support/fixtures/kubelet'
+import { createPodWorkerInput, KUBELET_DEPENDENCIES, makePendingPod } from '#test/support/fixtures/kubelet'
 import { watchStepInvariants } from '#test/support/step-invariants'
 
 const createNode = (allocatable: Readonly<Record<string, string>>): Node => ({
@@ -20,7 +20,7 @@ const createNode = (allocatable: Readonly<Record<string, string>>): Node => ({
 const SMALL_NODE = createNode({ cpu: '1', pods: '110' })
 const LARGE_NODE = createNode({ cpu: '8', pods: '110' })
 const podWithCpuRequest = (name: string, cpu: string, overrides: Partial<Pod> = {}): Pod => ({
-  ...createPod({ containers: [{ name: 'c', resources: { requests: { cpu } } }] }, { name, uid: name }),
+  ...makePendingPod({ containers: [{ name: 'c', resources: { requests: { cpu } } }] }, { name, uid: name }),
   ...overrides,
 })
 const podsAddedEvent = (...pods: readonly Pod[]): InformerCacheChanged =>
@@ -127,7 +127,7 @@ test('reports tracked usage that differs from the sum over the pods', () => {
 })
 test('reports a rejected pod that has a sandbox or container', () => {
   const rejection = { reason: 'OutOfcpu', message: '' }
-  const after = createPodWorkerContext(createPodWorkerInput(createPod(), { rejection }))
+  const after = createPodWorkerContext(createPodWorkerInput(makePendingPod(), { rejection }))
   const event = { type: 'x' }
   const [nothingStarted] = POD_WORKER_INVARIANTS
   expect(nothingStarted?.holds({ before: after, after, event })).toBe(true)

@@ -1,8 +1,10 @@
 /** Nodes, pods and API responses for the kwok tests. */
+
 import type { ApiResponse } from '#protocol/api'
 import type { CacheDelta } from '#protocol/cache'
 import type { ApiObject, Node, Pod } from '#protocol/objects'
 import { SortedMap } from '#runtime/base/sorted-map'
+import { makePod } from '#test/support/make-pod'
 
 export const KWOK_INPUT = {
   host: 'kwok',
@@ -49,14 +51,12 @@ export const makeRunningNode = (name: string, resourceVersion = '2'): Node => ({
   status: { conditions: [READY], phase: 'Running', addresses: [{ type: 'InternalIP', address: '10.9.9.9' }] },
 })
 
-export const makePod = (name: string, rest: { metadata?: object; spec?: object; status?: object } = {}): Pod =>
-  ({
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: { name, namespace: 'default', resourceVersion: '1', ...rest.metadata },
+export const makeKwokPod = (name: string, rest: { metadata?: object; spec?: object; status?: object } = {}): Pod =>
+  makePod(name, {
+    metadata: { namespace: 'default', resourceVersion: '1', ...rest.metadata },
     spec: { nodeName: 'kwok-node-0', containers: [{ name: 'web', image: 'nginx' }], ...rest.spec },
     status: { phase: 'Pending', ...rest.status },
-  }) as Pod
+  })
 
 export const makeCacheChangedEvent = (resource: string, deltas: readonly CacheDelta[]) => ({
   type: 'cache.changed',

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { kwokPodListMachine } from '#addons/kwok/pod-list'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { KWOK_CLIENT, makeCallLost, makeListResponse, makeOkResponse, makePod } from './fixtures.ts'
+import { KWOK_CLIENT, makeCallLost, makeKwokPod, makeListResponse, makeOkResponse } from './fixtures.ts'
 
 const start = () => startMachine(kwokPodListMachine, { ...KWOK_CLIENT, node: 'kwok-node-0', parent: 'kwok-pods/kwok' })
 
@@ -9,7 +9,7 @@ test('lists the pods bound to the node and sends them to the pod controller', ()
   expect(start().effectsOfType('call')).toMatchObject([
     { event: { verb: 'list', resource: 'pods', options: { fieldSelector: 'spec.nodeName=kwok-node-0' } } },
   ])
-  const done = start().on(makeListResponse([makePod('web-0')]))
+  const done = start().on(makeListResponse([makeKwokPod('web-0')]))
   expect(done.done).toBe(true)
   expect(done.effectsOfType('send')).toMatchObject([
     { event: { type: 'fakePods.listed', pods: [{ metadata: { name: 'web-0' } }] } },

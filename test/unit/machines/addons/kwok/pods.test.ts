@@ -6,7 +6,7 @@ import {
   makeAddDelta,
   makeCacheChangedEvent,
   makeDeleteDelta,
-  makePod,
+  makeKwokPod,
   makeUpdateDelta,
 } from './fixtures.ts'
 
@@ -17,7 +17,7 @@ const start = () =>
   )
 const podsChanged = (...deltas: Parameters<typeof makeCacheChangedEvent>[1]) => makeCacheChangedEvent('pods', deltas)
 const podsAdded = (count: number) =>
-  podsChanged(...Array.from({ length: count }, (_, i) => makeAddDelta(makePod(`web-${i}`))))
+  podsChanged(...Array.from({ length: count }, (_, i) => makeAddDelta(makeKwokPod(`web-${i}`))))
 const stageFinished = (name: string, outcome: string) => ({ type: 'stage.finished', key: `default/${name}`, outcome })
 const FROM_WORKER = { from: 'kwok-player/kwok/1' }
 
@@ -29,7 +29,7 @@ test('starts four workers and lists the pods of a newly managed node', () => {
     { address: 'kwok-pod-list/kwok/kwok-node-0', machine: 'kwok-pod-list' },
   ])
   expect(held.on({ ...NODE_MANAGED, hostIP: '1.1.1.1' }).effects).toEqual([])
-  expect(held.on({ type: 'fakePods.listed', pods: [makePod('web-0')] }).effectsOfType('send')).toHaveLength(1)
+  expect(held.on({ type: 'fakePods.listed', pods: [makeKwokPod('web-0')] }).effectsOfType('send')).toHaveLength(1)
 })
 
 test('a bound pod becomes ready with an IP from the CIDR of its node', () => {
@@ -66,9 +66,9 @@ test('queues pods until a worker becomes idle', () => {
 test('queues changed, listed and retried pods while all workers are busy', () => {
   const busy = start().on(podsAdded(4))
   for (const event of [
-    podsChanged(makeAddDelta(makePod('late'))),
-    { type: 'fakePods.listed', pods: [makePod('late')] },
-    { type: 'stage.retried', key: 'default/late', job: { pod: makePod('late'), stage: 'pod-ready', retries: 1 } },
+    podsChanged(makeAddDelta(makeKwokPod('late'))),
+    { type: 'fakePods.listed', pods: [makeKwokPod('late')] },
+    { type: 'stage.retried', key: 'default/late', job: { pod: makeKwokPod('late'), stage: 'pod-ready', retries: 1 } },
   ]) {
     const waiting = busy.on(event)
     expect(waiting.effects).toEqual([])
@@ -96,14 +96,14 @@ test('retries a stage about one second after a transient error', () => {
 test('after a non-retryable error, waits for the next change to the pod', () => {
   const actor = start().on(podsAdded(1)).on(stageFinished('web-0', 'failed'), FROM_WORKER)
   expect(actor.effects).toEqual([])
-  const newer = makePod('web-0', { metadata: { resourceVersion: '2' } })
-  expect(actor.on(podsChanged(makeUpdateDelta(makePod('web-0'), newer))).effectsOfType('send')).toHaveLength(1)
+  const newer = makeKwokPod('web-0', { metadata: { resourceVersion: '2' } })
+  expect(actor.on(podsChanged(makeUpdateDelta(makeKwokPod('web-0'), newer))).effectsOfType('send')).toHaveLength(1)
 })
 
 test('drops the pending stage of a deleted pod', () => {
   const busy = start()
     .on(podsAdded(5))
-    .on(podsChanged(makeDeleteDelta(makePod('web-4'))))
+    .on(podsChanged(makeDeleteDelta(makeKwokPod('web-4'))))
   expect(busy.on(stageFinished('web-0', 'done'), FROM_WORKER).effects).toEqual([])
 })
 

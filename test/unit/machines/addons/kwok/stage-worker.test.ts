@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest'
 import { kwokPlayerMachine } from '#addons/kwok/stage-worker'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
-import { KWOK_CLIENT, makeCallLost, makeErrorResponse, makeOkResponse, makePod } from './fixtures.ts'
+import { KWOK_CLIENT, makeCallLost, makeErrorResponse, makeKwokPod, makeOkResponse } from './fixtures.ts'
 
 const due = (stage: string, status: object | undefined, finalizers: readonly string[] = []) => ({
   type: 'stage.due',
   key: 'default/web-0',
-  pod: makePod('web-0', { metadata: { finalizers } }),
+  pod: makeKwokPod('web-0', { metadata: { finalizers } }),
   stage,
   status,
 })

@@ -7,7 +7,7 @@ import {
   matchKwokNodeStage,
   matchKwokPodStage,
 } from '#addons/kwok/stages'
-import { KWOK_INPUT, makeNode, makePod, makeRunningNode } from './fixtures.ts'
+import { KWOK_INPUT, makeKwokPod, makeNode, makeRunningNode } from './fixtures.ts'
 
 const AT = 1_767_225_600_000
 const NOW = '2026-01-01T00:00:00Z'
@@ -77,11 +77,13 @@ test('keeps the existing addresses, capacity and system info of a node', () => {
 test('matches the pod-ready, pod-complete and pod-delete stages', () => {
   const job = { ownerReferences: [{ kind: 'Job', name: 'j', apiVersion: 'batch/v1', uid: 'j' }] }
   const running = { phase: 'Running', podIP: '10.0.1.0' }
-  expect(matchKwokPodStage(makePod('a'))).toBe('pod-ready')
-  expect(matchKwokPodStage(makePod('a', { status: running }))).toBeUndefined()
-  expect(matchKwokPodStage(makePod('a', { metadata: job, status: running }))).toBe('pod-complete')
-  expect(matchKwokPodStage(makePod('a', { metadata: job, status: { ...running, phase: 'Succeeded' } }))).toBeUndefined()
-  expect(matchKwokPodStage(makePod('a', { metadata: { deletionTimestamp: NOW } }))).toBe('pod-delete')
+  expect(matchKwokPodStage(makeKwokPod('a'))).toBe('pod-ready')
+  expect(matchKwokPodStage(makeKwokPod('a', { status: running }))).toBeUndefined()
+  expect(matchKwokPodStage(makeKwokPod('a', { metadata: job, status: running }))).toBe('pod-complete')
+  expect(
+    matchKwokPodStage(makeKwokPod('a', { metadata: job, status: { ...running, phase: 'Succeeded' } })),
+  ).toBeUndefined()
+  expect(matchKwokPodStage(makeKwokPod('a', { metadata: { deletionTimestamp: NOW } }))).toBe('pod-delete')
 })
 
 test('pod-ready reports ready containers, passed readiness gates and finished init containers', () => {
@@ -92,7 +94,7 @@ test('pod-ready reports ready containers, passed readiness gates and finished in
       { name: 'proxy', image: 'envoy', restartPolicy: 'Always' },
     ],
   }
-  expect(buildPodReadyStatus(makePod('a', { spec }), '192.168.0.5', '10.0.1.0', AT)).toMatchObject({
+  expect(buildPodReadyStatus(makeKwokPod('a', { spec }), '192.168.0.5', '10.0.1.0', AT)).toMatchObject({
     conditions: [
       { type: 'Initialized' },
       { type: 'Ready' },
@@ -110,7 +112,7 @@ test('pod-ready reports ready containers, passed readiness gates and finished in
 })
 
 test('pod-complete sets the phase to Succeeded', () => {
-  expect(buildPodCompleteStatus(makePod('a'), AT)).toMatchObject({
+  expect(buildPodCompleteStatus(makeKwokPod('a'), AT)).toMatchObject({
     phase: 'Succeeded',
     containerStatuses: [{ ready: false, state: { terminated: { exitCode: 0, finishedAt: NOW } } }],
   })

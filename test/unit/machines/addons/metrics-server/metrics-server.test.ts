@@ -5,13 +5,13 @@ import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { NodeMetrics, PodMetrics } from '#protocol/metrics'
 import type { ApiObject, Pod } from '#protocol/objects'
 import type { ImageBehaviour } from '#protocol/workload'
-import { cacheFilledEvent, makeNode, makeObject, makePod, NOW_MS } from '#test/support/fixtures/controllers'
+import { cacheFilledEvent, makeNode, makeObject, makeRunningPod, NOW_MS } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const images: readonly ImageBehaviour[] = [{ image: 'shop/*', cpuMillis: 20, memoryBytes: 2 ** 26 }]
 const kwokNode = makeNode('fake', 'True', { metadata: { annotations: { 'kwok.x-k8s.io/node': 'fake' } } })
 const web = (name: string, container: object = {}, metadata: Record<string, unknown> = {}, ready = true): Pod =>
-  makePod(name, { ready, metadata, spec: { containers: [{ name: 'c', image: 'shop/web:1', ...container }] } })
+  makeRunningPod(name, { ready, metadata, spec: { containers: [{ name: 'c', image: 'shop/web:1', ...container }] } })
 const deploymentWithLoad = (annotation: string): ApiObject =>
   makeObject('apps/v1', 'Deployment', 'web', {
     metadata: { namespace: 'default', annotations: { 'orrery.dev/load': annotation } },
@@ -174,7 +174,7 @@ describe('a metrics-server', () => {
 
   test('derives metrics for kwok nodes without querying them', () => {
     const kwokPod = (name: string, phase: string) =>
-      makePod(name, { spec: { nodeName: 'fake' }, status: { phase, startTime: '2025-12-31T00:00:00Z' } })
+      makeRunningPod(name, { spec: { nodeName: 'fake' }, status: { phase, startTime: '2025-12-31T00:00:00Z' } })
     const idle = startScraping(
       [kwokPod('a', 'Running'), kwokPod('b', 'Pending')],
       [deploymentWithLoad('cpu=2')],

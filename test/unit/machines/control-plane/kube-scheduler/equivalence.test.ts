@@ -4,7 +4,12 @@ import { evictionMachine } from '#control-plane/kube-scheduler/preemption/evicti
 import { schedulerMachine } from '#control-plane/kube-scheduler/scheduler'
 import { lintMachine } from '#runtime/engines/lint'
 import { assertCompiledMatchesXState } from '#test/support/equivalence'
-import { createChangeEvent, createInitialSyncEvents, makeNode, makePod } from '#test/support/fixtures/scheduler'
+import {
+  createChangeEvent,
+  createInitialSyncEvents,
+  makeNode,
+  makePodWithRequests,
+} from '#test/support/fixtures/scheduler'
 
 const clients = { apiserver: 'kube-apiserver/cp', user: { name: 'u', groups: [] }, recorder: 'event-recorder/cp/x' }
 const big = { spec: { containers: [{ name: 'main', resources: { requests: { cpu: '9' } } }] } } as object
@@ -24,25 +29,39 @@ test('the scheduler machines pass the statechart lint', () => {
 })
 test('the compiled scheduler machines behave like the interpreted ones', () => {
   const events = [
-    ...createInitialSyncEvents({ nodes: [makeNode('a'), makeNode('b')], pods: [makePod('web'), makePod('big', big)] }),
-    createChangeEvent('pods', undefined, makePod('late')),
-    createChangeEvent('pods', makePod('late'), undefined),
+    ...createInitialSyncEvents({
+      nodes: [makeNode('a'), makeNode('b')],
+      pods: [makePodWithRequests('web'), makePodWithRequests('big', big)],
+    }),
+    createChangeEvent('pods', undefined, makePodWithRequests('late')),
+    createChangeEvent('pods', makePodWithRequests('late'), undefined),
     createChangeEvent('nodes', makeNode('b'), undefined),
     { type: 'binding.finished', key: 'default/web', uid: 'uid-web', bound: false },
-    createChangeEvent('pods', undefined, makePod('high', { spec: { priority: 9, containers: full } } as object)),
+    createChangeEvent(
+      'pods',
+      undefined,
+      makePodWithRequests('high', { spec: { priority: 9, containers: full } } as object),
+    ),
     { type: 'eviction.finished', key: 'default/web', error: undefined },
     { type: 'eviction.finished', key: 'default/web', error: 'no' },
     { type: 'volumes.request', key: 'default/web', node: 'a', volumes: [], claims: [] },
     ...responses,
   ]
   assertCompiledMatchesXState(schedulerMachine, { inputs: [clients], events }, { walks: 20, steps: 40 })
-  const input = { ...clients, pod: makePod('web'), key: 'default/web', node: 'a', scheduler: 'scheduler/cp', waitMs: 0 }
+  const input = {
+    ...clients,
+    pod: makePodWithRequests('web'),
+    key: 'default/web',
+    node: 'a',
+    scheduler: 'scheduler/cp',
+    waitMs: 0,
+  }
   assertCompiledMatchesXState(bindingCycleMachine, { inputs: [input], events: responses }, { walks: 20, steps: 10 })
   const victim = {
     ...clients,
-    victim: makePod('low'),
+    victim: makePodWithRequests('low'),
     key: 'default/low',
-    preemptor: makePod('high'),
+    preemptor: makePodWithRequests('high'),
     node: 'a',
     scheduler: 'scheduler/cp',
     sendTimes: [0, 0],

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { EMPTY_SCHEDULER_CACHE } from '#control-plane/kube-scheduler/cache/cache'
 import { handleInformerChanges, type SchedulerHandlerState } from '#control-plane/kube-scheduler/event-handlers'
 import { addUnschedulablePod, EMPTY_SCHEDULING_QUEUE, popNextPod } from '#control-plane/kube-scheduler/queue/queue'
-import { createChangeEvent, createListEvent, makeNode, makePod } from '#test/support/fixtures/scheduler'
+import { createChangeEvent, createListEvent, makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const options = { profiles: [{ schedulerName: 'default-scheduler' }], at: 2_000 }
 const applyEvents = (state: SchedulerHandlerState, ...events: readonly ReturnType<typeof createChangeEvent>[]) =>
@@ -14,18 +14,18 @@ function stateWithRejectedPod(plugin: string, spec: object = {}): SchedulerHandl
   const { cache, queue } = applyEvents(
     emptyState,
     createChangeEvent('nodes', undefined, makeNode('a')),
-    createChangeEvent('pods', undefined, makePod('web', { spec } as object)),
+    createChangeEvent('pods', undefined, makePodWithRequests('web', { spec } as object)),
   )
   return { cache, queue: addUnschedulablePod(popNextPod(queue)?.[1] ?? queue, 'default/web', [plugin], 0) }
 }
 const boundPod = (name: string, overrides: object = {}) =>
-  makePod(name, { ...overrides, spec: { nodeName: 'a' } } as object)
+  makePodWithRequests(name, { ...overrides, spec: { nodeName: 'a' } } as object)
 
 describe('informer event handlers', () => {
   test('queue unscheduled pods and cache bound pods', () => {
-    const state = applyEvents(emptyState, createListEvent('pods', [makePod('web'), boundPod('other')]))
+    const state = applyEvents(emptyState, createListEvent('pods', [makePodWithRequests('web'), boundPod('other')]))
     expect([state.queue.active.values(), state.cache.podStates.keys()]).toEqual([['default/web'], ['default/other']])
-    const bound = applyEvents(state, createChangeEvent('pods', makePod('web'), boundPod('web')))
+    const bound = applyEvents(state, createChangeEvent('pods', makePodWithRequests('web'), boundPod('web')))
     expect([bound.queue.pods.size, bound.cache.podStates.size]).toEqual([0, 2])
     expect(applyEvents(bound, createChangeEvent('pods', boundPod('web'), undefined)).cache.podStates.size).toBe(1)
   })
@@ -33,15 +33,19 @@ describe('informer event handlers', () => {
     const state = applyEvents(emptyState, createChangeEvent('pods', undefined, boundPod('web')))
     const again = applyEvents(
       state,
-      createChangeEvent('pods', boundPod('web'), makePod('web', { metadata: { uid: 'new' } } as object)),
+      createChangeEvent('pods', boundPod('web'), makePodWithRequests('web', { metadata: { uid: 'new' } } as object)),
     )
     expect([again.cache.podStates.size, getSubQueue(again)]).toEqual([0, 'active'])
   })
   test('requeue a dropped pod on its next update', () => {
-    expect(getSubQueue(applyEvents(emptyState, createChangeEvent('pods', makePod('web'), makePod('web'))))).toBe(
-      'active',
-    )
-    expect(getSubQueue(applyEvents(emptyState, createChangeEvent('pods', makePod('web'), undefined)))).toBeUndefined()
+    expect(
+      getSubQueue(
+        applyEvents(emptyState, createChangeEvent('pods', makePodWithRequests('web'), makePodWithRequests('web'))),
+      ),
+    ).toBe('active')
+    expect(
+      getSubQueue(applyEvents(emptyState, createChangeEvent('pods', makePodWithRequests('web'), undefined))),
+    ).toBeUndefined()
   })
   test('requeue an unschedulable pod only for events relevant to the rejecting plugin', () => {
     const resources = stateWithRejectedPod('NodeResourcesFit')
@@ -65,15 +69,21 @@ describe('informer event handlers', () => {
     ).toBe('active')
   })
   test('apply queueing hints to updates of the pending pod itself', () => {
-    const tolerating = makePod('web', { spec: { tolerations: [{ operator: 'Exists' }] } } as object)
+    const tolerating = makePodWithRequests('web', { spec: { tolerations: [{ operator: 'Exists' }] } } as object)
     expect(
       getSubQueue(
-        applyEvents(stateWithRejectedPod('TaintToleration'), createChangeEvent('pods', makePod('web'), tolerating)),
+        applyEvents(
+          stateWithRejectedPod('TaintToleration'),
+          createChangeEvent('pods', makePodWithRequests('web'), tolerating),
+        ),
       ),
     ).toBe('active')
     expect(
       getSubQueue(
-        applyEvents(stateWithRejectedPod('NodeAffinity'), createChangeEvent('pods', makePod('web'), tolerating)),
+        applyEvents(
+          stateWithRejectedPod('NodeAffinity'),
+          createChangeEvent('pods', makePodWithRequests('web'), tolerating),
+        ),
       ),
     ).toBe('unschedulable')
   })

@@ -5,15 +5,17 @@ import { DEFAULT_SCHEDULER_PROFILE } from '#control-plane/kube-scheduler/framewo
 import { addNominatedPod } from '#control-plane/kube-scheduler/queue/nominations'
 import { toSchedulerSimulatorAnnotations } from '#control-plane/kube-scheduler/simulator-annotations'
 import type { Pod } from '#protocol/objects'
-import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const nodeWithCpu = (name: string, cpu: string, spec: object = {}) =>
   makeNode(name, { spec, status: { allocatable: { cpu, memory: '8Gi', pods: '110' } } } as object)
 const tainted = nodeWithCpu('c', '8', { taints: [{ key: 'gpu', effect: 'NoSchedule' }] })
-const explainPod = (cache: SchedulerCache, target: Pod = makePod('web'), overrides: object = {}) =>
+const explainPod = (cache: SchedulerCache, target: Pod = makePodWithRequests('web'), overrides: object = {}) =>
   explainScheduling({ cache, profiles: [DEFAULT_SCHEDULER_PROFILE], nextNode: 0, ...overrides }, target)
 const podWithCpu = (cpu: string, overrides: object = {}) =>
-  makePod('web', { spec: { containers: [{ name: 'c', resources: { requests: { cpu } } }], ...overrides } } as object)
+  makePodWithRequests('web', {
+    spec: { containers: [{ name: 'c', resources: { requests: { cpu } } }], ...overrides },
+  } as object)
 
 describe('an explanation', () => {
   const explanation = explainPod(makeSchedulerCache([nodeWithCpu('a', '4'), nodeWithCpu('b', '8'), tainted]))
@@ -48,11 +50,11 @@ describe('an explanation', () => {
     expect(explanation.nodes[2]).toMatchObject({ scores: {}, total: undefined })
   })
   test('treats a bound pod as if it were scheduled again', () => {
-    const running = makePod('web', { spec: { nodeName: 'a', ...podWithCpu('3').spec } } as object)
+    const running = makePodWithRequests('web', { spec: { nodeName: 'a', ...podWithCpu('3').spec } } as object)
     expect(explainPod(makeSchedulerCache([nodeWithCpu('a', '4')], [running]), running).best).toEqual(['a'])
   })
   test('reports why a pod is unschedulable and which pods it would preempt', () => {
-    const low = makePod('low', { spec: { nodeName: 'a', ...podWithCpu('2').spec } } as object)
+    const low = makePodWithRequests('low', { spec: { nodeName: 'a', ...podWithCpu('2').spec } } as object)
     const stuck = explainPod(makeSchedulerCache([nodeWithCpu('a', '4')], [low]), podWithCpu('3', { priority: 5 }))
     expect(stuck).toMatchObject({
       best: [],
@@ -63,14 +65,14 @@ describe('an explanation', () => {
   test('handles scheduling gates, other profiles and an empty cluster', () => {
     const gated = explainPod(
       makeSchedulerCache([]),
-      makePod('web', { spec: { schedulingGates: [{ name: 'g' }] } } as object),
+      makePodWithRequests('web', { spec: { schedulingGates: [{ name: 'g' }] } } as object),
     )
     expect(gated).toMatchObject({
       gated: { plugin: 'SchedulingGates' },
       message: 'no nodes available to schedule pods',
     })
     const customProfile = { ...DEFAULT_SCHEDULER_PROFILE, schedulerName: 'mine' }
-    const named = makePod('web', { spec: { schedulerName: 'mine' } })
+    const named = makePodWithRequests('web', { spec: { schedulerName: 'mine' } })
     expect(
       explainPod(makeSchedulerCache([]), named, { profiles: [DEFAULT_SCHEDULER_PROFILE, customProfile] }).profile,
     ).toBe('mine')
@@ -80,7 +82,7 @@ describe('an explanation', () => {
     const cache = makeSchedulerCache([nodeWithCpu('a', '4')])
     const nominations = addNominatedPod(
       cache.nominations,
-      makePod('other', { spec: podWithCpu('3').spec } as object),
+      makePodWithRequests('other', { spec: podWithCpu('3').spec } as object),
       'a',
     )
     const [nodeResult] = explainPod({ ...cache, nominations }, podWithCpu('2')).nodes
@@ -131,7 +133,7 @@ test('converts an explanation to kube-scheduler-simulator annotations', () => {
   expect(parseAnnotation('score-result').a.TaintToleration).toBe('0')
   expect(parseAnnotation('finalscore-result').a.TaintToleration).toBe('300')
   expect(parseAnnotation('prefilter-result-status')).toMatchObject({ NodeResourcesFit: 'success', NodePorts: '' })
-  const low = makePod('low', { spec: { nodeName: 'a', ...podWithCpu('2').spec } } as object)
+  const low = makePodWithRequests('low', { spec: { nodeName: 'a', ...podWithCpu('2').spec } } as object)
   const stuck = toSchedulerSimulatorAnnotations(
     explainPod(makeSchedulerCache([nodeWithCpu('a', '4')], [low]), podWithCpu('3', { priority: 5 })),
     undefined,

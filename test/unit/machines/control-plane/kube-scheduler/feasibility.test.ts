@@ -5,7 +5,7 @@ import { assumePod, type SchedulerCache } from '#control-plane/kube-scheduler/ca
 import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
 import { findNodesThatFitPod, runPreFilterPlugins } from '#control-plane/kube-scheduler/framework/find-nodes'
 import { findHighestScoringNodes, runScorePlugins } from '#control-plane/kube-scheduler/framework/scoring'
-import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 interface NodeModel {
   readonly name: string
@@ -83,7 +83,7 @@ const toNode = ({ name, cpu, pods, zone, tainted, cordoned }: NodeModel) =>
   } as object)
 
 const toPod = ({ cpu, zone, tolerates, port, antiAffinity, app }: PodModel, i: number) =>
-  makePod(`p${i}`, {
+  makePodWithRequests(`p${i}`, {
     metadata: { labels: { app } },
     spec: {
       containers: [

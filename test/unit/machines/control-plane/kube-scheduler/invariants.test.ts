@@ -3,11 +3,11 @@ import { assumePod, forgetAssumedPod, upsertCachedNode } from '#control-plane/ku
 import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
 import { schedulerInvariants } from '#control-plane/kube-scheduler/invariants'
 import { schedulerMachine } from '#control-plane/kube-scheduler/scheduler'
-import { createInitialSyncEvents, makeNode, makePod } from '#test/support/fixtures/scheduler'
+import { createInitialSyncEvents, makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 import { startMachine } from '#test/support/machine-harness'
 
 const input = { apiserver: 'a', user: { name: 'u', groups: [] }, recorder: 'r' }
-const before = createInitialSyncEvents({ nodes: [makeNode('n')], pods: [makePod('web')] }).reduce(
+const before = createInitialSyncEvents({ nodes: [makeNode('n')], pods: [makePodWithRequests('web')] }).reduce(
   (actor, event) => actor.on(event),
   startMachine(schedulerMachine, input, 'scheduler/cp'),
 )
@@ -34,7 +34,7 @@ test('assuming a pod on an infeasible node is a violation', () => {
   ])
   const onUnknownNode = {
     ...after.context,
-    cache: assumePod(forgetAssumedPod(after.context.cache, 'default/web'), toPodInfo(makePod('web')), 'x'),
+    cache: assumePod(forgetAssumedPod(after.context.cache, 'default/web'), toPodInfo(makePodWithRequests('web')), 'x'),
   }
   expect(findViolations(before.context, onUnknownNode)).toEqual(['default/web was placed on x, which is not known'])
 })

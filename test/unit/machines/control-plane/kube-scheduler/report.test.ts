@@ -10,18 +10,18 @@ import {
   hasPreemptionCondition,
   needsFailureStatusUpdate,
 } from '#control-plane/kube-scheduler/report'
-import { makePod } from '#test/support/fixtures/scheduler'
+import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const user = { name: 'system:kube-scheduler', groups: [] }
 const failure = { reason: 'Unschedulable', message: 'why' } as const
 const condition = { type: 'PodScheduled', status: 'False', ...failure, lastTransitionTime: '2026-01-01T00:00:00Z' }
-const podWithCondition = makePod('web', { status: { conditions: [condition] } } as object)
+const podWithCondition = makePodWithRequests('web', { status: { conditions: [condition] } } as object)
 const getPatchedCondition = (request: { body?: unknown }) =>
   (request.body as { status: { conditions: { lastTransitionTime: string }[] } }).status.conditions[0]
 
 test('a status update is needed only if the condition or nomination changes', () => {
   expect([
-    needsFailureStatusUpdate(makePod('web'), failure, undefined),
+    needsFailureStatusUpdate(makePodWithRequests('web'), failure, undefined),
     needsFailureStatusUpdate(podWithCondition, failure, undefined),
   ]).toEqual([true, false])
   expect(needsFailureStatusUpdate(podWithCondition, { ...failure, message: 'something else' }, undefined)).toBe(true)
@@ -31,7 +31,7 @@ test('a status update is needed only if the condition or nomination changes', ()
   ]).toEqual([false, true])
 })
 test('lastTransitionTime changes only with the condition status', () => {
-  const first = buildSchedulingFailurePatch(user, makePod('web'), failure, undefined, 0, resolveFeatures())
+  const first = buildSchedulingFailurePatch(user, makePodWithRequests('web'), failure, undefined, 0, resolveFeatures())
   expect(getPatchedCondition(first)?.lastTransitionTime).toBe('1970-01-01T00:00:00Z')
   const again = buildSchedulingFailurePatch(
     user,
@@ -47,36 +47,40 @@ test('the patch contains only the changed fields', () => {
   expect(buildSchedulingFailurePatch(user, podWithCondition, failure, 'node-1', 0, resolveFeatures()).body).toEqual({
     status: { nominatedNodeName: 'node-1' },
   })
-  const waiting = makePod('web', { status: { nominatedNodeName: 'node-1', conditions: [condition] } } as object)
+  const waiting = makePodWithRequests('web', {
+    status: { nominatedNodeName: 'node-1', conditions: [condition] },
+  } as object)
   expect(buildSchedulingFailurePatch(user, waiting, failure, '', 0, resolveFeatures()).body).toEqual({
     status: { nominatedNodeName: null },
   })
   expect(buildClearNominationPatch(user, waiting).body).toEqual({ status: { nominatedNodeName: null } })
 })
 test('a victim gets the DisruptionTarget condition and a Preempted event', () => {
-  const preemptor = makePod('high', { spec: { schedulerName: 'mine' } })
-  const patch = buildDisruptionTargetPatch(user, makePod('low'), preemptor, 0, resolveFeatures())
+  const preemptor = makePodWithRequests('high', { spec: { schedulerName: 'mine' } })
+  const patch = buildDisruptionTargetPatch(user, makePodWithRequests('low'), preemptor, 0, resolveFeatures())
   expect(getPatchedCondition(patch)).toMatchObject({
     type: 'DisruptionTarget',
     status: 'True',
     reason: 'PreemptionByScheduler',
     message: 'mine: preempting to accommodate a higher priority pod',
   })
-  const marked = makePod('low', { status: { conditions: [getPatchedCondition(patch)] } } as object)
-  expect([hasPreemptionCondition(makePod('low'), preemptor), hasPreemptionCondition(marked, preemptor)]).toEqual([
-    false,
-    true,
-  ])
-  expect(createPreemptedEvent(makePod('low'), preemptor, 'n').message).toBe('Preempted by pod uid-high on node n')
+  const marked = makePodWithRequests('low', { status: { conditions: [getPatchedCondition(patch)] } } as object)
+  expect([
+    hasPreemptionCondition(makePodWithRequests('low'), preemptor),
+    hasPreemptionCondition(marked, preemptor),
+  ]).toEqual([false, true])
+  expect(createPreemptedEvent(makePodWithRequests('low'), preemptor, 'n').message).toBe(
+    'Preempted by pod uid-high on node n',
+  )
 })
 test('events reference the pod', () => {
-  expect(createScheduledEvent(makePod('web'), 'node-1')).toMatchObject({
+  expect(createScheduledEvent(makePodWithRequests('web'), 'node-1')).toMatchObject({
     kind: 'Normal',
     reason: 'Scheduled',
     message: 'Successfully assigned default/web to node-1',
     involvedObject: { kind: 'Pod', namespace: 'default', name: 'web', uid: 'uid-web' },
   })
-  expect(createFailedSchedulingEvent(makePod('web'), 'why')).toMatchObject({
+  expect(createFailedSchedulingEvent(makePodWithRequests('web'), 'why')).toMatchObject({
     kind: 'Warning',
     reason: 'FailedScheduling',
     message: 'why',

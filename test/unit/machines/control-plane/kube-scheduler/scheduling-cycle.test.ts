@@ -16,9 +16,9 @@ import {
   scoreAndSelectHost,
   startSchedulingAttempt,
 } from '#control-plane/kube-scheduler/scheduling-cycle'
-import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
-const [queued, queue] = popNextPod(addPodToQueue(EMPTY_SCHEDULING_QUEUE, makePod('web'), 0)) as readonly [
+const [queued, queue] = popNextPod(addPodToQueue(EMPTY_SCHEDULING_QUEUE, makePodWithRequests('web'), 0)) as readonly [
   QueuedPod,
   SchedulingQueue,
 ]
@@ -36,7 +36,7 @@ describe('a scheduling attempt', () => {
   })
   test('breaks score ties randomly but deterministically for a given seed', () => {
     const snapshot = makeSchedulerCache(['a', 'b', 'c'].map((name) => makeNode(name)))
-    const info = toPodInfo(makePod('web'))
+    const info = toPodInfo(makePodWithRequests('web'))
     const pre = runPreFilterPlugins(info, snapshot)
     const attempt = {
       ...startSchedulingAttempt(queued, [DEFAULT_SCHEDULER_PROFILE]),
@@ -67,13 +67,17 @@ describe('a scheduling attempt', () => {
   })
   test('uses the profile that the pod names', () => {
     const customProfile = { ...DEFAULT_SCHEDULER_PROFILE, schedulerName: 'mine' }
-    const named = { ...queued, pod: makePod('web', { spec: { schedulerName: 'mine' } }) }
+    const named = { ...queued, pod: makePodWithRequests('web', { spec: { schedulerName: 'mine' } }) }
     expect(startSchedulingAttempt(named, [DEFAULT_SCHEDULER_PROFILE, customProfile]).profile).toBe(customProfile)
     expect(startSchedulingAttempt(named, []).profile).toBe(DEFAULT_SCHEDULER_PROFILE)
   })
   test('an assumed pod is on one node only', () => {
     const cache = upsertCachedNode(makeSchedulerCache([makeNode('a')]), makeNode('b'))
-    const twice = assumePod(assumePod(cache, toPodInfo(makePod('web')), 'a'), toPodInfo(makePod('web')), 'b')
+    const twice = assumePod(
+      assumePod(cache, toPodInfo(makePodWithRequests('web')), 'a'),
+      toPodInfo(makePodWithRequests('web')),
+      'b',
+    )
     expect(twice.nodes.get('a')?.pods.size).toBe(0)
   })
 })

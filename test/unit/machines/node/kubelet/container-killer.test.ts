@@ -3,10 +3,10 @@ import { containerKillerMachine } from '#node/kubelet/container-killer'
 import type { core } from '#protocol/objects'
 import {
   callLostEvent,
-  createPod,
   criFailure,
   criResponse,
   KUBELET_DEPENDENCIES,
+  makePendingPod,
   POD_WORKER_ADDRESS,
   START_TIME_MS,
 } from '#test/support/fixtures/kubelet'
@@ -18,7 +18,7 @@ const startKiller = (preStop?: core.LifecycleHandler, overrides: object = {}) =>
     {
       parts: KUBELET_DEPENDENCIES,
       worker: POD_WORKER_ADDRESS,
-      pod: createPod({
+      pod: makePendingPod({
         containers: [{ name: 'c', image: 'x', ...(preStop === undefined ? {} : { lifecycle: { preStop } }) }],
       }),
       name: 'c',

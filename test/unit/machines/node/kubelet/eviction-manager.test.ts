@@ -3,16 +3,16 @@ import { evictionManagerMachine } from '#node/kubelet/eviction-manager'
 import {
   callLostEvent,
   createContainerStatus,
-  createPod,
   criFailure,
   criResponse,
   KUBELET_DEPENDENCIES,
+  makePendingPod,
 } from '#test/support/fixtures/kubelet'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const MI = 2 ** 20
 const limited = (name: string) => ({ name, resources: { limits: { 'ephemeral-storage': '1Mi' } } })
-const activePods = { type: 'activePods.response', pods: [createPod({ containers: [limited('a'), limited('b')] })] }
+const activePods = { type: 'activePods.response', pods: [makePendingPod({ containers: [limited('a'), limited('b')] })] }
 const check = <E extends { type: string }>(usage: E) =>
   startMachine(evictionManagerMachine, { parts: KUBELET_DEPENDENCIES })
     .on(usage)

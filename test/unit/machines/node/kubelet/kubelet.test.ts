@@ -8,11 +8,11 @@ import {
   apiSuccess,
   callLostEvent,
   createContainerStatus,
-  createPod,
   createSandboxStatus,
   criFailure,
   criResponse,
   KUBELET_DEPENDENCIES,
+  makePendingPod,
 } from '#test/support/fixtures/kubelet'
 import { expectFullCoverage, type MachineHarness, startMachine } from '#test/support/machine-harness'
 
@@ -65,7 +65,7 @@ const startServing = () =>
     .on(apiSuccess(NODE))
     .on(runtimeListedEvent())
     .on(cacheChangedEvent('pods', [], true))
-const podAddedEvent = (current: Pod = createPod()) => cacheChangedEvent('pods', [{ key: 'default/web', current }])
+const podAddedEvent = (current: Pod = makePendingPod()) => cacheChangedEvent('pods', [{ key: 'default/web', current }])
 const getSpawnedAddresses = (actor: KubeletHarness) => actor.effectsOfType('spawn').map(({ address }) => address)
 
 test('starts its components, records startup events and registers the Node', () => {
@@ -132,7 +132,7 @@ test('watches pods after listing the runtime, and starts a worker for each', () 
 
 test('after a restart, passes existing containers to their worker and kills orphans', () => {
   const withContainer = startKubelet().on(runtimeListedEvent(createContainerStatus()))
-  const withPod = withContainer.on(cacheChangedEvent('pods', [{ key: 'default/web', current: createPod() }], true))
+  const withPod = withContainer.on(cacheChangedEvent('pods', [{ key: 'default/web', current: makePendingPod() }], true))
   expect(withPod.effectsOfType('spawn')).toMatchObject([{ input: { runtimeState: { containers: [{ id: 'c0' }] } } }])
   const withOrphan = withContainer.on(cacheChangedEvent('pods', [], true))
   expect(withOrphan.effectsOfType('spawn')).toMatchObject([
@@ -147,7 +147,7 @@ test('admits pods against the latest Node', () => {
     ]),
   )
   expect(actor.context.node.metadata.labels).toEqual({ a: 'b' })
-  const oversized = createPod({ containers: [{ name: 'c', image: 'x', resources: { requests: { cpu: '2' } } }] })
+  const oversized = makePendingPod({ containers: [{ name: 'c', image: 'x', resources: { requests: { cpu: '2' } } }] })
   expect(actor.on(podAddedEvent(oversized)).effectsOfType('spawn')).toMatchObject([
     { input: { rejection: { reason: 'OutOfcpu' } } },
   ])
@@ -156,9 +156,11 @@ test('admits pods against the latest Node', () => {
 test('defers pod changes while it reads the Node again, and uses the cached Node if that fails', () => {
   const environment = resolveFeatures({ kubernetesVersion: '1.35' })
   const reading = startServing()
-    .on(podAddedEvent(createPod({ nodeSelector: { a: 'b' } })), { environment })
+    .on(podAddedEvent(makePendingPod({ nodeSelector: { a: 'b' } })), { environment })
     .on(runtimeListedEvent())
-    .on(cacheChangedEvent('pods', [{ key: 'default/other', current: createPod({}, { name: 'other', uid: 'u2' }) }]))
+    .on(
+      cacheChangedEvent('pods', [{ key: 'default/other', current: makePendingPod({}, { name: 'other', uid: 'u2' }) }]),
+    )
   const admitted = { input: { rejection: undefined } }
   const labelled = { ...NODE, metadata: { ...NODE.metadata, labels: { a: 'b' } } }
   expect(reading.on(apiSuccess(labelled)).effectsOfType('spawn')).toMatchObject([admitted, admitted])
@@ -183,7 +185,7 @@ test('requests a status update when a Node condition becomes Unknown', () => {
 })
 
 test('releases the resources of a stopped pod but keeps tracking its name', () => {
-  const big = createPod({ containers: [{ name: 'c', image: 'x', resources: { requests: { cpu: '1' } } }] })
+  const big = makePendingPod({ containers: [{ name: 'c', image: 'x', resources: { requests: { cpu: '1' } } }] })
   const actor = startServing()
     .on(cacheChangedEvent('nodes', [{ key: 'node-1', current: NODE as ApiObject }]))
     .on(podAddedEvent(big))
@@ -218,7 +220,7 @@ test('passes a new Service only to the workers of its namespace', () => {
 
 test('runs a static pod without the API server, and starts a new version only after the old one has terminated', () => {
   const key = 'default/web'
-  const write = (uid: string) => ({ type: 'manifest.changed', key, pod: createPod({}, { uid }) })
+  const write = (uid: string) => ({ type: 'manifest.changed', key, pod: makePendingPod({}, { uid }) })
   const worker = 'pod-worker/node-1/default/web'
   const running = startKubelet().on(write('a')).on(runtimeListedEvent())
   expect(getSpawnedAddresses(running)).toContain(worker)
@@ -269,7 +271,11 @@ test('keeps the changes of containers only until the pods have workers', () => {
 
 test('starts no pod until the sync loop resumes', () => {
   let actor = startServing().on({ type: 'syncLoop.suspended' })
-  const manifest = { type: 'manifest.changed', key: 'default/static', pod: createPod({}, { name: 'static', uid: 's' }) }
+  const manifest = {
+    type: 'manifest.changed',
+    key: 'default/static',
+    pod: makePendingPod({}, { name: 'static', uid: 's' }),
+  }
   for (const event of [podAddedEvent(), manifest, runtimeListedEvent()]) {
     actor = actor.on(event)
     expect(getSpawnedAddresses(actor)).toEqual([])

@@ -11,9 +11,9 @@ import { EMPTY_POD_MANAGER_STATE, type PodManagerState } from '#node/kubelet/pod
 import type { Node, Pod } from '#protocol/objects'
 import {
   createContainerStatus,
-  createPod,
   createSandboxStatus,
   KUBELET_DEPENDENCIES,
+  makePendingPod,
 } from '#test/support/fixtures/kubelet'
 
 const NODE: Node = {
@@ -23,7 +23,7 @@ const NODE: Node = {
   status: { allocatable: { cpu: '1', pods: '110' } },
 }
 const namedPod = (name: string, uid: string, creationTimestamp = ''): Pod =>
-  createPod({}, { name, uid, creationTimestamp })
+  makePendingPod({}, { name, uid, creationTimestamp })
 const delta = (previous: Pod | undefined, now: Pod | undefined) => {
   const { namespace, name } = ((now ?? previous) as Pod).metadata
   return { key: `${namespace}/${name}`, previous, current: now }
@@ -100,7 +100,7 @@ test('stops tracking terminated and rejected pods once they are deleted', () => 
   const terminate = (pods: PodManagerState, uid: string) =>
     handlePodTerminated(pods, 'default/web', uid, KUBELET_DEPENDENCIES, NODE)[0]
   expect(terminate(applyDelta(terminatedState, namedPod('web', 'u1'), undefined)[0], 'u1').byKey.size).toBe(0)
-  const oversized = createPod({ containers: [{ name: 'c', resources: { requests: { cpu: '5' } } }] })
+  const oversized = makePendingPod({ containers: [{ name: 'c', resources: { requests: { cpu: '5' } } }] })
   const [rejected] = applyDelta(EMPTY_POD_MANAGER_STATE, undefined, oversized)
   expect(rejected.used.amounts).toEqual({})
   expect(terminate(applyDelta(rejected, oversized, undefined)[0], oversized.metadata.uid ?? '').byKey.size).toBe(0)

@@ -1,17 +1,21 @@
 import { expect, test } from 'vitest'
 import { resolveFeatures } from '#api/versions/features'
 import { podResizeMachine } from '#node/kubelet/pod-resize'
-import { createPod, KUBELET_DEPENDENCIES } from '#test/support/fixtures/kubelet'
+import { KUBELET_DEPENDENCIES, makePendingPod } from '#test/support/fixtures/kubelet'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { getSentEvents } from './worker/helpers.ts'
 
 const delivery = { environment: resolveFeatures({ kubernetesVersion: '1.36' }) }
 const start = () =>
-  startMachine(podResizeMachine, { parts: KUBELET_DEPENDENCIES, pod: createPod() }, 'pod-resize/node-1/default/web')
+  startMachine(
+    podResizeMachine,
+    { parts: KUBELET_DEPENDENCIES, pod: makePendingPod() },
+    'pod-resize/node-1/default/web',
+  )
 type Actor = ReturnType<typeof start>
 
 function decide(actor: Actor, decision: string, generation: number, release = delivery): Actor {
-  const pod = createPod({}, { generation })
+  const pod = makePendingPod({}, { generation })
   return actor.on({ type: 'resize.decided', decision, message: 'no room', desired: pod, pod }, release)
 }
 const getConditions = ({ effects }: Actor) => getSentEvents(effects, 'pod.updated')[0]?.['resizeConditions']
@@ -56,7 +60,7 @@ test('the completion of an earlier resize does not complete a later one', () => 
 })
 
 test('passes other updates on, until the pod is removed', () => {
-  const pod = createPod({}, { labels: { a: 'b' } })
+  const pod = makePendingPod({}, { labels: { a: 'b' } })
   expect(getSentEvents(start().on({ type: 'pod.updated', pod }).effects, 'pod.updated')).toMatchObject([{ pod }])
   expect(start().on({ type: 'pod.removed' }).done).toBe(true)
 })

@@ -5,10 +5,10 @@ import type { ProbeKind } from '#protocol/kubelet'
 import type { core } from '#protocol/objects'
 import {
   callLostEvent,
-  createPod,
   criFailure,
   criResponse,
   KUBELET_DEPENDENCIES,
+  makePendingPod,
   POD_WORKER_ADDRESS,
   START_TIME_MS,
 } from '#test/support/fixtures/kubelet'
@@ -25,7 +25,7 @@ const startProbeWorker = (kind: ProbeKind, probe: core.Probe = {}, since = 0) =>
     {
       parts: { ...KUBELET_DEPENDENCIES, startedAt: since },
       worker: POD_WORKER_ADDRESS,
-      pod: createPod({ containers: [container] }),
+      pod: makePendingPod({ containers: [container] }),
       container,
       kind,
     },

@@ -1,7 +1,13 @@
 import { expect, test } from 'vitest'
 import { statusManagerMachine } from '#node/kubelet/status-manager'
 import type { core, Pod } from '#protocol/objects'
-import { apiFailure, apiSuccess, callLostEvent, createPod, KUBELET_DEPENDENCIES } from '#test/support/fixtures/kubelet'
+import {
+  apiFailure,
+  apiSuccess,
+  callLostEvent,
+  KUBELET_DEPENDENCIES,
+  makePendingPod,
+} from '#test/support/fixtures/kubelet'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const [IDLE, RETRY_PENDING] = ['writing.upToDate, periodicSync.idle', 'writing.upToDate, periodicSync.waiting']
@@ -11,7 +17,7 @@ const startStatusManager = () =>
     { apiserver: KUBELET_DEPENDENCIES.apiserver, user: KUBELET_DEPENDENCIES.user },
     'status-manager/node-1',
   )
-const setStatusEvent = (status: core.PodStatus, overrides: object = {}, targetPod: Pod = createPod()) => ({
+const setStatusEvent = (status: core.PodStatus, overrides: object = {}, targetPod: Pod = makePendingPod()) => ({
   type: 'status.set',
   pod: targetPod,
   status,
@@ -21,7 +27,7 @@ const setStatusEvent = (status: core.PodStatus, overrides: object = {}, targetPo
 })
 const RUNNING: core.PodStatus = { phase: 'Running', podIP: '10.0.0.1' }
 const deletingPod = (phase: string): Pod => ({
-  ...createPod({}, { deletionTimestamp: '2026-01-01T00:00:00Z' }),
+  ...makePendingPod({}, { deletionTimestamp: '2026-01-01T00:00:00Z' }),
   status: { phase },
 })
 const FINISHED = setStatusEvent({ phase: 'Succeeded' }, { couldHaveRunningContainers: false, finished: true })
@@ -29,7 +35,7 @@ const FINISHED = setStatusEvent({ phase: 'Succeeded' }, { couldHaveRunningContai
 test('gets the pod and patches the status difference', () => {
   const actor = startStatusManager().on(setStatusEvent(RUNNING))
   expect(actor.effectsOfType('call')).toMatchObject([{ event: { verb: 'get', name: 'web', namespace: 'default' } }])
-  const patching = actor.on(apiSuccess(createPod()))
+  const patching = actor.on(apiSuccess(makePendingPod()))
   expect(patching.effectsOfType('call')).toMatchObject([
     {
       event: {
@@ -40,21 +46,21 @@ test('gets the pod and patches the status difference', () => {
       },
     },
   ])
-  expect(patching.on(apiSuccess({ ...createPod(), status: RUNNING })).state).toBe(IDLE)
+  expect(patching.on(apiSuccess({ ...makePendingPod(), status: RUNNING })).state).toBe(IDLE)
 })
 
 test('does not patch an unchanged status', () => {
   expect(
     startStatusManager()
       .on(setStatusEvent(RUNNING))
-      .on(apiSuccess({ ...createPod(), status: RUNNING })).state,
+      .on(apiSuccess({ ...makePendingPod(), status: RUNNING })).state,
   ).toBe(IDLE)
 })
 
 test('withholds a terminal phase while containers may be running', () => {
   const actor = startStatusManager()
     .on(setStatusEvent({ phase: 'Failed', podIP: '10.0.0.1' }))
-    .on(apiSuccess({ ...createPod(), status: { phase: 'Running' } }))
+    .on(apiSuccess({ ...makePendingPod(), status: { phase: 'Running' } }))
   expect(actor.effectsOfType('call')).toMatchObject([{ event: { body: { status: { podIP: '10.0.0.1' } } } }])
   expect(JSON.stringify(actor.effectsOfType('call'))).not.toContain('Failed')
 })
@@ -63,9 +69,9 @@ test('writes the latest status after the in-flight write', () => {
   const actor = startStatusManager()
     .on(setStatusEvent({ phase: 'Pending' }))
     .on(setStatusEvent(RUNNING))
-    .on(apiSuccess(createPod()))
+    .on(apiSuccess(makePendingPod()))
   expect(actor.state).toContain('writing.getting')
-  expect(actor.on(apiSuccess(createPod())).effectsOfType('call')).toMatchObject([
+  expect(actor.on(apiSuccess(makePendingPod())).effectsOfType('call')).toMatchObject([
     { event: { body: { status: { phase: 'Running' } } } },
   ])
 })
@@ -74,9 +80,9 @@ test('drops the status of a deleted or recreated pod', () => {
   expect(startStatusManager().on(setStatusEvent(RUNNING)).on(apiFailure(404, 'NotFound')).context.latest.size).toBe(0)
   const other = startStatusManager()
     .on(setStatusEvent(RUNNING))
-    .on(apiSuccess(createPod({}, { uid: 'u2' })))
+    .on(apiSuccess(makePendingPod({}, { uid: 'u2' })))
   expect(other.context.latest.size).toBe(0)
-  const patching = startStatusManager().on(setStatusEvent(RUNNING)).on(apiSuccess(createPod()))
+  const patching = startStatusManager().on(setStatusEvent(RUNNING)).on(apiSuccess(makePendingPod()))
   expect(patching.on(apiFailure(404, 'NotFound')).context.latest.size).toBe(0)
   const newer = patching.on(setStatusEvent({ phase: 'Failed' }))
   expect(newer.on(apiFailure(404, 'NotFound')).context.latest.size).toBe(1)
@@ -86,21 +92,21 @@ test('drops the status of a deleted or recreated pod', () => {
 const observedStatusEvent = (status: core.PodStatus, key = 'default/web') => ({
   type: 'status.observed',
   key,
-  pod: { ...createPod(), status },
+  pod: { ...makePendingPod(), status },
 })
 const READY: core.PodStatus = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] }
 const OVERWRITTEN: core.PodStatus = { phase: 'Running', conditions: [{ type: 'Ready', status: 'False' }] }
 const startWithWrittenStatus = () =>
   startStatusManager()
     .on(setStatusEvent(READY))
-    .on(apiSuccess({ ...createPod(), status: READY }))
+    .on(apiSuccess({ ...makePendingPod(), status: READY }))
 
 test('restores an overwritten status within 10 s, even if its own write was never observed', () => {
   const overwritten = startWithWrittenStatus().on(observedStatusEvent(OVERWRITTEN))
   expect(overwritten.state).toBe(RETRY_PENDING)
   const getting = overwritten.after('sync period')
   expect(getting.effectsOfType('call')).toMatchObject([{ event: { verb: 'get', name: 'web' } }])
-  expect(getting.on(apiSuccess({ ...createPod(), status: OVERWRITTEN })).state).toContain('writing.patching')
+  expect(getting.on(apiSuccess({ ...makePendingPod(), status: OVERWRITTEN })).state).toContain('writing.patching')
   expect(startWithWrittenStatus().on(observedStatusEvent(OVERWRITTEN, 'default/other')).state).toBe(IDLE)
 })
 
@@ -114,14 +120,14 @@ test('marks a pod for reconciliation after a stale update until a matching one a
 
 test('reconciles every 10 s while the observed status differs', () => {
   const again = startWithWrittenStatus().on(observedStatusEvent(OVERWRITTEN)).after('sync period')
-  const unchanged = again.on(apiSuccess({ ...createPod(), status: READY }))
+  const unchanged = again.on(apiSuccess({ ...makePendingPod(), status: READY }))
   expect(unchanged.state).toBe(RETRY_PENDING)
   expect(unchanged.on(observedStatusEvent(READY)).state).toBe(IDLE)
 })
 
 test('retries failed writes at the periodic sync', () => {
   const getting = startStatusManager().on(setStatusEvent(RUNNING))
-  const patching = getting.on(apiSuccess(createPod()))
+  const patching = getting.on(apiSuccess(makePendingPod()))
   for (const actor of [
     getting.on(apiFailure(500, 'InternalError')),
     getting.on(callLostEvent('request')),
@@ -132,12 +138,14 @@ test('retries failed writes at the periodic sync', () => {
   ]) {
     expect(actor.state).toBe(RETRY_PENDING)
     expect(actor.after('sync period').state).toContain('writing.getting')
-    expect(actor.on(setStatusEvent(RUNNING, {}, createPod({}, { name: 'other' }))).state).toContain('writing.getting')
+    expect(actor.on(setStatusEvent(RUNNING, {}, makePendingPod({}, { name: 'other' }))).state).toContain(
+      'writing.getting',
+    )
   }
 })
 
 test('runs the periodic sync while other writes are in flight', () => {
-  const other = (status: core.PodStatus) => setStatusEvent(status, {}, createPod({}, { name: 'other', uid: 'u2' }))
+  const other = (status: core.PodStatus) => setStatusEvent(status, {}, makePendingPod({}, { name: 'other', uid: 'u2' }))
   const busy = startWithWrittenStatus().on(observedStatusEvent(OVERWRITTEN)).on(other(RUNNING))
   expect(busy.state).toBe('writing.getting, periodicSync.waiting')
   const due = busy.after('sync period')

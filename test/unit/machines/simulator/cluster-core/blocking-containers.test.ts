@@ -3,6 +3,7 @@ import { hasOutlastedExit } from '#cluster-core/diagnosis/pods'
 import { findBlockingPod } from '#cluster-core/diagnosis/workloads'
 import { findBlockingExit, listBlockingContainers } from '#cluster-core/queries/workloads'
 import type { core, Pod } from '#protocol/objects'
+import { makePod } from '#test/support/make-pod'
 
 const STATES = {
   ready: { ready: true, state: { running: {} } },
@@ -14,7 +15,12 @@ const STATES = {
 type State = keyof typeof STATES
 
 /** Each container is named after its state. A sidecar is a restartable init container. */
-function buildPod(restartPolicy: string, phase: string, states: readonly State[], sidecars: readonly State[] = []) {
+function makePodInStates(
+  restartPolicy: string,
+  phase: string,
+  states: readonly State[],
+  sidecars: readonly State[] = [],
+) {
   const containerStatuses = states.map((name) => ({ name, ...STATES[name] }))
   const initContainerStatuses = sidecars.map((name) => ({ name: `sidecar ${name}`, ...STATES[name] }))
   const spec = {
@@ -22,7 +28,7 @@ function buildPod(restartPolicy: string, phase: string, states: readonly State[]
     containers: containerStatuses.map(({ name }) => ({ name })),
     initContainers: initContainerStatuses.map(({ name }) => ({ name, restartPolicy: 'Always' })),
   }
-  return { metadata: {}, spec, status: { phase, containerStatuses, initContainerStatuses } } as unknown as Pod
+  return makePod('web', { spec, status: { phase, containerStatuses, initContainerStatuses } })
 }
 
 test.each<[string, string, State[], State[], string[]]>([
@@ -39,19 +45,21 @@ test.each<[string, string, State[], State[], string[]]>([
 ])(
   'with the policy %s, a %s pod with %j and the sidecars %j is blocked by %j',
   (policy, phase, states, sidecars, names) => {
-    expect(listBlockingContainers(buildPod(policy, phase, states, sidecars)).map(({ name }) => name)).toEqual(names)
+    expect(listBlockingContainers(makePodInStates(policy, phase, states, sidecars)).map(({ name }) => name)).toEqual(
+      names,
+    )
   },
 )
 
 test('an init container that has failed its pod is blamed, and not the sidecar before it', () => {
-  const pod = buildPod('Never', 'Failed', ['queued'], ['completed', 'failed'])
+  const pod = makePodInStates('Never', 'Failed', ['queued'], ['completed', 'failed'])
   const initContainers = [{ name: 'sidecar completed', restartPolicy: 'Always' }, { name: 'sidecar failed' }]
   const [blocking] = listBlockingContainers({ ...pod, spec: { ...pod.spec, initContainers } } as Pod)
   expect(blocking?.name).toBe('sidecar failed')
 })
 
 test('a sidecar that has exited with 0 is restarted, so it has not completed', () => {
-  const pod = buildPod('Never', 'Running', ['ready'], ['completed'])
+  const pod = makePodInStates('Never', 'Running', ['ready'], ['completed'])
   expect(listBlockingContainers(pod).map(({ name }) => name)).toEqual(['sidecar completed'])
 })
 
@@ -83,9 +91,9 @@ test.each([
 })
 
 test('a failed pod is blamed only if no other pod has a problem', () => {
-  const succeeded = buildPod('Never', 'Succeeded', ['completed'])
-  const failed = buildPod('Never', 'Failed', ['failed'])
-  const pending = buildPod('Never', 'Pending', ['queued'])
+  const succeeded = makePodInStates('Never', 'Succeeded', ['completed'])
+  const failed = makePodInStates('Never', 'Failed', ['failed'])
+  const pending = makePodInStates('Never', 'Pending', ['queued'])
   expect(findBlockingPod([succeeded, failed, pending])).toBe(pending)
   expect(findBlockingPod([succeeded, failed])).toBe(failed)
 })

@@ -20,7 +20,7 @@ import { DEFAULT_SCHEDULER_PROFILE } from '#control-plane/kube-scheduler/framewo
 import { getFrameworkForProfile } from '#control-plane/kube-scheduler/framework/registry'
 import { runScorePlugins } from '#control-plane/kube-scheduler/framework/scoring'
 import type { Node, Pod } from '#protocol/objects'
-import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 describe('a per-node result', () => {
   const twoNodes = makeSchedulerCache([makeNode('a'), makeNode('b')])
@@ -45,7 +45,7 @@ describe('a per-node result', () => {
     }
     evaluateAll(twoNodes)
     evaluateAll(twoNodes)
-    const withWebPod = upsertCachedPod(twoNodes, makePod('web', { spec: { nodeName: 'b' } } as object))
+    const withWebPod = upsertCachedPod(twoNodes, makePodWithRequests('web', { spec: { nodeName: 'b' } } as object))
     evaluateAll(withWebPod)
     evaluateAll(twoNodes)
     expect(computed).toEqual(['a 0', 'b 0', 'b 1', 'b 0'])
@@ -58,7 +58,10 @@ describe('a per-node result', () => {
     results.syncWith(getOrderedNodeList(twoNodes)).getOrCompute(1, b, count)
     let cache = twoNodes
     for (let i = 0; i < 9; i++) {
-      cache = upsertCachedPod(cache, makePod(`web-${i}`, { spec: { nodeName: i === 0 ? 'b' : 'a' } } as object))
+      cache = upsertCachedPod(
+        cache,
+        makePodWithRequests(`web-${i}`, { spec: { nodeName: i === 0 ? 'b' : 'a' } } as object),
+      )
       getOrderedNodeList(cache)
     }
     const [index, now] = listIndexedNodes(cache)[1] as readonly [number, ExistingNodeInfo]
@@ -102,22 +105,29 @@ test('pods of one template have the same signature regardless of name', () => {
   )
   const tolerant = { spec: { tolerations: [{ operator: 'Exists' as const }] } }
   const sign = (target: Pod) => computePodSchedulingSignature(toPodInfo(target), cacheablePlugins)
-  expect(sign(makePod('a'))).toBe(sign(makePod('b')))
-  expect(sign(makePod('a'))).not.toBe(sign(makePod('a', tolerant)))
+  expect(sign(makePodWithRequests('a'))).toBe(sign(makePodWithRequests('b')))
+  expect(sign(makePodWithRequests('a'))).not.toBe(sign(makePodWithRequests('a', tolerant)))
   expect(cacheablePlugins.map(({ name }) => name)).toContain('NodeResourcesFit')
 })
 
 /** A few pod templates, so that later pods hit the cached results of earlier ones. */
 const POD_TEMPLATES: readonly ((name: string) => Pod)[] = [
-  (name) => makePod(name, { metadata: { labels: { app: 'web' } } }),
-  (name) => makePod(name, { metadata: { labels: { app: 'web' } }, spec: { tolerations: [{ operator: 'Exists' }] } }),
-  (name) => makePod(name, { metadata: { labels: { app: 'db' } }, spec: { nodeSelector: { disk: 'ssd' } } }),
-  (name) => makePod(name, { metadata: { labels: { app: 'db' } }, spec: { nodeSelector: { disk: 'none' } } }),
+  (name) => makePodWithRequests(name, { metadata: { labels: { app: 'web' } } }),
   (name) =>
-    makePod(name, { spec: { containers: [{ name: 'large', resources: { requests: { cpu: '3', memory: '1Gi' } } }] } }),
-  (name) => makePod(name, { spec: { nodeName: 'n07' } }),
+    makePodWithRequests(name, {
+      metadata: { labels: { app: 'web' } },
+      spec: { tolerations: [{ operator: 'Exists' }] },
+    }),
+  (name) => makePodWithRequests(name, { metadata: { labels: { app: 'db' } }, spec: { nodeSelector: { disk: 'ssd' } } }),
   (name) =>
-    makePod(name, {
+    makePodWithRequests(name, { metadata: { labels: { app: 'db' } }, spec: { nodeSelector: { disk: 'none' } } }),
+  (name) =>
+    makePodWithRequests(name, {
+      spec: { containers: [{ name: 'large', resources: { requests: { cpu: '3', memory: '1Gi' } } }] },
+    }),
+  (name) => makePodWithRequests(name, { spec: { nodeName: 'n07' } }),
+  (name) =>
+    makePodWithRequests(name, {
       metadata: { labels: { app: 'web' } },
       spec: {
         topologySpreadConstraints: [SPREAD, { ...SPREAD, topologyKey: 'disk', whenUnsatisfiable: 'ScheduleAnyway' }],

@@ -8,16 +8,12 @@ import type { Fault } from '#faults/kinds'
 import { TraceRecorder } from '#inspection/recording/recorder'
 import { defineController } from '#machines/index'
 import { replayRecording } from '#runtime/actor-system/replay/record'
+import { makePod } from '#test/support/make-pod'
 
 const MINUTE_MS = 60_000
 
-const createPod = (container: object): string =>
-  JSON.stringify({
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: { name: 'app' },
-    spec: { containers: [{ name: 'app', image: 'busybox', command: ['sleep', 'infinity'], ...container }] },
-  })
+const makeSleepingPod = (container: object) =>
+  makePod('app', { container: { name: 'app', image: 'busybox', command: ['sleep', 'infinity'], ...container } })
 
 function startIdleCluster(options: ClusterOptions = {}): Cluster {
   const cluster = createCluster({ nodes: 2, ...options })
@@ -85,7 +81,7 @@ describe('what is idle', () => {
 describe('exec probes', () => {
   function startProbedPod(script: string): Cluster {
     const cluster = startIdleCluster()
-    cluster.apply(createPod({ readinessProbe: { exec: { command: ['sh', '-c', script] } } }))
+    cluster.apply(makeSleepingPod({ readinessProbe: { exec: { command: ['sh', '-c', script] } } }))
     cluster.runUntil((c) => isReady(c.object('pods', 'app')))
     return cluster
   }
@@ -159,7 +155,7 @@ describe('who needs every tick', () => {
 
 describe('the same run', () => {
   function loseNode(cluster: Cluster): Cluster {
-    cluster.apply(createPod({}))
+    cluster.apply(makeSleepingPod({}))
     cluster.run('20m')
     cluster.faults.powerOff('node-1')
     cluster.run('20m')
@@ -193,7 +189,7 @@ describe('the same run', () => {
     const cluster = startIdleCluster()
     const startMs = cluster.now
     if (isObserved) cluster.addObserver(() => undefined)
-    timer(600_000, cluster.rxjsScheduler).subscribe(() => cluster.apply(createPod({})))
+    timer(600_000, cluster.rxjsScheduler).subscribe(() => cluster.apply(makeSleepingPod({})))
     cluster.run('20m')
     const command = cluster.recording.operations.find(({ at, operation }) => at > startMs && operation.op !== 'skip')
     expect(command?.at).toBeCloseTo(startMs + 600_000)

@@ -23,7 +23,7 @@ const makeBudget = (status: object = {}, spec: object = {}, name = 'b') =>
     },
     { name, generation: 1 },
   )
-const makePod = (ready: string) =>
+const makePodToEvict = (ready: string) =>
   makeApiObject(
     'Pod',
     { spec: { containers: [] }, status: { phase: 'Running', conditions: [{ type: 'Ready', status: ready }] } },
@@ -31,7 +31,7 @@ const makePod = (ready: string) =>
   )
 const requestEviction = (ready = 'True', dryRun = false) =>
   startMachine(disruptionClaimMachine, { server: 'kube-apiserver/cp-1' }).on(
-    asEvent({ type: 'disruption.request', pod: makePod(ready), dryRun }),
+    asEvent({ type: 'disruption.request', pod: makePodToEvict(ready), dryRun }),
     { from: 'request/cp-1/5', call: 9 },
   )
 type ClaimHarness = ReturnType<typeof requestEviction>

@@ -10,7 +10,7 @@ import {
   type PersistentVolume as Volume,
 } from '#protocol/objects'
 import { SortedMap } from '#runtime/base/sorted-map'
-import { makeObject, makePod } from '#test/support/fixtures/controllers'
+import { makeObject, makeRunningPod } from '#test/support/fixtures/controllers'
 
 export const accessModes = ['ReadWriteOnce']
 
@@ -39,7 +39,7 @@ export const claimRefTo = ({ metadata: { name, uid } }: ApiObject) => ({
 export const BIND_COMPLETED_METADATA = { annotations: { 'pv.kubernetes.io/bind-completed': 'yes' } }
 
 export const makePodWithClaim = (name: string, claimName: string, spec: object = {}): Pod =>
-  makePod(name, { spec: { volumes: [{ name: 'v', persistentVolumeClaim: { claimName } }], ...spec } })
+  makeRunningPod(name, { spec: { volumes: [{ name: 'v', persistentVolumeClaim: { claimName } }], ...spec } })
 
 const RESOURCES: Readonly<Record<string, string>> = {
   PersistentVolume: 'persistentvolumes',

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { getServicesToUpdateOnPodChange } from '#control-plane/kube-controller-manager/endpoint-tracking/affected-services'
 import { objectKey } from '#protocol/objects'
 import { SortedMap } from '#runtime/base/sorted-map'
-import { makePod, makeService } from '#test/support/fixtures/controllers'
+import { makeRunningPod, makeService } from '#test/support/fixtures/controllers'
 
 const serviceList = [
   makeService('web'),
@@ -10,13 +10,14 @@ const serviceList = [
   makeService('both', { selector: { on: 'yes' } }),
 ]
 const services = SortedMap.of(serviceList.map((item) => [objectKey(item), item] as const))
-const podWithLabels = (labels: Record<string, string>, ready = true) => makePod('a', { metadata: { labels }, ready })
+const podWithLabels = (labels: Record<string, string>, ready = true) =>
+  makeRunningPod('a', { metadata: { labels }, ready })
 
 test('adding or deleting a pod affects the Services that select it', () => {
-  expect(getServicesToUpdateOnPodChange(services, { previous: undefined, current: makePod('a') })).toEqual([
+  expect(getServicesToUpdateOnPodChange(services, { previous: undefined, current: makeRunningPod('a') })).toEqual([
     'default/web',
   ])
-  expect(getServicesToUpdateOnPodChange(services, { previous: makePod('a'), current: undefined })).toEqual([
+  expect(getServicesToUpdateOnPodChange(services, { previous: makeRunningPod('a'), current: undefined })).toEqual([
     'default/web',
   ])
   expect(getServicesToUpdateOnPodChange(services, { previous: undefined, current: undefined })).toEqual([])
@@ -24,9 +25,14 @@ test('adding or deleting a pod affects the Services that select it', () => {
 
 test('a readiness change affects the selecting Services, and an irrelevant update affects none', () => {
   expect(
-    getServicesToUpdateOnPodChange(services, { previous: makePod('a'), current: makePod('a', { ready: false }) }),
+    getServicesToUpdateOnPodChange(services, {
+      previous: makeRunningPod('a'),
+      current: makeRunningPod('a', { ready: false }),
+    }),
   ).toEqual(['default/web'])
-  expect(getServicesToUpdateOnPodChange(services, { previous: makePod('a'), current: makePod('a') })).toEqual([])
+  expect(
+    getServicesToUpdateOnPodChange(services, { previous: makeRunningPod('a'), current: makeRunningPod('a') }),
+  ).toEqual([])
 })
 
 test('a label change affects the Services the pod joined or left, or all old and new ones if readiness changed too', () => {

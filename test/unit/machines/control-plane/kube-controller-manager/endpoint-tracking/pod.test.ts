@@ -7,39 +7,41 @@ import {
   getPodIps,
   shouldPodBeInEndpoints,
 } from '#control-plane/kube-controller-manager/endpoint-tracking/pod'
-import { makePod, makeService } from '#test/support/fixtures/controllers'
+import { makeRunningPod, makeService } from '#test/support/fixtures/controllers'
 
 const terminating = { metadata: { deletionTimestamp: '2026-01-01T00:00:30Z' } }
 
 test('a pod is an endpoint while it has an IP and is not terminal', () => {
-  expect(shouldPodBeInEndpoints(makePod('a'), false)).toBe(true)
-  expect(shouldPodBeInEndpoints(makePod('a', { status: { podIP: '', podIPs: [] } }), true)).toBe(false)
-  expect(shouldPodBeInEndpoints(makePod('a', { status: { phase: 'Failed' } }), true)).toBe(false)
-  expect(shouldPodBeInEndpoints(makePod('a', terminating), false)).toBe(false)
-  expect(shouldPodBeInEndpoints(makePod('a', terminating), true)).toBe(true)
+  expect(shouldPodBeInEndpoints(makeRunningPod('a'), false)).toBe(true)
+  expect(shouldPodBeInEndpoints(makeRunningPod('a', { status: { podIP: '', podIPs: [] } }), true)).toBe(false)
+  expect(shouldPodBeInEndpoints(makeRunningPod('a', { status: { phase: 'Failed' } }), true)).toBe(false)
+  expect(shouldPodBeInEndpoints(makeRunningPod('a', terminating), false)).toBe(false)
+  expect(shouldPodBeInEndpoints(makeRunningPod('a', terminating), true)).toBe(true)
 })
 
 test('uses podIPs and falls back to podIP', () => {
-  expect(getPodIps(makePod('a', { status: { podIPs: [{ ip: '1.1.1.1' }, { ip: '::1' }] } }))).toEqual([
+  expect(getPodIps(makeRunningPod('a', { status: { podIPs: [{ ip: '1.1.1.1' }, { ip: '::1' }] } }))).toEqual([
     '1.1.1.1',
     '::1',
   ])
-  expect(getPodIps(makePod('a', { status: { podIPs: [], podIP: '1.1.1.1' } }))).toEqual(['1.1.1.1'])
-  expect(isPodReady(makePod('a', { ready: false }))).toBe(false)
+  expect(getPodIps(makeRunningPod('a', { status: { podIPs: [], podIP: '1.1.1.1' } }))).toEqual(['1.1.1.1'])
+  expect(isPodReady(makeRunningPod('a', { ready: false }))).toBe(false)
 })
 
 test('sets the hostname only for the Service named by the pod subdomain', () => {
-  const named = makePod('a', { spec: { hostname: 'db-0', subdomain: 'db' } })
+  const named = makeRunningPod('a', { spec: { hostname: 'db-0', subdomain: 'db' } })
   expect(getEndpointHostname(named, makeService('db'))).toBe('db-0')
   expect(getEndpointHostname(named, makeService('web'))).toBeUndefined()
-  expect(getEndpointHostname(makePod('a'), makeService('db'))).toBeUndefined()
+  expect(getEndpointHostname(makeRunningPod('a'), makeService('db'))).toBeUndefined()
 })
 
 test('resolves a target port by number, or by name and protocol, including sidecar ports', () => {
   const ports = [{ name: 'http', containerPort: 8080 }]
   const sidecar = { name: 's', restartPolicy: 'Always', ports: [{ name: 'admin', containerPort: 9000 }] }
   const init = { name: 'i', ports: [{ name: 'never', containerPort: 1 }] }
-  const podWithPorts = makePod('a', { spec: { containers: [{ name: 'c', ports }], initContainers: [sidecar, init] } })
+  const podWithPorts = makeRunningPod('a', {
+    spec: { containers: [{ name: 'c', ports }], initContainers: [sidecar, init] },
+  })
   expect(findTargetPort(podWithPorts, { port: 80 })).toBe(80)
   expect(findTargetPort(podWithPorts, { port: 80, targetPort: 8080 })).toBe(8080)
   expect(findTargetPort(podWithPorts, { port: 80, targetPort: 'http' })).toBe(8080)
@@ -49,21 +51,25 @@ test('resolves a target port by number, or by name and protocol, including sidec
 })
 
 describe('detectPodEndpointChanges', () => {
-  const oldPod = makePod('a')
+  const oldPod = makeRunningPod('a')
   test.each([
-    ['annotation changed', makePod('a', { metadata: { annotations: { x: 'y' } } }), { pod: false, labels: false }],
-    ['label changed', makePod('a', { metadata: { labels: { app: 'db' } } }), { pod: false, labels: true }],
-    ['hostname changed', makePod('a', { spec: { hostname: 'h' } }), { pod: false, labels: true }],
-    ['readiness changed', makePod('a', { ready: false }), { pod: true, labels: false }],
-    ['IP changed', makePod('a', { ip: '10.244.0.9' }), { pod: true, labels: false }],
-    ['node changed', makePod('a', { spec: { nodeName: 'node-2' } }), { pod: true, labels: false }],
-    ['pod started terminating', makePod('a', terminating), { pod: true, labels: false }],
-    ['only the phase changed', makePod('a', { status: { phase: 'Succeeded' } }), { pod: false, labels: false }],
+    [
+      'annotation changed',
+      makeRunningPod('a', { metadata: { annotations: { x: 'y' } } }),
+      { pod: false, labels: false },
+    ],
+    ['label changed', makeRunningPod('a', { metadata: { labels: { app: 'db' } } }), { pod: false, labels: true }],
+    ['hostname changed', makeRunningPod('a', { spec: { hostname: 'h' } }), { pod: false, labels: true }],
+    ['readiness changed', makeRunningPod('a', { ready: false }), { pod: true, labels: false }],
+    ['IP changed', makeRunningPod('a', { ip: '10.244.0.9' }), { pod: true, labels: false }],
+    ['node changed', makeRunningPod('a', { spec: { nodeName: 'node-2' } }), { pod: true, labels: false }],
+    ['pod started terminating', makeRunningPod('a', terminating), { pod: true, labels: false }],
+    ['only the phase changed', makeRunningPod('a', { status: { phase: 'Succeeded' } }), { pod: false, labels: false }],
   ])('%s', (_, newPod, expected) => {
     expect(detectPodEndpointChanges(oldPod, newPod)).toEqual(expected)
   })
   test('a terminating pod reached a terminal phase', () => {
-    const finished = makePod('a', { ...terminating, status: { phase: 'Succeeded' } })
-    expect(detectPodEndpointChanges(makePod('a', terminating), finished).pod).toBe(true)
+    const finished = makeRunningPod('a', { ...terminating, status: { phase: 'Succeeded' } })
+    expect(detectPodEndpointChanges(makeRunningPod('a', terminating), finished).pod).toBe(true)
   })
 })

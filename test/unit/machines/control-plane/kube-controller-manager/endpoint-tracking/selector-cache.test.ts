@@ -5,7 +5,7 @@ import {
 } from '#control-plane/kube-controller-manager/endpoint-tracking/selector-cache'
 import { objectKey } from '#protocol/objects'
 import { SortedMap } from '#runtime/base/sorted-map'
-import { makePod, makeService } from '#test/support/fixtures/controllers'
+import { makeRunningPod, makeService } from '#test/support/fixtures/controllers'
 
 const names = (objects: readonly { metadata: { name: string } }[]) => objects.map(({ metadata }) => metadata.name)
 const toSortedMap = <T extends Parameters<typeof objectKey>[0]>(objects: readonly T[]) =>
@@ -13,7 +13,11 @@ const toSortedMap = <T extends Parameters<typeof objectKey>[0]>(objects: readonl
 
 test('selects matching objects in key order and reflects cache changes', () => {
   const selector = { app: 'web' }
-  const pods = toSortedMap([makePod('b'), makePod('a'), makePod('c', { metadata: { labels: { app: 'db' } } })])
+  const pods = toSortedMap([
+    makeRunningPod('b'),
+    makeRunningPod('a'),
+    makeRunningPod('c', { metadata: { labels: { app: 'db' } } }),
+  ])
   expect(names(selectObjectsByLabels(pods, selector))).toEqual(['a', 'b'])
   expect(names(selectObjectsByLabels(pods.delete('default/a'), selector))).toEqual(['b'])
   expect(selectObjectsByLabels(undefined, selector)).toEqual([])

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest'
 import { bindingCycleMachine } from '#control-plane/kube-scheduler/binding/binding-cycle'
-import { makePod } from '#test/support/fixtures/scheduler'
+import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const input = {
-  pod: makePod('web'),
+  pod: makePodWithRequests('web'),
   key: 'default/web',
   node: 'node-1',
   scheduler: 'scheduler/cp',

@@ -6,7 +6,7 @@ import {
 import { removeCachedPod } from '#control-plane/kube-scheduler/cache/cache'
 import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
 import { HOSTNAME_TOPOLOGY_KEY } from '#control-plane/kube-scheduler/topology/tally'
-import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const antiAffinity = (app: string, topologyKey: string, weight?: number, overrides: object = {}) => {
   const podAffinityTerm = { topologyKey, labelSelector: { matchLabels: { app } }, ...overrides }
@@ -20,9 +20,9 @@ const antiAffinity = (app: string, topologyKey: string, weight?: number, overrid
   }
 }
 const podWithAffinity = (name: string, nodeName: string, rules: object) =>
-  makePod(name, { spec: { nodeName, ...rules } } as object)
+  makePodWithRequests(name, { spec: { nodeName, ...rules } } as object)
 const nodeInZone = (name: string) => makeNode(name, { metadata: { labels: { zone: 'a' } } } as object)
-const web = toPodInfo(makePod('web', { metadata: { labels: { app: 'web' } } } as object))
+const web = toPodInfo(makePodWithRequests('web', { metadata: { labels: { app: 'web' } } } as object))
 const cache = makeSchedulerCache(
   [nodeInZone('n1'), nodeInZone('n2')],
   [

@@ -16,10 +16,10 @@ import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
 import type { PodsOnNode } from '#control-plane/kube-scheduler/cache/pods-by-label'
 import { addNominatedPod } from '#control-plane/kube-scheduler/queue/nominations'
 import type { Node, Pod } from '#protocol/objects'
-import { listNodeInfos, makeNode, makePod } from '#test/support/fixtures/scheduler'
+import { listNodeInfos, makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const podOnNode = (name: string, nodeName: string, spec: object = {}, labels: object = {}) =>
-  makePod(name, { metadata: { labels }, spec: { nodeName, ...spec } } as object)
+  makePodWithRequests(name, { metadata: { labels }, spec: { nodeName, ...spec } } as object)
 const ANTI_AFFINITY = {
   podAntiAffinity: {
     requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey: 'kubernetes.io/hostname', labelSelector: {} }],
@@ -32,13 +32,13 @@ const withImage = (name: string, sizeBytes: number) =>
 describe('the cache', () => {
   test('counts an assumed pod until it is forgotten', () => {
     const cache = upsertCachedNode(EMPTY_SCHEDULER_CACHE, makeNode('a'))
-    const assumed = assumePod(cache, toPodInfo(makePod('web')), 'a')
+    const assumed = assumePod(cache, toPodInfo(makePodWithRequests('web')), 'a')
     expect(assumed.nodes.get('a')?.requested).toMatchObject({ milliCpu: 1_000, memoryBytes: 2 ** 30 })
     expect(forgetAssumedPod(assumed, 'default/web').nodes.get('a')?.requested.milliCpu).toBe(0)
   })
   test('keeps a pod that was observed as bound, even on another node', () => {
     const cache = upsertCachedNode(upsertCachedNode(EMPTY_SCHEDULER_CACHE, makeNode('a')), makeNode('b'))
-    const seen = upsertCachedPod(assumePod(cache, toPodInfo(makePod('web')), 'a'), podOnNode('web', 'b'))
+    const seen = upsertCachedPod(assumePod(cache, toPodInfo(makePodWithRequests('web')), 'a'), podOnNode('web', 'b'))
     expect(forgetAssumedPod(seen, 'default/web')).toBe(seen)
     expect([seen.nodes.get('a')?.pods.size, seen.nodes.get('b')?.pods.size]).toEqual([0, 1])
   })
@@ -75,9 +75,9 @@ describe('the cache', () => {
     ])
   })
   test('clears the nomination of an assumed pod', () => {
-    const nominations = addNominatedPod(EMPTY_SCHEDULER_CACHE.nominations, makePod('web'), 'a')
+    const nominations = addNominatedPod(EMPTY_SCHEDULER_CACHE.nominations, makePodWithRequests('web'), 'a')
     const cache = { ...upsertCachedNode(EMPTY_SCHEDULER_CACHE, makeNode('a')), nominations }
-    expect(assumePod(cache, toPodInfo(makePod('web')), 'a').nominations.nodes.size).toBe(0)
+    expect(assumePod(cache, toPodInfo(makePodWithRequests('web')), 'a').nominations.nodes.size).toBe(0)
   })
   test('returns no labels for an unknown namespace', () => {
     expect(getNamespaceLabels(EMPTY_SCHEDULER_CACHE, 'default')).toBeUndefined()

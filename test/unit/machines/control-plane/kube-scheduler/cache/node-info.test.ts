@@ -8,11 +8,13 @@ import {
   setNodeObject,
 } from '#control-plane/kube-scheduler/cache/node-info'
 import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
-import { makeNode, makePod } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const info = setNodeObject(createEmptyNodeInfo('a'), makeNode('a'))
 const podWithHostPort = toPodInfo(
-  makePod('p', { spec: { containers: [{ name: 'c', ports: [{ containerPort: 1, hostPort: 1 }] }] } } as object),
+  makePodWithRequests('p', {
+    spec: { containers: [{ name: 'c', ports: [{ containerPort: 1, hostPort: 1 }] }] },
+  } as object),
 )
 
 test('a NodeInfo has the taints and allocatable resources of its node', () => {
@@ -20,7 +22,7 @@ test('a NodeInfo has the taints and allocatable resources of its node', () => {
   expect([hasNodeObject(info), hasNodeObject(createEmptyNodeInfo('a'))]).toEqual([true, false])
 })
 test('adding and removing pods restores the totals', () => {
-  const two = addPodToNodeInfo(addPodToNodeInfo(info, toPodInfo(makePod('a'))), podWithHostPort)
+  const two = addPodToNodeInfo(addPodToNodeInfo(info, toPodInfo(makePodWithRequests('a'))), podWithHostPort)
   expect(two.requested.milliCpu).toBe(1_000)
   expect(two.nonZeroRequested.milliCpu).toBe(1_100)
   expect(two.usedPorts.size).toBe(1)

@@ -7,7 +7,7 @@ import {
   NO_NODE_INDEX,
 } from '#control-plane/kube-scheduler/cache/node-list'
 import { listNodeNamesRoundRobin } from '#control-plane/kube-scheduler/cache/node-tree'
-import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const nodeInZone = (name: string, zone: string) =>
   makeNode(name, { metadata: { labels: { 'topology.kubernetes.io/zone': zone } } } as object)
@@ -15,7 +15,7 @@ const listNames = (cache: Parameters<typeof listNodesInOrder>[0]) => listNodesIn
 
 test('lists existing nodes in evaluation order', () => {
   let cache = makeSchedulerCache([nodeInZone('c', 'x'), nodeInZone('a', 'x'), nodeInZone('b', 'y')])
-  cache = upsertCachedPod(cache, makePod('early', { spec: { nodeName: 'aa' } }))
+  cache = upsertCachedPod(cache, makePodWithRequests('early', { spec: { nodeName: 'aa' } }))
   expect(listNames(cache)).toEqual(['c', 'b', 'a'])
   expect(listNames(cache)).toEqual(listNodeNamesRoundRobin(cache.order))
   expect(listNodesInOrder(cache)).toBe(listNodesInOrder(cache))
@@ -23,7 +23,10 @@ test('lists existing nodes in evaluation order', () => {
 test('the list reflects node and pod changes', () => {
   let cache = makeSchedulerCache(Array.from({ length: 100 }, (_, i) => nodeInZone(`n${i}`, `${i % 3}`)))
   expect(listNodesInOrder(cache)[5]?.pods.size).toBe(0)
-  cache = upsertCachedPod(cache, makePod('p', { spec: { nodeName: listNodesInOrder(cache)[5]?.name as string } }))
+  cache = upsertCachedPod(
+    cache,
+    makePodWithRequests('p', { spec: { nodeName: listNodesInOrder(cache)[5]?.name as string } }),
+  )
   expect(listNodesInOrder(cache)[5]?.pods.size).toBe(1)
   cache = removeCachedNode(upsertCachedNode(cache, nodeInZone('new', '1')), 'n0')
   expect(listNames(cache)).toEqual(listNodeNamesRoundRobin(cache.order))

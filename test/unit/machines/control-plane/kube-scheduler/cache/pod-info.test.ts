@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { affinityTermMatchesPod, toPodInfo, updatePodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
 import type { Pod } from '#protocol/objects'
-import { makePod } from '#test/support/fixtures/scheduler'
+import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const term = (overrides: object = {}) => ({
   topologyKey: 'zone',
@@ -10,16 +10,16 @@ const term = (overrides: object = {}) => ({
 })
 const antiAffine = (...terms: object[]) =>
   toPodInfo(
-    makePod('a', {
+    makePodWithRequests('a', {
       spec: { affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: terms } } },
     } as object),
   )
 const web = (namespace: string) =>
-  toPodInfo(makePod('web', { metadata: { namespace, labels: { app: 'web' } } } as object))
+  toPodInfo(makePodWithRequests('web', { metadata: { namespace, labels: { app: 'web' } } } as object))
 
 describe('PodInfo', () => {
   test('is computed once per pod object', () => {
-    const target = makePod('a')
+    const target = makePodWithRequests('a')
     expect(toPodInfo(target)).toBe(toPodInfo(target))
   })
   test('a term applies to the namespace of its pod unless it names or selects others', () => {
@@ -43,12 +43,12 @@ describe('PodInfo', () => {
   test('keeps the weights of preferred terms', () => {
     const preferred = [{ weight: 7, podAffinityTerm: term() }]
     const affinity = { podAffinity: { preferredDuringSchedulingIgnoredDuringExecution: preferred } }
-    expect(toPodInfo(makePod('a', { spec: { affinity } } as object)).preferredAffinity[0]?.weight).toBe(7)
+    expect(toPodInfo(makePodWithRequests('a', { spec: { affinity } } as object)).preferredAffinity[0]?.weight).toBe(7)
   })
   test('ignores the host ports of init containers', () => {
     const ports = [{ containerPort: 80, hostPort: 8080 }, { containerPort: 81 }]
     const spec = { containers: [{ name: 'c', ports }], initContainers: [{ name: 'i', restartPolicy: 'Always', ports }] }
-    expect(toPodInfo(makePod('a', { spec } as object)).hostPorts).toEqual([
+    expect(toPodInfo(makePodWithRequests('a', { spec } as object)).hostPorts).toEqual([
       { ip: '0.0.0.0', protocol: 'TCP', port: 8080 },
     ])
   })

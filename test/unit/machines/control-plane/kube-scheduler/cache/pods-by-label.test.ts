@@ -10,9 +10,10 @@ import {
   removePodFromLabelIndex,
 } from '#control-plane/kube-scheduler/cache/pods-by-label'
 import { SortedMap } from '#runtime/base/sorted-map'
-import { makeNode, makePod } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 
-const podWithLabels = (name: string, labels: object) => toPodInfo(makePod(name, { metadata: { labels } } as object))
+const podWithLabels = (name: string, labels: object) =>
+  toPodInfo(makePodWithRequests(name, { metadata: { labels } } as object))
 const web = podWithLabels('web', { app: 'web', tier: 'fe' })
 const db = podWithLabels('db', { app: 'db', tier: 'fe' })
 const [a, b] = [makeNode('a'), makeNode('b')]

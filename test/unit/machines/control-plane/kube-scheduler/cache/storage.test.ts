@@ -11,7 +11,7 @@ import {
   updatePvcRefCounts,
   withSelectedNode,
 } from '#control-plane/kube-scheduler/cache/storage'
-import { makePod } from '#test/support/fixtures/scheduler'
+import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const makeObject = (overrides: object = {}) => ({
   apiVersion: 'v1',
@@ -69,9 +69,9 @@ test('reads the selected node and the bound state of a PVC', () => {
 })
 test('counts the pods that reference each PVC', () => {
   const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }]
-  const user = toPodInfo(makePod('web', { spec: { volumes } } as object))
+  const user = toPodInfo(makePodWithRequests('web', { spec: { volumes } } as object))
   const twice = updatePvcRefCounts(updatePvcRefCounts(EMPTY_STORAGE_CACHE, user, 1), user, 1)
   expect(twice.inUse.get('default/data')).toBe(2)
   expect(updatePvcRefCounts(updatePvcRefCounts(twice, user, -1), user, -1).inUse.size).toBe(0)
-  expect(updatePvcRefCounts(EMPTY_STORAGE_CACHE, toPodInfo(makePod('web')), 1)).toBe(EMPTY_STORAGE_CACHE)
+  expect(updatePvcRefCounts(EMPTY_STORAGE_CACHE, toPodInfo(makePodWithRequests('web')), 1)).toBe(EMPTY_STORAGE_CACHE)
 })

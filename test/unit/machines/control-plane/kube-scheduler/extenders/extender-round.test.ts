@@ -3,7 +3,7 @@ import type { SchedulerExtender } from '#control-plane/kube-scheduler/extenders/
 import { extenderRoundMachine } from '#control-plane/kube-scheduler/extenders/extender-round'
 import { lintMachine } from '#runtime/engines/lint'
 import { assertCompiledMatchesXState } from '#test/support/equivalence'
-import { makeNode, makePod } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const makeExtender = (urlPrefix: string, overrides: object = {}) =>
@@ -21,7 +21,7 @@ const makeExtender = (urlPrefix: string, overrides: object = {}) =>
   }) as unknown as SchedulerExtender
 const filterState = { phase: 'filter', nodes: [makeNode('a'), makeNode('b')], failedNodes: {} }
 const startRound = (extenders: readonly SchedulerExtender[], round: object = filterState) =>
-  startMachine(extenderRoundMachine, { pod: makePod('web'), extenders, round, scheduler: 'scheduler/cp' })
+  startMachine(extenderRoundMachine, { pod: makePodWithRequests('web'), extenders, round, scheduler: 'scheduler/cp' })
 const extenderResponse = (body: object) => ({ type: 'extender.response', code: 200, body })
 const lost = { type: 'call.lost', channel: 'extender', reason: 'refused' }
 const twoExtenders = [makeExtender('http://one/'), makeExtender('https://two:8443/x')]
@@ -69,7 +69,12 @@ test('errors in the prioritize phase are ignored', () => {
 })
 test('the machine passes the statechart lint and behaves the same when compiled', () => {
   expect(lintMachine(extenderRoundMachine)).toEqual([])
-  const input = { pod: makePod('web'), extenders: twoExtenders, round: filterState, scheduler: 'scheduler/cp' }
+  const input = {
+    pod: makePodWithRequests('web'),
+    extenders: twoExtenders,
+    round: filterState,
+    scheduler: 'scheduler/cp',
+  }
   const events = [extenderResponse({ NodeNames: ['a'] }), extenderResponse({ Error: 'no' }), lost]
   assertCompiledMatchesXState(extenderRoundMachine, { inputs: [input], events }, { walks: 20, steps: 8 })
 })

@@ -11,7 +11,7 @@ import {
   type SchedulerExtender,
 } from '#control-plane/kube-scheduler/extenders/extender'
 import type { Pod } from '#protocol/objects'
-import { makeNode, makePod } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const makeExtender = (overrides: Partial<SchedulerExtender> = {}): SchedulerExtender => ({
   urlPrefix: 'http://localhost:8888/',
@@ -29,26 +29,39 @@ const makeExtender = (overrides: Partial<SchedulerExtender> = {}): SchedulerExte
 const ok = (body: unknown) => ({ type: 'extender.response', code: 200, body }) as const
 const [a, b, c] = [makeNode('a'), makeNode('b'), makeNode('c')]
 const filterState: ExtenderFilterState = { phase: 'filter', nodes: [a, b, c], failedNodes: {} }
-const gpu = makePod('gpu', { spec: { containers: [{ resources: { limits: { 'example.com/gpu': '1' } } }] } } as object)
+const gpu = makePodWithRequests('gpu', {
+  spec: { containers: [{ resources: { limits: { 'example.com/gpu': '1' } } }] },
+} as object)
 
 test('an extender handles only pods that request one of its managed resources', () => {
   const managing = makeExtender({ managedResources: [{ name: 'example.com/gpu', ignoredByScheduler: true }] })
-  expect([makePod('web'), gpu].map((target) => isExtenderInterested(managing, target))).toEqual([false, true])
-  expect(isExtenderInterested(makeExtender(), makePod('web'))).toBe(true)
+  expect([makePodWithRequests('web'), gpu].map((target) => isExtenderInterested(managing, target))).toEqual([
+    false,
+    true,
+  ])
+  expect(isExtenderInterested(makeExtender(), makePodWithRequests('web'))).toBe(true)
   const spec = { containers: [], initContainers: gpu.spec.containers } as object
   expect(isExtenderInterested(managing, { ...gpu, spec } as Pod)).toBe(true)
   expect(
-    getExtendersForPhase('filter', [makeExtender({ filterVerb: '' }), managing, makeExtender()], makePod('web')),
+    getExtendersForPhase(
+      'filter',
+      [makeExtender({ filterVerb: '' }), managing, makeExtender()],
+      makePodWithRequests('web'),
+    ),
   ).toEqual([makeExtender()])
 })
 
 describe('filtering', () => {
   test('sends full nodes, or only their names if the extender is nodeCacheCapable', () => {
-    expect(buildExtenderRequest(makeExtender(), makePod('web'), filterState)).toMatchObject({
+    expect(buildExtenderRequest(makeExtender(), makePodWithRequests('web'), filterState)).toMatchObject({
       url: 'http://localhost:8888/filter',
       body: { Pod: { metadata: { name: 'web' } }, Nodes: { items: [a, b, c] }, NodeNames: null },
     })
-    const { body } = buildExtenderRequest(makeExtender({ nodeCacheCapable: true }), makePod('web'), filterState)
+    const { body } = buildExtenderRequest(
+      makeExtender({ nodeCacheCapable: true }),
+      makePodWithRequests('web'),
+      filterState,
+    )
     expect(body).toMatchObject({ Nodes: null, NodeNames: ['a', 'b', 'c'] })
   })
   test('reads the remaining nodes and the rejection reasons from the response', () => {
@@ -92,17 +105,19 @@ test('scales, weights and sums extender scores', () => {
 })
 
 describe('victims', () => {
-  const [low, lower] = [makePod('low'), makePod('lower')]
+  const [low, lower] = [makePodWithRequests('low'), makePodWithRequests('lower')]
   const round: ExtenderPreemptState = {
     phase: 'preempt',
     victims: { a: { pods: [low, lower], violations: 1 }, b: { pods: [low], violations: 0 } },
   }
   test('are sent as full pods or as UIDs', () => {
-    expect(buildExtenderRequest(makeExtender(), makePod('high'), round).body).toMatchObject({
+    expect(buildExtenderRequest(makeExtender(), makePodWithRequests('high'), round).body).toMatchObject({
       NodeNameToVictims: { a: { Pods: [low, lower], NumPDBViolations: 1 } },
       NodeNameToMetaVictims: null,
     })
-    expect(buildExtenderRequest(makeExtender({ nodeCacheCapable: true }), makePod('high'), round).body).toMatchObject({
+    expect(
+      buildExtenderRequest(makeExtender({ nodeCacheCapable: true }), makePodWithRequests('high'), round).body,
+    ).toMatchObject({
       NodeNameToMetaVictims: { b: { Pods: [{ UID: 'uid-low' }] } },
     })
   })
@@ -124,7 +139,7 @@ describe('victims', () => {
 })
 
 test('builds the bind request and reads the error from its response', () => {
-  expect(buildExtenderBindRequest(makeExtender(), makePod('web'), 'a')).toEqual({
+  expect(buildExtenderBindRequest(makeExtender(), makePodWithRequests('web'), 'a')).toEqual({
     type: 'extender.request',
     url: 'http://localhost:8888/bind',
     body: { PodName: 'web', PodNamespace: 'default', PodUID: 'uid-web', Node: 'a' },

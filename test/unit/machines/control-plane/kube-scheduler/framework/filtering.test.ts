@@ -7,11 +7,13 @@ import {
 } from '#control-plane/kube-scheduler/framework/filtering'
 import { getActiveFilterPlugins, runPreFilterPlugins } from '#control-plane/kube-scheduler/framework/find-nodes'
 import { addNominatedPod } from '#control-plane/kube-scheduler/queue/nominations'
-import { getNodeInfo, makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
+import { getNodeInfo, makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const podWithCpu = (name: string, cpu: string, spec: object = {}) =>
   toPodInfo(
-    makePod(name, { spec: { containers: [{ name: 'c', resources: { requests: { cpu } } }], ...spec } } as object),
+    makePodWithRequests(name, {
+      spec: { containers: [{ name: 'c', resources: { requests: { cpu } } }], ...spec },
+    } as object),
   )
 const cache = makeSchedulerCache([makeNode('a')])
 const web = podWithCpu('web', '3')
@@ -32,12 +34,12 @@ test('a pod must fit alongside nominated pods of equal or higher priority', () =
 test('a pod must also fit without the nominated pods', () => {
   const term = { topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabels: { app: 'x' } } }
   const podWithAffinity = toPodInfo(
-    makePod('web', {
+    makePodWithRequests('web', {
       spec: { affinity: { podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [term] } } },
     } as object),
   )
   const preFilter = runPreFilterPlugins(podWithAffinity, cache)
-  const matchingPod = makePod('friend', { metadata: { labels: { app: 'x' } } } as object)
+  const matchingPod = makePodWithRequests('friend', { metadata: { labels: { app: 'x' } } } as object)
   const nominations = addNominatedPod(cache.nominations, matchingPod, 'a')
   const affinityState = { node: getNodeInfo(cache, 'a'), states: preFilter.states }
   expect(

@@ -7,12 +7,12 @@ import {
   runPreFilterPlugins,
 } from '#control-plane/kube-scheduler/framework/find-nodes'
 import { DEFAULT_SCHEDULER_PROFILE } from '#control-plane/kube-scheduler/framework/profile'
-import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const nodeWithCpu = (name: string, cpu: string) =>
   makeNode(name, { status: { allocatable: { cpu, memory: '8Gi', pods: '110' } } } as object)
 function findNodes(spec: object, cache: SchedulerCache, start = 0, percentageOfNodesToScore = 0) {
-  const info = toPodInfo(makePod('web', { spec } as object))
+  const info = toPodInfo(makePodWithRequests('web', { spec } as object))
   const pre = runPreFilterPlugins(info, cache)
   return findNodesThatFitPod(info, cache, pre, start, { ...DEFAULT_SCHEDULER_PROFILE, percentageOfNodesToScore })
 }
@@ -41,7 +41,7 @@ describe('finding feasible nodes', () => {
   test('records the rejection of the nominated node even if the search skips that node', () => {
     const cache = makeSchedulerCache([nodeWithCpu('a', '4'), nodeWithCpu('b', '4'), nodeWithCpu('c', '0')])
     const [spec, status] = [{ affinity: affinityForNodeNames('c') }, { nominatedNodeName: 'b' }]
-    const info = toPodInfo(makePod('web', { spec, status } as object))
+    const info = toPodInfo(makePodWithRequests('web', { spec, status } as object))
     const pre = runPreFilterPlugins(info, cache)
     const result = findNodesThatFitPod(info, cache, pre, 0)
     expect(Object.keys(result.rejected).sort()).toEqual(['b', 'c'])
@@ -58,7 +58,7 @@ describe('finding feasible nodes', () => {
     expect(findNodes({}, many, 0, 100).feasible).toHaveLength(200)
   })
   test('skips the Filter of plugins whose PreFilter returned Skip', () => {
-    const pre = runPreFilterPlugins(toPodInfo(makePod('web')), makeSchedulerCache([nodeWithCpu('a', '4')]))
+    const pre = runPreFilterPlugins(toPodInfo(makePodWithRequests('web')), makeSchedulerCache([nodeWithCpu('a', '4')]))
     expect(pre.active).toEqual(['NodeResourcesFit'])
     expect(getActiveFilterPlugins(pre).map(({ name }) => name)).toEqual([
       'NodeUnschedulable',

@@ -4,7 +4,7 @@ import {
   matchesNodeSelectorTerm,
   matchesRequiredNodeAffinity,
 } from '#control-plane/kube-scheduler/framework/node-selector'
-import { makeNode, makePod } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const n = makeNode('n', { metadata: { labels: { disk: 'ssd', gen: '5' } } } as object)
 const expression = (key: string, operator: string, ...values: string[]) => ({
@@ -51,7 +51,7 @@ test('a node must match the nodeSelector and one of the required terms', () => {
   const affinity = (...nodeSelectorTerms: object[]) => ({
     nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } },
   })
-  const matchesSpec = (spec: object) => matchesRequiredNodeAffinity(makePod('web', { spec } as object), n)
+  const matchesSpec = (spec: object) => matchesRequiredNodeAffinity(makePodWithRequests('web', { spec } as object), n)
   expect(matchesSpec({})).toBe(true)
   expect(matchesSpec({ nodeSelector: { disk: 'hdd' } })).toBe(false)
   expect(matchesSpec({ affinity: affinity({}, expression('disk', 'Exists')) })).toBe(true)

@@ -7,14 +7,14 @@ import {
   subtractResourceAmounts,
   ZERO_RESOURCES,
 } from '#control-plane/kube-scheduler/framework/resources'
-import { makePod } from '#test/support/fixtures/scheduler'
+import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const container = (cpu?: string, overrides: object = {}) => ({
   name: 'c',
   resources: cpu === undefined ? {} : { requests: { cpu } },
   ...overrides,
 })
-const getCpuRequest = (spec: object) => computePodRequests(makePod('web', { spec } as object)).milliCpu
+const getCpuRequest = (spec: object) => computePodRequests(makePodWithRequests('web', { spec } as object)).milliCpu
 const SIDECAR = { restartPolicy: 'Always' }
 
 describe('pod requests', () => {
@@ -41,14 +41,15 @@ describe('pod requests', () => {
   })
   test('missing CPU and memory requests get defaults for scoring', () => {
     const spec = { containers: [container('1'), container()] }
-    expect(computeNonZeroPodRequests(makePod('web', { spec } as object))).toMatchObject({
+    expect(computeNonZeroPodRequests(makePodWithRequests('web', { spec } as object))).toMatchObject({
       milliCpu: 1_100,
       memoryBytes: 400 * 2 ** 20,
     })
   })
   test('an explicit request of 0 gets no default', () => {
     expect(
-      computeNonZeroPodRequests(makePod('web', { spec: { containers: [container('0')] } } as object)).milliCpu,
+      computeNonZeroPodRequests(makePodWithRequests('web', { spec: { containers: [container('0')] } } as object))
+        .milliCpu,
     ).toBe(0)
   })
 })

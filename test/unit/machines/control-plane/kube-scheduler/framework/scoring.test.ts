@@ -4,11 +4,11 @@ import type { SchedulerCache } from '#control-plane/kube-scheduler/cache/cache'
 import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
 import { findNodesThatFitPod, runPreFilterPlugins } from '#control-plane/kube-scheduler/framework/find-nodes'
 import { findHighestScoringNodes, runScorePlugins } from '#control-plane/kube-scheduler/framework/scoring'
-import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const nodeWithCpu = (name: string, cpu: string) =>
   makeNode(name, { status: { allocatable: { cpu, memory: '8Gi', pods: '110' } } } as object)
-const info = toPodInfo(makePod('web'))
+const info = toPodInfo(makePodWithRequests('web'))
 const findFeasibleNodes = (cache: SchedulerCache) =>
   findNodesThatFitPod(info, cache, runPreFilterPlugins(info, cache), 0).feasible
 

@@ -1,18 +1,24 @@
 /** Tests how the scheduler handles the result of a binding cycle. */
 import { describe, expect, test } from 'vitest'
-import { createChangeEvent, makeNode, makePod } from '#test/support/fixtures/scheduler'
+import { createChangeEvent, makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 import { getBindingCycleInput, getLoopState, LARGE_NODE, START_TIME_MS, startSyncedScheduler } from './fixtures.ts'
 
 export default (): void => {
   describe('after the binding cycle', () => {
     const assumed = () =>
-      startSyncedScheduler([makeNode('node-1')], [makePod('web')]).after('scheduling algorithm duration')
+      startSyncedScheduler([makeNode('node-1')], [makePodWithRequests('web')]).after('scheduling algorithm duration')
     const finished = (bound: boolean, uid = 'uid-web') => ({ type: 'binding.finished', key: 'default/web', uid, bound })
     test('a bound pod leaves the queue and stays in the cache', () => {
       const actor = assumed().on(finished(true))
       expect(actor.context.queue.pods.size).toBe(0)
       expect(actor.context.cache.podStates.has('default/web')).toBe(true)
-      const seen = actor.on(createChangeEvent('pods', makePod('web'), makePod('web', { spec: { nodeName: 'node-1' } })))
+      const seen = actor.on(
+        createChangeEvent(
+          'pods',
+          makePodWithRequests('web'),
+          makePodWithRequests('web', { spec: { nodeName: 'node-1' } }),
+        ),
+      )
       expect(seen.context.cache.podStates.get('default/web')?.assumed).toBe(false)
       expect(seen.context.cache.nodes.get('node-1')?.requested.milliCpu).toBe(1_000)
     })
@@ -28,9 +34,9 @@ export default (): void => {
       expect(assumed().on(finished(true, 'uid-of-old')).context.queue.pods.size).toBe(1)
     })
     test('a new pod of the same name stops the binding cycle of the old one', () => {
-      const again = makePod('web', { metadata: { uid: 'uid-again' } })
+      const again = makePodWithRequests('web', { metadata: { uid: 'uid-again' } })
       const actor = assumed()
-        .on(createChangeEvent('pods', makePod('web'), undefined))
+        .on(createChangeEvent('pods', makePodWithRequests('web'), undefined))
         .on(createChangeEvent('pods', undefined, again))
       expect(getLoopState(actor)).toBe('loop.scheduling.attempting')
       const after = actor.after('scheduling algorithm duration')
@@ -47,7 +53,7 @@ export default (): void => {
       ])
     })
     test('the rate limiter delays bindings beyond the burst', () => {
-      const pods = ['a', 'b', 'c'].map((name) => makePod(name))
+      const pods = ['a', 'b', 'c'].map((name) => makePodWithRequests(name))
       let actor = startSyncedScheduler([makeNode('node-1', LARGE_NODE)], pods, { client: { qps: 50, burst: 1 } })
       const waits: number[] = []
       for (const _ of pods) {

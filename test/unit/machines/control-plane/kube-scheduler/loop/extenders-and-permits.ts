@@ -1,7 +1,7 @@
 /** Tests the scheduler with extenders and custom Permit plugins. */
 import { describe, expect, test } from 'vitest'
 import { DEFAULT_SCHEDULER_PROFILE } from '#control-plane/kube-scheduler/framework/profile'
-import { createChangeEvent, makeNode, makePod } from '#test/support/fixtures/scheduler'
+import { createChangeEvent, makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 import {
   getBindingCycleInput,
   getEventMessages,
@@ -27,7 +27,7 @@ export default (): void => {
       ignorable: false,
       ...verbs,
     })
-    const scheduleWithExtender = (verbs: object, pods: readonly object[] = [makePod('web')]) =>
+    const scheduleWithExtender = (verbs: object, pods: readonly object[] = [makePodWithRequests('web')]) =>
       startSyncedScheduler([makeNode('a'), makeNode('b')], pods, { extenders: [extender(verbs)] }).after(
         'scheduling algorithm duration',
       )
@@ -62,7 +62,7 @@ export default (): void => {
       expect(actor.context.queue.pods.get('default/web')?.subQueue).toBe('backingOff')
     })
     test('may reject the nominated node, after which all nodes are tried', () => {
-      const nominee = makePod('web', { status: { nominatedNodeName: 'a' } } as object)
+      const nominee = makePodWithRequests('web', { status: { nominatedNodeName: 'a' } } as object)
       const actor = scheduleWithExtender({ filterVerb: 'filter' }, [nominee])
       expect(actor.effectsOfType('spawn')[0]?.input).toMatchObject({ round: { nodes: [{ metadata: { name: 'a' } }] } })
       const again = actor.on(filterResult())
@@ -79,9 +79,9 @@ export default (): void => {
     })
     test('may remove preemption candidates', () => {
       const lows = ['a', 'b'].map((on) =>
-        makePod(`low-${on}`, { spec: { nodeName: on, containers: main('4') } } as object),
+        makePodWithRequests(`low-${on}`, { spec: { nodeName: on, containers: main('4') } } as object),
       )
-      const high = makePod('high', { spec: { priority: 10, containers: main('4') } } as object)
+      const high = makePodWithRequests('high', { spec: { priority: 10, containers: main('4') } } as object)
       const actor = scheduleWithExtender({ preemptVerb: 'preempt' }, [...lows, high])
       expect(getLoopState(actor)).toBe('loop.scheduling.preempting.callingExtenders')
       expect(actor.effectsOfType('spawn')[0]?.input).toMatchObject({
@@ -115,7 +115,7 @@ export default (): void => {
       plugins: { ...DEFAULT_SCHEDULER_PROFILE.plugins, permit: [{ name: 'gang', weight: 0 }] },
     }
     const scheduleWithPermit = () =>
-      startSyncedScheduler([makeNode('a')], [makePod('web')], { profiles: [profile] }).after(
+      startSyncedScheduler([makeNode('a')], [makePodWithRequests('web')], { profiles: [profile] }).after(
         'scheduling algorithm duration',
       )
     const permitResponse = (verdict: string, overrides: object = {}) => ({

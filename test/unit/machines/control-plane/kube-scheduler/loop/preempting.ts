@@ -1,6 +1,6 @@
 /** Tests preemption in the scheduler machine. */
 import { describe, expect, test } from 'vitest'
-import { createChangeEvent, makeNode, makePod } from '#test/support/fixtures/scheduler'
+import { createChangeEvent, makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 import {
   CALL_LOST_EVENT,
   getBindingCycleInput,
@@ -15,9 +15,9 @@ import {
 export default (): void => {
   describe('a preempting pod', () => {
     const low = (name: string, overrides: object = {}) =>
-      makePod(name, { spec: { nodeName: 'node-1', containers: main('2') }, ...overrides } as object)
+      makePodWithRequests(name, { spec: { nodeName: 'node-1', containers: main('2') }, ...overrides } as object)
     const main = (cpu: string) => [{ name: 'main', resources: { requests: { cpu } } }]
-    const high = makePod('high', { spec: { priority: 10, containers: main('4') } } as object)
+    const high = makePodWithRequests('high', { spec: { priority: 10, containers: main('4') } } as object)
     const startPreemption = (pods: readonly object[] = [], others: Readonly<Record<string, readonly object[]>> = {}) =>
       startSyncedScheduler([makeNode('node-1')], [low('low-1'), low('low-2'), high, ...pods], {}, others).after(
         'scheduling algorithm duration',
@@ -80,7 +80,7 @@ export default (): void => {
       expect(actor.context.cache.nominations.nodes.size).toBe(0)
     })
     test('clears the nominations of lower-priority pods', () => {
-      const nominee = makePod('mid', {
+      const nominee = makePodWithRequests('mid', {
         spec: { priority: 5, containers: main('4') },
         status: { nominatedNodeName: 'node-1' },
       } as object)

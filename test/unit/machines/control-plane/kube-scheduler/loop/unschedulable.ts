@@ -1,6 +1,6 @@
 /** Tests how the scheduler reports and retries unschedulable pods. */
 import { describe, expect, test } from 'vitest'
-import { createChangeEvent, makeNode, makePod } from '#test/support/fixtures/scheduler'
+import { createChangeEvent, makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 import {
   CALL_LOST_EVENT,
   getEventMessages,
@@ -16,7 +16,9 @@ import {
 export default (): void => {
   describe('an unschedulable pod', () => {
     const failed = () =>
-      startSyncedScheduler([makeNode('node-1')], [makePod('web', OVERSIZED_POD)]).after('scheduling algorithm duration')
+      startSyncedScheduler([makeNode('node-1')], [makePodWithRequests('web', OVERSIZED_POD)]).after(
+        'scheduling algorithm duration',
+      )
     const MESSAGE =
       '0/1 nodes are available: 1 Insufficient cpu. preemption: 0/1 nodes are available: 1 No preemption victims found for incoming pod.'
     test('gets a FailedScheduling event and the PodScheduled=False condition', () => {
@@ -53,7 +55,10 @@ export default (): void => {
     })
     test('does not get the same condition twice', () => {
       const condition = { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message: MESSAGE }
-      const podWithCondition = makePod('web', { ...OVERSIZED_POD, status: { conditions: [condition] } } as object)
+      const podWithCondition = makePodWithRequests('web', {
+        ...OVERSIZED_POD,
+        status: { conditions: [condition] },
+      } as object)
       const actor = startSyncedScheduler([makeNode('node-1')], [podWithCondition]).after(
         'scheduling algorithm duration',
       )
@@ -85,7 +90,7 @@ export default (): void => {
       )
     })
     test('backs off when the cluster has no nodes', () => {
-      const actor = startSyncedScheduler([], [makePod('web')]).after('scheduling algorithm duration')
+      const actor = startSyncedScheduler([], [makePodWithRequests('web')]).after('scheduling algorithm duration')
       expect(getEventMessages(actor)).toEqual(['no nodes available to schedule pods'])
       expect(actor.context.queue.pods.get('default/web')?.subQueue).toBe('backingOff')
     })
@@ -97,7 +102,7 @@ export default (): void => {
       }
       const actor = startSyncedScheduler(
         [makeNode('node-1')],
-        [makePod('web', { spec: { affinity: conflicting } } as object)],
+        [makePodWithRequests('web', { spec: { affinity: conflicting } } as object)],
       )
       expect(getEventMessages(actor.after('scheduling algorithm duration'))).toEqual([
         '0/1 nodes are available: pod affinity terms conflict. preemption: 0/1 nodes are available: 1 Preemption is not helpful for scheduling.',
@@ -106,7 +111,7 @@ export default (): void => {
     test('backs off after a plugin error', () => {
       const term = { matchExpressions: [{ key: 'gen', operator: 'Gt', values: ['-1'] }] }
       const preferred = { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 1, preference: term }] }
-      const invalidPod = makePod('web', { spec: { affinity: { nodeAffinity: preferred } } } as object)
+      const invalidPod = makePodWithRequests('web', { spec: { affinity: { nodeAffinity: preferred } } } as object)
       const actor = startSyncedScheduler([makeNode('node-1'), makeNode('node-2')], [invalidPod]).after(
         'scheduling algorithm duration',
       )

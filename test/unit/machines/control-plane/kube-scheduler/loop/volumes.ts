@@ -1,6 +1,6 @@
 /** Tests volume binding in the scheduler machine. */
 import { describe, expect, test } from 'vitest'
-import { makeNode, makePod } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 import { getBindingCycleInput, getEventMessages, startSyncedScheduler } from './fixtures.ts'
 
 export default (): void => {
@@ -19,7 +19,7 @@ export default (): void => {
       provisioner: 'csi.example.com',
       volumeBindingMode: 'WaitForFirstConsumer',
     }
-    const podWithClaim = makePod('web', {
+    const podWithClaim = makePodWithRequests('web', {
       spec: { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] },
     } as object)
     const storage = { persistentvolumeclaims: [claim('data')], 'storageclasses.storage.k8s.io': [delayedClass] }
@@ -78,7 +78,7 @@ export default (): void => {
     })
     test('fail the attempt if another pod does not own its ephemeral PVC', () => {
       const volumes = [{ name: 'x', ephemeral: {} }]
-      const other = makePod('other', { spec: { nodeName: 'node-1', volumes } } as object)
+      const other = makePodWithRequests('other', { spec: { nodeName: 'node-1', volumes } } as object)
       const objects = {
         ...storage,
         persistentvolumeclaims: [claim('data'), claim('other-x')],

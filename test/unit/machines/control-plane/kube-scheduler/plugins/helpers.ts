@@ -6,10 +6,10 @@ import type {
   PluginStatus,
   SchedulerPlugin,
 } from '#control-plane/kube-scheduler/framework/plugin'
-import { getNodeInfo, listNodeInfos, makePod } from '#test/support/fixtures/scheduler'
+import { getNodeInfo, listNodeInfos, makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const makePodInfo = (spec: object, labels: object) =>
-  toPodInfo(makePod('web', { metadata: { labels }, spec } as object))
+  toPodInfo(makePodWithRequests('web', { metadata: { labels }, spec } as object))
 const getState = <S>(result: PluginPrecomputeResult<S> | undefined): S | undefined =>
   result !== undefined && 'state' in result ? result.state : undefined
 

@@ -3,7 +3,7 @@ import {
   createInterPodAffinityPlugin,
   DEFAULT_INTER_POD_AFFINITY_ARGS,
 } from '#control-plane/kube-scheduler/plugins/inter-pod-affinity'
-import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 import { runPluginFilter, runPluginPrePhase, runPluginScore } from './helpers.ts'
 
 const interPodAffinity = createInterPodAffinityPlugin(DEFAULT_INTER_POD_AFFINITY_ARGS)
@@ -16,7 +16,7 @@ const preferred = (kind: string, weight: number, app: string) => ({
   affinity: { [kind]: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight, podAffinityTerm: term(app) }] } },
 })
 const boundPod = (nodeName: string, app: string, spec: object = {}) =>
-  makePod(`${app}-${nodeName}`, { metadata: { labels: { app } }, spec: { nodeName, ...spec } } as object)
+  makePodWithRequests(`${app}-${nodeName}`, { metadata: { labels: { app } }, spec: { nodeName, ...spec } } as object)
 const nodes = [nodeInZone('a1', 'a'), nodeInZone('a2', 'a'), nodeInZone('b1', 'b'), makeNode('c')]
 const cache = makeSchedulerCache(nodes, [boundPod('a1', 'db')])
 const filterAllNodes = (spec: object, snapshot = cache, labels: object = {}) =>

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { nodePortsPlugin } from '#control-plane/kube-scheduler/plugins/node-ports'
-import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 import { runPluginFilter, runPluginPrePhase } from './helpers.ts'
 
 const withHostPort = (hostPort: number, overrides: object = {}) => ({
@@ -8,7 +8,7 @@ const withHostPort = (hostPort: number, overrides: object = {}) => ({
 })
 const cache = makeSchedulerCache(
   [makeNode('a')],
-  [makePod('p', { spec: { nodeName: 'a', ...withHostPort(80, { hostIP: '127.0.0.1' }) } } as object)],
+  [makePodWithRequests('p', { spec: { nodeName: 'a', ...withHostPort(80, { hostIP: '127.0.0.1' }) } } as object)],
 )
 
 test.each([

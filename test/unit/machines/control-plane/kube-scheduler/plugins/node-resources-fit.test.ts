@@ -3,7 +3,7 @@ import {
   createNodeResourcesFitPlugin,
   DEFAULT_NODE_RESOURCES_FIT_ARGS,
 } from '#control-plane/kube-scheduler/plugins/node-resources-fit'
-import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 import { runPluginFilter, runPluginScore } from './helpers.ts'
 
 const nodeResourcesFit = createNodeResourcesFitPlugin(DEFAULT_NODE_RESOURCES_FIT_ARGS)
@@ -15,7 +15,7 @@ const cache = makeSchedulerCache(
     nodeWithAllocatable('b', { pods: '110' }),
     nodeWithAllocatable('c', { cpu: '1', pods: '0' }),
   ],
-  [makePod('p', { spec: { nodeName: 'a', ...withRequests({ cpu: '3' }) } } as object)],
+  [makePodWithRequests('p', { spec: { nodeName: 'a', ...withRequests({ cpu: '3' }) } } as object)],
 )
 
 test('reports every insufficient resource', () => {

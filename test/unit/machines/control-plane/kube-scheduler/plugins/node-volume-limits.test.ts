@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
 import { nodeVolumeLimitsPlugin } from '#control-plane/kube-scheduler/plugins/node-volume-limits'
-import { makeNode, makePod } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 import { runPluginFilter, runPluginPrePhase } from './helpers.ts'
 import { makeCacheWithStorage, makeNamespacedObject, makeSpecWithClaims } from './volume-fixtures.ts'
 
 const podWithClaims = (name: string, ...claims: string[]) =>
-  makePod(name, { spec: { nodeName: 'n', ...makeSpecWithClaims(...claims) } } as object)
+  makePodWithRequests(name, { spec: { nodeName: 'n', ...makeSpecWithClaims(...claims) } } as object)
 const csi = (name: string, driver = 'csi.x') => ({
   metadata: { name },
   spec: { csi: { driver, volumeHandle: `h-${name}` } },
@@ -107,7 +107,7 @@ test('an ephemeral claim that the pod does not own is an error', () => {
   expect(runPluginFilter(nodeVolumeLimitsPlugin, { volumes }, makeCache(1, [], overrides), 'n')).toBe(
     'PVC default/web-x was not created for pod default/web (pod is not owner)',
   )
-  const other = makePod('web', { metadata: { uid: 'another' }, spec: { nodeName: 'n', volumes } } as object)
+  const other = makePodWithRequests('web', { metadata: { uid: 'another' }, spec: { nodeName: 'n', volumes } } as object)
   expect(filterWithClaims(makeCache(1, [other], overrides), 'a')).toBe(
     'PVC default/web-x was not created for pod default/web (pod is not owner)',
   )

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest'
 import { createPodTopologySpreadPlugin } from '#control-plane/kube-scheduler/plugins/pod-topology-spread'
 import { SYSTEM_SPREAD_DEFAULTS } from '#control-plane/kube-scheduler/topology/spread-constraints'
-import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 import { runPluginFilter, runPluginPrePhase, runPluginScore } from './helpers.ts'
 
 const podTopologySpread = createPodTopologySpreadPlugin(SYSTEM_SPREAD_DEFAULTS)
 const nodeInZone = (name: string, zone: string) => makeNode(name, { metadata: { labels: { zone } } } as object)
 const boundPod = (nodeName: string, i: number) =>
-  makePod(`db-${i}`, { metadata: { labels: { app: 'db' } }, spec: { nodeName } } as object)
+  makePodWithRequests(`db-${i}`, { metadata: { labels: { app: 'db' } }, spec: { nodeName } } as object)
 const spread = (whenUnsatisfiable: string, overrides: object = {}) => ({
   topologySpreadConstraints: [
     { maxSkew: 1, topologyKey: 'zone', whenUnsatisfiable, labelSelector: { matchLabels: { app: 'db' } }, ...overrides },

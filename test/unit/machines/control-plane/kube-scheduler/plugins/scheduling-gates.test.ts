@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
 import { schedulingGatesPlugin } from '#control-plane/kube-scheduler/plugins/scheduling-gates'
-import { makePod } from '#test/support/fixtures/scheduler'
+import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 test('rejects a pod with scheduling gates in PreEnqueue', () => {
-  const gated = makePod('web', { spec: { schedulingGates: [{ name: 'a' }, { name: 'b' }] } } as object)
+  const gated = makePodWithRequests('web', { spec: { schedulingGates: [{ name: 'a' }, { name: 'b' }] } } as object)
   expect(schedulingGatesPlugin.preEnqueue?.(toPodInfo(gated))?.reasons).toEqual(['waiting for scheduling gates: [a b]'])
-  expect(schedulingGatesPlugin.preEnqueue?.(toPodInfo(makePod('web')))).toBeUndefined()
+  expect(schedulingGatesPlugin.preEnqueue?.(toPodInfo(makePodWithRequests('web')))).toBeUndefined()
 })

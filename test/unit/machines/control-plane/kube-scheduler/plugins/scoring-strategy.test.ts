@@ -8,7 +8,7 @@ import {
   interpolateUtilizationScore,
   type ScoringStrategy,
 } from '#control-plane/kube-scheduler/plugins/scoring-strategy'
-import { getNodeInfo, makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
+import { getNodeInfo, makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const GPU = 'example.com/gpu'
 const resources = [
@@ -24,10 +24,10 @@ const cache = makeSchedulerCache(
     nodeWithAllocatable('some', { cpu: '4', pods: '9' }),
     nodeWithAllocatable('none', {}),
   ],
-  [makePod('p', { spec: { nodeName: 'all' } })],
+  [makePodWithRequests('p', { spec: { nodeName: 'all' } })],
 )
 const web = (requests: object) =>
-  toPodInfo(makePod('web', { spec: { containers: [{ name: 'c', resources: { requests } }] } } as object))
+  toPodInfo(makePodWithRequests('web', { spec: { containers: [{ name: 'c', resources: { requests } }] } } as object))
 const score = (strategy: Omit<ScoringStrategy, 'resources'>, requests: object) => {
   const scorer = createNodeResourceScorer({ ...strategy, resources })
   const requestList = getPodRequestList(web(requests), resources, true)

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import type { ExistingNodeInfo } from '#control-plane/kube-scheduler/cache/node-info'
 import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
 import { hasDiskConflict, volumeRestrictionsPlugin } from '#control-plane/kube-scheduler/plugins/volume-restrictions'
-import { getNodeInfo, makeNode, makePod } from '#test/support/fixtures/scheduler'
+import { getNodeInfo, makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 import { runPluginFilter, runPluginPrePhase } from './helpers.ts'
 import { makeCacheWithStorage, makeNamespacedObject, makeSpecWithClaims } from './volume-fixtures.ts'
 
@@ -25,12 +25,12 @@ test.each([
   ['an RBD image of other monitors', rbd(['x'], 'a'), rbd(['y'], 'a'), false],
   ['different kinds', gce('a'), ebs('a'), false],
 ])('%s', (_, newVolume, existingVolume, conflict) => {
-  const other = makePod('p', { spec: { nodeName: 'n', ...withVolume(existingVolume) } } as object)
+  const other = makePodWithRequests('p', { spec: { nodeName: 'n', ...withVolume(existingVolume) } } as object)
   const cache = makeCacheWithStorage([makeNode('n')], [other], {})
   expect(runPluginFilter(volumeRestrictionsPlugin, withVolume(newVolume), cache, 'n')).toBe(
     conflict ? 'node(s) had no available disk' : '',
   )
-  expect(hasDiskConflict(makePod('web', { spec: withVolume(newVolume) } as object), other)).toBe(conflict)
+  expect(hasDiskConflict(makePodWithRequests('web', { spec: withVolume(newVolume) } as object), other)).toBe(conflict)
 })
 test('a ReadWriteOncePod claim can be used by only one pod', () => {
   const claims = {
@@ -39,7 +39,7 @@ test('a ReadWriteOncePod claim can be used by only one pod', () => {
       makeNamespacedObject('any', { spec: { accessModes: ['ReadWriteOnce'] } }),
     ],
   }
-  const user = makePod('p', { spec: { nodeName: 'n', ...makeSpecWithClaims('one', 'any') } } as object)
+  const user = makePodWithRequests('p', { spec: { nodeName: 'n', ...makeSpecWithClaims('one', 'any') } } as object)
   const free = makeCacheWithStorage([makeNode('n')], [], claims)
   const taken = makeCacheWithStorage([makeNode('n')], [user], claims)
   expect([
@@ -49,7 +49,7 @@ test('a ReadWriteOncePod claim can be used by only one pod', () => {
   expect(runPluginFilter(volumeRestrictionsPlugin, makeSpecWithClaims('one', 'one'), taken, 'n')).toBe(
     'node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode',
   )
-  const web = toPodInfo(makePod('web', { spec: makeSpecWithClaims('one') } as object))
+  const web = toPodInfo(makePodWithRequests('web', { spec: makeSpecWithClaims('one') } as object))
   const without = volumeRestrictionsPlugin.addOrRemovePod?.(web, toPodInfo(user), getNodeInfo(taken, 'n'), -1, {
     exclusive: ['one'],
     uses: 1,
@@ -60,9 +60,11 @@ test('a claim that one pod references twice is free once that pod is removed', (
   const claims = {
     persistentvolumeclaims: [makeNamespacedObject('one', { spec: { accessModes: ['ReadWriteOncePod'] } })],
   }
-  const user = toPodInfo(makePod('p', { spec: { nodeName: 'n', ...makeSpecWithClaims('one', 'one') } } as object))
+  const user = toPodInfo(
+    makePodWithRequests('p', { spec: { nodeName: 'n', ...makeSpecWithClaims('one', 'one') } } as object),
+  )
   const cache = makeCacheWithStorage([makeNode('n')], [user.pod], claims)
-  const web = toPodInfo(makePod('web', { spec: makeSpecWithClaims('one') } as object))
+  const web = toPodInfo(makePodWithRequests('web', { spec: makeSpecWithClaims('one') } as object))
   const taken = { exclusive: ['one'], uses: 1 }
   const without = volumeRestrictionsPlugin.addOrRemovePod?.(web, user, getNodeInfo(cache, 'n'), -1, taken)
   expect(

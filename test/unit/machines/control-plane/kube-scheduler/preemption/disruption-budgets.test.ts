@@ -4,7 +4,7 @@ import {
   filterPodsWithPdbViolation,
   type PodDisruptionBudget,
 } from '#control-plane/kube-scheduler/preemption/disruption-budgets'
-import { makePod } from '#test/support/fixtures/scheduler'
+import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const budget = (selector: object | undefined, status: object | undefined, namespace = 'default') =>
   ({
@@ -15,7 +15,9 @@ const budget = (selector: object | undefined, status: object | undefined, namesp
     ...(status === undefined ? {} : { status }),
   }) as PodDisruptionBudget
 const web = { matchLabels: { app: 'web' } }
-const pods = ['a', 'b', 'c'].map((name) => toPodInfo(makePod(name, { metadata: { labels: { app: 'web' } } } as object)))
+const pods = ['a', 'b', 'c'].map((name) =>
+  toPodInfo(makePodWithRequests(name, { metadata: { labels: { app: 'web' } } } as object)),
+)
 const violating = (...budgets: PodDisruptionBudget[]) =>
   filterPodsWithPdbViolation(pods, budgets).violating.map(({ key }) => key.slice(8))
 
@@ -36,7 +38,10 @@ test.each([
 test('a pod without labels matches no budget, even with a NotIn selector', () => {
   const others = { matchExpressions: [{ key: 'app', operator: 'NotIn', values: ['web'] }] }
   const partition = (labels: object) =>
-    filterPodsWithPdbViolation([toPodInfo(makePod('a', { metadata: { labels } } as object))], [budget(others, {})])
+    filterPodsWithPdbViolation(
+      [toPodInfo(makePodWithRequests('a', { metadata: { labels } } as object))],
+      [budget(others, {})],
+    )
   expect([partition({}).violating.length, partition({ app: 'db' }).violating.length]).toEqual([0, 1])
 })
 test('non-violating pods keep their order', () => {

@@ -21,17 +21,17 @@ import {
   pickNodesForPreemption,
 } from '#control-plane/kube-scheduler/preemption/dry-run'
 import { addNominatedPod } from '#control-plane/kube-scheduler/queue/nominations'
-import { getNodeInfo, makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
+import { getNodeInfo, makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const cpu = (amount: string) => ({ containers: [{ name: 'c', resources: { requests: { cpu: amount } } }] })
 const runningPod = (name: string, priority: number, startTime = '2026-01-01T00:00:00Z', amount = '1', nodeName = 'a') =>
-  makePod(name, {
+  makePodWithRequests(name, {
     metadata: { labels: { app: name } },
     spec: { ...cpu(amount), nodeName, priority },
     status: { startTime },
   } as object)
 const preemptor = (amount: string, overrides: object = {}) =>
-  toPodInfo(makePod('high', { spec: { ...cpu(amount), priority: 100 }, ...overrides } as object))
+  toPodInfo(makePodWithRequests('high', { spec: { ...cpu(amount), priority: 100 }, ...overrides } as object))
 
 function makePreemptionInput(pod: PodInfo, snapshot: SchedulerCache) {
   const pre = runPreFilterPlugins(pod, snapshot)
@@ -195,19 +195,19 @@ describe('candidate ranking', () => {
     expect(best(...candidates)).toEqual(chosen)
   })
   test('treats a pod that has not started as the newest', () => {
-    const [late, early] = [toPodInfo(makePod('x')), toPodInfo(runningPod('y', 0))]
+    const [late, early] = [toPodInfo(makePodWithRequests('x')), toPodInfo(runningPod('y', 0))]
     expect(getPodStartTime(late)).toBe(Number.POSITIVE_INFINITY)
     expect([late, early].sort(comparePodImportance)).toEqual([early, late])
-    expect(comparePodImportance(late, toPodInfo(makePod('z')))).toBe(0)
+    expect(comparePodImportance(late, toPodInfo(makePodWithRequests('z')))).toBe(0)
   })
 })
 
 test('only lower-priority pods lose their nomination', () => {
   const cache = makeSchedulerCache([makeNode('a')])
-  const nominations = [makePod('low', { spec: { priority: 1 } }), makePod('even', { spec: { priority: 100 } })].reduce(
-    (result, item) => addNominatedPod(result, item, 'a'),
-    cache.nominations,
-  )
+  const nominations = [
+    makePodWithRequests('low', { spec: { priority: 1 } }),
+    makePodWithRequests('even', { spec: { priority: 100 } }),
+  ].reduce((result, item) => addNominatedPod(result, item, 'a'), cache.nominations)
   expect(getLowerPriorityNominatedPods(preemptor('1'), 'a', { ...cache, nominations }).map(({ key }) => key)).toEqual([
     'default/low',
   ])
@@ -228,7 +228,9 @@ test('victims always have lower priority and form a minimal set', () => {
         [makeNode('a', { status: { allocatable: { cpu: '8', pods: '9' } } } as object)],
         pods,
       )
-      const high = toPodInfo(makePod('high', { spec: { ...cpu(`${requestedCpu}`), priority: 3 } } as object))
+      const high = toPodInfo(
+        makePodWithRequests('high', { spec: { ...cpu(`${requestedCpu}`), priority: 3 } } as object),
+      )
       const fits = (snapshot: SchedulerCache) => {
         const pre = runPreFilterPlugins(high, snapshot)
         return (

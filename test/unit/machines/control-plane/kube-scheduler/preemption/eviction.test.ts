@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest'
 import { evictionMachine } from '#control-plane/kube-scheduler/preemption/eviction'
-import { makePod } from '#test/support/fixtures/scheduler'
+import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
 const START = 86_400_000
 const input = {
-  victim: makePod('low'),
+  victim: makePodWithRequests('low'),
   key: 'default/low',
-  preemptor: makePod('high', { spec: { schedulerName: 'default-scheduler' } }),
+  preemptor: makePodWithRequests('high', { spec: { schedulerName: 'default-scheduler' } }),
   node: 'node-1',
   scheduler: 'scheduler/cp',
   apiserver: 'kube-apiserver/cp',
@@ -56,7 +56,7 @@ describe('the eviction of a victim', () => {
         message: 'default-scheduler: preempting to accommodate a higher priority pod',
       },
     ]
-    expect(startEviction({ victim: makePod('low', { status: { conditions } } as object) }).state).toBe(
+    expect(startEviction({ victim: makePodWithRequests('low', { status: { conditions } } as object) }).state).toBe(
       'waitingToDelete',
     )
   })

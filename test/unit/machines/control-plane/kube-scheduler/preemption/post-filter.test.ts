@@ -4,12 +4,13 @@ import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
 import { findNodesThatFitPod, runPreFilterPlugins } from '#control-plane/kube-scheduler/framework/find-nodes'
 import { DEFAULT_SCHEDULER_PROFILE } from '#control-plane/kube-scheduler/framework/profile'
 import { runPostFilterPlugins } from '#control-plane/kube-scheduler/preemption/post-filter'
-import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const big = { containers: [{ name: 'c', resources: { requests: { cpu: '4' } } }] }
-const boundPod = (nodeName: string, priority = 0) => makePod(`on-${nodeName}`, { spec: { nodeName, priority } })
+const boundPod = (nodeName: string, priority = 0) =>
+  makePodWithRequests(`on-${nodeName}`, { spec: { nodeName, priority } })
 function runPostFilter(spec: object, cache: SchedulerCache, status: object = {}, profile = DEFAULT_SCHEDULER_PROFILE) {
-  const info = toPodInfo(makePod('web', { spec: { ...big, ...spec }, status } as object))
+  const info = toPodInfo(makePodWithRequests('web', { spec: { ...big, ...spec }, status } as object))
   const pre = runPreFilterPlugins(info, cache, profile)
   const result = pre.rejection === undefined ? findNodesThatFitPod(info, cache, pre, 0, profile) : undefined
   return runPostFilterPlugins({ pod: info, snapshot: cache, preFiltered: pre, filtered: result, profile }, (n) => n - 1)
@@ -28,7 +29,7 @@ describe('PostFilter', () => {
     expect([nominate, clearNomination]).toEqual(['', false])
   })
   test('finds no candidate if evictions would free too little', () => {
-    const busy = [boundPod('a', 10), makePod('small', { spec: { nodeName: 'a' } })]
+    const busy = [boundPod('a', 10), makePodWithRequests('small', { spec: { nodeName: 'a' } })]
     expect(runPostFilter({ priority: 5 }, makeSchedulerCache([makeNode('a')], busy)).message).toBe(
       'preemption: 0/1 nodes are available: 1 Insufficient cpu.',
     )

@@ -21,16 +21,16 @@ import {
   type SchedulingAttempt,
   startSchedulingAttempt,
 } from '#control-plane/kube-scheduler/scheduling-cycle'
-import { makePod } from '#test/support/fixtures/scheduler'
+import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 
-const [queued] = popNextPod(addPodToQueue(EMPTY_SCHEDULING_QUEUE, makePod('high'), 0)) as readonly [
+const [queued] = popNextPod(addPodToQueue(EMPTY_SCHEDULING_QUEUE, makePodWithRequests('high'), 0)) as readonly [
   QueuedPod,
   SchedulingQueue,
 ]
 const candidate = (node: string, ...names: string[]): PreemptionCandidate => ({
   node,
   violations: 0,
-  victims: names.map((name) => toPodInfo(makePod(name))),
+  victims: names.map((name) => toPodInfo(makePodWithRequests(name))),
 })
 const best = [candidate('a', 'p', 'q'), candidate('b', 'r')]
 const attempt = {

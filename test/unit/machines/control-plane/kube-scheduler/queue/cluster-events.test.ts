@@ -5,7 +5,7 @@ import {
   classifyPendingPodUpdate,
 } from '#control-plane/kube-scheduler/queue/cluster-events'
 import type { Node, Pod } from '#protocol/objects'
-import { makeNode, makePod } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const taints = [{ key: 'x', effect: 'NoSchedule' }]
 test.each([
@@ -44,13 +44,16 @@ test.each([
   ['removing a request', withRequests({ 'example.com/gpu': '1' }), withRequests({}), ['ScaleDown']],
   ['a toleration', {}, { spec: { tolerations: [{ operator: 'Exists' }] } }, ['Tolerations']],
 ])('classifies a pod update: %s', (_, previous, current, changes) => {
-  const [before, after] = [makePod('a', previous as object), makePod('a', current as object)] as [Pod, Pod]
+  const [before, after] = [
+    makePodWithRequests('a', previous as object),
+    makePodWithRequests('a', current as object),
+  ] as [Pod, Pod]
   expect(classifyAssignedPodUpdate(before, after)).toEqual(changes.map((change) => `AssignedPodUpdatePod${change}`))
   expect(classifyPendingPodUpdate(before, after)).toEqual(changes.map((change) => `UnschedulablePodUpdatePod${change}`))
 })
 test('only removing the last scheduling gate produces an event', () => {
   const gated = (...gates: string[]) =>
-    makePod('a', { spec: { schedulingGates: gates.map((name) => ({ name })) } } as object)
+    makePodWithRequests('a', { spec: { schedulingGates: gates.map((name) => ({ name })) } } as object)
   expect(classifyPendingPodUpdate(gated('x', 'y'), gated('x'))).toEqual([])
   expect(classifyPendingPodUpdate(gated('x'), gated())).toEqual(['UnschedulablePodUpdatePodSchedulingGatesEliminated'])
 })

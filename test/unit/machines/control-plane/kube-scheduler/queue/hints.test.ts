@@ -2,13 +2,13 @@ import { expect, test } from 'vitest'
 import { EMPTY_SCHEDULER_CACHE } from '#control-plane/kube-scheduler/cache/cache'
 import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
 import { isPodWorthRequeuing, runQueueingHint } from '#control-plane/kube-scheduler/queue/hints'
-import { makeNode, makePod } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 
-const web = toPodInfo(makePod('web'))
+const web = toPodInfo(makePodWithRequests('web'))
 const queued = (...rejectedBy: string[]) =>
   ({
     key: 'default/web',
-    pod: makePod('web'),
+    pod: makePodWithRequests('web'),
     subQueue: 'unschedulable',
     since: 0,
     arrival: 0,

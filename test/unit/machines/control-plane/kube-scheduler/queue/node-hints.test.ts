@@ -3,7 +3,7 @@ import { EMPTY_SCHEDULER_CACHE } from '#control-plane/kube-scheduler/cache/cache
 import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
 import { nodeQueueingHints } from '#control-plane/kube-scheduler/queue/node-hints'
 import type { Node } from '#protocol/objects'
-import { makeNode, makePod } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const nodeWithLabels = (labels: object) => makeNode('n', { metadata: { labels } } as object)
 const nodeWithAllocatable = (allocatable: object) =>
@@ -126,7 +126,7 @@ const rows: readonly (readonly [string, string, object, Node | undefined, Node |
 test.each(rows)('%s, %s', (plugin, _, spec, previous, current, shouldRequeue) => {
   expect(
     nodeQueueingHints[plugin]?.(
-      toPodInfo(makePod('web', { spec } as object)),
+      toPodInfo(makePodWithRequests('web', { spec } as object)),
       previous,
       current,
       EMPTY_SCHEDULER_CACHE,

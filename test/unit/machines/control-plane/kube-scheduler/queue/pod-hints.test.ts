@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { EMPTY_SCHEDULER_CACHE } from '#control-plane/kube-scheduler/cache/cache'
 import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
 import { podQueueingHints } from '#control-plane/kube-scheduler/queue/pod-hints'
-import { makePod } from '#test/support/fixtures/scheduler'
+import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const terms = (app: string, overrides: object = {}) => ({
   requiredDuringSchedulingIgnoredDuringExecution: [
@@ -21,14 +21,17 @@ const spread = (overrides: object = {}) => [
 ]
 const otherPod = (app: string, spec: object = {}, overrides: object = {}) =>
   toPodInfo(
-    makePod('other', { metadata: { labels: { app }, ...overrides }, spec: { nodeName: 'n', ...spec } } as object),
+    makePodWithRequests('other', {
+      metadata: { labels: { app }, ...overrides },
+      spec: { nodeName: 'n', ...spec },
+    } as object),
   )
 const podWithRequests = (requests: object) => otherPod('x', { containers: [{ name: 'c', resources: { requests } }] })
 const withHostPort = (hostPort: number, hostIP?: string) => ({
   containers: [{ name: 'c', ports: [{ containerPort: 1, hostPort, ...(hostIP === undefined ? {} : { hostIP }) }] }],
 })
 const withToleration = (key: string) => ({ tolerations: [{ key, operator: 'Exists' }] })
-const pendingPod = (spec: object = {}) => toPodInfo(makePod('web', { spec } as object))
+const pendingPod = (spec: object = {}) => toPodInfo(makePodWithRequests('web', { spec } as object))
 const allResources = { cpu: '1', memory: '1Gi', 'ephemeral-storage': '1', 'example.com/gpu': '1' }
 const requestsAllResources = { containers: [{ name: 'c', resources: { requests: allResources } }] }
 
@@ -209,6 +212,11 @@ const rows: readonly (readonly [string, string, object, OptionalPodInfo, Optiona
 ]
 test.each(rows)('%s, %s', (plugin, _, spec, previous, current, shouldRequeue) => {
   expect(
-    podQueueingHints[plugin]?.(toPodInfo(makePod('web', { spec } as object)), previous, current, EMPTY_SCHEDULER_CACHE),
+    podQueueingHints[plugin]?.(
+      toPodInfo(makePodWithRequests('web', { spec } as object)),
+      previous,
+      current,
+      EMPTY_SCHEDULER_CACHE,
+    ),
   ).toBe(shouldRequeue)
 })

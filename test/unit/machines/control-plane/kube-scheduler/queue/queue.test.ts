@@ -15,24 +15,32 @@ import {
   type SchedulingQueue,
   updateQueuedPod,
 } from '#control-plane/kube-scheduler/queue/queue'
-import { makePod } from '#test/support/fixtures/scheduler'
+import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const peekKey = (queue: SchedulingQueue) => popNextPod(queue)?.[0].key
 const pop = (queue: SchedulingQueue): SchedulingQueue => popNextPod(queue)?.[1] ?? queue
 const queueWithRejectedPod = (plugins: readonly string[], at = 0) =>
-  addUnschedulablePod(pop(addPodToQueue(EMPTY_SCHEDULING_QUEUE, makePod('a'), 0)), 'default/a', plugins, at)
+  addUnschedulablePod(pop(addPodToQueue(EMPTY_SCHEDULING_QUEUE, makePodWithRequests('a'), 0)), 'default/a', plugins, at)
 const getSubQueue = (queue: SchedulingQueue, key = 'default/a') => queue.pods.get(key)?.subQueue
 
 describe('the scheduling queue', () => {
   test('pops the highest priority first, then the oldest', () => {
-    const low = addPodToQueue(addPodToQueue(EMPTY_SCHEDULING_QUEUE, makePod('b'), 5), makePod('a'), 10)
+    const low = addPodToQueue(
+      addPodToQueue(EMPTY_SCHEDULING_QUEUE, makePodWithRequests('b'), 5),
+      makePodWithRequests('a'),
+      10,
+    )
     expect(peekKey(low)).toBe('default/b')
-    expect(peekKey(addPodToQueue(low, makePod('c', { spec: { priority: 1 } }), 20))).toBe('default/c')
-    expect(peekKey(addPodToQueue(low, makePod('d', { spec: { priority: -1 } }), 0))).toBe('default/b')
+    expect(peekKey(addPodToQueue(low, makePodWithRequests('c', { spec: { priority: 1 } }), 20))).toBe('default/c')
+    expect(peekKey(addPodToQueue(low, makePodWithRequests('d', { spec: { priority: -1 } }), 0))).toBe('default/b')
     expect(popNextPod(EMPTY_SCHEDULING_QUEUE)).toBeUndefined()
   })
   test('pods added at the same time are popped in insertion order', () => {
-    const both = addPodToQueue(addPodToQueue(EMPTY_SCHEDULING_QUEUE, makePod('z'), 0), makePod('a'), 0)
+    const both = addPodToQueue(
+      addPodToQueue(EMPTY_SCHEDULING_QUEUE, makePodWithRequests('z'), 0),
+      makePodWithRequests('a'),
+      0,
+    )
     expect(peekKey(both)).toBe('default/z')
   })
   test.each([
@@ -69,15 +77,15 @@ describe('the scheduling queue', () => {
     expect(getSubQueue(flushUnschedulablePods(queue, 300_001))).toBe('active')
   })
   test('a gated pod is never flushed', () => {
-    const queue = addPodToQueue(EMPTY_SCHEDULING_QUEUE, makePod('a'), 0, 'SchedulingGates')
+    const queue = addPodToQueue(EMPTY_SCHEDULING_QUEUE, makePodWithRequests('a'), 0, 'SchedulingGates')
     expect(getSubQueue(flushUnschedulablePods(queue, 1_000_000))).toBe('gated')
     expect(getSubQueue(movePodToActiveOrBackoffQueue(queue, 'default/a', 0))).toBe('active')
   })
   test('an update does not move a pod, and a deletion removes it from its sub-queue', () => {
-    const queue = addPodToQueue(EMPTY_SCHEDULING_QUEUE, makePod('a'), 0)
-    const labelled = updateQueuedPod(queue, makePod('a', { metadata: { labels: { x: 'y' } } } as object))
+    const queue = addPodToQueue(EMPTY_SCHEDULING_QUEUE, makePodWithRequests('a'), 0)
+    const labelled = updateQueuedPod(queue, makePodWithRequests('a', { metadata: { labels: { x: 'y' } } } as object))
     expect(labelled.pods.get('default/a')?.pod.metadata.labels).toEqual({ x: 'y' })
-    expect(updateQueuedPod(EMPTY_SCHEDULING_QUEUE, makePod('a'))).toBe(EMPTY_SCHEDULING_QUEUE)
+    expect(updateQueuedPod(EMPTY_SCHEDULING_QUEUE, makePodWithRequests('a'))).toBe(EMPTY_SCHEDULING_QUEUE)
     expect(deleteQueuedPod(queue, 'default/a').active.size).toBe(0)
     expect(deleteQueuedPod(queue, 'default/b')).toBe(queue)
     expect(addUnschedulablePod(queue, 'default/a', [], 0)).toBe(queue)
@@ -93,7 +101,7 @@ test('after any sequence of operations a pod is in exactly one sub-queue', () =>
         const key = `default/p${n}`
         const ms = at * 400
         const changes = [
-          () => addPodToQueue(queue, makePod(`p${n}`), ms),
+          () => addPodToQueue(queue, makePodWithRequests(`p${n}`), ms),
           () => pop(queue),
           () => addUnschedulablePod(queue, key, ['NodeAffinity', 'NodePorts'], ms),
           () => addUnschedulablePod(queue, key, [], ms),

@@ -3,10 +3,10 @@ import { EMPTY_SCHEDULER_CACHE } from '#control-plane/kube-scheduler/cache/cache
 import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
 import type { SchedulingEventType } from '#control-plane/kube-scheduler/queue/cluster-events'
 import { runQueueingHint } from '#control-plane/kube-scheduler/queue/hints'
-import { makePod } from '#test/support/fixtures/scheduler'
+import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const web = toPodInfo(
-  makePod('web', {
+  makePodWithRequests('web', {
     spec: {
       volumes: [
         { name: 'v', persistentVolumeClaim: { claimName: 'data' } },

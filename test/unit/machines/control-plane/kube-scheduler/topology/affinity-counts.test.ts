@@ -5,11 +5,11 @@ import {
   findCandidatePodsForAllAffinityTerms,
 } from '#control-plane/kube-scheduler/topology/affinity-counts'
 import { resolveAffinityTerm } from '#control-plane/kube-scheduler/topology/affinity-terms'
-import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const nodeInZone = (name: string, zone: string) => makeNode(name, { metadata: { labels: { zone } } } as object)
 const podWithLabels = (name: string, nodeName: string, labels: object) =>
-  makePod(name, { metadata: { labels }, spec: { nodeName } } as object)
+  makePodWithRequests(name, { metadata: { labels }, spec: { nodeName } } as object)
 const cache = makeSchedulerCache(
   [nodeInZone('n1', 'a'), nodeInZone('n2', 'b')],
   [

@@ -6,7 +6,7 @@ import {
   resolvedAffinityTermMatchesPod,
 } from '#control-plane/kube-scheduler/topology/affinity-terms'
 import type { Namespace } from '#protocol/objects'
-import { makePod } from '#test/support/fixtures/scheduler'
+import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const term = { namespaces: ['x'], namespaceSelector: undefined, selector: {}, topologyKey: 'zone', text: 'x' }
 const prod = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'prod', labels: { env: 'prod' } } } as Namespace
@@ -27,7 +27,7 @@ test('resolves the namespaces that a term selects', () => {
   })
 })
 test('a term matches only pods in its namespaces', () => {
-  const web = toPodInfo(makePod('web'))
+  const web = toPodInfo(makePodWithRequests('web'))
   expect(resolvedAffinityTermMatchesPod(resolveAffinityTerm(term, snapshot), web)).toBe(false)
   expect(resolvedAffinityTermMatchesPod(resolveAffinityTerm({ ...term, namespaceSelector: {} }, snapshot), web)).toBe(
     true,

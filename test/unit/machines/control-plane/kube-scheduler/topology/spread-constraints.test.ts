@@ -6,7 +6,7 @@ import {
 } from '#control-plane/kube-scheduler/topology/spread-constraints'
 import type { ApiObject, Service } from '#protocol/objects'
 import { SortedMap } from '#runtime/base/sorted-map'
-import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const service = {
   metadata: { name: 'web', namespace: 'default' },
@@ -26,7 +26,7 @@ const ownedBy = (apiVersion: string, kind: string) => ({
 })
 const getSoftConstraints = (metadata: object, spec: object = {}) =>
   getSpreadConstraints(
-    toPodInfo(makePod('p', { metadata: { labels: { app: 'web' }, ...metadata }, spec } as object)),
+    toPodInfo(makePodWithRequests('p', { metadata: { labels: { app: 'web' }, ...metadata }, spec } as object)),
     'ScheduleAnyway',
     snapshot,
   )
@@ -60,7 +60,7 @@ describe('spread constraints', () => {
     }
     const spec = { topologySpreadConstraints: [hard] }
     expect(getSoftConstraints({}, spec)).toEqual([])
-    const info = toPodInfo(makePod('p', { metadata: { labels: { app: 'web' } }, spec } as object))
+    const info = toPodInfo(makePodWithRequests('p', { metadata: { labels: { app: 'web' } }, spec } as object))
     expect(getSpreadConstraints(info, 'DoNotSchedule', snapshot)).toMatchObject([
       {
         minDomains: 1,
@@ -80,11 +80,17 @@ describe('spread constraints', () => {
       honorsTaints: true,
     }
     const tainted = { ...makeNode('a'), spec: { taints: [{ key: 'x', effect: 'NoSchedule' }] } }
-    expect(matchNodeInclusionPolicies(constraint, makePod('p'), makeNode('a'))).toBe(true)
-    expect(matchNodeInclusionPolicies(constraint, makePod('p'), tainted)).toBe(false)
-    expect(matchNodeInclusionPolicies({ ...constraint, honorsTaints: false }, makePod('p'), tainted)).toBe(true)
+    expect(matchNodeInclusionPolicies(constraint, makePodWithRequests('p'), makeNode('a'))).toBe(true)
+    expect(matchNodeInclusionPolicies(constraint, makePodWithRequests('p'), tainted)).toBe(false)
+    expect(matchNodeInclusionPolicies({ ...constraint, honorsTaints: false }, makePodWithRequests('p'), tainted)).toBe(
+      true,
+    )
     expect(
-      matchNodeInclusionPolicies(constraint, makePod('p', { spec: { nodeSelector: { disk: 'ssd' } } }), makeNode('a')),
+      matchNodeInclusionPolicies(
+        constraint,
+        makePodWithRequests('p', { spec: { nodeSelector: { disk: 'ssd' } } }),
+        makeNode('a'),
+      ),
     ).toBe(false)
   })
 })

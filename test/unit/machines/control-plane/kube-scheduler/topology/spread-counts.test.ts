@@ -10,7 +10,7 @@ import {
   type TopologyDomainStats,
 } from '#control-plane/kube-scheduler/topology/spread-counts'
 import { HOSTNAME_TOPOLOGY_KEY } from '#control-plane/kube-scheduler/topology/tally'
-import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const singleDomain = (pods: number): TopologyDomainStats => ({
   ...EMPTY_TOPOLOGY_DOMAIN_STATS,
@@ -30,7 +30,10 @@ const makeConstraint = (topologyKey: string): SpreadConstraint => ({
 const nodeInZone = (name: string, zone: string) => makeNode(name, { metadata: { labels: { zone } } } as object)
 const web = (name: string, nodeName?: string) =>
   toPodInfo(
-    makePod(name, { metadata: { labels: { app: 'web' } }, spec: { ...(nodeName ? { nodeName } : {}) } } as object),
+    makePodWithRequests(name, {
+      metadata: { labels: { app: 'web' } },
+      spec: { ...(nodeName ? { nodeName } : {}) },
+    } as object),
   )
 
 test('merging tracks the two lowest pod counts and the number of domains at the minimum', () => {
@@ -68,7 +71,10 @@ test('includes empty domains, also for the hostname key', () => {
 })
 test('ignores terminating pods and pods in other namespaces, and counts nothing for an empty selector', () => {
   const count = (metadata: object, constraint = makeConstraint('zone')) => {
-    const pod = makePod('p', { metadata: { labels: { app: 'web' }, ...metadata }, spec: { nodeName: 'n1' } } as object)
+    const pod = makePodWithRequests('p', {
+      metadata: { labels: { app: 'web' }, ...metadata },
+      spec: { nodeName: 'n1' },
+    } as object)
     const cache = makeSchedulerCache([nodeInZone('n1', 'a')], [pod])
     return computeSpreadCounts(web('new'), constraint, ['zone'], cache).matching.get('a') ?? 0
   }

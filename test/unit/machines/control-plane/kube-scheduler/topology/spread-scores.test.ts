@@ -5,10 +5,13 @@ import { listNodesInOrder } from '#control-plane/kube-scheduler/cache/node-list'
 import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
 import { countMatchingPodsPerNode, getNodeTopologyValues } from '#control-plane/kube-scheduler/topology/spread-scores'
 import { HOSTNAME_TOPOLOGY_KEY } from '#control-plane/kube-scheduler/topology/tally'
-import { makeNode, makePod, makeSchedulerCache } from '#test/support/fixtures/scheduler'
+import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 
 const web = (name: string, nodeName?: string) =>
-  makePod(name, { metadata: { labels: { app: 'web' } }, spec: nodeName === undefined ? {} : { nodeName } } as object)
+  makePodWithRequests(name, {
+    metadata: { labels: { app: 'web' } },
+    spec: nodeName === undefined ? {} : { nodeName },
+  } as object)
 const constraint = {
   maxSkew: 1,
   topologyKey: HOSTNAME_TOPOLOGY_KEY,
@@ -34,7 +37,7 @@ test('returns the topology value of each node, or null if the label is missing',
 test('counts the matching pods per node and reflects later additions', () => {
   let cache = makeSchedulerCache(nodes, [
     web('p', 'a'),
-    makePod('other', { spec: { nodeName: 'a' } } as object),
+    makePodWithRequests('other', { spec: { nodeName: 'a' } } as object),
     web('q', 'c'),
   ])
   for (const _ of ['first', 'remembered']) expect(countPerNode(cache)).toEqual([1, 0, null])

@@ -15,7 +15,7 @@ import {
   TopologyDomainCountsBuilder,
   toTopologyPair,
 } from '#control-plane/kube-scheduler/topology/tally'
-import { getNodeInfo, makeNode, makePod } from '#test/support/fixtures/scheduler'
+import { getNodeInfo, makeNode, makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const nodeInZone = (name: string, zone: string) => makeNode(name, { metadata: { labels: { zone } } } as object)
 const a = toTopologyPair('zone', 'a')
@@ -63,7 +63,7 @@ test('recounts only the changed part of the map', () => {
   for (let i = 0; i < 100; i++) cache = upsertCachedNode(cache, nodeInZone(`n${i}`, i % 2 === 0 ? 'even' : 'odd'))
   aggregateMapEntriesMemoized(cache.nodes, 'test: pods by zone', () => createTopologyCountAggregator(pods))
   expect(evaluations).toBe(100)
-  const withWebPod = upsertCachedPod(cache, makePod('web', { spec: { nodeName: 'n7' } }))
+  const withWebPod = upsertCachedPod(cache, makePodWithRequests('web', { spec: { nodeName: 'n7' } }))
   const { counts } = aggregateMapEntriesMemoized(withWebPod.nodes, 'test: pods by zone', () =>
     createTopologyCountAggregator(pods),
   )

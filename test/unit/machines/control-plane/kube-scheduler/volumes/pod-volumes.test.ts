@@ -13,7 +13,7 @@ import {
   getPodVolumeClaims,
   type PodVolumeClaims,
 } from '#control-plane/kube-scheduler/volumes/pod-volumes'
-import { makePod } from '#test/support/fixtures/scheduler'
+import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const object = (kind: string, name: string, overrides: object = {}) => ({
   apiVersion: 'v1',
@@ -52,7 +52,7 @@ const makeStorage = (...objects: readonly object[]): SchedulerStorageCache =>
     })
   }, EMPTY_STORAGE_CACHE)
 const podWithClaims = (...names: string[]) =>
-  makePod('web', {
+  makePodWithRequests('web', {
     spec: { volumes: names.map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } })) },
   } as object)
 const node = { name: 'n', labels: { zone: 'a' } } as unknown as ExistingNodeInfo

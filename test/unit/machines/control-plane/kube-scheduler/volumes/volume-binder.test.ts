@@ -16,7 +16,7 @@ import {
   revertAssumedPodVolumes,
   type VolumeStatusResponse,
 } from '#control-plane/kube-scheduler/volumes/volume-binder'
-import { makePod } from '#test/support/fixtures/scheduler'
+import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const BOUND = { 'pv.kubernetes.io/bind-completed': 'yes' }
 const claim = (name: string, overrides: object = {}, annotations: object = {}) =>
@@ -60,7 +60,7 @@ const makeStorage = (...objects: readonly (CachedPvc | CachedPv)[]): SchedulerSt
     }),
   )
 const podWithClaims = (...names: string[]) =>
-  makePod('web', {
+  makePodWithRequests('web', {
     spec: { volumes: names.map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } })) },
   } as object)
 const node = { name: 'n', labels: { zone: 'a' } } as unknown as ExistingNodeInfo
@@ -70,7 +70,7 @@ describe('volume binding updates', () => {
     const storage = makeStorage(claim('data', { volumeName: 'pv' }, BOUND))
     expect([
       computeVolumeBindingUpdates(podWithClaims('data'), node, storage),
-      computeVolumeBindingUpdates(makePod('web'), node, storage),
+      computeVolumeBindingUpdates(makePodWithRequests('web'), node, storage),
     ]).toEqual([NO_VOLUME_BINDING_UPDATES, NO_VOLUME_BINDING_UPDATES])
   })
   test('set claimRef on a matching PV, or else the selected node on the PVC', () => {

@@ -8,7 +8,7 @@ import {
   subtractResourceUsage,
 } from '#node/kubelet/node/admission'
 import type { core, Node } from '#protocol/objects'
-import { createPod } from '#test/support/fixtures/kubelet'
+import { makePendingPod } from '#test/support/fixtures/kubelet'
 
 const NODE: Node = {
   apiVersion: 'v1',
@@ -24,7 +24,7 @@ const NODE: Node = {
 }
 const tolerations: core.Toleration[] = [{ operator: 'Exists' }]
 const podWithRequests = (requests: Record<string, string>, spec: Partial<core.PodSpec> = {}) =>
-  createPod({ tolerations, containers: [{ name: 'c', resources: { requests } }], ...spec })
+  makePendingPod({ tolerations, containers: [{ name: 'c', resources: { requests } }], ...spec })
 
 test('reports the first insufficient resource in its native unit', () => {
   expect(checkPodAdmission(podWithRequests({ memory: '2Gi', cpu: '2500m' }), EMPTY_RESOURCE_USAGE, NODE)).toEqual({

@@ -6,12 +6,12 @@ import {
   generatePodSandboxConfig,
   verifyRunAsNonRoot,
 } from '#node/kubelet/pod/container-config'
-import { createPod, NGINX_IMAGE } from '#test/support/fixtures/kubelet'
+import { makePendingPod, NGINX_IMAGE } from '#test/support/fixtures/kubelet'
 
 const DOWNWARD_API = { podIPs: ['10.0.0.1'], hostIP: '192.168.1.1', capacity: {} }
 
 test('the sandbox config contains the pod name, labels and ports', () => {
-  const testPod = createPod(
+  const testPod = makePendingPod(
     { containers: [{ name: 'c', ports: [{ containerPort: 80, hostPort: 8080 }] }] },
     { labels: { app: 'web' } },
   )
@@ -35,7 +35,7 @@ test('expands variables in the command and args', () => {
     stdin: true,
     tty: false,
   }
-  const result = generateContainerConfig(createPod({ containers: [container] }), container, 3, {}, DOWNWARD_API)
+  const result = generateContainerConfig(makePendingPod({ containers: [container] }), container, 3, {}, DOWNWARD_API)
   expect(result).toMatchObject({
     config: { metadata: { name: 'c', attempt: 3 }, command: ['a', '1'], args: ['1'], workingDir: '/w', stdin: true },
   })
@@ -48,7 +48,7 @@ test('mounts include projected files', () => {
       { name: 'e', mountPath: '/e' },
     ],
   }
-  const testPod = createPod(
+  const testPod = makePendingPod(
     {
       containers: [container],
       volumes: [
@@ -64,7 +64,7 @@ test('mounts include projected files', () => {
   ])
 })
 test('checks runAsNonRoot against the image user', () => {
-  const testPod = createPod({ securityContext: { runAsNonRoot: true } })
+  const testPod = makePendingPod({ securityContext: { runAsNonRoot: true } })
   const c = { name: 'c' }
   const location = '(pod: "web_default(u1)", container: c)'
   expect(verifyRunAsNonRoot(testPod, c, NGINX_IMAGE)).toBe(
@@ -78,5 +78,5 @@ test('checks runAsNonRoot against the image user', () => {
     `container's runAsUser breaks non-root policy ${location}`,
   )
   expect(verifyRunAsNonRoot(testPod, { name: 'c', securityContext: { runAsUser: 5 } }, NGINX_IMAGE)).toBeUndefined()
-  expect(verifyRunAsNonRoot(createPod(), c, NGINX_IMAGE)).toBeUndefined()
+  expect(verifyRunAsNonRoot(makePendingPod(), c, NGINX_IMAGE)).toBeUndefined()
 })

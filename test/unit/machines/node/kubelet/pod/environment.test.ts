@@ -6,11 +6,11 @@ import {
   resolveResourceFieldRef,
 } from '#node/kubelet/pod/environment'
 import type { ApiObject, core } from '#protocol/objects'
-import { createPod } from '#test/support/fixtures/kubelet'
+import { makePendingPod } from '#test/support/fixtures/kubelet'
 
 const DOWNWARD_API = { podIPs: ['10.0.0.1'], hostIP: '192.168.1.1', capacity: { cpu: '4' } }
 const CONFIG_MAP = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'm' }, data: { k: 'v' } } as ApiObject
-const testPod = createPod({}, { labels: { app: 'web' } })
+const testPod = makePendingPod({}, { labels: { app: 'web' } })
 const resolveEnv = (container: Partial<core.Container>, objects = {}) =>
   makeEnvironmentVariables(testPod, { name: 'c', ...container }, objects, DOWNWARD_API)
 

@@ -8,9 +8,9 @@ import type { PodRuntimeState } from '#protocol/kubelet'
 import {
   createContainerStatus,
   createExitedContainer,
-  createPod,
   createPodRuntimeState,
   createSandboxStatus,
+  makePendingPod,
 } from '#test/support/fixtures/kubelet'
 
 const emptyState: PodRuntimeState = { sandboxes: [], containers: [] }
@@ -21,32 +21,32 @@ const withStoppedSandbox = (...containers: ReturnType<typeof createContainerStat
 
 describe('without a sandbox', () => {
   test('creates a sandbox and starts the first container', () => {
-    expect(computePodActions(createPod(), emptyState, {})).toMatchObject({
+    expect(computePodActions(makePendingPod(), emptyState, {})).toMatchObject({
       killPod: true,
       createSandbox: true,
       attempt: 0,
       start: ['c'],
     })
-    const init = createPod({ initContainers: [{ name: 'i' }] })
+    const init = makePendingPod({ initContainers: [{ name: 'i' }] })
     expect(computePodActions(init, emptyState, {}).start).toEqual(['i'])
   })
   test('does not recreate the sandbox with restartPolicy Never', () => {
     expect(
-      computePodActions(createPod({ restartPolicy: 'Never' }), withStoppedSandbox(createExitedContainer(1)), {}),
+      computePodActions(makePendingPod({ restartPolicy: 'Never' }), withStoppedSandbox(createExitedContainer(1)), {}),
     ).toMatchObject({
       killPod: true,
       createSandbox: false,
     })
   })
   test('does not recreate the sandbox with OnFailure when all containers succeeded', () => {
-    const testPod = createPod({ restartPolicy: 'OnFailure' })
+    const testPod = makePendingPod({ restartPolicy: 'OnFailure' })
     expect(computePodActions(testPod, withStoppedSandbox(createExitedContainer(0)), {}).createSandbox).toBe(false)
     expect(computePodActions(testPod, withStoppedSandbox(createExitedContainer(1)), {}).createSandbox).toBe(true)
   })
 })
 
 describe('init containers', () => {
-  const testPod = createPod({
+  const testPod = makePendingPod({
     initContainers: [{ name: 'i' }, { name: 's', restartPolicy: 'Always', startupProbe: {} }, { name: 'j' }],
   })
   const start = (...containers: ReturnType<typeof createContainerStatus>[]) =>
@@ -93,7 +93,7 @@ describe('init containers', () => {
 
 describe('containers', () => {
   test('does nothing when all containers are running', () => {
-    expect(computePodActions(createPod(), createPodRuntimeState(createContainerStatus()), {})).toMatchObject({
+    expect(computePodActions(makePendingPod(), createPodRuntimeState(createContainerStatus()), {})).toMatchObject({
       killPod: false,
       kill: [],
       start: [],
@@ -101,18 +101,21 @@ describe('containers', () => {
   })
   test('restarts a container after a failed startup probe, or kills the pod with restartPolicy Never', () => {
     const probes = { c0: { startup: 'failure' as const } }
-    expect(computePodActions(createPod(), createPodRuntimeState(createContainerStatus()), probes).kill).toMatchObject([
-      { message: 'Container c failed startup probe, will be restarted' },
-    ])
     expect(
-      computePodActions(createPod({ restartPolicy: 'Never' }), createPodRuntimeState(createContainerStatus()), probes)
-        .killPod,
+      computePodActions(makePendingPod(), createPodRuntimeState(createContainerStatus()), probes).kill,
+    ).toMatchObject([{ message: 'Container c failed startup probe, will be restarted' }])
+    expect(
+      computePodActions(
+        makePendingPod({ restartPolicy: 'Never' }),
+        createPodRuntimeState(createContainerStatus()),
+        probes,
+      ).killPod,
     ).toBe(true)
   })
 })
 
 test('sidecars stop after regular containers and later sidecars', () => {
-  const testPod = createPod({
+  const testPod = makePendingPod({
     initContainers: [
       { name: 's', restartPolicy: 'Always' },
       { name: 't', restartPolicy: 'Always' },
@@ -134,7 +137,7 @@ test('sidecars stop after regular containers and later sidecars', () => {
 })
 
 describe('ephemeral containers', () => {
-  const debugged = createPod({ initContainers: [{ name: 'i' }], ephemeralContainers: [{ name: 'dbg' }] })
+  const debugged = makePendingPod({ initContainers: [{ name: 'i' }], ephemeralContainers: [{ name: 'dbg' }] })
   test('starts an ephemeral container once, as soon as the sandbox is ready', () => {
     expect(computePodActions(debugged, createPodRuntimeState(), {}).start).toEqual(['dbg', 'i'])
     expect(
@@ -151,7 +154,7 @@ describe('ephemeral containers', () => {
   })
   test('kills an ephemeral container when the pod completes', () => {
     const completed = createPodRuntimeState(createExitedContainer(0), createContainerStatus({ name: 'dbg' }))
-    const testPod = createPod({ restartPolicy: 'Never', ephemeralContainers: [{ name: 'dbg' }] })
+    const testPod = makePendingPod({ restartPolicy: 'Never', ephemeralContainers: [{ name: 'dbg' }] })
     expect(computePodActions(testPod, completed, {})).toMatchObject({ killPod: true, start: [] })
     expect(getAllContainersToKill(testPod, completed).map(({ name }) => name)).toEqual(['dbg'])
   })
@@ -159,7 +162,7 @@ describe('ephemeral containers', () => {
 
 test('replaces a container whose image changed, regardless of restartPolicy', () => {
   const old = { userSpecifiedImage: 'nginx:0' }
-  const never = createPod({ restartPolicy: 'Never' })
+  const never = makePendingPod({ restartPolicy: 'Never' })
   expect(computePodActions(never, createPodRuntimeState(createContainerStatus(old)), {})).toMatchObject({
     kill: [{ name: 'c', message: 'Container c definition changed, will be restarted' }],
     start: ['c'],
@@ -172,7 +175,7 @@ test('replaces a container whose image changed, regardless of restartPolicy', ()
     createContainerStatus(),
     createContainerStatus({ name: 's', userSpecifiedImage: 'envoy:1' }),
   )
-  expect(computePodActions(createPod({ initContainers: [sidecar] }), withSidecar, {})).toMatchObject({
+  expect(computePodActions(makePendingPod({ initContainers: [sidecar] }), withSidecar, {})).toMatchObject({
     kill: [{ name: 's', message: 'Init container s definition changed' }],
     start: ['s'],
   })

@@ -7,7 +7,7 @@ import {
   resolveVolumeFiles,
 } from '#node/kubelet/pod/references'
 import type { ApiObject } from '#protocol/objects'
-import { createPod } from '#test/support/fixtures/kubelet'
+import { makePendingPod } from '#test/support/fixtures/kubelet'
 
 const CONFIG_MAP = {
   apiVersion: 'v1',
@@ -31,7 +31,7 @@ test('lists each referenced ConfigMap and Secret once', () => {
   ).toEqual(['secrets/s', 'configmaps/m'])
   expect(
     getVolumeSourceKeys(
-      createPod({
+      makePendingPod({
         volumes: [
           { name: 'kube-api-access-x', projected: { sources: [{ configMap: { name: 'kube-root-ca.crt' } }] } },
           { name: 'p', projected: { sources: [{ secret: { name: 's' } }, { configMap: { name: 'm' } }] } },
@@ -40,7 +40,7 @@ test('lists each referenced ConfigMap and Secret once', () => {
       }),
     ),
   ).toEqual(['secrets/s', 'configmaps/m'])
-  expect(getImagePullSecretKeys(createPod({ imagePullSecrets: [{ name: 'p' }] }))).toEqual(['secrets/p'])
+  expect(getImagePullSecretKeys(makePendingPod({ imagePullSecrets: [{ name: 'p' }] }))).toEqual(['secrets/p'])
 })
 test('a secret is decoded', () => {
   expect(getConfigMapOrSecretData(SECRET)).toEqual({ k: 'ä€12' })

@@ -10,12 +10,12 @@ import {
 import {
   createContainerStatus,
   createExitedContainer,
-  createPod,
   createPodRuntimeState,
   createSandboxStatus,
+  makePendingPod,
 } from '#test/support/fixtures/kubelet'
 
-const testPod = createPod({ initContainers: [{ name: 'i' }] })
+const testPod = makePendingPod({ initContainers: [{ name: 'i' }] })
 test('returns the field path of regular and init containers', () => {
   expect(getContainerFieldPath(testPod, 'c')).toBe('spec.containers{c}')
   expect(getContainerFieldPath(testPod, 'i')).toBe('spec.initContainers{i}')
@@ -31,7 +31,7 @@ test.each([
   expect(
     shouldContainerBeRestarted(
       { name: 'c' },
-      createPod({ restartPolicy }),
+      makePendingPod({ restartPolicy }),
       createPodRuntimeState(createExitedContainer(code)),
     ),
   ).toBe(expected)
@@ -39,7 +39,7 @@ test.each([
 test('starts missing and created containers, but not running ones or those of a deleted pod', () => {
   expect(shouldContainerBeRestarted({ name: 'c' }, testPod, createPodRuntimeState(createContainerStatus()))).toBe(false)
   expect(
-    shouldContainerBeRestarted({ name: 'c' }, createPod({}, { deletionTimestamp: 'x' }), createPodRuntimeState()),
+    shouldContainerBeRestarted({ name: 'c' }, makePendingPod({}, { deletionTimestamp: 'x' }), createPodRuntimeState()),
   ).toBe(false)
   expect(shouldContainerBeRestarted({ name: 'c' }, testPod, createPodRuntimeState())).toBe(true)
   expect(

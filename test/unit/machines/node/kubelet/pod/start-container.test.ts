@@ -11,9 +11,9 @@ import { createPodWorkerContext } from '#node/kubelet/pod/worker'
 import {
   createContainerStatus,
   createExitedContainer,
-  createPod,
   createPodRuntimeState,
   createPodWorkerInput,
+  makePendingPod,
   POD_WORKER_ADDRESS,
   START_TIME_MS,
 } from '#test/support/fixtures/kubelet'
@@ -36,16 +36,16 @@ test('sends exec hooks to the runtime and HTTP hooks to the container', () => {
 })
 test('formats the error of a failed exec hook', () => {
   const exec = { exec: { command: ['sh', '-c', 'echo bad; exit 5'] } }
-  expect(getLifecycleHookError(exec, 'c', createPod(), { exitCode: 5, stdout: 'bad\n', stderr: '' })).toBe(
+  expect(getLifecycleHookError(exec, 'c', makePendingPod(), { exitCode: 5, stdout: 'bad\n', stderr: '' })).toBe(
     'Exec lifecycle hook ([sh -c echo bad; exit 5]) for Container "c" in Pod "web_default(u1)" failed - error: ' +
       'command \'sh -c echo bad; exit 5\' exited with 5: , message: "bad\\n"',
   )
-  expect(getLifecycleHookError(exec, 'c', createPod(), { exitCode: 0 })).toBeUndefined()
+  expect(getLifecycleHookError(exec, 'c', makePendingPod(), { exitCode: 0 })).toBeUndefined()
 })
 test('an HTTP hook succeeds with any status code', () => {
   const http = { httpGet: { port: 80, path: '/x' } }
-  expect(getLifecycleHookError(http, 'c', createPod(), { statusCode: 404 })).toBeUndefined()
-  expect(getLifecycleHookError(http, 'c', createPod(), { error: 'connection refused' })).toBe(
+  expect(getLifecycleHookError(http, 'c', makePendingPod(), { statusCode: 404 })).toBeUndefined()
+  expect(getLifecycleHookError(http, 'c', makePendingPod(), { error: 'connection refused' })).toBe(
     'HTTP lifecycle hook (/x) for Container "c" in Pod "web_default(u1)" failed - error: connection refused',
   )
 })

@@ -9,9 +9,9 @@ import { createPodWorkerContext } from '#node/kubelet/pod/worker'
 import {
   createContainerStatus,
   createExitedContainer,
-  createPod,
   createPodRuntimeState,
   createPodWorkerInput,
+  makePendingPod,
   POD_WORKER_ADDRESS,
   START_TIME_MS,
 } from '#test/support/fixtures/kubelet'
@@ -33,7 +33,7 @@ test('reports termination but no status for a deleted pod', () => {
   expect(effects).toMatchObject([{ to: 'kubelet/node-1', event: { type: 'pod.terminated', uid: 'u1' } }])
 })
 test('stops only started probes and removes only existing containers', () => {
-  const testPod = createPod({ containers: [{ name: 'c', livenessProbe: {}, readinessProbe: {} }] })
+  const testPod = makePendingPod({ containers: [{ name: 'c', livenessProbe: {}, readinessProbe: {} }] })
   expect(
     stopProbeWorkers(createContext({ pod: testPod, probesStarted: true }), POD_WORKER_ADDRESS, ['liveness', 'startup']),
   ).toMatchObject([{ do: 'stop', address: 'probe-worker/node-1/default/web/c/liveness' }])

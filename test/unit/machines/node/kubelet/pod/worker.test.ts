@@ -8,9 +8,9 @@ import {
   shouldPodTerminate,
 } from '#node/kubelet/pod/worker'
 import { probeWorkerActor } from '#protocol/kubelet'
-import { createPod, createPodWorkerInput, POD_WORKER_ADDRESS, START_TIME_MS } from '#test/support/fixtures/kubelet'
+import { createPodWorkerInput, makePendingPod, POD_WORKER_ADDRESS, START_TIME_MS } from '#test/support/fixtures/kubelet'
 
-const createContext = (workerPod = createPod(), overrides = {}) => ({
+const createContext = (workerPod = makePendingPod(), overrides = {}) => ({
   ...createPodWorkerContext(createPodWorkerInput(workerPod)),
   ...overrides,
 })
@@ -22,32 +22,32 @@ test('derives per-pod actor addresses from the worker address', () => {
 })
 test('a pod terminates when it is being deleted, removed or in a terminal phase', () => {
   expect(shouldPodTerminate(createContext())).toBe(false)
-  expect(shouldPodTerminate(createContext(createPod({}, { deletionTimestamp: 'x' })))).toBe(true)
-  expect(shouldPodTerminate(createContext(createPod(), { removedFromApi: true }))).toBe(true)
-  expect(shouldPodTerminate(createContext({ ...createPod(), status: { phase: 'Failed' } }))).toBe(true)
+  expect(shouldPodTerminate(createContext(makePendingPod({}, { deletionTimestamp: 'x' })))).toBe(true)
+  expect(shouldPodTerminate(createContext(makePendingPod(), { removedFromApi: true }))).toBe(true)
+  expect(shouldPodTerminate(createContext({ ...makePendingPod(), status: { phase: 'Failed' } }))).toBe(true)
 })
 test('a relist counts when it came after the last sync', () => {
-  expect(hasRelistedSinceLastSync(createContext(createPod(), { syncedAt: START_TIME_MS }), START_TIME_MS + 999)).toBe(
-    false,
-  )
   expect(
-    hasRelistedSinceLastSync(createContext(createPod(), { syncedAt: START_TIME_MS + 1 }), START_TIME_MS + 1_000),
+    hasRelistedSinceLastSync(createContext(makePendingPod(), { syncedAt: START_TIME_MS }), START_TIME_MS + 999),
+  ).toBe(false)
+  expect(
+    hasRelistedSinceLastSync(createContext(makePendingPod(), { syncedAt: START_TIME_MS + 1 }), START_TIME_MS + 1_000),
   ).toBe(true)
 })
 test('the grace period comes from the deletion or the spec, defaults to 30 s and is at least 1 s', () => {
   expect(calculateEffectiveGracePeriod(createContext())).toBe(30)
-  expect(calculateEffectiveGracePeriod(createContext(createPod({ terminationGracePeriodSeconds: 5 })))).toBe(5)
-  expect(calculateEffectiveGracePeriod(createContext(createPod({}, { deletionGracePeriodSeconds: 0 })))).toBe(1)
+  expect(calculateEffectiveGracePeriod(createContext(makePendingPod({ terminationGracePeriodSeconds: 5 })))).toBe(5)
+  expect(calculateEffectiveGracePeriod(createContext(makePendingPod({}, { deletionGracePeriodSeconds: 0 })))).toBe(1)
 })
 test('the deadline counts from the start of the pod', () => {
   const status = { startTime: '1970-01-02T00:00:00Z' }
   expect(
     getDelayToActiveDeadlineMs(
-      createContext(createPod({ activeDeadlineSeconds: 60 }), { status }),
+      createContext(makePendingPod({ activeDeadlineSeconds: 60 }), { status }),
       START_TIME_MS + 20_000,
     ),
   ).toBe(40_000)
-  expect(getDelayToActiveDeadlineMs(createContext(createPod(), { status }), START_TIME_MS)).toBeUndefined()
+  expect(getDelayToActiveDeadlineMs(createContext(makePendingPod(), { status }), START_TIME_MS)).toBeUndefined()
 })
 test('sends an unchanged status only when forced', () => {
   const workerContext = createContext()

@@ -1,11 +1,17 @@
 import { expect, test } from 'vitest'
 import { mirrorPodMachine } from '#node/kubelet/static/mirror-pod'
-import { apiFailure, apiSuccess, callLostEvent, createPod, KUBELET_DEPENDENCIES } from '#test/support/fixtures/kubelet'
+import {
+  apiFailure,
+  apiSuccess,
+  callLostEvent,
+  KUBELET_DEPENDENCIES,
+  makePendingPod,
+} from '#test/support/fixtures/kubelet'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
-const pod = createPod({}, { uid: 'hash' })
+const pod = makePendingPod({}, { uid: 'hash' })
 const createMirror = (hash: string, metadata = {}) =>
-  createPod({}, { uid: 'm', annotations: { 'kubernetes.io/config.mirror': hash }, ...metadata })
+  makePendingPod({}, { uid: 'm', annotations: { 'kubernetes.io/config.mirror': hash }, ...metadata })
 const start = (pair = {}) => startMachine(mirrorPodMachine, { parts: KUBELET_DEPENDENCIES, pod, ...pair })
 
 test('creates a mirror pod that the Node owns', () => {

@@ -6,7 +6,7 @@ import {
   isKubeletOwnedCondition,
 } from '#node/kubelet/status/conditions'
 import type { core } from '#protocol/objects'
-import { createPod } from '#test/support/fixtures/kubelet'
+import { makePendingPod } from '#test/support/fixtures/kubelet'
 
 const createStatus = (name: string, isReady: boolean): core.ContainerStatus => ({
   name,
@@ -19,7 +19,7 @@ const createStatus = (name: string, isReady: boolean): core.ContainerStatus => (
 })
 
 test('ContainersReady lists unready containers, including sidecars', () => {
-  const testPod = createPod({
+  const testPod = makePendingPod({
     containers: [{ name: 'a' }, { name: 'b' }],
     initContainers: [{ name: 's', restartPolicy: 'Always' }],
   })
@@ -38,13 +38,15 @@ test('ContainersReady lists unready containers, including sidecars', () => {
   )
 })
 test('ContainersReady has reason PodCompleted or PodFailed in a terminal phase', () => {
-  expect(generateContainersReadyCondition(createPod(), [createStatus('c', false)], 'Succeeded').reason).toBe(
+  expect(generateContainersReadyCondition(makePendingPod(), [createStatus('c', false)], 'Succeeded').reason).toBe(
     'PodCompleted',
   )
-  expect(generateContainersReadyCondition(createPod(), [createStatus('c', false)], 'Failed').reason).toBe('PodFailed')
+  expect(generateContainersReadyCondition(makePendingPod(), [createStatus('c', false)], 'Failed').reason).toBe(
+    'PodFailed',
+  )
 })
 test('Ready requires every readiness gate to be True', () => {
-  const testPod = createPod({ readinessGates: [{ conditionType: 'x/g' }, { conditionType: 'x/h' }] })
+  const testPod = makePendingPod({ readinessGates: [{ conditionType: 'x/g' }, { conditionType: 'x/h' }] })
   expect(
     generatePodReadyCondition(testPod, [createStatus('c', true)], 'Running', [{ type: 'x/h', status: 'False' }]),
   ).toMatchObject({
@@ -60,7 +62,7 @@ test('Ready requires every readiness gate to be True', () => {
   expect(generatePodReadyCondition(testPod, [createStatus('c', true)], 'Running', satisfiedGates).status).toBe('True')
 })
 test('Initialized reflects the init container statuses', () => {
-  const testPod = createPod({ initContainers: [{ name: 'i' }, { name: 'j' }] })
+  const testPod = makePendingPod({ initContainers: [{ name: 'i' }, { name: 'j' }] })
   const [, initialized] = generatePodConditions(
     testPod,
     [createStatus('i', false), createStatus('c', false)],

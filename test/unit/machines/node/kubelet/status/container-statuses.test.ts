@@ -10,12 +10,12 @@ import {
 import {
   createContainerStatus,
   createExitedContainer,
-  createPod,
   createPodRuntimeState,
+  makePendingPod,
 } from '#test/support/fixtures/kubelet'
 
 const createInputs = (overrides: Partial<ContainerStatusInputs> = {}): ContainerStatusInputs => ({
-  pod: createPod(),
+  pod: makePendingPod(),
   running: { sandboxes: [], containers: [] },
   old: {},
   startErrors: {},
@@ -38,7 +38,7 @@ test('a container that was never created is waiting', () => {
     started: false,
     state: { waiting: { reason: 'ContainerCreating' } },
   })
-  expect(buildFirstStatus({ pod: createPod({ initContainers: [{ name: 'i' }] }) })?.state).toEqual({
+  expect(buildFirstStatus({ pod: makePendingPod({ initContainers: [{ name: 'i' }] }) })?.state).toEqual({
     waiting: { reason: 'PodInitializing' },
   })
 })
@@ -73,7 +73,7 @@ test('a start error makes the container waiting and moves its exit to lastState'
   })
   expect(
     buildFirstStatus({
-      pod: createPod({ restartPolicy: 'Never' }),
+      pod: makePendingPod({ restartPolicy: 'Never' }),
       running: createPodRuntimeState(createExitedContainer(1)),
       startErrors: error,
     })?.state?.terminated?.exitCode,
@@ -83,7 +83,7 @@ test('the termination message falls back to the log tail', () => {
   const fallbackContainer = { name: 'c', image: 'x', terminationMessagePolicy: 'FallbackToLogsOnError' }
   const message = (overrides: object) =>
     buildFirstStatus({
-      pod: createPod({ containers: [fallbackContainer] }),
+      pod: makePendingPod({ containers: [fallbackContainer] }),
       running: createPodRuntimeState(createExitedContainer(1, overrides)),
     })?.state?.terminated?.message
   expect(message({ logTail: 'log' })).toBe('log')
@@ -91,7 +91,7 @@ test('the termination message falls back to the log tail', () => {
   expect(message({})).toBeUndefined()
 })
 test('started and ready follow probe results once the probe workers exist', () => {
-  const testPod = createPod({ containers: [{ name: 'c', image: 'x', readinessProbe: {}, startupProbe: {} }] })
+  const testPod = makePendingPod({ containers: [{ name: 'c', image: 'x', readinessProbe: {}, startupProbe: {} }] })
   const statusWithProbes = (probes: ContainerStatusInputs['probes'], probing = true) =>
     buildFirstStatus({ pod: testPod, running: createPodRuntimeState(createContainerStatus()), probes, probing })
   expect(statusWithProbes({})).toMatchObject({ started: false, ready: false })
@@ -110,7 +110,7 @@ test('started and ready follow probe results once the probe workers exist', () =
   ).toBe(true)
 })
 test('an init container is ready when it succeeded, a sidecar while it runs', () => {
-  const testPod = createPod({ initContainers: [{ name: 'i' }, { name: 's', restartPolicy: 'Always' }] })
+  const testPod = makePendingPod({ initContainers: [{ name: 'i' }, { name: 's', restartPolicy: 'Always' }] })
   const statuses = buildInitContainerStatuses(
     createInputs({
       pod: testPod,
@@ -120,12 +120,12 @@ test('an init container is ready when it succeeded, a sidecar while it runs', ()
   expect(statuses.map(({ ready }) => ready)).toEqual([true, true])
 })
 test('regular statuses are in the order of their names', () => {
-  const testPod = createPod({ containers: [{ name: 'b' }, { name: 'a' }] })
+  const testPod = makePendingPod({ containers: [{ name: 'b' }, { name: 'a' }] })
   expect(buildContainerStatuses(createInputs({ pod: testPod })).map(({ name }) => name)).toEqual(['a', 'b'])
   expect(parseContainerId('containerd://x')).toBe('x')
 })
 test('reports volume mounts with their read-only mode', () => {
-  const testPod = createPod({
+  const testPod = makePendingPod({
     containers: [
       {
         name: 'c',
@@ -142,7 +142,7 @@ test('reports volume mounts with their read-only mode', () => {
   ])
 })
 test('ephemeral containers omit started and are never ready', () => {
-  const debugged = createPod({ ephemeralContainers: [{ name: 'z' }, { name: 'a' }] })
+  const debugged = makePendingPod({ ephemeralContainers: [{ name: 'z' }, { name: 'a' }] })
   const [first, second] = buildEphemeralContainerStatuses(
     createInputs({ pod: debugged, running: createPodRuntimeState(createContainerStatus({ name: 'z' })) }),
   )

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { computePodPhase, hasAnyRegularContainerStarted, isPodPhaseTerminal } from '#node/kubelet/status/phase'
 import type { core } from '#protocol/objects'
-import { createPod } from '#test/support/fixtures/kubelet'
+import { makePendingPod } from '#test/support/fixtures/kubelet'
 
 const createStatus = (
   name: string,
@@ -30,14 +30,14 @@ test.each([
   ['one container failed permanently', 'Never', [terminated(0), terminated(1)], 'Failed'],
 ])('%s: with %s', (_, restartPolicy, [a, b], phase) => {
   const statuses = [createStatus('a', a as core.ContainerState), createStatus('b', b as core.ContainerState)]
-  expect(computePodPhase(createPod({ ...twoContainers, restartPolicy }), statuses, false)).toBe(phase)
+  expect(computePodPhase(makePendingPod({ ...twoContainers, restartPolicy }), statuses, false)).toBe(phase)
 })
 test('ignores restartPolicy for a terminating pod', () => {
-  expect(computePodPhase(createPod(), [createStatus('c', terminated(0))], true)).toBe('Succeeded')
-  expect(computePodPhase(createPod(), [createStatus('c', terminated(1))], true)).toBe('Failed')
+  expect(computePodPhase(makePendingPod(), [createStatus('c', terminated(0))], true)).toBe('Succeeded')
+  expect(computePodPhase(makePendingPod(), [createStatus('c', terminated(1))], true)).toBe('Failed')
 })
 test('is Pending while init containers run, and Failed if one fails with Never', () => {
-  const podWithInit = (restartPolicy: string) => createPod({ restartPolicy, initContainers: [{ name: 'i' }] })
+  const podWithInit = (restartPolicy: string) => makePendingPod({ restartPolicy, initContainers: [{ name: 'i' }] })
   expect(
     computePodPhase(podWithInit('Never'), [createStatus('i', terminated(1)), createStatus('c', WAITING)], false),
   ).toBe('Failed')
@@ -47,7 +47,7 @@ test('is Pending while init containers run, and Failed if one fails with Never',
   expect(computePodPhase(podWithInit('Always'), [], false)).toBe('Pending')
 })
 test('a pod with a sidecar is Pending while its crashed container waits, as on a real kubelet 1.32', () => {
-  const podWithSidecar = createPod({ initContainers: [{ name: 's', restartPolicy: 'Always' }] })
+  const podWithSidecar = makePendingPod({ initContainers: [{ name: 's', restartPolicy: 'Always' }] })
   expect(
     computePodPhase(podWithSidecar, [createStatus('s', RUNNING), createStatus('c', WAITING, terminated(1))], false),
   ).toBe('Pending')
@@ -56,7 +56,7 @@ test('a pod with a sidecar is Pending while its crashed container waits, as on a
   )
 })
 test('a container waiting to restart does not count as started', () => {
-  expect(hasAnyRegularContainerStarted(createPod().spec, [createStatus('c', WAITING, terminated(1))])).toBe(false)
+  expect(hasAnyRegularContainerStarted(makePendingPod().spec, [createStatus('c', WAITING, terminated(1))])).toBe(false)
   expect(isPodPhaseTerminal('Failed')).toBe(true)
   expect(isPodPhaseTerminal('Running')).toBe(false)
 })

@@ -9,13 +9,13 @@ import {
 import {
   createContainerStatus,
   createExitedContainer,
-  createPod,
   createPodRuntimeState,
+  makePendingPod,
   START_TIME_MS,
 } from '#test/support/fixtures/kubelet'
 
 const createInputs = (overrides: Partial<PodStatusInputs> = {}): PodStatusInputs => ({
-  pod: createPod(),
+  pod: makePendingPod(),
   running: { sandboxes: [], containers: [] },
   old: {},
   startErrors: {},
@@ -80,7 +80,7 @@ test('keeps a terminal phase, and a kubelet failure reason forces Failed', () =>
   })
 })
 test('a hostNetwork pod uses the host IP, and other pods keep their IP after the sandbox is removed', () => {
-  expect(generateApiPodStatus(createInputs({ pod: createPod({ hostNetwork: true }) }), START_TIME_MS).podIP).toBe(
+  expect(generateApiPodStatus(createInputs({ pod: makePendingPod({ hostNetwork: true }) }), START_TIME_MS).podIP).toBe(
     '192.168.1.1',
   )
   expect(generateApiPodStatus(createInputs({ old: { podIPs: [{ ip: '10.0.0.9' }] } }), START_TIME_MS).podIP).toBe(
@@ -89,11 +89,11 @@ test('a hostNetwork pod uses the host IP, and other pods keep their IP after the
 })
 test('keeps conditions of other clients and lists them first', () => {
   const gate = { type: 'x/g', status: 'True' }
-  const testPod = { ...createPod(), status: { conditions: [gate] } }
+  const testPod = { ...makePendingPod(), status: { conditions: [gate] } }
   expect(generateApiPodStatus(createInputs({ pod: testPod }), START_TIME_MS).conditions?.[0]).toEqual(gate)
 })
 test('a probe result updates one container and the readiness conditions', () => {
-  const testPod = createPod({ containers: [{ name: 'c', image: 'x', readinessProbe: {} }] })
+  const testPod = makePendingPod({ containers: [{ name: 'c', image: 'x', readinessProbe: {} }] })
   const before = generateApiPodStatus(
     createInputs({ pod: testPod, running: createPodRuntimeState(createContainerStatus()) }),
     START_TIME_MS,
@@ -104,11 +104,11 @@ test('a probe result updates one container and the readiness conditions', () => 
 })
 test('the final status marks unterminated containers ContainerStatusUnknown unless the pod never initialized', () => {
   const neverStarted = generateApiPodStatus(createInputs(), START_TIME_MS)
-  expect(buildTerminatedPodStatus(createPod(), neverStarted, START_TIME_MS)).toMatchObject({
+  expect(buildTerminatedPodStatus(makePendingPod(), neverStarted, START_TIME_MS)).toMatchObject({
     phase: 'Failed',
     containerStatuses: [{ state: { terminated: { exitCode: 137, reason: 'ContainerStatusUnknown' } } }],
   })
-  const init = createPod({ initContainers: [{ name: 'i' }] })
+  const init = makePendingPod({ initContainers: [{ name: 'i' }] })
   expect(
     buildTerminatedPodStatus(init, generateApiPodStatus(createInputs({ pod: init }), START_TIME_MS), START_TIME_MS)
       .containerStatuses?.[0]?.state?.waiting,
@@ -131,7 +131,7 @@ test('the final status marks unterminated containers ContainerStatusUnknown unle
   ).toBe(137)
 })
 test('a rejected pod has only phase, reason, message and startTime', () => {
-  expect(buildRejectedPodStatus(createPod(), 'OutOfcpu', 'no', START_TIME_MS)).toEqual({
+  expect(buildRejectedPodStatus(makePendingPod(), 'OutOfcpu', 'no', START_TIME_MS)).toEqual({
     phase: 'Failed',
     reason: 'OutOfcpu',
     message: 'Pod was rejected: no',
@@ -145,7 +145,7 @@ test.each([
 ] as const)(
   'a pod that is %s in the API, and whose container has exited with %i, is %s',
   (phase, exitCode, expected) => {
-    const pod = { ...createPod(), status: { phase } }
+    const pod = { ...makePendingPod(), status: { phase } }
     const running = createPodRuntimeState(createExitedContainer(exitCode))
     expect(generateApiPodStatus(createInputs({ pod, running, terminal: true }), START_TIME_MS).phase).toBe(expected)
   },

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest'
 import { SortedMap } from '#runtime/base/sorted-map'
-import { apiFailure, apiSuccess, callLostEvent, createPod, criFailure } from '#test/support/fixtures/kubelet'
+import { apiFailure, apiSuccess, callLostEvent, criFailure, makePendingPod } from '#test/support/fixtures/kubelet'
 import {
   advancePastImageStatus,
   atSeconds,
@@ -16,7 +16,7 @@ import {
 
 export default (): void => {
   describe('configuration', () => {
-    const podWithEnvRef = createPod({
+    const podWithEnvRef = makePendingPod({
       containers: [
         { name: 'c', image: 'nginx:1', env: [{ name: 'A', valueFrom: { configMapKeyRef: { name: 'm', key: 'k' } } }] },
       ],
@@ -52,7 +52,7 @@ export default (): void => {
       expect(actor.context.startErrors['c']?.message).toContain('failed to sync configmap cache')
     })
 
-    const podWithVolume = createPod({ volumes: [{ name: 'v', configMap: { name: 'm' } }] })
+    const podWithVolume = makePendingPod({ volumes: [{ name: 'v', configMap: { name: 'm' } }] })
     const configMapResponse = apiSuccess({ kind: 'ConfigMap', metadata: { name: 'm' }, data: {} })
     test('retries a failed mount with backoff', () => {
       const actor = startPodWorker(podWithVolume)
@@ -72,7 +72,7 @@ export default (): void => {
       )
     })
     test('creates no container before Services have been listed', () => {
-      const actor = startPodWorker(createPod(), { services: undefined })
+      const actor = startPodWorker(makePendingPod(), { services: undefined })
       expect(advancePastImageStatus(actor).context.startErrors['c']?.message).toContain(
         'services have not yet been read',
       )
@@ -100,7 +100,7 @@ export default (): void => {
         spec: { expirationSeconds: 600 },
         status: { token: 'old' },
       }
-      const actor = startPodWorker(createPod({ volumes: [{ name: 'v', projected: { sources } }] }))
+      const actor = startPodWorker(makePendingPod({ volumes: [{ name: 'v', projected: { sources } }] }))
         .on(apiSuccess(token))
         .after('mount poll interval')
         .on(criFailure('no CNI'))

@@ -4,10 +4,10 @@ import type { core, Pod } from '#protocol/objects'
 import type { Effect } from '#runtime/actor/contract'
 import {
   createContainerStatus,
-  createPod,
   createPodRuntimeState,
   createPodWorkerInput,
   criResponse,
+  makePendingPod,
   NGINX_IMAGE,
   POD_WORKER_ADDRESS,
   START_TIME_MS,
@@ -15,7 +15,7 @@ import {
 import { type MachineHarness, startMachine } from '#test/support/machine-harness'
 
 export type PodWorkerHarness = MachineHarness<ReturnType<typeof podWorkerMachine.getInitialSnapshot>['context']>
-export const startPodWorker = (testPod: Pod = createPod(), overrides: object = {}): PodWorkerHarness =>
+export const startPodWorker = (testPod: Pod = makePendingPod(), overrides: object = {}): PodWorkerHarness =>
   startMachine(podWorkerMachine, createPodWorkerInput(testPod, overrides), POD_WORKER_ADDRESS)
 
 type EffectWithEvent = { readonly event: { readonly type: string; readonly [field: string]: unknown } }
@@ -47,12 +47,12 @@ export const podRelistedEvent = (changed: object, overrides: object = {}) => ({
   changed,
   ...overrides,
 })
-export const startRunningPod = (testPod: Pod = createPod()) =>
+export const startRunningPod = (testPod: Pod = makePendingPod()) =>
   advancePastStartContainer(startPodWorker(testPod)).on(
     podRelistedEvent(createPodRuntimeState(createContainerStatus())),
     atSeconds(1),
   )
-export const withDeletionTimestamp = (testPod: Pod = createPod(), graceSeconds = 30): Pod => ({
+export const withDeletionTimestamp = (testPod: Pod = makePendingPod(), graceSeconds = 30): Pod => ({
   ...testPod,
   metadata: {
     ...testPod.metadata,

@@ -4,10 +4,10 @@ import type { core } from '#protocol/objects'
 import {
   apiFailure,
   callLostEvent,
-  createPod,
   createPodRuntimeState,
   criFailure,
   criResponse,
+  makePendingPod,
   NGINX_IMAGE,
 } from '#test/support/fixtures/kubelet'
 import {
@@ -29,7 +29,7 @@ export default (): void => {
     ) =>
       advancePastSandbox(
         startPodWorker(
-          createPod({
+          makePendingPod({
             containers: [{ name: 'c', image, ...(policy ? { imagePullPolicy: policy } : {}), ...overrides }],
           }),
         ),
@@ -84,7 +84,9 @@ export default (): void => {
       expect(startInspectingImage(undefined).after('runtime request timeout').state).toBe('backingOff')
     })
     test('records a warning for missing pull secrets and continues', () => {
-      const actor = startPodWorker(createPod({ imagePullSecrets: [{ name: 'nope' }] })).on(apiFailure(404, 'NotFound'))
+      const actor = startPodWorker(makePendingPod({ imagePullSecrets: [{ name: 'nope' }] })).on(
+        apiFailure(404, 'NotFound'),
+      )
       expect(getEventReasons(actor)).toEqual(['FailedToRetrieveImagePullSecret'])
       expect(actor.state).toBe('syncing.creatingSandbox')
     })

@@ -7,11 +7,11 @@ import {
   callLostEvent,
   createContainerStatus,
   createExitedContainer,
-  createPod,
   createPodRuntimeState,
   createPodWorkerInput,
   criFailure,
   criResponse,
+  makePendingPod,
   NGINX_IMAGE,
   POD_WORKER_ADDRESS,
 } from '#test/support/fixtures/kubelet'
@@ -29,7 +29,10 @@ import {
 } from './helpers.ts'
 
 const podWith = (container: Partial<core.Container>, spec: Partial<core.PodSpec> = {}) =>
-  createPod({ containers: [{ ...(createPod().spec.containers[0] as core.Container), ...container }], ...spec })
+  makePendingPod({
+    containers: [{ ...(makePendingPod().spec.containers[0] as core.Container), ...container }],
+    ...spec,
+  })
 
 export default (): void => {
   describe('in-place resize', () => {

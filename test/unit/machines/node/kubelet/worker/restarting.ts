@@ -5,11 +5,11 @@ import {
   callLostEvent,
   createContainerStatus,
   createExitedContainer,
-  createPod,
   createPodRuntimeState,
   createSandboxStatus,
   criFailure,
   criResponse,
+  makePendingPod,
   NGINX_IMAGE,
   START_TIME_MS,
 } from '#test/support/fixtures/kubelet'
@@ -31,7 +31,7 @@ export default (): void => {
   describe('postStart hooks', () => {
     const startWithHook = (postStart: core.LifecycleHandler) =>
       advancePastStartContainer(
-        startPodWorker(createPod({ containers: [{ name: 'c', image: 'nginx:1', lifecycle: { postStart } }] })),
+        startPodWorker(makePendingPod({ containers: [{ name: 'c', image: 'nginx:1', lifecycle: { postStart } }] })),
       )
     const exec = { exec: { command: ['x'] } }
     test('a sleep hook blocks the sync for its duration', () => {
@@ -104,7 +104,7 @@ export default (): void => {
     })
 
     test('kills and restarts a container in one sync after a failed liveness probe', () => {
-      const podWithProbes = createPod({
+      const podWithProbes = makePendingPod({
         containers: [{ name: 'c', image: 'nginx:1', livenessProbe: { exec: { command: ['x'] } } }],
       })
       expect(
@@ -133,7 +133,7 @@ export default (): void => {
       expect(getEventReasons(recreating)).toEqual(['SandboxChanged'])
     })
 
-    const sidecar = createPod({
+    const sidecar = makePendingPod({
       restartPolicy: 'Never',
       initContainers: [{ name: 's', image: 'x', restartPolicy: 'Always' }],
     })
@@ -160,7 +160,7 @@ export default (): void => {
   })
 
   describe('probes', () => {
-    const podWithProbes = createPod({
+    const podWithProbes = makePendingPod({
       containers: [{ name: 'c', image: 'nginx:1', readinessProbe: { tcpSocket: { port: 80 } }, startupProbe: {} }],
     })
     test('reports a startup probe success immediately and notifies the other probes', () => {

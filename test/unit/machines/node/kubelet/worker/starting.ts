@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest'
 import {
   callLostEvent,
   createExitedContainer,
-  createPod,
   criFailure,
+  makePendingPod,
   START_TIME_MS,
 } from '#test/support/fixtures/kubelet'
 import {
@@ -63,7 +63,7 @@ export default (): void => {
     })
 
     test('a second sync in the same second waits for a newer relist', () => {
-      const actor = advancePastStartContainer(startPodWorker()).on(podUpdatedEvent(createPod()))
+      const actor = advancePastStartContainer(startPodWorker()).on(podUpdatedEvent(makePendingPod()))
       expect(actor.state).toBe('waitingForRelist')
       expect(getSentEvents(actor.effects, 'relist.awaited')).toHaveLength(1)
       expect(actor.on(podRelistedEvent({ sandboxes: [], containers: [] }), atSeconds(1)).state).not.toBe(
@@ -72,7 +72,7 @@ export default (): void => {
     })
 
     test('changes in an awaited relist trigger an additional sync', () => {
-      const waiting = advancePastStartContainer(startPodWorker()).on(podUpdatedEvent(createPod()))
+      const waiting = advancePastStartContainer(startPodWorker()).on(podUpdatedEvent(makePendingPod()))
       const changes = { sandboxes: [], containers: [createExitedContainer(1)] }
       const restarted = advancePastStartContainer(waiting.on(podRelistedEvent(changes), atSeconds(1)))
       expect(restarted.state).toBe('waitingForRelist')
@@ -83,7 +83,7 @@ export default (): void => {
       const waiting = advancePastStartContainer(startPodWorker()).on(podUpdatedEvent(withDeletionTimestamp()))
       expect(waiting.state).toBe('terminating.waitingForRelist')
       const other = advancePastStartContainer(startPodWorker())
-        .on(podUpdatedEvent(createPod()))
+        .on(podUpdatedEvent(makePendingPod()))
         .on(podUpdatedEvent(withDeletionTimestamp()))
       expect(other.state).toBe('waitingForRelist')
       expect(other.on(podRelistedEvent({ sandboxes: [], containers: [] }), atSeconds(1)).state).toBe(
@@ -92,7 +92,7 @@ export default (): void => {
     })
 
     test('marks a pod that failed admission as Failed without starting it', () => {
-      const actor = startPodWorker(createPod(), { rejection: { reason: 'OutOfcpu', message: 'too little' } })
+      const actor = startPodWorker(makePendingPod(), { rejection: { reason: 'OutOfcpu', message: 'too little' } })
       expect(actor.state).toBe('rejected')
       expect(actor.done).toBe(true)
       expect(getReportedPodStatus(actor).status).toMatchObject({
@@ -120,8 +120,8 @@ export default (): void => {
     })
     test('an update during backoff starts a sync as soon as a newer relist exists', () => {
       const actor = startPodWorker().on(criFailure('no CNI'))
-      expect(actor.on(podUpdatedEvent(createPod())).state).toBe('waitingForRelist')
-      expect(actor.on(podUpdatedEvent(createPod()), atSeconds(2)).state).toBe('syncing.creatingSandbox')
+      expect(actor.on(podUpdatedEvent(makePendingPod())).state).toBe('waitingForRelist')
+      expect(actor.on(podUpdatedEvent(makePendingPod()), atSeconds(2)).state).toBe('syncing.creatingSandbox')
       expect(actor.on(podUpdatedEvent(withDeletionTimestamp()), atSeconds(2)).state).toBe(
         'terminating.listingContainers',
       )
@@ -156,7 +156,7 @@ export default (): void => {
     test('starts the next container after one fails', () => {
       const actor = advancePastImageStatus(
         startPodWorker(
-          createPod({
+          makePendingPod({
             containers: [
               { name: 'a', image: 'x:1' },
               { name: 'b', image: 'x:1' },

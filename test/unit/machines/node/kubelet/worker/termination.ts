@@ -3,9 +3,9 @@ import { describe, expect, test } from 'vitest'
 import {
   callLostEvent,
   createExitedContainer,
-  createPod,
   criFailure,
   criResponse,
+  makePendingPod,
 } from '#test/support/fixtures/kubelet'
 import {
   advancePastSandbox,
@@ -55,7 +55,7 @@ export default (): void => {
     })
 
     test('terminates a pod whose containers have finished', () => {
-      const neverRestartPod = createPod({ restartPolicy: 'Never' })
+      const neverRestartPod = makePendingPod({ restartPolicy: 'Never' })
       const actor = startRunningPod(neverRestartPod).on(
         podRelistedEvent({ sandboxes: [], containers: [createExitedContainer(9)] }),
         atSeconds(3),
@@ -79,7 +79,7 @@ export default (): void => {
     })
 
     test('fails a pod that exceeds activeDeadlineSeconds', () => {
-      const actor = startPodWorker(createPod({ activeDeadlineSeconds: 60 }))
+      const actor = startPodWorker(makePendingPod({ activeDeadlineSeconds: 60 }))
       expect(actor.effectsOfType('setTimer').find(({ key }) => key === 'deadline')?.afterMs).toBe(60_000)
       const late = advancePastStartContainer(actor).on({ type: 'deadline.passed' }, atSeconds(60))
       expect(late.context.status).toMatchObject({ phase: 'Failed', reason: 'DeadlineExceeded' })

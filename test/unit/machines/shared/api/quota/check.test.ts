@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest'
 import { checkQuotaRequest } from '#api/quota/check'
 import type { ResourceQuota } from '#api/quota/usage'
-import { makeObject, makePod, makeService, NOW_MS } from '#test/support/fixtures/controllers'
+import { makeObject, makeRunningPod, makeService, NOW_MS } from '#test/support/fixtures/controllers'
 
 const quota = (hard: Record<string, string>, used: Record<string, string> | undefined, spec: object = {}) =>
   makeObject('v1', 'ResourceQuota', 'q', {
     spec: { hard, ...spec },
     status: { hard, ...(used === undefined ? {} : { used }) },
   }) as ResourceQuota
-const small = makePod('p', {
+const small = makeRunningPod('p', {
   spec: { containers: [{ name: 'c', image: 'i', resources: { requests: { cpu: '600m' } } }] },
 })
 const podRequest = { resource: 'pods', object: small, previous: undefined }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { checkPodQuotaConstraints, computePodQuotaUsage, isPodChargedToQuota, isPodQuotaResource } from '#api/quota/pod'
-import { CREATION_TIMESTAMP, makePod, NOW_MS } from '#test/support/fixtures/controllers'
+import { CREATION_TIMESTAMP, makeRunningPod, NOW_MS } from '#test/support/fixtures/controllers'
 
 const container = (name: string, requests: object = {}, limits: object = {}, overrides: object = {}) => ({
   name,
@@ -18,7 +18,7 @@ test('uses the larger of the container sum and the init container peak, includin
     container('sidecar', { cpu: '50m' }, {}, { restartPolicy: 'Always' }),
     container('setup', { cpu: '1' }),
   ]
-  expect(computePodQuotaUsage(makePod('p', { spec: { containers, initContainers } }), NOW_MS)).toEqual({
+  expect(computePodQuotaUsage(makeRunningPod('p', { spec: { containers, initContainers } }), NOW_MS)).toEqual({
     'count/pods': '1',
     pods: '1',
     cpu: '1050m',
@@ -31,7 +31,7 @@ test('uses the larger of the container sum and the init container peak, includin
 test('adds overhead to requests, and to limits that are set', () => {
   const containers = [container('a', { cpu: '1' }, { memory: '1Gi' })]
   const overhead = { cpu: '250m', memory: '1Gi' }
-  expect(computePodQuotaUsage(makePod('p', { spec: { containers, overhead } }), NOW_MS)).toMatchObject({
+  expect(computePodQuotaUsage(makeRunningPod('p', { spec: { containers, overhead } }), NOW_MS)).toMatchObject({
     'requests.cpu': '1250m',
     'requests.memory': '1Gi',
     'limits.memory': '2Gi',
@@ -39,7 +39,7 @@ test('adds overhead to requests, and to limits that are set', () => {
 })
 test('counts huge pages and extended resources', () => {
   const containers = [container('a', { 'hugepages-2Mi': '4Mi', 'example.com/gpu': '2' })]
-  expect(computePodQuotaUsage(makePod('p', { spec: { containers } }), NOW_MS)).toEqual({
+  expect(computePodQuotaUsage(makeRunningPod('p', { spec: { containers } }), NOW_MS)).toEqual({
     'count/pods': '1',
     pods: '1',
     'hugepages-2Mi': '4Mi',
@@ -52,8 +52,10 @@ test('counts huge pages and extended resources', () => {
   expect(['services', 'requests.storage', 'requests.kubernetes.io/x'].some(isPodQuotaResource)).toBe(false)
 })
 test('a pod that is terminal or past its grace period counts only toward count/pods', () => {
-  expect(computePodQuotaUsage(makePod('p', { status: { phase: 'Succeeded' } }), NOW_MS)).toEqual({ 'count/pods': '1' })
-  const terminating = makePod('p', {
+  expect(computePodQuotaUsage(makeRunningPod('p', { status: { phase: 'Succeeded' } }), NOW_MS)).toEqual({
+    'count/pods': '1',
+  })
+  const terminating = makeRunningPod('p', {
     metadata: { deletionTimestamp: CREATION_TIMESTAMP, deletionGracePeriodSeconds: 30 },
   })
   expect([
@@ -64,9 +66,12 @@ test('a pod that is terminal or past its grace period counts only toward count/p
 test('every container must specify the resources that the quota limits', () => {
   const containers = [container('c'), container('b', { cpu: '1' })]
   expect(
-    checkPodQuotaConstraints(makePod('p', { spec: { containers } }), ['pods', 'requests.cpu', 'limits.memory']),
+    checkPodQuotaConstraints(makeRunningPod('p', { spec: { containers } }), ['pods', 'requests.cpu', 'limits.memory']),
   ).toBe('must specify limits.memory for: b,c; requests.cpu for: c')
   expect(
-    checkPodQuotaConstraints(makePod('p', { spec: { containers: [container('c', { cpu: '1' })] } }), ['cpu', 'pods']),
+    checkPodQuotaConstraints(makeRunningPod('p', { spec: { containers: [container('c', { cpu: '1' })] } }), [
+      'cpu',
+      'pods',
+    ]),
   ).toBe(undefined)
 })

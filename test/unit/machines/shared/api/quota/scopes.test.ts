@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest'
 import { getQuotaScopeSelectors, podMatchesQuotaScopes } from '#api/quota/scopes'
-import { makePod } from '#test/support/fixtures/controllers'
+import { makeRunningPod } from '#test/support/fixtures/controllers'
 
-const urgent = makePod('urgent', { spec: { priorityClassName: 'high', activeDeadlineSeconds: 5 } })
-const bestEffort = makePod('modest', { status: { qosClass: 'BestEffort' } })
+const urgent = makeRunningPod('urgent', { spec: { priorityClassName: 'high', activeDeadlineSeconds: 5 } })
+const bestEffort = makeRunningPod('modest', { status: { qosClass: 'BestEffort' } })
 const priority = (operator: string, values?: string[]) => ({
   scopeSelector: { matchExpressions: [{ scopeName: 'PriorityClass', operator, ...(values ? { values } : {}) }] },
 })
 const podWithAffinity = (termOverrides: object) =>
-  makePod('affine', {
+  makeRunningPod('affine', {
     spec: {
       affinity: {
         podAffinity: {

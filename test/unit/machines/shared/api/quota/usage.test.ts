@@ -5,7 +5,7 @@ import {
   getMatchingQuotaResources,
   objectMatchesQuotaScopes,
 } from '#api/quota/usage'
-import { makeObject, makePod, makeService, NOW_MS } from '#test/support/fixtures/controllers'
+import { makeObject, makeRunningPod, makeService, NOW_MS } from '#test/support/fixtures/controllers'
 
 const claim = (spec: Record<string, unknown>, overrides: Parameters<typeof makeObject>[3] = {}) =>
   makeObject('v1', 'PersistentVolumeClaim', 'data', { spec, ...overrides })
@@ -62,12 +62,12 @@ test('matches quota resource names to the API resource that consumes them', () =
 })
 test('a scoped quota matches only pods', () => {
   const spec = { scopes: ['NotTerminating'] }
-  expect(objectMatchesQuotaScopes(spec, 'pods', makePod('p'))).toBe(true)
+  expect(objectMatchesQuotaScopes(spec, 'pods', makeRunningPod('p'))).toBe(true)
   expect(objectMatchesQuotaScopes(spec, 'secrets', makeObject('v1', 'Secret', 's'))).toBe(false)
   expect(objectMatchesQuotaScopes({}, 'secrets', makeObject('v1', 'Secret', 's'))).toBe(true)
 })
 test('sums usage over objects and reports zero for unused resources', () => {
-  const pods = [makePod('a'), makePod('b'), makePod('done', { status: { phase: 'Failed' } })]
+  const pods = [makeRunningPod('a'), makeRunningPod('b'), makeRunningPod('done', { status: { phase: 'Failed' } })]
   expect(computeTotalQuotaUsage({}, 'pods', ['pods', 'count/pods', 'cpu'], pods, NOW_MS)).toEqual({
     pods: '2',
     'count/pods': '3',

@@ -13,6 +13,7 @@ import {
   type StartedContainer,
 } from '#cluster-core/queries/object-writers'
 import type { ApiObject, Pod } from '#protocol/objects'
+import { makePod } from '#test/support/make-pod'
 import {
   CREATE_RULE,
   createGate,
@@ -74,19 +75,18 @@ test('a pod acts as a writer if it has its name and a token of its ServiceAccoun
     { name: 'tmp' },
     { name: 'token', projected: { sources: [{}, { serviceAccountToken: { path: 't' } }] } },
   ]
-  const createPod = (name: string, spec = {}): Pod => ({
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: { name, namespace: 'default' },
-    spec: { containers: [], serviceAccountName: 'certs', volumes, ...spec },
-  })
-  expect(actsAsWriter(createPod('certs'), writer)).toBe(true)
-  expect(actsAsWriter(createPod('certs-x'), writer)).toBe(false)
-  expect(actsAsWriter(createPod('certs-x'), { ...writer, hasGeneratedName: true })).toBe(true)
-  expect(actsAsWriter(createPod('web'), { ...writer, hasGeneratedName: true })).toBe(false)
-  expect(actsAsWriter(createPod('certs', { serviceAccountName: 'web' }), writer)).toBe(false)
-  expect(hasToken(createPod('certs'))).toBe(true)
-  expect(hasToken(createPod('certs', { volumes: undefined }))).toBe(false)
+  const makeCertsPod = (name: string, spec = {}): Pod =>
+    makePod(name, {
+      metadata: { namespace: 'default' },
+      spec: { containers: [], serviceAccountName: 'certs', volumes, ...spec },
+    })
+  expect(actsAsWriter(makeCertsPod('certs'), writer)).toBe(true)
+  expect(actsAsWriter(makeCertsPod('certs-x'), writer)).toBe(false)
+  expect(actsAsWriter(makeCertsPod('certs-x'), { ...writer, hasGeneratedName: true })).toBe(true)
+  expect(actsAsWriter(makeCertsPod('web'), { ...writer, hasGeneratedName: true })).toBe(false)
+  expect(actsAsWriter(makeCertsPod('certs', { serviceAccountName: 'web' }), writer)).toBe(false)
+  expect(hasToken(makeCertsPod('certs'))).toBe(true)
+  expect(hasToken(makeCertsPod('certs', { volumes: undefined }))).toBe(false)
 })
 
 test.each([

@@ -8,6 +8,7 @@ import {
   isReady,
 } from '#cluster-core/queries/views'
 import type { Deployment, Pod } from '#protocol/objects'
+import { makePod } from '#test/support/make-pod'
 
 const deployment = (status: object, generation = 2): Deployment =>
   ({
@@ -54,12 +55,10 @@ test('conditions are found by their type', () => {
 })
 
 test('compareByCreationTime sorts oldest first and breaks ties by name', () => {
-  const createPod = (name: string, creationTimestamp: string) =>
-    ({ apiVersion: 'v1', kind: 'Pod', metadata: { name, creationTimestamp } }) as const
   const [a, b, c] = [
-    createPod('a', '2026-01-01T00:00:02Z'),
-    createPod('b', '2026-01-01T00:00:01Z'),
-    createPod('c', '2026-01-01T00:00:01Z'),
+    makePod('a', { metadata: { creationTimestamp: '2026-01-01T00:00:02Z' } }),
+    makePod('b', { metadata: { creationTimestamp: '2026-01-01T00:00:01Z' } }),
+    makePod('c', { metadata: { creationTimestamp: '2026-01-01T00:00:01Z' } }),
   ]
   expect([a, c, b].sort(compareByCreationTime)).toEqual([b, c, a])
 })

@@ -1,11 +1,9 @@
 import { expect, test } from 'vitest'
 import { describeCommandRead } from '#cluster/commands/command-read'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
+import { makePod } from '#test/support/make-pod'
 
-const createPod = (spec: object, namespace = 'default') => ({
-  metadata: { namespace },
-  spec: { containers: [{}], ...spec },
-})
+const makePodWithSpec = (spec: object, namespace = 'default') => makePod('web', { metadata: { namespace }, spec })
 const WITH_SECRET = { volumes: [{ secret: {} }] }
 const withVariables = (...names: string[]) => [{ env: names.map((name) => ({ name })) }]
 
@@ -17,13 +15,13 @@ function isShown(title: string, pods: readonly object[], fields = {}): boolean {
 }
 
 test.each([
-  ['kubectl exec a', [createPod({ containers: withVariables('MODE') })], true],
-  ['kubectl exec a', [createPod(WITH_SECRET, 'kube-system')], true],
-  ['kubectl exec a', [createPod({}), createPod(WITH_SECRET)], false],
-  ['kubectl logs a', [createPod(WITH_SECRET)], false],
-  ['kubectl get pods', [createPod(WITH_SECRET)], true],
-  ['kubectl exec a', [createPod({ containers: withVariables('MODE', 'PASSWORD') })], false],
-  ['kubectl exec a', [createPod({ initContainers: withVariables('PASSWORD') })], false],
+  ['kubectl exec a', [makePodWithSpec({ containers: withVariables('MODE') })], true],
+  ['kubectl exec a', [makePodWithSpec(WITH_SECRET, 'kube-system')], true],
+  ['kubectl exec a', [makePodWithSpec({}), makePodWithSpec(WITH_SECRET)], false],
+  ['kubectl logs a', [makePodWithSpec(WITH_SECRET)], false],
+  ['kubectl get pods', [makePodWithSpec(WITH_SECRET)], true],
+  ['kubectl exec a', [makePodWithSpec({ containers: withVariables('MODE', 'PASSWORD') })], false],
+  ['kubectl exec a', [makePodWithSpec({ initContainers: withVariables('PASSWORD') })], false],
   ['kubectl exec a -- cat /run/key -n', [], false],
   ['kubectl get pod a -o jsonpath={..args}', [], false],
 ])('whether the output of %s is shown with the pods %j: %s', (title, pods, expected) => {

@@ -12,7 +12,7 @@ import {
   controllerInput,
   makeNode,
   makeObject,
-  makePod,
+  makeRunningPod,
 } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
@@ -88,9 +88,9 @@ test('detaches a VolumeAttachment that no pod needs after a restart', () => {
 })
 
 test('a Multi-Attach error does not name pods of other namespaces', () => {
-  expect(formatMultiAttachError('v', POD, [makePod('a'), makePod('b', { metadata: { namespace: 'other' } })])).toBe(
-    'Multi-Attach error for volume "v" Volume is already used by pod(s) a and 1 pod(s) in different namespaces',
-  )
+  expect(
+    formatMultiAttachError('v', POD, [makeRunningPod('a'), makeRunningPod('b', { metadata: { namespace: 'other' } })]),
+  ).toBe('Multi-Attach error for volume "v" Volume is already used by pod(s) a and 1 pod(s) in different namespaces')
 })
 
 expectFullCoverage(attachDetachControllerMachine)

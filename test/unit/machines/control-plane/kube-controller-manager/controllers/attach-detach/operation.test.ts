@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest'
 import { attachDetachOperationMachine } from '#control-plane/kube-controller-manager/controllers/attach-detach/operation'
 import type { ApiObject } from '#protocol/objects'
-import { makeCaches, makePod, objectInput } from '#test/support/fixtures/controllers'
+import { makeCaches, makeRunningPod, objectInput } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { CSI_VOLUME, CSI_VOLUME_NAME, makeAttachment } from '../volume-fixtures.ts'
 
 const attachment = { volume: CSI_VOLUME_NAME, node: 'node-1' }
-const desired = { ...attachment, persistentVolume: CSI_VOLUME, pods: [makePod('p')] }
+const desired = { ...attachment, persistentVolume: CSI_VOLUME, pods: [makeRunningPod('p')] }
 const start = (input: object) =>
   startMachine(attachDetachOperationMachine, { ...objectInput(''), attachment, name: 'va', ...input })
 type Actor = ReturnType<typeof start>

@@ -6,9 +6,9 @@ import { asEvent, callLostEvent, errorResponse, okResponse } from '#test/unit/ma
 import {
   type CacheContents,
   makeCaches,
+  makeDaemonPod,
   makeDaemonSet,
   makeNode,
-  makePod,
   makeRevision,
   olderTemplate,
   surgeStrategy,
@@ -44,7 +44,7 @@ const set = makeDaemonSet({}, steadyStatus)
 const steadyState: CacheContents = {
   sets: [set],
   nodes: [makeNode('a')],
-  pods: [makePod('one', 'a')],
+  pods: [makeDaemonPod('one', 'a')],
   revisions: [makeRevision(1)],
 }
 const syncWith = (contents: CacheContents) => idle().on(sync({ ...steadyState, ...contents }))
@@ -68,21 +68,21 @@ describe('a DaemonSet', () => {
     expect(requests(actor)).toMatchObject([{ verb: 'create', resource: 'controllerrevisions.apps' }])
     actor = actor.on(okResponse(makeRevision(1)))
     expect(requests(actor)).toMatchObject([{ verb: 'create', resource: 'pods', namespace: 'default' }])
-    actor = actor.on(okResponse(makePod('w', 'a', { version: 11 })), { channel: '0' })
+    actor = actor.on(okResponse(makeDaemonPod('w', 'a', { version: 11 })), { channel: '0' })
     expect(sentEvents(actor)).toMatchObject([{ reason: 'SuccessfulCreate', message: 'Created pod: w' }])
     expect(requests(actor)).toHaveLength(2)
     actor = actor
-      .on(okResponse(makePod('x', 'b', { version: 12 })), { channel: '0' })
-      .on(okResponse(makePod('y', 'c')), { channel: '1' })
+      .on(okResponse(makeDaemonPod('x', 'b', { version: 12 })), { channel: '0' })
+      .on(okResponse(makeDaemonPod('y', 'c')), { channel: '1' })
     expect(requests(actor)).toHaveLength(1)
-    actor = actor.on(okResponse(makePod('z', 'd')), { channel: '0' })
+    actor = actor.on(okResponse(makeDaemonPod('z', 'd')), { channel: '0' })
     const status = { desiredNumberScheduled: 4, currentNumberScheduled: 4, observedGeneration: 1 }
     expect(requests(actor)).toMatchObject([{ verb: 'update', subresource: 'status', body: { status } }])
     expect(outcome(actor.on(okResponse()))).toEqual(['idle', 'done'])
   })
 
   test('neither creates pods nor advances observedGeneration until its expectations are satisfied', () => {
-    const created = syncWith({ pods: [] }).on(okResponse(makePod('one', 'a', { version: 20 })), { channel: '0' })
+    const created = syncWith({ pods: [] }).on(okResponse(makeDaemonPod('one', 'a', { version: 20 })), { channel: '0' })
     const changed = makeDaemonSet({}, steadyStatus, { generation: 2 })
     const withStaleCache = created.on(sync({ ...steadyState, sets: [changed], pods: [], version: '15' }))
     expect(requests(withStaleCache)).toMatchObject([
@@ -94,7 +94,10 @@ describe('a DaemonSet', () => {
   })
 
   test('rolls out one pod at a time', () => {
-    const old = { ...steadyState, pods: [makePod('one', 'a', { hash: 'old' }), makePod('two', 'b', { hash: 'old' })] }
+    const old = {
+      ...steadyState,
+      pods: [makeDaemonPod('one', 'a', { hash: 'old' }), makeDaemonPod('two', 'b', { hash: 'old' })],
+    }
     const actor = syncWith({ ...old, nodes: [makeNode('a'), makeNode('b')] })
     expect(requests(actor)).toMatchObject([{ verb: 'delete', resource: 'pods', name: 'one' }])
     const deleted = actor.on(okResponse(), { channel: '0' })
@@ -110,15 +113,15 @@ describe('a DaemonSet', () => {
   test('fails a surge rollout sync while a deleted node still has an old pod', () => {
     const actor = syncWith({
       sets: [makeDaemonSet(surgeStrategy(1), steadyStatus)],
-      pods: [makePod('x', 'x', { hash: 'old' }), makePod('one', 'a')],
+      pods: [makeDaemonPod('x', 'x', { hash: 'old' }), makeDaemonPod('one', 'a')],
     })
     expect(outcome(actor)).toEqual(failedOutcome)
   })
 
   test('creates missing pods and deletes surplus pods in the same sync', () => {
-    const pods = [makePod('one', 'a'), makePod('two', 'a')]
+    const pods = [makeDaemonPod('one', 'a'), makeDaemonPod('two', 'a')]
     const actor = syncWith({ pods, nodes: [makeNode('a'), makeNode('b')] }).on(
-      okResponse(makePod('three', 'b', { version: 11 })),
+      okResponse(makeDaemonPod('three', 'b', { version: 11 })),
       {
         channel: '0',
       },
@@ -143,7 +146,7 @@ describe('a DaemonSet', () => {
   })
 
   test('replaces a failed pod, and requeues with a backoff if the replacement also fails', () => {
-    const failed = { pods: [makePod('one', 'a', { phase: 'Failed', ready: false })] }
+    const failed = { pods: [makeDaemonPod('one', 'a', { phase: 'Failed', ready: false })] }
     const first = syncWith(failed)
     expect(sentEvents(first)).toMatchObject([{ reason: 'FailedDaemonPod' }])
     const again = first
@@ -151,7 +154,7 @@ describe('a DaemonSet', () => {
       .on(okResponse())
       .on(sync({ ...steadyState, pods: [] }))
     const second = again
-      .on(okResponse(makePod('one', 'a', { version: 10 })), { channel: '0' })
+      .on(okResponse(makeDaemonPod('one', 'a', { version: 10 })), { channel: '0' })
       .on(okResponse())
       .on(sync({ ...steadyState, ...failed }))
     expect(sentEvents(second.on(okResponse())).at(-1)).toMatchObject({ outcome: 'done', requeueAfterMs: 1_000 })
@@ -159,7 +162,7 @@ describe('a DaemonSet', () => {
 })
 
 describe('adoption and release', () => {
-  const orphans = { pods: [makePod('one', 'a', { orphan: true })] }
+  const orphans = { pods: [makeDaemonPod('one', 'a', { orphan: true })] }
   test('checks the live DaemonSet before adopting', () => {
     const actor = syncWith(orphans)
     expect(requests(actor)).toMatchObject([{ verb: 'get', resource: 'daemonsets.apps' }])
@@ -177,7 +180,7 @@ describe('adoption and release', () => {
 
   test('handles revisions before pods, and releases pods that no longer match', () => {
     const actor = syncWith({
-      pods: [makePod('one', 'a'), makePod('two', 'a', { labels: {} })],
+      pods: [makeDaemonPod('one', 'a'), makeDaemonPod('two', 'a', { labels: {} })],
       revisions: [makeRevision(1, 'new', undefined, { ownerReferences: [] })],
     }).on(okResponse(set))
     expect(requests(actor)).toMatchObject([{ verb: 'patch', resource: 'controllerrevisions.apps' }])

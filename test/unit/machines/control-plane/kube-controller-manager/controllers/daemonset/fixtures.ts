@@ -5,6 +5,7 @@ import { buildTemplatePatch } from '#client/controller/history'
 import type { InformerCaches } from '#protocol/cache'
 import { type ApiObject, type apps, type DaemonSet, type Node, objectKey, type Pod } from '#protocol/objects'
 import { SortedMap } from '#runtime/base/sorted-map'
+import { makePod } from '#test/support/make-pod'
 
 export const LABELS = { app: 'log' }
 const template = { metadata: { labels: LABELS }, spec: { containers: [{ name: 'c', image: 'img:2' }] } }
@@ -65,17 +66,14 @@ export interface PodOptions {
   readonly version?: number
   readonly labels?: object
 }
-export const makePod = (name: string, nodeName: string, options: PodOptions = {}): Pod => {
+export const makeDaemonPod = (name: string, nodeName: string, options: PodOptions = {}): Pod => {
   const { hash = HASH, ready = true, phase = 'Running', created = '1970-01-01T00:00:00Z', bound = true } = options
   const owner = { apiVersion: 'apps/v1', kind: 'DaemonSet', name: 'log', uid: 'set', controller: true }
   const terms = [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: [nodeName] }] }]
   const nodeAffinity = { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: terms } }
   const lastTransitionTime = options.since ?? '1970-01-01T00:00:00Z'
-  return {
-    apiVersion: 'v1',
-    kind: 'Pod',
+  return makePod(name, {
     metadata: {
-      name,
       namespace: 'default',
       uid: `uid-${name}`,
       resourceVersion: `${options.version ?? 1}`,
@@ -86,7 +84,7 @@ export const makePod = (name: string, nodeName: string, options: PodOptions = {}
     },
     spec: { containers: [], ...(bound ? { nodeName } : { affinity: { nodeAffinity } }) },
     status: { phase, conditions: [{ type: 'Ready', status: ready ? 'True' : 'False', lastTransitionTime }] },
-  } as unknown as Pod
+  })
 }
 
 export const indexByKey = <T extends ApiObject>(objects: readonly T[]): SortedMap<T> =>

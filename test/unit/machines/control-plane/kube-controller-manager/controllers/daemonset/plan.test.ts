@@ -6,7 +6,7 @@ import {
 } from '#control-plane/kube-controller-manager/controllers/daemonset/sync'
 import { NO_FAILED_POD_BACKOFFS } from '#control-plane/kube-controller-manager/controllers/daemonset/terminated-pods'
 import type { DaemonSet, Node, Pod } from '#protocol/objects'
-import { indexByKey, makeCaches, makeDaemonSet, makeNode, makePod, makeRevision } from './fixtures.ts'
+import { indexByKey, makeCaches, makeDaemonPod, makeDaemonSet, makeNode, makeRevision } from './fixtures.ts'
 
 const plan = (set: DaemonSet, nodes: readonly Node[], pods: readonly Pod[]) => {
   const state = {
@@ -22,7 +22,7 @@ const plan = (set: DaemonSet, nodes: readonly Node[], pods: readonly Pod[]) => {
   )
   return { missing, surplus: surplus.map(({ metadata }) => metadata.name) }
 }
-const old = makePod('old', 'a', { hash: 'old' })
+const old = makeDaemonPod('old', 'a', { hash: 'old' })
 
 test('a rollout waits until each node has its pod', () => {
   expect(plan(makeDaemonSet(), [makeNode('a'), makeNode('b')], [old])).toEqual({ missing: ['b'], surplus: [] })

@@ -9,7 +9,7 @@ import {
 import type { DaemonSet } from '#protocol/objects'
 import { readJsonFile } from '#test/reference/recording-files'
 import { features } from '#test/support/profile'
-import { indexByKey, makeDaemonSet, makePod, makeRevision, olderTemplate } from './fixtures.ts'
+import { indexByKey, makeDaemonPod, makeDaemonSet, makeRevision, olderTemplate } from './fixtures.ts'
 
 const [first, second] = [makeRevision(1, 'old', olderTemplate), makeRevision(2)]
 const getNames = (revisions: readonly ControllerRevision[]) => revisions.map(({ metadata }) => metadata.name)
@@ -54,12 +54,12 @@ test('a collision changes the revision name', () => {
 
 test('prunes the oldest revisions beyond the limit unless they have pods', () => {
   const revisions = [first, makeRevision(2, 'b', { spec: {} }), makeRevision(3, 'c', { metadata: {} }), makeRevision(4)]
-  const currentPods = indexByKey([makePod('x', 'a')])
+  const currentPods = indexByKey([makeDaemonPod('x', 'a')])
   expect(getNames(findRevisionsToPrune(makeDaemonSet({ revisionHistoryLimit: 1 }), revisions, currentPods))).toEqual([
     'log-old',
     'log-b',
   ])
-  const oldPods = indexByKey([makePod('x', 'a', { hash: 'old' })])
+  const oldPods = indexByKey([makeDaemonPod('x', 'a', { hash: 'old' })])
   expect(getNames(findRevisionsToPrune(makeDaemonSet({ revisionHistoryLimit: 1 }), revisions, oldPods))).toEqual([
     'log-b',
     'log-c',
@@ -69,6 +69,6 @@ test('prunes the oldest revisions beyond the limit unless they have pods', () =>
 
 test('a revision without a hash label is identified by its name', () => {
   const bare = makeRevision(1, 'old', olderTemplate, { labels: {} })
-  const oldPods = indexByKey([makePod('x', 'a', { hash: 'log-old' })])
+  const oldPods = indexByKey([makeDaemonPod('x', 'a', { hash: 'log-old' })])
   expect(findRevisionsToPrune(makeDaemonSet({ revisionHistoryLimit: 0 }), [bare], oldPods)).toEqual([])
 })

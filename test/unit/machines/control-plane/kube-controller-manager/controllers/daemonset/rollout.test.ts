@@ -5,17 +5,17 @@ import type { DaemonSet, Node, Pod } from '#protocol/objects'
 import {
   HASH,
   indexByKey,
+  makeDaemonPod,
   makeDaemonSet,
   makeNode,
-  makePod,
   makeTaint,
   type PodOptions,
   surgeStrategy,
 } from './fixtures.ts'
 
 const old = (nodeName: string, options: PodOptions = {}) =>
-  makePod(`old-${nodeName}`, nodeName, { hash: 'old', ...options })
-const next = (nodeName: string, options: PodOptions = {}) => makePod(`new-${nodeName}`, nodeName, options)
+  makeDaemonPod(`old-${nodeName}`, nodeName, { hash: 'old', ...options })
+const next = (nodeName: string, options: PodOptions = {}) => makeDaemonPod(`new-${nodeName}`, nodeName, options)
 const notReady = { ready: false }
 const step = (
   set: DaemonSet,
@@ -54,7 +54,7 @@ describe('without a surge', () => {
     ],
     ['an unavailable old pod uses up a limit of 1', 1, [old('a'), old('b', notReady)], ['old-b']],
     ['an unavailable old pod leaves 1 of 2', 2, [old('a'), old('b'), old('c', notReady)], ['old-c', 'old-a']],
-    ['a node with excess pods counts as unavailable', 1, [next('a'), makePod('x', 'a'), old('b')], []],
+    ['a node with excess pods counts as unavailable', 1, [next('a'), makeDaemonPod('x', 'a'), old('b')], []],
     ['a node with both versions counts as unavailable', 1, [next('a'), old('a'), old('b')], []],
     ['nothing is left to do', 1, [next('a'), next('b')], []],
   ] as const)('%s', (_, maxUnavailable, pods, surplus) => {
@@ -72,7 +72,7 @@ describe('without a surge', () => {
     const set = makeDaemonSet({}, undefined, {
       annotations: { 'deprecated.daemonset.template.generation': generation },
     })
-    const legacy = makePod('x', 'a', { labels: { 'pod-template-generation': generation } })
+    const legacy = makeDaemonPod('x', 'a', { labels: { 'pod-template-generation': generation } })
     expect(step(set, [legacy]).surplus).toEqual([])
   })
 })
@@ -96,7 +96,7 @@ describe('with a surge', () => {
       ['b'],
       [],
     ],
-    ['a node with excess pods counts against maxSurge', 1, [next('a'), makePod('x', 'a'), old('b')], [], []],
+    ['a node with excess pods counts against maxSurge', 1, [next('a'), makeDaemonPod('x', 'a'), old('b')], [], []],
     ['skips an updated node', 1, [next('a')], [], []],
   ] as const)('%s', (_, maxSurge, pods, missing, surplus) => {
     expect(step(makeDaemonSet(surgeStrategy(maxSurge)), pods)).toEqual({ missing, surplus })

@@ -5,7 +5,7 @@ import {
   countDaemonSetNodes,
   getAvailabilityRecheckMs,
 } from '#control-plane/kube-controller-manager/controllers/daemonset/status'
-import { HASH, indexByKey, makeDaemonSet, makeNode, makePod, makeTaint } from './fixtures.ts'
+import { HASH, indexByKey, makeDaemonPod, makeDaemonSet, makeNode, makeTaint } from './fixtures.ts'
 
 const NOW_MS = 86_400_000
 const nodes = indexByKey([
@@ -17,10 +17,10 @@ const nodes = indexByKey([
 ])
 const pods = groupDaemonPodsByNode(
   indexByKey([
-    makePod('a', 'a', { hash: 'old' }),
-    makePod('a2', 'a', { created: '1970-01-01T00:00:09Z' }),
-    makePod('b', 'b', { since: '1970-01-01T23:59:59Z' }),
-    makePod('d', 'd'),
+    makeDaemonPod('a', 'a', { hash: 'old' }),
+    makeDaemonPod('a2', 'a', { created: '1970-01-01T00:00:09Z' }),
+    makeDaemonPod('b', 'b', { since: '1970-01-01T23:59:59Z' }),
+    makeDaemonPod('d', 'd'),
   ]),
 )
 

@@ -4,9 +4,9 @@ import {
   NO_FAILED_POD_BACKOFFS,
   planTerminatedPodRemoval,
 } from '#control-plane/kube-controller-manager/controllers/daemonset/terminated-pods'
-import { makeDaemonSet, makePod } from './fixtures.ts'
+import { makeDaemonPod, makeDaemonSet } from './fixtures.ts'
 
-const failed = makePod('one', 'a', { phase: 'Failed' })
+const failed = makeDaemonPod('one', 'a', { phase: 'Failed' })
 const planAt = (second: number, backOffs: FailedPodBackoffs, pods = [failed], generation = 1) =>
   planTerminatedPodRemoval(makeDaemonSet({}, { observedGeneration: generation }), pods, backOffs, second * 1_000)
 
@@ -39,14 +39,14 @@ test('the backoff is capped at 15 min and resets after 30 min without a failure'
 
 test('the backoff is tracked per node and generation', () => {
   const { backOffs } = planAt(0, NO_FAILED_POD_BACKOFFS)
-  expect(planAt(0, backOffs, [makePod('two', 'b', { phase: 'Failed' })]).surplus).toHaveLength(1)
+  expect(planAt(0, backOffs, [makeDaemonPod('two', 'b', { phase: 'Failed' })]).surplus).toHaveLength(1)
   expect(planAt(0, backOffs, [failed], 2).surplus).toHaveLength(1)
-  const others = [failed, makePod('two', 'a', { phase: 'Failed' })]
+  const others = [failed, makeDaemonPod('two', 'a', { phase: 'Failed' })]
   expect(planAt(1, backOffs, others)).toMatchObject({ surplus: [failed], requeueAfterMs: 2_000 })
 })
 
 test('deletes a succeeded pod without backoff', () => {
-  const succeededPod = makePod('one', 'a', { phase: 'Succeeded' })
+  const succeededPod = makeDaemonPod('one', 'a', { phase: 'Succeeded' })
   const { surplus, events } = planAt(0, planAt(0, NO_FAILED_POD_BACKOFFS).backOffs, [succeededPod])
   expect(surplus).toEqual([succeededPod])
   expect(events).toMatchObject([

@@ -14,7 +14,7 @@ import {
   planDeploymentScaling,
   reconcileOldReplicaSets,
 } from '#control-plane/kube-controller-manager/controllers/deployment/scaling'
-import { makeCache, makeDeployment, makePod, makeReplicaSet } from './fixtures.ts'
+import { makeCache, makeDeployment, makePodOwnedBy, makeReplicaSet } from './fixtures.ts'
 
 const rolling = (replicas: number, maxSurge: number, maxUnavailable: number) =>
   makeDeployment({ replicas, strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge, maxUnavailable } } })
@@ -112,6 +112,6 @@ test('an old ReplicaSet that wants replicas is kept even if it has none', () => 
 
 test('a Recreate rollout does not wait for pods outside its selector', () => {
   const old = makeReplicaSet('old', 0)
-  const pods = makeCache('pods', [makePod(old, 'a')])
+  const pods = makeCache('pods', [makePodOwnedBy(old, 'a')])
   expect(areOldPodsRunning(makeDeployment({ selector: { matchLabels: { app: 'other' } } }), [old], pods)).toBe(false)
 })

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { deploymentController } from '#control-plane/kube-controller-manager/controllers/deployment/controller'
 import type { ApiObject } from '#protocol/objects'
-import { makeCaches, makeDeployment, makePod, makeReplicaSet } from './fixtures.ts'
+import { makeCaches, makeDeployment, makePodOwnedBy, makeReplicaSet } from './fixtures.ts'
 
 const set = makeReplicaSet('img:1', 4)
 const orphan = (labels: Record<string, string>) => ({
@@ -28,10 +28,12 @@ test('a new or changed orphan enqueues the Deployments that could adopt it', () 
 })
 
 test('deleting the last pod enqueues a Deployment with the Recreate strategy', () => {
-  const pod = makePod(set, 'a')
+  const pod = makePodOwnedBy(set, 'a')
   const recreating = makeDeployment({ strategy: { type: 'Recreate' } })
   expect(getEnqueuedKeys('pods', pod, undefined)).toEqual([])
   expect(getEnqueuedKeys('pods', pod, undefined, makeCaches([recreating], [set]))).toEqual(['default/web'])
-  expect(getEnqueuedKeys('pods', pod, undefined, makeCaches([recreating], [set], [makePod(set, 'b')]))).toEqual([])
+  expect(getEnqueuedKeys('pods', pod, undefined, makeCaches([recreating], [set], [makePodOwnedBy(set, 'b')]))).toEqual(
+    [],
+  )
   expect(getEnqueuedKeys('pods', undefined, undefined, makeCaches([recreating], [set]))).toEqual([])
 })

@@ -8,7 +8,7 @@ import {
   makeCache,
   makeCaches,
   makeDeployment,
-  makePod,
+  makePodOwnedBy,
   makePodTemplate,
   makeReplicaSet,
   NEW_REPLICA_SET_NAME,
@@ -334,9 +334,9 @@ describe('the Recreate strategy', () => {
     const old = makeReplicaSet('img:1', 0, {})
     const checkingPods = startSync(recreating(), [old])
     expect(checkingPods.effectsOfType('call')).toMatchObject([{ to: 'reflector/cp-1/kube-controller-manager/pods' }])
-    const waiting = checkingPods.on(podCacheResponse(makePod(old, 'a'))).on(okResponse())
+    const waiting = checkingPods.on(podCacheResponse(makePodOwnedBy(old, 'a'))).on(okResponse())
     expect(waiting.state).toBe('recreating.waitingForOldPods')
-    const requesting = checkingPods.on(podCacheResponse(makePod(old, 'a', 'Failed')))
+    const requesting = checkingPods.on(podCacheResponse(makePodOwnedBy(old, 'a', 'Failed')))
     expect([requesting.state, body(requesting)?.spec]).toMatchObject(['creatingReplicaSet.creating', { replicas: 4 }])
     expect(acceptWrite(requesting).on(okResponse()).state).toBe('finishing.updatingStatus')
     expectFailed(checkingPods.on(callLostEvent()))

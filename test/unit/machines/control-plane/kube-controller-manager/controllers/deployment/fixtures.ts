@@ -5,6 +5,7 @@ import { buildNewReplicaSet } from '#control-plane/kube-controller-manager/contr
 import type { InformerCache, InformerCaches } from '#protocol/cache'
 import type { ApiObject, apps, Deployment, Pod, ReplicaSet } from '#protocol/objects'
 import { SortedMap } from '#runtime/base/sorted-map'
+import { makePod } from '#test/support/make-pod'
 import { features } from '#test/support/profile'
 
 export const makePodTemplate = (image: string) => ({
@@ -89,12 +90,9 @@ export const makeCaches = (
   }) as unknown as InformerCaches
 
 /** Builds a pod owned by the ReplicaSet. */
-export const makePod = (set: ReplicaSet, name: string, phase = 'Running'): Pod =>
-  ({
-    apiVersion: 'v1',
-    kind: 'Pod',
+export const makePodOwnedBy = (set: ReplicaSet, name: string, phase = 'Running'): Pod =>
+  makePod(name, {
     metadata: {
-      name,
       namespace: 'default',
       labels: { app: 'web' },
       ownerReferences: [
@@ -103,4 +101,4 @@ export const makePod = (set: ReplicaSet, name: string, phase = 'Running'): Pod =
     },
     spec: { containers: [] },
     status: { phase },
-  }) as unknown as Pod
+  })

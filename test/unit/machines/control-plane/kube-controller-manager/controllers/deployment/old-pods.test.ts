@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { areOldPodsRunning } from '#control-plane/kube-controller-manager/controllers/deployment/old-pods'
-import { makeCache, makeDeployment, makePod, makeReplicaSet } from './fixtures.ts'
+import { makeCache, makeDeployment, makePodOwnedBy, makeReplicaSet } from './fixtures.ts'
 
 const old = makeReplicaSet('img:1', 0, {})
 
@@ -8,7 +8,7 @@ test('old pods count as running until all are in a terminal phase', () => {
   const pods = (...phases: string[]) =>
     makeCache(
       'pods',
-      phases.map((phase, i) => makePod(old, `${i}`, phase)),
+      phases.map((phase, i) => makePodOwnedBy(old, `${i}`, phase)),
     )
   expect(areOldPodsRunning(makeDeployment(), [old], pods('Running'))).toBe(true)
   expect(areOldPodsRunning(makeDeployment(), [old], pods('Succeeded', 'Failed'))).toBe(false)

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest'
 import { disruptionBudgetMachine } from '#control-plane/kube-controller-manager/controllers/disruption/disruption-budget'
 import type { Pod } from '#protocol/objects'
-import { makeCaches, makePod, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
+import { makeCaches, makeRunningPod, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { BUDGETS, makeBudget, makeOwnedPod, makeOwnerReference, makeWorkload } from '#test/support/fixtures/disruption'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 
-const syncWith = (budgets = [makeBudget()], pods: readonly Pod[] = [makePod('a'), makePod('b')]) =>
+const syncWith = (budgets = [makeBudget()], pods: readonly Pod[] = [makeRunningPod('a'), makeRunningPod('b')]) =>
   startMachine(disruptionBudgetMachine, objectInput('default/b')).on(
     syncRequestedEvent(makeCaches({ [BUDGETS]: budgets, pods })),
   )

@@ -3,14 +3,14 @@ import {
   disruptionController,
   podDisruptionController,
 } from '#control-plane/kube-controller-manager/controllers/disruption/index'
-import { CREATION_TIMESTAMP, makeCaches, makePod } from '#test/support/fixtures/controllers'
+import { CREATION_TIMESTAMP, makeCaches, makeRunningPod } from '#test/support/fixtures/controllers'
 import { BUDGETS, makeBudget } from '#test/support/fixtures/disruption'
 
 const view = makeCaches({ [BUDGETS]: [makeBudget({}, {}, 'z'), makeBudget()] })
 const singleBudgetCaches = makeCaches({ [BUDGETS]: [makeBudget()] })
-const now = makePod('a')
+const now = makeRunningPod('a')
 const key = 'default/a'
-const disruptionTarget = makePod('a', {
+const disruptionTarget = makeRunningPod('a', {
   status: { conditions: [{ type: 'DisruptionTarget', status: 'True', lastTransitionTime: CREATION_TIMESTAMP }] },
 })
 
@@ -21,9 +21,9 @@ test('a budget change enqueues that budget, and a pod change enqueues the first 
   ])
   expect(mapToKeys('pods', { key, previous: undefined, current: now }, view)).toEqual(['default/b'])
   expect(mapToKeys('pods', { key, previous: now, current: undefined }, view)).toEqual(['default/b'])
-  expect(mapToKeys('pods', { key, previous: now, current: makePod('a', { metadata: { labels: {} } }) }, view)).toEqual(
-    [],
-  )
+  expect(
+    mapToKeys('pods', { key, previous: now, current: makeRunningPod('a', { metadata: { labels: {} } }) }, view),
+  ).toEqual([])
   expect(mapToKeys('pods', { key, previous: undefined, current: now }, makeCaches({}))).toEqual([])
   expect(mapToKeys('replicasets.apps', { key, previous: undefined, current: now }, view)).toEqual([])
 })

@@ -4,7 +4,7 @@ import {
   getScaleSubresourceRef,
   parseScaleResponse,
 } from '#control-plane/kube-controller-manager/controllers/disruption/scales'
-import { makeCaches, makePod } from '#test/support/fixtures/controllers'
+import { makeCaches, makeRunningPod } from '#test/support/fixtures/controllers'
 import { makeOwnedPod, makeOwnerReference, makeWorkload } from '#test/support/fixtures/disruption'
 
 const rs = makeOwnerReference('ReplicaSet', 'rs')
@@ -17,7 +17,7 @@ const view = makeCaches({
   'statefulsets.apps': [makeWorkload('StatefulSet', 'db', 5)],
   replicationcontrollers: [makeWorkload('ReplicationController', 'rc', 4)],
 })
-const sum = (...pods: readonly ReturnType<typeof makePod>[]) => getExpectedScale(pods, view, {})
+const sum = (...pods: readonly ReturnType<typeof makeRunningPod>[]) => getExpectedScale(pods, view, {})
 
 describe('the expected scale', () => {
   test('is the sum of the desired replicas of distinct owners', () => {
@@ -30,7 +30,7 @@ describe('the expected scale', () => {
     })
   })
   test('excludes pods without a controller and flags them as unmanaged', () => {
-    expect(sum(makeOwnedPod('a', rs), makePod('bare'))).toEqual({ expected: 3, unmanaged: true })
+    expect(sum(makeOwnedPod('a', rs), makeRunningPod('bare'))).toEqual({ expected: 3, unmanaged: true })
     expect(sum()).toEqual({ expected: 0, unmanaged: false })
   })
 })

@@ -3,10 +3,10 @@ import {
   getTimeUntilDisruptionStaleMs,
   resetDisruptionTargetCondition,
 } from '#control-plane/kube-controller-manager/controllers/disruption/stale-condition'
-import { CREATION_TIMESTAMP, makePod, NOW_MS } from '#test/support/fixtures/controllers'
+import { CREATION_TIMESTAMP, makeRunningPod, NOW_MS } from '#test/support/fixtures/controllers'
 
 const makeDisruptionTarget = (overrides: object = {}, status: object = {}, metadata: object = {}) =>
-  makePod('a', {
+  makeRunningPod('a', {
     metadata: { ...metadata },
     status: {
       conditions: [
@@ -38,7 +38,7 @@ test('ignores terminating and terminal pods, and conditions that are absent, Fal
     makeDisruptionTarget({}, { phase: 'Failed' }),
     makeDisruptionTarget({}, { phase: 'Succeeded' }),
     makeDisruptionTarget({}, {}, { deletionTimestamp: CREATION_TIMESTAMP }),
-    makePod('a'),
+    makeRunningPod('a'),
   ]
   expect(exemptPods.map((exemptPod) => getTimeUntilDisruptionStaleMs(exemptPod, NOW_MS))).toEqual(
     exemptPods.map(() => undefined),

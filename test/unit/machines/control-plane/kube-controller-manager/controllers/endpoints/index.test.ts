@@ -3,7 +3,7 @@ import {
   endpointsController,
   endpointsRegistration,
 } from '#control-plane/kube-controller-manager/controllers/endpoints/index'
-import { makeCaches, makeObject, makePod, makeService } from '#test/support/fixtures/controllers'
+import { makeCaches, makeObject, makeRunningPod, makeService } from '#test/support/fixtures/controllers'
 
 const view = makeCaches({ services: [makeService('web')], pods: [], endpoints: [] })
 const { mapToKeys } = endpointsController
@@ -12,7 +12,7 @@ test('a Service is enqueued when it or its pods change, or its Endpoints are del
   expect(mapToKeys('services', { key: 'default/web', previous: undefined, current: makeService('web') }, view)).toEqual(
     ['default/web'],
   )
-  expect(mapToKeys('pods', { key: 'default/a', previous: undefined, current: makePod('a') }, view)).toEqual([
+  expect(mapToKeys('pods', { key: 'default/a', previous: undefined, current: makeRunningPod('a') }, view)).toEqual([
     'default/web',
   ])
   const existing = makeObject('v1', 'Endpoints', 'web', { metadata: { namespace: 'default' } })

@@ -3,7 +3,13 @@ import { computeDesiredEndpoints } from '#control-plane/kube-controller-manager/
 import { serviceEndpointsMachine } from '#control-plane/kube-controller-manager/controllers/endpoints/service-endpoints'
 import type { ApiResponse } from '#protocol/api'
 import type { ApiObject, Endpoints } from '#protocol/objects'
-import { makeCaches, makePod, makeService, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
+import {
+  makeCaches,
+  makeRunningPod,
+  makeService,
+  objectInput,
+  syncRequestedEvent,
+} from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { features } from '#test/support/profile'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
@@ -12,7 +18,7 @@ const web = makeService('web')
 const cachesWith = (pods: readonly ApiObject[], endpoints: readonly ApiObject[] = [], services = [web]) =>
   makeCaches({ services, pods, endpoints })
 const stored = (resourceVersion: string): Endpoints => {
-  const desired = computeDesiredEndpoints(web, [makePod('a')], undefined, undefined, features) as Endpoints
+  const desired = computeDesiredEndpoints(web, [makeRunningPod('a')], undefined, undefined, features) as Endpoints
   return { ...desired, metadata: { ...desired.metadata, uid: 'uid-web', resourceVersion } }
 }
 const start = () => startMachine(serviceEndpointsMachine, objectInput('default/web'))
@@ -33,7 +39,7 @@ const terminating: ApiResponse = {
 
 describe('the Endpoints of a Service', () => {
   test('are created, with a Warning Event on failure', () => {
-    const creating = start().on(syncRequestedEvent(cachesWith([makePod('a')])))
+    const creating = start().on(syncRequestedEvent(cachesWith([makeRunningPod('a')])))
     expect(creating.effectsOfType('call')[0]?.event).toMatchObject({ verb: 'create', name: 'web' })
     expect(creating.on(okResponse(stored('5'))).effectsOfType('send')).toMatchObject(outcome('done'))
     expect(creating.on(terminating).effectsOfType('send')).toMatchObject(outcome('done'))
@@ -57,7 +63,7 @@ describe('the Endpoints of a Service', () => {
       outcome('failed'),
     )
     expect(
-      updated.on(syncRequestedEvent(cachesWith([makePod('a')], [stored('6')]))).effectsOfType('send'),
+      updated.on(syncRequestedEvent(cachesWith([makeRunningPod('a')], [stored('6')]))).effectsOfType('send'),
     ).toMatchObject(outcome('done'))
     const afterNoOpUpdate = updating.on(okResponse(stored('5')))
     expect(afterNoOpUpdate.on(syncRequestedEvent(cachesWith([], [stored('5')]))).state).toBe('updating')

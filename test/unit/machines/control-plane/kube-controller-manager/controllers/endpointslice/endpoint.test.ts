@@ -6,31 +6,31 @@ import {
   podToEndpoint,
   toPortMapKey,
 } from '#control-plane/kube-controller-manager/controllers/endpointslice/endpoint'
-import { makeNode, makePod, makeService } from '#test/support/fixtures/controllers'
+import { makeNode, makeRunningPod, makeService } from '#test/support/fixtures/controllers'
 
 const zoned = makeNode('node-1', 'True', { metadata: { labels: { 'topology.kubernetes.io/zone': 'za' } } })
 const terminating = { metadata: { deletionTimestamp: '2026-01-01T00:00:30Z' } }
 
 test('an endpoint carries the address, node and zone of its pod', () => {
-  expect(podToEndpoint(makePod('a'), zoned, makeService('web'), 'IPv4')).toEqual({
+  expect(podToEndpoint(makeRunningPod('a'), zoned, makeService('web'), 'IPv4')).toEqual({
     addresses: ['10.244.0.2'],
     conditions: { ready: true, serving: true, terminating: false },
     nodeName: 'node-1',
     targetRef: { kind: 'Pod', name: 'a', namespace: 'default', uid: 'uid-a' },
     zone: 'za',
   })
-  expect(podToEndpoint(makePod('a'), makeNode('node-1'), makeService('web'), 'IPv6').addresses).toEqual([])
+  expect(podToEndpoint(makeRunningPod('a'), makeNode('node-1'), makeService('web'), 'IPv6').addresses).toEqual([])
 })
 
 test('a terminating pod is serving but not ready, and publishNotReadyAddresses forces ready', () => {
-  const terminatingPod = makePod('a', terminating)
+  const terminatingPod = makeRunningPod('a', terminating)
   expect(podToEndpoint(terminatingPod, zoned, makeService('web'), 'IPv4').conditions).toEqual({
     ready: false,
     serving: true,
     terminating: true,
   })
   const published = makeService('web', { publishNotReadyAddresses: true })
-  expect(podToEndpoint(makePod('a', { ready: false }), zoned, published, 'IPv4').conditions).toMatchObject({
+  expect(podToEndpoint(makeRunningPod('a', { ready: false }), zoned, published, 'IPv4').conditions).toMatchObject({
     ready: true,
     serving: false,
   })
@@ -42,7 +42,7 @@ test('omits ports that the pod lacks, and the port key ignores order', () => {
     { name: 'b', port: 81, targetPort: 'none' },
     { port: 82, protocol: 'UDP' },
   ]
-  const resolved = getEndpointPorts(makeService('web', { ports }), makePod('a'))
+  const resolved = getEndpointPorts(makeService('web', { ports }), makeRunningPod('a'))
   expect(resolved).toEqual([
     { name: 'a', port: 8080, protocol: 'TCP', appProtocol: 'h2c' },
     { name: '', port: 82, protocol: 'UDP' },
@@ -52,7 +52,7 @@ test('omits ports that the pod lacks, and the port key ignores order', () => {
 })
 
 test('endpoint equality ignores hints but not conditions', () => {
-  const endpoint = podToEndpoint(makePod('a'), zoned, makeService('web'), 'IPv4')
+  const endpoint = podToEndpoint(makeRunningPod('a'), zoned, makeService('web'), 'IPv4')
   expect(areEndpointDetailsEqual(endpoint, { ...endpoint, hints: { forZones: [{ name: 'za' }] } })).toBe(true)
   expect(areEndpointDetailsEqual(endpoint, { ...endpoint, conditions: { ready: false } })).toBe(false)
   expect(areEndpointDetailsEqual(endpoint, { ...endpoint, zone: 'zb' })).toBe(false)

@@ -8,7 +8,7 @@ import {
   serializeEndpointSliceDraft,
 } from '#control-plane/kube-controller-manager/controllers/endpointslice/slice'
 import type { ApiObject, Node } from '#protocol/objects'
-import { makeCaches, makeNode, makePod, makeService } from '#test/support/fixtures/controllers'
+import { makeCaches, makeNode, makeRunningPod, makeService } from '#test/support/fixtures/controllers'
 
 const view = makeCaches({ services: [makeService('web')], pods: [], nodes: [], 'endpointslices.discovery.k8s.io': [] })
 const { mapToKeys } = endpointSliceController
@@ -17,7 +17,7 @@ test('a Service is enqueued by changes to itself, its pods and its slices, but n
   expect(mapToKeys('services', { key: 'default/web', previous: undefined, current: makeService('web') }, view)).toEqual(
     ['default/web'],
   )
-  expect(mapToKeys('pods', { key: 'default/a', previous: makePod('a'), current: undefined }, view)).toEqual([
+  expect(mapToKeys('pods', { key: 'default/a', previous: makeRunningPod('a'), current: undefined }, view)).toEqual([
     'default/web',
   ])
   const slice = serializeEndpointSliceDraft(newEndpointSlice(makeService('web'), 'IPv4', [])) as ApiObject

@@ -9,7 +9,7 @@ import {
   serializeEndpointSliceDraft,
 } from '#control-plane/kube-controller-manager/controllers/endpointslice/slice'
 import type { EndpointSlice, Node, Pod, Service } from '#protocol/objects'
-import { makeNode, makePod, makeService } from '#test/support/fixtures/controllers'
+import { makeNode, makeRunningPod, makeService } from '#test/support/fixtures/controllers'
 
 const getNode = (name: string): Node | undefined => (name === 'node-1' ? makeNode('node-1') : undefined)
 const stored = (slice: EndpointSliceDraft, name: string): EndpointSlice =>
@@ -40,7 +40,7 @@ describe('a Service', () => {
 
   test('reuses its placeholder slice for its first pods, and the reverse', () => {
     const [placeholder] = applyPlan(plan(web, []))
-    const filled = plan(web, [makePod('a')], [placeholder as EndpointSlice])
+    const filled = plan(web, [makeRunningPod('a')], [placeholder as EndpointSlice])
     expect(filled).toMatchObject({ create: [], remove: [], update: [{ metadata: { name: 'new-0' } }] })
     expect(filled.update[0]?.ports).toEqual([{ name: '', port: 8080, protocol: 'TCP' }])
     const [full] = applyPlan(filled)
@@ -51,7 +51,7 @@ describe('a Service', () => {
   test('gets one slice per set of resolved ports', () => {
     const named = makeService('web', { ports: [{ port: 80, targetPort: 'http' }] })
     const podWithPort = (name: string, containerPort: number) =>
-      makePod(name, { spec: { containers: [{ name: 'c', ports: [{ name: 'http', containerPort }] }] } })
+      makeRunningPod(name, { spec: { containers: [{ name: 'c', ports: [{ name: 'http', containerPort }] }] } })
     const { create } = plan(named, [podWithPort('a', 1), podWithPort('b', 2), podWithPort('c', 1)])
     expect(create.map(({ ports, endpoints }) => [ports[0]?.port, endpoints.length])).toEqual([
       [1, 2],
@@ -61,15 +61,15 @@ describe('a Service', () => {
 
   test('that is headless gets a slice even without ports', () => {
     const headless = makeService('web', { clusterIP: 'None', ports: undefined })
-    const first = plan(headless, [makePod('a')])
+    const first = plan(headless, [makeRunningPod('a')])
     expect(first.create).toMatchObject([{ ports: [], endpoints: [{ addresses: ['10.244.0.2'] }] }])
-    const again = plan(headless, [makePod('a')], applyPlan(first))
+    const again = plan(headless, [makeRunningPod('a')], applyPlan(first))
     expect(again, 'its slice is written with every sync').toMatchObject({ create: [], remove: [] })
     expect(again.update).toMatchObject([{ metadata: { name: 'new-0' }, endpoints: first.create[0]?.endpoints }])
   })
 
   test('skips a pod on an unknown node with an error, unless publishNotReadyAddresses is set', () => {
-    const lost = makePod('a', { spec: { nodeName: 'gone' } })
+    const lost = makeRunningPod('a', { spec: { nodeName: 'gone' } })
     const { create, error } = plan(web, [lost])
     expect(create).toMatchObject([{ endpoints: [] }])
     expect(error).toBe('skipping Pod a for Service default/web: Node gone Not Found')
@@ -80,11 +80,11 @@ describe('a Service', () => {
 
   test('replaces the slices of a previous Service with the same name, and gets none while terminating', () => {
     const foreign = stored(newEndpointSlice(makeService('web', {}, { uid: 'old' }), 'IPv4', []), 'web-old')
-    const next = plan(web, [makePod('a')], [foreign])
+    const next = plan(web, [makeRunningPod('a')], [foreign])
     expect(next.remove).toMatchObject([{ metadata: { name: 'web-old' } }])
     expect(next.create).toHaveLength(1)
     const terminating = makeService('web', {}, { deletionTimestamp: '2026-01-01T00:00:01Z' })
-    expect(plan(terminating, [makePod('a')])).toMatchObject({ create: [], update: [], remove: [] })
+    expect(plan(terminating, [makeRunningPod('a')])).toMatchObject({ create: [], update: [], remove: [] })
   })
 
   test('deletes slices of an IP family that it no longer has', () => {
@@ -96,18 +96,23 @@ describe('a Service', () => {
     const zoned = () => makeNode('node-1', 'True', { metadata: { labels: { 'topology.kubernetes.io/zone': 'za' } } })
     const preferCloseService = makeService('web', { trafficDistribution: 'PreferClose' })
     const nodes = { getNode: zoned, getZoneCpuRatios: () => undefined }
-    const [plainSlice] = applyPlan(planEndpointSlices(web, [makePod('a')], [], nodes))
-    const { update } = planEndpointSlices(preferCloseService, [makePod('a')], [plainSlice as EndpointSlice], nodes)
+    const [plainSlice] = applyPlan(planEndpointSlices(web, [makeRunningPod('a')], [], nodes))
+    const { update } = planEndpointSlices(
+      preferCloseService,
+      [makeRunningPod('a')],
+      [plainSlice as EndpointSlice],
+      nodes,
+    )
     expect(update).toMatchObject([{ endpoints: [{ hints: { forZones: [{ name: 'za' }] } }] }])
     const aware = makeService('web', {}, { annotations: { 'service.kubernetes.io/topology-mode': 'Auto' } })
-    expect(planEndpointSlices(aware, [makePod('a')], [], nodes).hintsStatus).toMatchObject({
+    expect(planEndpointSlices(aware, [makeRunningPod('a')], [], nodes).hintsStatus).toMatchObject({
       reason: /^Insufficient Node information/,
     })
   })
 })
 
 test('an unchanged pod keeps its endpoints, until its node or the Service changes', () => {
-  const pod = makePod('a', { ready: false, status: { podIPs: [{ ip: '10.244.0.2' }, { ip: 'fd00::2' }] } })
+  const pod = makeRunningPod('a', { ready: false, status: { podIPs: [{ ip: '10.244.0.2' }, { ip: 'fd00::2' }] } })
   const inZone = (zone: string) =>
     makeNode('node-1', 'True', { metadata: { labels: { 'topology.kubernetes.io/zone': zone } } })
   const listEndpoints = (service: Service, node: Node) => {

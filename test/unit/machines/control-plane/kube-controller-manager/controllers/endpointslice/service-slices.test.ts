@@ -9,7 +9,7 @@ import type { ApiObject, EndpointSlice, Service } from '#protocol/objects'
 import {
   makeCaches,
   makeNode,
-  makePod,
+  makeRunningPod,
   makeService,
   objectInput,
   syncRequestedEvent,
@@ -24,8 +24,11 @@ const stored = (name: string, owner: Service = web, generation = 1): EndpointSli
   const metadata = { ...slice.metadata, name, uid: `uid-${name}`, generation, resourceVersion: '12' }
   return serializeEndpointSliceDraft({ ...slice, metadata }) as EndpointSlice
 }
-const cachesWith = (slices: readonly ApiObject[] = [], pods: readonly ApiObject[] = [makePod('a')], services = [web]) =>
-  makeCaches({ services, pods, nodes: [makeNode('node-1')], [SLICES]: slices })
+const cachesWith = (
+  slices: readonly ApiObject[] = [],
+  pods: readonly ApiObject[] = [makeRunningPod('a')],
+  services = [web],
+) => makeCaches({ services, pods, nodes: [makeNode('node-1')], [SLICES]: slices })
 const start = () => startMachine(serviceSlicesMachine, objectInput('default/web'))
 const outcome = (outcomes: string) => [{ event: { type: 'sync.finished', outcome: outcomes } }]
 const terminating: ApiResponse = {
@@ -63,7 +66,7 @@ describe('the slices of a Service', () => {
   test('cause a Warning Event when topology hints cannot be assigned', () => {
     const aware = makeService('web', {}, { annotations: { 'service.kubernetes.io/topology-mode': 'Auto' } })
     const sent = start()
-      .on(syncRequestedEvent(cachesWith([], [makePod('a')], [aware])))
+      .on(syncRequestedEvent(cachesWith([], [makeRunningPod('a')], [aware])))
       .effectsOfType('send')
     expect(sent).toMatchObject([{ event: { kind: 'Warning', reason: 'TopologyAwareHintsDisabled' } }])
   })
@@ -102,7 +105,9 @@ describe('the slices of a Service', () => {
   })
 
   test('are written before the sync fails for a pod on an unknown node', () => {
-    const creating = start().on(syncRequestedEvent(cachesWith([], [makePod('a', { spec: { nodeName: 'lost' } })])))
+    const creating = start().on(
+      syncRequestedEvent(cachesWith([], [makeRunningPod('a', { spec: { nodeName: 'lost' } })])),
+    )
     expect(creating.on(okResponse(stored('web-1'))).effectsOfType('send')).toMatchObject([
       { event: { reason: 'FailedToUpdateEndpointSlices' } },
       ...outcome('failed'),

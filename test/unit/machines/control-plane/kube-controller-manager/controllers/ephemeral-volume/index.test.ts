@@ -4,14 +4,14 @@ import {
   ephemeralVolumesMachine,
 } from '#control-plane/kube-controller-manager/controllers/ephemeral-volume/index'
 import type { ApiObject } from '#protocol/objects'
-import { makePod, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
+import { makeRunningPod, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
 import { startMachine } from '#test/support/machine-harness'
 import { errorResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import { makeClaim, makeStorageCaches } from '../volume-fixtures.ts'
 
 const template = { metadata: { labels: { of: 'p' } }, spec: { accessModes: ['ReadWriteOnce'] } }
 const volumes = ['a', 'b'].map((name) => ({ name, ephemeral: { volumeClaimTemplate: template } }))
-const ephemeralPod = makePod('p', { spec: { volumes: [...volumes, { name: 'c', emptyDir: {} }] } })
+const ephemeralPod = makeRunningPod('p', { spec: { volumes: [...volumes, { name: 'c', emptyDir: {} }] } })
 const owned = makeClaim('p-a', {}, { ownerReferences: [{ kind: 'Pod', name: 'p', uid: 'uid-p', controller: true }] })
 const syncWith = (...objects: readonly ApiObject[]) =>
   startMachine(ephemeralVolumesMachine, objectInput('default/p')).on(syncRequestedEvent(makeStorageCaches(...objects)))
@@ -40,7 +40,7 @@ test('creates a claim, owned by the pod, for each ephemeral volume', () => {
 test('reports a claim that the pod does not own, and skips deleted pods', () => {
   const message = 'ephemeral volume a: PVC default/p-a was not created for pod default/p (pod is not owner)'
   expect(firstSentEvent(syncWith(ephemeralPod, makeClaim('p-a')))).toMatchObject({ reason: 'FailedBinding', message })
-  expect([syncWith().done, syncWith(makePod('p', { metadata: { deletionTimestamp: 'now' } })).done]).toEqual([
+  expect([syncWith().done, syncWith(makeRunningPod('p', { metadata: { deletionTimestamp: 'now' } })).done]).toEqual([
     true,
     true,
   ])

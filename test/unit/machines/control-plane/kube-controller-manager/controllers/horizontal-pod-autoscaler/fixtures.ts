@@ -2,7 +2,7 @@
 import type { ApiResponse } from '#protocol/api'
 import type { PodMetrics } from '#protocol/metrics'
 import type { ApiObject, autoscaling, HorizontalPodAutoscaler, Pod } from '#protocol/objects'
-import { makeObject, makePod } from '#test/support/fixtures/controllers'
+import { makeObject, makeRunningPod } from '#test/support/fixtures/controllers'
 import { listResponse } from '#test/unit/machines/shared/client/response-fixtures'
 
 export const HPA_RESOURCE = 'horizontalpodautoscalers.autoscaling'
@@ -32,7 +32,7 @@ export const makeHpa = (
 
 /** Builds a pod that started at midnight and requests 100m CPU by default. */
 export const makeWorkerPod = (name: string, status: object = {}, cpuRequest: string | null = '100m'): Pod =>
-  makePod(name, {
+  makeRunningPod(name, {
     spec: {
       containers: [{ name: 'c', image: 'i', resources: cpuRequest === null ? {} : { requests: { cpu: cpuRequest } } }],
     },

@@ -1,8 +1,10 @@
 /** Fixtures: Jobs, their pods and informer caches. Syncs run one day after the epoch. */
+
 import { createInformerCache, replaceCacheContents } from '#client/cache/store'
 import type { InformerCaches } from '#protocol/cache'
 import type { ApiObject, batch, Job, Pod } from '#protocol/objects'
 import { SortedMap } from '#runtime/base/sorted-map'
+import { makePod } from '#test/support/make-pod'
 
 export const NOW_MS = 86_400_000
 export const NOW_TIMESTAMP = '1970-01-02T00:00:00Z'
@@ -45,7 +47,7 @@ export interface PodOptions {
   readonly version?: number
   readonly node?: string
 }
-export function makePod(name: string, options: PodOptions = {}): Pod {
+export function makeJobPod(name: string, options: PodOptions = {}): Pod {
   const {
     phase = 'Running',
     ready = phase === 'Running',
@@ -56,11 +58,12 @@ export function makePod(name: string, options: PodOptions = {}): Pod {
   const { index, exitCode = phase === 'Failed' ? 1 : 0, finishedAt = NOW_TIMESTAMP, restarts = 0 } = options
   const references = [{ apiVersion: 'batch/v1', kind: 'Job', name: 'j', uid: owner, controller: true }]
   const isFinished = phase === 'Failed' || phase === 'Succeeded'
-  return {
-    apiVersion: 'v1',
-    kind: 'Pod',
+  return makePod(name, {
     metadata: {
-      ...{ name, namespace: 'default', uid: `uid-${name}`, labels, resourceVersion: `${options.version ?? 1}` },
+      namespace: 'default',
+      uid: `uid-${name}`,
+      labels,
+      resourceVersion: `${options.version ?? 1}`,
       creationTimestamp: '1970-01-01T00:00:00Z',
       annotations: { ...(index === undefined ? {} : { [INDEX]: `${index}` }), ...options.annotations },
       ...(options.withoutFinalizer === true ? {} : { finalizers: FINALIZERS }),
@@ -82,7 +85,7 @@ export function makePod(name: string, options: PodOptions = {}): Pod {
         },
       ],
     },
-  } as unknown as Pod
+  })
 }
 
 const makeCache = (resource: string, objects: readonly ApiObject[], version: string) =>

@@ -4,7 +4,7 @@ import type { InformerCaches, ObjectReconcilerInput } from '#protocol/cache'
 import type { batch, Job, Pod } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { asEvent, callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
-import { makeCaches, makeIndexedJob, makeJob, makePod, NOW_TIMESTAMP } from './fixtures.ts'
+import { makeCaches, makeIndexedJob, makeJob, makeJobPod, NOW_TIMESTAMP } from './fixtures.ts'
 
 const input: ObjectReconcilerInput = {
   key: 'default/j',
@@ -45,9 +45,11 @@ describe('a Job', () => {
         body: { metadata: { generateName: 'j-', finalizers: ['batch.kubernetes.io/job-tracking'] } },
       },
     ])
-    const second = first.on(okResponse(makePod('x')), { channel: '0' })
+    const second = first.on(okResponse(makeJobPod('x')), { channel: '0' })
     expect(sentEvents(second)).toMatchObject([{ reason: 'SuccessfulCreate', message: 'Created pod: x' }])
-    const third = second.on(okResponse(makePod('y')), { channel: '0' }).on(okResponse(makePod('z')), { channel: '1' })
+    const third = second
+      .on(okResponse(makeJobPod('y')), { channel: '0' })
+      .on(okResponse(makeJobPod('z')), { channel: '1' })
     expect(writtenStatus(third)).toEqual({
       active: 3,
       ready: 0,
@@ -59,7 +61,7 @@ describe('a Job', () => {
   })
 
   test('sends no requests when there is nothing to do, and stops its actor once deleted', () => {
-    expect(outcome(startSync(makeJob({}, running), makePod('a'), makePod('b')))).toEqual(['idle', 'done'])
+    expect(outcome(startSync(makeJob({}, running), makeJobPod('a'), makeJobPod('b')))).toEqual(['idle', 'done'])
     const finished = makeJob({}, { conditions: [{ type: 'Complete', status: 'True' }] })
     for (const owner of [finished, makeJob({ managedBy: 'example.com/queue' })]) {
       const actor = startSync(owner)
@@ -70,7 +72,7 @@ describe('a Job', () => {
   })
 
   test('records succeeded pods as uncounted, removes their finalizers and counts them', () => {
-    const pods = [makePod('a', { phase: 'Succeeded' }), makePod('b', { phase: 'Succeeded' })]
+    const pods = [makeJobPod('a', { phase: 'Succeeded' }), makeJobPod('b', { phase: 'Succeeded' })]
     const recording = startSync(makeJob({}, running), ...pods)
     const met = { type: 'SuccessCriteriaMet', status: 'True', reason: 'CompletionsReached' }
     expect(writtenStatus(recording)).toMatchObject({
@@ -102,7 +104,7 @@ describe('a Job', () => {
   test('does not count a pod twice while the cache is stale', () => {
     const owner = makeJob({ completions: 5, parallelism: 0 }, { ...running, active: 0, ready: 0 })
     const { active: _, ...inactiveStatus } = owner.status as batch.JobStatus
-    const a = makePod('a', { phase: 'Succeeded' })
+    const a = makeJobPod('a', { phase: 'Succeeded' })
     const removingFinalizers = acceptStatusUpdate(startSync({ ...owner, status: inactiveStatus }, a), owner)
     const counted = removingFinalizers.on(okResponse(), { channel: '0' })
     expect(writtenStatus(counted)).toMatchObject({ succeeded: 1 })
@@ -110,13 +112,17 @@ describe('a Job', () => {
     const again = counted.on(okResponse(updated)).on(syncRequest(makeCaches([updated], [a])))
     expect([...outcome(again), ...requests(again)]).toEqual(['idle', 'done'])
     const seen = again.on(
-      syncRequest(makeCaches([updated], [makePod('a', { phase: 'Succeeded', withoutFinalizer: true })])),
+      syncRequest(makeCaches([updated], [makeJobPod('a', { phase: 'Succeeded', withoutFinalizer: true })])),
     )
     expect(seen.context.finalizerExpectations).toEqual([])
   })
 
   test('fails past backoffLimit, deleting running pods and counting them as failed', () => {
-    const stopping = startSync(makeJob({ backoffLimit: 0 }, running), makePod('a', { phase: 'Failed' }), makePod('b'))
+    const stopping = startSync(
+      makeJob({ backoffLimit: 0 }, running),
+      makeJobPod('a', { phase: 'Failed' }),
+      makeJobPod('b'),
+    )
     expect(requests(stopping)).toMatchObject([{ verb: 'delete', name: 'b' }])
     const recording = stopping.on(okResponse(), { channel: '0' })
     expect(sentEvents(recording)).toMatchObject([{ reason: 'SuccessfulDelete', message: 'Deleted pod: b' }])
@@ -137,7 +143,7 @@ describe('a Job', () => {
   })
 
   test('replaces a failed pod after a backoff', () => {
-    const recording = startSync(makeJob({}, running), makePod('a', { phase: 'Failed' }), makePod('b'))
+    const recording = startSync(makeJob({}, running), makeJobPod('a', { phase: 'Failed' }), makeJobPod('b'))
     expect(writtenStatus(recording)).toMatchObject({ uncountedTerminatedPods: { failed: ['uid-a'] } })
     expect(writtenStatus(recording)?.active).toBeUndefined()
     const done = acceptStatusUpdate(acceptStatusUpdate(recording).on(okResponse(), { channel: '0' }))
@@ -148,8 +154,8 @@ describe('a Job', () => {
   test('deletes its pods when suspended and creates new ones when resumed', () => {
     const stopping = startSync(
       makeJob({ suspend: true }, running),
-      makePod('a'),
-      makePod('b', { withoutFinalizer: true }),
+      makeJobPod('a'),
+      makeJobPod('b', { withoutFinalizer: true }),
     )
     expect(requests(stopping)).toMatchObject([{ verb: 'patch', name: 'a' }])
     const deleting = stopping.on(okResponse(), { channel: '0' })
@@ -161,7 +167,7 @@ describe('a Job', () => {
       terminating: 2,
       conditions: [{ type: 'Suspended', status: 'True', reason: 'JobSuspended' }],
     })
-    const resumed = startSync(makeJob({ completions: 1 }, status)).on(okResponse(makePod('c')), { channel: '0' })
+    const resumed = startSync(makeJob({ completions: 1 }, status)).on(okResponse(makeJobPod('c')), { channel: '0' })
     expect(sentEvents(resumed)).toMatchObject([
       { reason: 'SuccessfulCreate' },
       { reason: 'Resumed', message: 'Job resumed' },
@@ -173,12 +179,16 @@ describe('a Job', () => {
   })
 
   test('assigns a missing completion index to each new pod', () => {
-    const actor = startSync(makeIndexedJob({ backoffLimitPerIndex: 1 }, running), makePod('a', { index: 0 }))
+    const actor = startSync(makeIndexedJob({ backoffLimitPerIndex: 1 }, running), makeJobPod('a', { index: 0 }))
     expect(requests(actor)).toMatchObject([{ body: { metadata: { generateName: 'j-1-' }, spec: { hostname: 'j-1' } } }])
   })
 
   test('only removes pod finalizers while it is being deleted', () => {
-    const actor = startSync(makeJob({}, running, { deletionTimestamp: NOW_TIMESTAMP }), makePod('a'), makePod('b'))
+    const actor = startSync(
+      makeJob({}, running, { deletionTimestamp: NOW_TIMESTAMP }),
+      makeJobPod('a'),
+      makeJobPod('b'),
+    )
     expect(requests(actor).map(({ verb, name }) => [verb, name])).toEqual([
       ['patch', 'a'],
       ['patch', 'b'],
@@ -186,7 +196,7 @@ describe('a Job', () => {
   })
 
   test('creates no pods until its expectations are satisfied', () => {
-    const afterCreate = startSync(makeJob({ completions: 1 })).on(okResponse(makePod('x', { version: 20 })), {
+    const afterCreate = startSync(makeJob({ completions: 1 })).on(okResponse(makeJobPod('x', { version: 20 })), {
       channel: '0',
     })
     const withStaleCache = acceptStatusUpdate(afterCreate).on(
@@ -197,20 +207,20 @@ describe('a Job', () => {
 })
 
 describe('Job pod ownership', () => {
-  const orphan = makePod('a', { owner: undefined, withoutFinalizer: true })
+  const orphan = makeJobPod('a', { owner: undefined, withoutFinalizer: true })
   test('adopts an orphan after confirming that the Job still exists', () => {
     const adopting = startSync(makeJob(), orphan).on(okResponse(makeJob()))
     expect(requests(adopting)).toMatchObject([
       { verb: 'patch', name: 'a', body: { metadata: { finalizers: ['batch.kubernetes.io/job-tracking'] } } },
     ])
-    expect(requests(adopting.on(okResponse(makePod('a'))))).toMatchObject([{ verb: 'create' }])
+    expect(requests(adopting.on(okResponse(makeJobPod('a'))))).toMatchObject([{ verb: 'create' }])
     expect(outcome(startSync(makeJob(), orphan).after('request timeout'))).toEqual(['backingOff', 'failed'])
     expect(
       outcome(startSync(makeJob(), orphan).on(okResponse(makeJob({}, {}, { deletionTimestamp: NOW_TIMESTAMP })))),
     ).toEqual(['backingOff', 'failed'])
   })
   test('releases a pod that no longer matches the selector', () => {
-    const releasing = startSync(makeJob(), makePod('a', { labels: {} }))
+    const releasing = startSync(makeJob(), makeJobPod('a', { labels: {} }))
     expect(requests(releasing)).toMatchObject([
       { verb: 'patch', body: { metadata: { ownerReferences: [{ $patch: 'delete' }] } } },
     ])
@@ -221,11 +231,11 @@ describe('Job pod ownership', () => {
 
 describe('a Job backs off', () => {
   const creating = () => startSync(makeJob({ parallelism: 2 }))
-  const deleting = () => startSync(makeJob({ parallelism: 0 }, running), makePod('a', { withoutFinalizer: true }))
-  const releasing = () => startSync(makeJob({ parallelism: 0 }, running), makePod('a'))
+  const deleting = () => startSync(makeJob({ parallelism: 0 }, running), makeJobPod('a', { withoutFinalizer: true }))
+  const releasing = () => startSync(makeJob({ parallelism: 0 }, running), makeJobPod('a'))
   const removingFinalizers = () =>
     acceptStatusUpdate(
-      startSync(makeJob({ completions: 9, parallelism: 0 }, running), makePod('a', { phase: 'Succeeded' })),
+      startSync(makeJob({ completions: 9, parallelism: 0 }, running), makeJobPod('a', { phase: 'Succeeded' })),
     )
   const serverError = errorResponse(500, 'InternalError', 'no')
 

@@ -7,7 +7,7 @@ import {
 import type { ApiObject, Job, Pod } from '#protocol/objects'
 import { startMachine } from '#test/support/machine-harness'
 import { asEvent } from '#test/unit/machines/shared/client/response-fixtures'
-import { makeCaches, makeJob, makePod } from './fixtures.ts'
+import { makeCaches, makeJob, makeJobPod } from './fixtures.ts'
 
 const completedJob = makeJob({}, { conditions: [{ type: 'Complete', status: 'True' }] })
 const countWrites = (jobs: readonly Job[], target: Pod) =>
@@ -22,12 +22,12 @@ const countWrites = (jobs: readonly Job[], target: Pod) =>
     .effectsOfType('call').length
 
 test.each<[string, readonly Job[], Pod, number]>([
-  ['of a deleted Job loses its finalizer', [], makePod('a'), 1],
-  ['of a finished Job loses its finalizer', [completedJob], makePod('a'), 1],
-  ['of an earlier Job with the same name loses its finalizer', [makeJob()], makePod('a', { owner: 'before' }), 1],
-  ['without a controller loses its finalizer', [makeJob()], makePod('a', { owner: undefined }), 1],
-  ['of a running Job keeps its finalizer', [makeJob()], makePod('a'), 0],
-  ['without the finalizer is not patched', [], makePod('a', { withoutFinalizer: true }), 0],
+  ['of a deleted Job loses its finalizer', [], makeJobPod('a'), 1],
+  ['of a finished Job loses its finalizer', [completedJob], makeJobPod('a'), 1],
+  ['of an earlier Job with the same name loses its finalizer', [makeJob()], makeJobPod('a', { owner: 'before' }), 1],
+  ['without a controller loses its finalizer', [makeJob()], makeJobPod('a', { owner: undefined }), 1],
+  ['of a running Job keeps its finalizer', [makeJob()], makeJobPod('a'), 0],
+  ['without the finalizer is not patched', [], makeJobPod('a', { withoutFinalizer: true }), 0],
 ])('a pod %s', (_, jobs, target, count) => {
   expect(countWrites(jobs, target)).toBe(count)
 })
@@ -41,14 +41,14 @@ const getEnqueuedKeys = (
   controller.mapToKeys(
     resource,
     { key: 'default/a', previous, current },
-    makeCaches([makeJob()], [makePod('a'), makePod('b', { withoutFinalizer: true })]),
+    makeCaches([makeJob()], [makeJobPod('a'), makeJobPod('b', { withoutFinalizer: true })]),
   )
 
 test('a pod is enqueued when it is terminating or its Job is deleted or finished', () => {
   const enqueued = getEnqueuedKeys.bind(undefined, orphanedJobPodController)
-  expect(enqueued('pods', undefined, makePod('a'))).toEqual([])
-  expect(enqueued('pods', makePod('a'), makePod('a', { deleted: true }))).toEqual(['default/a'])
-  expect(enqueued('pods', makePod('a'))).toEqual([])
+  expect(enqueued('pods', undefined, makeJobPod('a'))).toEqual([])
+  expect(enqueued('pods', makeJobPod('a'), makeJobPod('a', { deleted: true }))).toEqual(['default/a'])
+  expect(enqueued('pods', makeJobPod('a'))).toEqual([])
   expect(enqueued('jobs.batch', makeJob())).toEqual(['default/a'])
   expect(enqueued('jobs.batch', makeJob(), completedJob)).toEqual(['default/a'])
   expect(enqueued('jobs.batch', undefined, makeJob())).toEqual([])
@@ -60,8 +60,8 @@ test('a Job is enqueued immediately on a spec change and after one second on oth
   expect(enqueued('jobs.batch', undefined, makeJob())).toEqual(['default/a'])
   expect(enqueued('jobs.batch', makeJob(), makeJob({}, {}, { generation: 2 }))).toEqual(['default/a'])
   expect(enqueued('jobs.batch', makeJob(), completedJob)).toEqual([{ key: 'default/a', afterMs: 1_000 }])
-  expect(enqueued('pods', undefined, makePod('a'))).toEqual(batched)
-  expect(enqueued('pods', makePod('a'))).toEqual(batched)
-  expect(enqueued('pods', undefined, makePod('a', { owner: undefined }))).toEqual(batched)
-  expect(enqueued('pods', undefined, makePod('a', { owner: undefined, deleted: true }))).toEqual([])
+  expect(enqueued('pods', undefined, makeJobPod('a'))).toEqual(batched)
+  expect(enqueued('pods', makeJobPod('a'))).toEqual(batched)
+  expect(enqueued('pods', undefined, makeJobPod('a', { owner: undefined }))).toEqual(batched)
+  expect(enqueued('pods', undefined, makeJobPod('a', { owner: undefined, deleted: true }))).toEqual([])
 })

@@ -6,7 +6,7 @@ import {
   getTimeToActiveDeadlineMs,
 } from '#control-plane/kube-controller-manager/controllers/job/outcome'
 import type { batch, Job, Pod } from '#protocol/objects'
-import { makeIndexedJob, makeJob, makePod, NOW_MS, NOW_TIMESTAMP } from './fixtures.ts'
+import { makeIndexedJob, makeJob, makeJobPod, NOW_MS, NOW_TIMESTAMP } from './fixtures.ts'
 
 const getOutcomeReason = (owner: Job, ...pods: readonly Pod[]): string | undefined =>
   determineJobOutcome(
@@ -18,14 +18,14 @@ const getOutcomeMessage = (owner: Job, ...pods: readonly Pod[]): string | undefi
     computeJobState(owner, pods, { finalizerExpectations: [], failures: EMPTY_JOB_BACKOFF_RECORD }),
     NOW_MS,
   )?.message
-const makeFailedPod = (options: object = {}) => makePod('a', { phase: 'Failed', ...options })
+const makeFailedPod = (options: object = {}) => makeJobPod('a', { phase: 'Failed', ...options })
 const condition = (type: string, status = 'True'): batch.JobStatus => ({
   conditions: [{ type, status, reason: 'Before', message: 'm' }],
 })
 
 describe('a Job', () => {
   test.each<[string, Job, readonly Pod[], string | undefined]>([
-    ['has no outcome while it runs', makeJob(), [makePod('a')], undefined],
+    ['has no outcome while it runs', makeJob(), [makeJobPod('a')], undefined],
     [
       'keeps the outcome of an existing interim condition',
       makeJob({ backoffLimit: 0 }, condition('FailureTarget')),
@@ -53,13 +53,13 @@ describe('a Job', () => {
     [
       'does not count a terminating pod as failed with podReplacementPolicy Failed',
       makeJob({ backoffLimit: 0, podReplacementPolicy: 'Failed' }),
-      [makePod('a', { deleted: true })],
+      [makeJobPod('a', { deleted: true })],
       undefined,
     ],
     [
       'counts a terminating pod as failed by default',
       makeJob({ backoffLimit: 0 }),
-      [makePod('a', { deleted: true })],
+      [makeJobPod('a', { deleted: true })],
       'BackoffLimitExceeded',
     ],
     [
@@ -95,7 +95,7 @@ describe('a Job', () => {
     [
       'succeeds when its success policy is met',
       makeIndexedJob({ successPolicy: { rules: [{ succeededCount: 1 }] } }),
-      [makePod('a', { phase: 'Succeeded', index: 1 })],
+      [makeJobPod('a', { phase: 'Succeeded', index: 1 })],
       'SuccessPolicy',
     ],
   ])('%s', (_, owner, pods, reason) => {
@@ -104,11 +104,11 @@ describe('a Job', () => {
 
   test('fails when container restarts reach backoffLimit', () => {
     const template = { spec: { restartPolicy: 'OnFailure', containers: [] } }
-    expect(getOutcomeReason(makeJob({ template, backoffLimit: 2 }), makePod('a', { restarts: 1 }))).toBeUndefined()
-    expect(getOutcomeReason(makeJob({ template, backoffLimit: 2 }), makePod('a', { restarts: 2 }))).toBe(
+    expect(getOutcomeReason(makeJob({ template, backoffLimit: 2 }), makeJobPod('a', { restarts: 1 }))).toBeUndefined()
+    expect(getOutcomeReason(makeJob({ template, backoffLimit: 2 }), makeJobPod('a', { restarts: 2 }))).toBe(
       'BackoffLimitExceeded',
     )
-    expect(getOutcomeReason(makeJob({ template, backoffLimit: 0 }), makePod('a', { restarts: 0 }))).toBeUndefined()
+    expect(getOutcomeReason(makeJob({ template, backoffLimit: 0 }), makeJobPod('a', { restarts: 0 }))).toBeUndefined()
   })
 })
 

@@ -13,7 +13,7 @@ import {
   trackFinishedPods,
 } from '#control-plane/kube-controller-manager/controllers/job/tracking'
 import type { batch, Job, Pod } from '#protocol/objects'
-import { makeIndexedJob, makeJob, makePod, NOW_MS } from './fixtures.ts'
+import { makeIndexedJob, makeJob, makeJobPod, NOW_MS } from './fixtures.ts'
 
 const FAILED: JobOutcome = { interimCondition: 'FailureTarget', reason: 'r', message: 'm' }
 const track = (owner: Job, pods: readonly Pod[], outcome?: JobOutcome) => {
@@ -25,7 +25,7 @@ const track = (owner: Job, pods: readonly Pod[], outcome?: JobOutcome) => {
 }
 
 describe('pod tracking', () => {
-  const mixedPods = [makePod('a', { phase: 'Succeeded' }), makePod('b', { phase: 'Failed' }), makePod('c')]
+  const mixedPods = [makeJobPod('a', { phase: 'Succeeded' }), makeJobPod('b', { phase: 'Failed' }), makeJobPod('c')]
   test.each<[string, Job, readonly Pod[], JobOutcome | undefined, object]>([
     [
       'records finished pods while others run',
@@ -58,21 +58,21 @@ describe('pod tracking', () => {
     [
       'records successes of an Indexed Job by index only',
       makeIndexedJob(),
-      [makePod('a', { phase: 'Succeeded', index: 1 })],
+      [makeJobPod('a', { phase: 'Succeeded', index: 1 })],
       undefined,
       { succeeded: [], targetPods: ['a'] },
     ],
     [
       'does not record a pod with an invalid index',
       makeIndexedJob(),
-      [makePod('a', { phase: 'Failed', index: 9 })],
+      [makeJobPod('a', { phase: 'Failed', index: 9 })],
       undefined,
       { failed: [], targetPods: ['a'] },
     ],
     [
       'keeps the finalizer of a pod that awaits replacement',
       makeIndexedJob({ backoffLimitPerIndex: 1 }),
-      [makePod('a', { phase: 'Failed', index: 1 })],
+      [makeJobPod('a', { phase: 'Failed', index: 1 })],
       undefined,
       { failed: [], targetPods: [] },
     ],
@@ -81,7 +81,7 @@ describe('pod tracking', () => {
   })
 
   test('processes at most 500 pods per sync', () => {
-    const pods = Array.from({ length: MAX_UNCOUNTED_PODS + 1 }, (_, i) => makePod(`p${i}`, { phase: 'Succeeded' }))
+    const pods = Array.from({ length: MAX_UNCOUNTED_PODS + 1 }, (_, i) => makeJobPod(`p${i}`, { phase: 'Succeeded' }))
     const { targetPods, isFull } = track(makeJob(), pods)
     expect([targetPods.length, isFull]).toEqual([MAX_UNCOUNTED_PODS, true])
   })

@@ -9,7 +9,7 @@ import {
   withNamespaceDeletionFailure,
 } from '#control-plane/kube-controller-manager/controllers/namespace/content'
 import type { Namespace } from '#protocol/objects'
-import { makeObject, makePod, NOW_MS, WIDGETS } from '#test/support/fixtures/controllers'
+import { makeObject, makeRunningPod, NOW_MS, WIDGETS } from '#test/support/fixtures/controllers'
 
 const terminating = makeObject('v1', 'Namespace', 'team', { metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' } })
 
@@ -25,8 +25,8 @@ test('lists each deletable namespaced kind once', () => {
 })
 
 test('the estimate is the longest grace period until that has elapsed', () => {
-  const slow = makePod('a', { spec: { terminationGracePeriodSeconds: 30 } })
-  const failedPod = makePod('b', { spec: { terminationGracePeriodSeconds: 90 }, status: { phase: 'Failed' } })
+  const slow = makeRunningPod('a', { spec: { terminationGracePeriodSeconds: 30 } })
+  const failedPod = makeRunningPod('b', { spec: { terminationGracePeriodSeconds: 90 }, status: { phase: 'Failed' } })
   expect(estimateGracefulTerminationSeconds([slow, failedPod], terminating as Namespace, NOW_MS + 5_000)).toBe(30)
   expect(estimateGracefulTerminationSeconds([slow, failedPod], terminating as Namespace, NOW_MS + 30_000)).toBe(0)
 })
@@ -36,7 +36,7 @@ test('estimates the grace period for pods and 15 s for objects with finalizers',
     EMPTY_NAMESPACE_DELETION_PASS,
     'team',
     kind('pods'),
-    [makePod('a'), makePod('b')],
+    [makeRunningPod('a'), makeRunningPod('b')],
     30,
   )
   expect([stopping.remaining, computeDeletionRequeueMs(stopping)]).toEqual([{ 'pods.': 2 }, 16_000])

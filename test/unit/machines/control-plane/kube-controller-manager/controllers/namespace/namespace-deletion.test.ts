@@ -6,7 +6,7 @@ import {
   makeCaches,
   makeCrd,
   makeObject,
-  makePod,
+  makeRunningPod,
   NOW_MS,
   objectInput,
   syncRequestedEvent,
@@ -80,13 +80,13 @@ describe('a terminating namespace', () => {
   })
 
   test('with terminating pods is requeued after half their grace period', () => {
-    const slow = makePod('a', { spec: { terminationGracePeriodSeconds: 30 } })
+    const slow = makeRunningPod('a', { spec: { terminationGracePeriodSeconds: 30 } })
     const finished = emptied([slow]).on(okResponse(terminating))
     expect(finished.effectsOfType('send')).toMatchObject([{ event: { outcome: 'done', requeueAfterMs: 16_000 } }])
   })
 
   test('keeps its other content while pods remain, since 1.33', () => {
-    const slow = makePod('a', { spec: { terminationGracePeriodSeconds: 30 } })
+    const slow = makeRunningPod('a', { spec: { terminationGracePeriodSeconds: 30 } })
     const afterPods = (remaining: readonly ApiObject[]) =>
       discovered()
         .on(listResponse([slow], '5'), { environment: resolveFeatures({ kubernetesVersion: '1.33' }) })

@@ -10,7 +10,14 @@ import type { InformerCache } from '#protocol/cache'
 import type { Lease, Node } from '#protocol/objects'
 import type { Effect } from '#runtime/actor/contract'
 import { SortedMap } from '#runtime/base/sorted-map'
-import { controllerInput, makeCaches, makeNode, makeObject, makePod, NOW_MS } from '#test/support/fixtures/controllers'
+import {
+  controllerInput,
+  makeCaches,
+  makeNode,
+  makeObject,
+  makeRunningPod,
+  NOW_MS,
+} from '#test/support/fixtures/controllers'
 
 const SELF = 'node-lifecycle-controller/cp-1'
 const UNREACHABLE_NO_EXECUTE = { key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' }
@@ -61,7 +68,7 @@ describe('a monitor pass', () => {
     const first = pass(
       {
         ...stateWith(makeNode('a'), makeNode('b')),
-        podsByNode: SortedMap.of([['a', SortedMap.of([['p', makePod('p')]])]]),
+        podsByNode: SortedMap.of([['a', SortedMap.of([['p', makeRunningPod('p')]])]]),
       },
       NOW_MS,
     )
@@ -156,7 +163,7 @@ describe('between passes', () => {
       formatMessages(
         handleNewlyScheduledPods(
           monitorState,
-          [{ key: 'default/p', previous: undefined, current: makePod('p', { ready }) }],
+          [{ key: 'default/p', previous: undefined, current: makeRunningPod('p', { ready }) }],
           SELF,
         ),
       )
@@ -165,12 +172,12 @@ describe('between passes', () => {
     expect(messagesFor(withNodes(state, makeNode('node-1')), true)).toEqual([])
     expect(messagesFor(empty, true)).toEqual([])
     expect(
-      handleNewlyScheduledPods(state, [{ key: 'default/p', previous: makePod('p'), current: undefined }], SELF),
+      handleNewlyScheduledPods(state, [{ key: 'default/p', previous: makeRunningPod('p'), current: undefined }], SELF),
     ).toEqual([])
     const before = {
       key: 'default/p',
-      previous: makePod('p', { ready: false }),
-      current: makePod('p', { ready: true }),
+      previous: makeRunningPod('p', { ready: false }),
+      current: makeRunningPod('p', { ready: true }),
     }
     expect(handleNewlyScheduledPods(state, [before], SELF)).toEqual([])
   })

@@ -5,7 +5,7 @@ import {
   controllerInput,
   makeNode,
   makeNodeWithoutConditions,
-  makePod,
+  makeRunningPod,
   NOW_MS,
 } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
@@ -22,7 +22,7 @@ const withVersion = (testNode: Node, resourceVersion: number): Node => ({
 const start = (testNode: Node) =>
   startMachine(nodeHealthMachine, { ...controllerInput, monitor: MONITOR, node: testNode }, `${MONITOR}/a`, delivery)
 const registered = (testNode: Node = makeNode('a')) => start(testNode).on({ type: 'node.registered' })
-const stopped = (testNode: Node = makeNode('a'), pods: readonly Pod[] = [makePod('p'), makePod('q')]) =>
+const stopped = (testNode: Node = makeNode('a'), pods: readonly Pod[] = [makeRunningPod('p'), makeRunningPod('q')]) =>
   registered(testNode).on({ type: 'heartbeat.stopped', node: testNode, pods })
 const health = (actor: { state: string }) => /health\.([^,]*)/.exec(actor.state)?.[1]
 const taints = (actor: { state: string }) => /taints\.([^,]*)/.exec(actor.state)?.[1]
@@ -91,7 +91,7 @@ describe('a node whose heartbeats stop', () => {
     expect(health(second.on(okResponse(), onChannel('pod')))).toBe('unreachable')
     const gone = second.on(errorResponse(404, 'NotFound'), onChannel('pod'))
     expect([health(gone), gone.effectsOfType('send')]).toEqual(['unreachable', []])
-    const withExtraPod = marking.on({ type: 'pod.markNotReady', pod: makePod('r') })
+    const withExtraPod = marking.on({ type: 'pod.markNotReady', pod: makeRunningPod('r') })
     expect(withExtraPod.context.pods).toHaveLength(3)
   })
 
@@ -111,7 +111,7 @@ describe('a node whose heartbeats stop', () => {
         to: MONITOR,
         event: { type: 'pods.markFailed', node: 'a' },
       })
-      const again = finished.on({ type: 'pods.markNotReady', pods: [makePod('p')] })
+      const again = finished.on({ type: 'pods.markNotReady', pods: [makeRunningPod('p')] })
       expect(again.effectsOfType('call')[0]?.event).toMatchObject({
         resource: 'pods',
         name: 'p',
@@ -154,7 +154,7 @@ describe('a node whose heartbeats stop', () => {
 
   test('has newly assigned ready pods marked not ready', () => {
     for (const testNode of [unreachableNode, makeNode('a', 'False', { spec: { taints: [] } })]) {
-      const marking = registered(testNode).on({ type: 'pod.markNotReady', pod: makePod('p') })
+      const marking = registered(testNode).on({ type: 'pod.markNotReady', pod: makeRunningPod('p') })
       expect(health(marking)).toBe('marking.writing')
     }
   })

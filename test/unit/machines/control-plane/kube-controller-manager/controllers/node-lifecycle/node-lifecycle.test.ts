@@ -7,7 +7,7 @@ import {
   controllerInput,
   makeCaches,
   makeNode,
-  makePod,
+  makeRunningPod,
 } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
@@ -17,7 +17,7 @@ const start = () => startMachine(nodeLifecycleControllerMachine, controllerInput
 const fetchingLeases = () =>
   start()
     .on(cacheFilledEvent('nodes', [makeNode('a'), makeNode('node-1', 'Unknown')]))
-    .on(cacheFilledEvent('pods', [makePod('p')]))
+    .on(cacheFilledEvent('pods', [makeRunningPod('p')]))
     .on(cacheFilledEvent(LEASES, []))
 
 test('checks nodes once the caches have synced, and then every 5 s', () => {
@@ -39,7 +39,7 @@ test('skips a pass if the Lease reflector does not respond', () => {
 
 test('handles pod and zone events between passes', () => {
   const afterPass = fetchingLeases().on(leaseCacheResponse)
-  const afterPodAdded = afterPass.on(cacheChangedEvent('pods', [makePod('p')], [undefined, makePod('p')]))
+  const afterPodAdded = afterPass.on(cacheChangedEvent('pods', [makeRunningPod('p')], [undefined, makeRunningPod('p')]))
   expect(afterPodAdded.effectsOfType('send')).toMatchObject([
     { to: 'node-lifecycle-controller/cp-1/node-1', event: { type: 'pod.markNotReady' } },
   ])

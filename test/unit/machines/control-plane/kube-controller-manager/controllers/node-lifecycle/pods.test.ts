@@ -3,17 +3,17 @@ import {
   filterReadyPods,
   markPodNotReady,
 } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/pods'
-import { makePod, NOW_MS } from '#test/support/fixtures/controllers'
+import { makeRunningPod, NOW_MS } from '#test/support/fixtures/controllers'
 
 test('changes only the Ready condition of ready pods', () => {
-  expect(filterReadyPods([makePod('a'), makePod('b', { ready: false })]).map(({ metadata }) => metadata.name)).toEqual([
-    'a',
-  ])
+  expect(
+    filterReadyPods([makeRunningPod('a'), makeRunningPod('b', { ready: false })]).map(({ metadata }) => metadata.name),
+  ).toEqual(['a'])
   const conditions = [
     { type: 'Initialized', status: 'True' },
     { type: 'Ready', status: 'True', lastTransitionTime: 'x' },
   ]
-  expect(markPodNotReady(makePod('a', { status: { conditions } }), NOW_MS).status?.conditions).toEqual([
+  expect(markPodNotReady(makeRunningPod('a', { status: { conditions } }), NOW_MS).status?.conditions).toEqual([
     { type: 'Initialized', status: 'True' },
     { type: 'Ready', status: 'False', lastTransitionTime: '2026-01-01T00:00:00Z' },
   ])

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { findUnscheduledPodsForClaim } from '#control-plane/kube-controller-manager/controllers/persistentvolume-binder/consumers'
-import { makePod } from '#test/support/fixtures/controllers'
+import { makeRunningPod } from '#test/support/fixtures/controllers'
 import { makeClaim, makePodWithClaim, makeStorageCaches } from '../volume-fixtures.ts'
 
 test('finds the unscheduled, non-terminal pods that use the claim', () => {
@@ -12,7 +12,7 @@ test('finds the unscheduled, non-terminal pods that use the claim', () => {
     makePodWithClaim('b', 'b', unscheduled),
     makePodWithClaim('on', 'a'),
     failedPod,
-    makePod('x'),
+    makeRunningPod('x'),
   )
   expect(findUnscheduledPodsForClaim(makeClaim('a'), view)).toEqual(['p', 'q'])
   expect(findUnscheduledPodsForClaim(makeClaim('a'), {})).toEqual([])

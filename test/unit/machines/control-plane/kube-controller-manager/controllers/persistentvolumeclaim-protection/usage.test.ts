@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
 import { isClaimUsedByPod } from '#control-plane/kube-controller-manager/controllers/persistentvolumeclaim-protection/usage'
-import { makePod } from '#test/support/fixtures/controllers'
+import { makeRunningPod } from '#test/support/fixtures/controllers'
 import { makeClaim, makePodWithClaim } from '../volume-fixtures.ts'
 
 const owned = makeClaim('p-v', {}, { ownerReferences: [{ uid: 'uid-p', controller: true }] })
 const podWithEphemeralVolume = (metadata: object = {}) =>
-  makePod('p', { metadata: { ...metadata }, spec: { volumes: [{ name: 'v', ephemeral: {} }] } })
+  makeRunningPod('p', { metadata: { ...metadata }, spec: { volumes: [{ name: 'v', ephemeral: {} }] } })
 
 test.each([
   ['a scheduled pod uses the claim that it references', makeClaim('a'), makePodWithClaim('p', 'a'), true],

@@ -9,13 +9,13 @@ import {
 } from '#control-plane/kube-controller-manager/controllers/pod-gc/candidates'
 import { type Node, objectKey, type Pod } from '#protocol/objects'
 import { SortedMap } from '#runtime/base/sorted-map'
-import { makeNode, makePod } from '#test/support/fixtures/controllers'
+import { makeNode, makeRunningPod } from '#test/support/fixtures/controllers'
 
 const pods = (...items: readonly Pod[]) => SortedMap.of(items.map((item) => [objectKey(item), item] as const))
 const nodes = (...items: readonly Node[]) => SortedMap.of(items.map((item) => [item.metadata.name, item] as const))
 const names = (candidates: readonly { pod: Pod }[]) => candidates.map(({ pod: item }) => item.metadata.name)
 const failedPod = (name: string, creationTimestamp: string, status = {}) =>
-  makePod(name, { metadata: { creationTimestamp }, status: { phase: 'Failed', ...status } })
+  makeRunningPod(name, { metadata: { creationTimestamp }, status: { phase: 'Failed', ...status } })
 const withDeletionTimestamp = { metadata: { deletionTimestamp: '2026-01-01T00:00:30Z' } }
 
 test('above the threshold, selects evicted pods first and then the oldest', () => {
@@ -24,7 +24,7 @@ test('above the threshold, selects evicted pods first and then the oldest', () =
     failedPod('b', '2026-01-01T00:00:01Z'),
     failedPod('c', '2026-01-01T00:00:03Z', { reason: 'Evicted' }),
     failedPod('d', '2026-01-01T00:00:01Z'),
-    makePod('running'),
+    makeRunningPod('running'),
   )
   expect(names(findExcessTerminatedPods(items, 1))).toEqual(['c', 'b', 'd'])
   expect(findExcessTerminatedPods(items, 4)).toEqual([])
@@ -34,9 +34,9 @@ test('above the threshold, selects evicted pods first and then the oldest', () =
 test('selects terminating pods that are unscheduled or on an unready out-of-service node', () => {
   const spec = { taints: [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }] }
   const terminating = pods(
-    makePod('a', withDeletionTimestamp),
-    makePod('b'),
-    makePod('c', { ...withDeletionTimestamp, spec: { nodeName: undefined } }),
+    makeRunningPod('a', withDeletionTimestamp),
+    makeRunningPod('b'),
+    makeRunningPod('c', { ...withDeletionTimestamp, spec: { nodeName: undefined } }),
   )
   expect(names(findPodsOnOutOfServiceNodes(terminating, nodes(makeNode('node-1', 'False', { spec }))))).toEqual(['a'])
   expect(findPodsOnOutOfServiceNodes(terminating, nodes(makeNode('node-1', 'True', { spec })))).toEqual([])
@@ -45,7 +45,7 @@ test('selects terminating pods that are unscheduled or on an unready out-of-serv
 })
 
 test('selects all pods of a deleted node; non-terminal ones must be marked Failed', () => {
-  const podsByNode = SortedMap.of([['node-1', pods(makePod('a'), failedPod('b', 'x'))]] as const)
+  const podsByNode = SortedMap.of([['node-1', pods(makeRunningPod('a'), failedPod('b', 'x'))]] as const)
   expect(findUncachedNodeNames(podsByNode, nodes(makeNode('node-2')))).toEqual(['node-1'])
   expect(findPodsOnDeletedNodes(podsByNode, ['node-1', 'unknown']).map(mustMarkPodFailed)).toEqual([true, false])
 })

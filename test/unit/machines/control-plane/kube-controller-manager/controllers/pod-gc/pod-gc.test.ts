@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest'
 import { podGcRegistration } from '#control-plane/kube-controller-manager/controllers/pod-gc/index'
 import { podGarbageCollectorControllerMachine } from '#control-plane/kube-controller-manager/controllers/pod-gc/pod-gc'
-import { cacheFilledEvent, controllerInput, makeNode, makePod, NOW_MS } from '#test/support/fixtures/controllers'
+import { cacheFilledEvent, controllerInput, makeNode, makeRunningPod, NOW_MS } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 
-const orphanedPods = [makePod('p'), makePod('done', { status: { phase: 'Succeeded' } })]
+const orphanedPods = [makeRunningPod('p'), makeRunningPod('done', { status: { phase: 'Succeeded' } })]
 const start = (pods = orphanedPods) =>
   startMachine(podGarbageCollectorControllerMachine, controllerInput, 'pod-garbage-collector-controller/cp-1', {
     at: NOW_MS,
@@ -21,7 +21,7 @@ const afterQuarantine = (pods = orphanedPods) =>
 const notFound = errorResponse(404, 'NotFound')
 
 test('deletes the oldest terminated pods beyond the configured threshold', () => {
-  const finished = ['a', 'b'].map((name) => makePod(name, { status: { phase: 'Succeeded' } }))
+  const finished = ['a', 'b'].map((name) => makeRunningPod(name, { status: { phase: 'Succeeded' } }))
   const actor = startMachine(
     podGarbageCollectorControllerMachine,
     { ...controllerInput, terminatedThreshold: 1 },
@@ -79,7 +79,7 @@ describe('pods without a node', () => {
 
   test('that were never scheduled are marked Failed without a condition', () => {
     const metadata = { deletionTimestamp: '2026-01-01T00:00:30Z' }
-    const failing = start([makePod('p', { metadata, spec: { nodeName: undefined } })])
+    const failing = start([makeRunningPod('p', { metadata, spec: { nodeName: undefined } })])
     expect(failing.effectsOfType('call')[0]?.event).toMatchObject({
       verb: 'patch',
       body: { status: { phase: 'Failed' } },

@@ -1,40 +1,43 @@
 import { describe, expect, test } from 'vitest'
 import { replicaSetController } from '#control-plane/kube-controller-manager/controllers/replicaset/controller'
 import type { Pod } from '#protocol/objects'
-import { makeCaches, makePod, makeReplicaSet } from './fixtures.ts'
+import { makeCaches, makeReplicaPod, makeReplicaSet } from './fixtures.ts'
 
 const getEnqueuedKeys = (previous: Pod | undefined, current: Pod | undefined, set = makeReplicaSet()) =>
   replicaSetController.mapToKeys('pods', { key: 'default/a', previous, current }, makeCaches([set], []))
 
 describe('a change of a pod', () => {
   test('enqueues the owning ReplicaSet', () => {
-    expect(getEnqueuedKeys(undefined, makePod('a'))).toEqual(['default/web'])
-    expect(getEnqueuedKeys(makePod('a'), undefined)).toEqual(['default/web'])
-    expect(getEnqueuedKeys(makePod('a', { ready: false }), makePod('a'))).toEqual(['default/web'])
+    expect(getEnqueuedKeys(undefined, makeReplicaPod('a'))).toEqual(['default/web'])
+    expect(getEnqueuedKeys(makeReplicaPod('a'), undefined)).toEqual(['default/web'])
+    expect(getEnqueuedKeys(makeReplicaPod('a', { ready: false }), makeReplicaPod('a'))).toEqual(['default/web'])
   })
 
   test('is redundant if only the node changed', () => {
     const isRedundant = (current: Pod) =>
       replicaSetController.isRedundantChange?.(
         'pods',
-        { key: 'default/a', previous: makePod('a', { node: '' }), current },
+        { key: 'default/a', previous: makeReplicaPod('a', { node: '' }), current },
         {},
       )
-    expect(isRedundant(makePod('a'))).toBe(true)
-    expect(isRedundant(makePod('a', { phase: 'Failed' }))).toBe(false)
+    expect(isRedundant(makeReplicaPod('a'))).toBe(true)
+    expect(isRedundant(makeReplicaPod('a', { phase: 'Failed' }))).toBe(false)
   })
 
   test('enqueues the previous owner and the ReplicaSets that could adopt the pod', () => {
-    expect(getEnqueuedKeys(makePod('a'), makePod('a', { owner: undefined }))).toEqual(['default/web', 'default/web'])
-    expect(getEnqueuedKeys(makePod('a'), makePod('a', { owner: undefined, labels: { app: 'x' } }))).toEqual([
+    expect(getEnqueuedKeys(makeReplicaPod('a'), makeReplicaPod('a', { owner: undefined }))).toEqual([
+      'default/web',
       'default/web',
     ])
-    expect(getEnqueuedKeys(undefined, makePod('a', { owner: undefined, deleted: true }))).toEqual([])
+    expect(
+      getEnqueuedKeys(makeReplicaPod('a'), makeReplicaPod('a', { owner: undefined, labels: { app: 'x' } })),
+    ).toEqual(['default/web'])
+    expect(getEnqueuedKeys(undefined, makeReplicaPod('a', { owner: undefined, deleted: true }))).toEqual([])
   })
 
   test('enqueues the owner again after minReadySeconds plus one second', () => {
     const set = makeReplicaSet({ minReadySeconds: 3 })
-    expect(getEnqueuedKeys(makePod('a', { ready: false }), makePod('a'), set)).toEqual([
+    expect(getEnqueuedKeys(makeReplicaPod('a', { ready: false }), makeReplicaPod('a'), set)).toEqual([
       'default/web',
       { key: 'default/web', afterMs: 4_000 },
     ])

@@ -1,8 +1,10 @@
 /** ReplicaSets, their pods and the caches that hold them, for tests. */
+
 import { createInformerCache, replaceCacheContents } from '#client/cache/store'
 import type { InformerCaches } from '#protocol/cache'
 import type { ApiObject, apps, Pod, ReplicaSet } from '#protocol/objects'
 import { SortedMap } from '#runtime/base/sorted-map'
+import { makePod } from '#test/support/make-pod'
 
 const POD_LABELS = { app: 'web' }
 export const makeReplicaSet = (
@@ -36,14 +38,11 @@ export interface PodOptions {
   readonly restarts?: number
   readonly created?: string
 }
-export const makePod = (name: string, options: PodOptions = {}): Pod => {
+export const makeReplicaPod = (name: string, options: PodOptions = {}): Pod => {
   const { labels = POD_LABELS, owner = 'set', ready = true, phase = 'Running', node = 'node-1' } = options
   const references = [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web', uid: owner, controller: true }]
-  return {
-    apiVersion: 'v1',
-    kind: 'Pod',
+  return makePod(name, {
     metadata: {
-      name,
       namespace: 'default',
       uid: `uid-${name}`,
       labels,
@@ -65,7 +64,7 @@ export const makePod = (name: string, options: PodOptions = {}): Pod => {
       ],
       containerStatuses: [{ restartCount: options.restarts ?? 0 }],
     },
-  } as unknown as Pod
+  })
 }
 
 const makeCache = (resource: string, objects: readonly ApiObject[], version: string) =>

@@ -9,20 +9,20 @@ import {
   getOwnedPods,
   planReplicaSetPodOwnershipChanges,
 } from '#control-plane/kube-controller-manager/controllers/replicaset/observed-state'
-import { makeCaches, makePod, makeReplicaSet } from './fixtures.ts'
+import { makeCaches, makeReplicaPod, makeReplicaSet } from './fixtures.ts'
 
 const getNames = (pods: readonly { readonly metadata: { readonly name?: string } }[]) =>
   pods.map(({ metadata }) => metadata.name)
 
 test('a ReplicaSet is found by key and its pods by owner UID', () => {
-  const view = makeCaches([makeReplicaSet()], [makePod('a'), makePod('b', { owner: 'other' })])
+  const view = makeCaches([makeReplicaSet()], [makeReplicaPod('a'), makeReplicaPod('b', { owner: 'other' })])
   expect(getCachedReplicaSet(replicaSetKind, 'default/web', view)?.metadata.uid).toBe('set')
   expect(getCachedReplicaSet(replicaSetKind, 'default/api', view)).toBeUndefined()
   expect(getNames(getOwnedPods(makeReplicaSet(), view).values())).toEqual(['a'])
 })
 
 describe('claims', () => {
-  const listClaims = (...pods: ReturnType<typeof makePod>[]) => {
+  const listClaims = (...pods: ReturnType<typeof makeReplicaPod>[]) => {
     const view = makeCaches([makeReplicaSet()], pods)
     const claims = planReplicaSetPodOwnershipChanges(
       replicaSetKind,
@@ -34,25 +34,26 @@ describe('claims', () => {
   }
 
   test('matching orphans are adopted and owned pods that no longer match are released', () => {
-    const orphan = makePod('orphan', { owner: undefined })
-    const unrelated = makePod('unrelated', { owner: undefined, labels: { app: 'api' } })
-    expect(listClaims(makePod('a'), orphan, unrelated, makePod('old', { labels: {} }))).toEqual([
+    const orphan = makeReplicaPod('orphan', { owner: undefined })
+    const unrelated = makeReplicaPod('unrelated', { owner: undefined, labels: { app: 'api' } })
+    expect(listClaims(makeReplicaPod('a'), orphan, unrelated, makeReplicaPod('old', { labels: {} }))).toEqual([
       'release old',
       'adopt orphan',
     ])
   })
 
   test('a finished pod is not adopted', () => {
-    expect(listClaims(makePod('over', { owner: undefined, phase: 'Failed' }))).toEqual([])
+    expect(listClaims(makeReplicaPod('over', { owner: undefined, phase: 'Failed' }))).toEqual([])
   })
 
   test('adopted pods count as owned; released pods and failed adoptions do not', () => {
-    const pods = getOwnedPods(makeReplicaSet(), makeCaches([], [makePod('a')]))
-    const adopt = { action: 'adopt', object: makePod('b') } as const
+    const pods = getOwnedPods(makeReplicaSet(), makeCaches([], [makeReplicaPod('a')]))
+    const adopt = { action: 'adopt', object: makeReplicaPod('b') } as const
     expect(getNames(applyReplicaSetPodOwnershipChange(pods, 'default/b', adopt, true).values())).toEqual(['a', 'b'])
     expect(getNames(applyReplicaSetPodOwnershipChange(pods, 'default/b', adopt, false).values())).toEqual(['a'])
     expect(
-      applyReplicaSetPodOwnershipChange(pods, 'default/a', { action: 'release', object: makePod('a') }, true).size,
+      applyReplicaSetPodOwnershipChange(pods, 'default/a', { action: 'release', object: makeReplicaPod('a') }, true)
+        .size,
     ).toBe(0)
   })
 })
@@ -74,7 +75,7 @@ test('related pods span all ReplicaSets of a Deployment; a standalone ReplicaSet
   const [current, before] = [owned('now', 'now'), owned('before', 'before')]
   const view = makeCaches(
     [current, before, makeReplicaSet()],
-    [makePod('a', { owner: 'now' }), makePod('b', { owner: 'before' }), makePod('c')],
+    [makeReplicaPod('a', { owner: 'now' }), makeReplicaPod('b', { owner: 'before' }), makeReplicaPod('c')],
   )
   expect(getNames(getIndirectlyRelatedPods(replicaSetKind, current, view)).toSorted()).toEqual(['a', 'b'])
   expect(getIndirectlyRelatedPods(replicaSetKind, makeReplicaSet(), view)).toEqual([])

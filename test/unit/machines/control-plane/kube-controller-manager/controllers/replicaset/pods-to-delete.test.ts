@@ -1,11 +1,11 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { getPodsToDelete } from '#control-plane/kube-controller-manager/controllers/replicaset/pods-to-delete'
-import { makePod, type PodOptions } from './fixtures.ts'
+import { makeReplicaPod, type PodOptions } from './fixtures.ts'
 
 const HOUR = 3_600_000
-const getFirstDeleted = (a: PodOptions, b: PodOptions, related = [makePod('a', a), makePod('b', b)]) =>
-  getPodsToDelete([makePod('a', a), makePod('b', b)], related, 1, HOUR)[0]?.metadata.name
+const getFirstDeleted = (a: PodOptions, b: PodOptions, related = [makeReplicaPod('a', a), makeReplicaPod('b', b)]) =>
+  getPodsToDelete([makeReplicaPod('a', a), makeReplicaPod('b', b)], related, 1, HOUR)[0]?.metadata.name
 const cost = (value: string) => ({ annotations: { 'controller.kubernetes.io/pod-deletion-cost': value } })
 
 describe('scale-down prefers the pod that', () => {
@@ -28,12 +28,14 @@ describe('scale-down prefers the pod that', () => {
 
   test('shares its node with more related pods', () => {
     const related = [
-      makePod('x', { node: 'node-2' }),
-      makePod('y', { node: 'node-2' }),
-      makePod('z', { node: 'node-1' }),
+      makeReplicaPod('x', { node: 'node-2' }),
+      makeReplicaPod('y', { node: 'node-2' }),
+      makeReplicaPod('z', { node: 'node-1' }),
     ]
     expect(getFirstDeleted({ node: 'node-1' }, { node: 'node-2' }, related)).toBe('b')
-    const finished = related.map((item, i) => makePod(`${i}`, { node: item.spec.nodeName ?? '', phase: 'Succeeded' }))
+    const finished = related.map((item, i) =>
+      makeReplicaPod(`${i}`, { node: item.spec.nodeName ?? '', phase: 'Succeeded' }),
+    )
     expect(getFirstDeleted({ node: 'node-1' }, { node: 'node-2' }, finished)).toBe('a')
   })
 
@@ -44,7 +46,7 @@ describe('scale-down prefers the pod that', () => {
 })
 
 test('all pods are selected if the count covers them', () => {
-  expect(getPodsToDelete([makePod('a')], [], 3, HOUR)).toHaveLength(1)
+  expect(getPodsToDelete([makeReplicaPod('a')], [], 3, HOUR)).toHaveLength(1)
 })
 
 // Within one age bucket the input order does matter, as upstream: pods with the same ready time are compared by
@@ -59,7 +61,9 @@ test('the selection does not depend on input order if the ages are in different 
   })
   fc.assert(
     fc.property(fc.array(podOptions, { maxLength: 8 }), fc.nat(8), (optionList, count) => {
-      const pods = optionList.map((item, i) => makePod(`p${i}`, { ...item, created: `1970-01-01T00:${10 + i}:00Z` }))
+      const pods = optionList.map((item, i) =>
+        makeReplicaPod(`p${i}`, { ...item, created: `1970-01-01T00:${10 + i}:00Z` }),
+      )
       const names = (list: typeof pods) =>
         getPodsToDelete(list, pods, count, HOUR)
           .map(({ metadata }) => metadata.name)

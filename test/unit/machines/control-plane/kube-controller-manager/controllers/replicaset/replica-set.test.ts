@@ -7,7 +7,7 @@ import type { InformerCaches, ObjectReconcilerInput } from '#protocol/cache'
 import { objectKey, type Pod } from '#protocol/objects'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { asEvent, callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
-import { makeCaches, makePod, makeReplicaSet } from './fixtures.ts'
+import { makeCaches, makeReplicaPod, makeReplicaSet } from './fixtures.ts'
 
 const machine = createReplicaSetMachine(replicaSetKind)
 const input: ObjectReconcilerInput = {
@@ -21,12 +21,12 @@ const input: ObjectReconcilerInput = {
 type Harness = ReturnType<typeof startIdle>
 const startIdle = () => startMachine(machine, input)
 const syncRequest = (view: InformerCaches) => asEvent({ type: 'sync.requested', view })
-const startSync = (set: Parameters<typeof makeCaches>[0][number], ...pods: Parameters<typeof makePod>[]) =>
+const startSync = (set: Parameters<typeof makeCaches>[0][number], ...pods: Parameters<typeof makeReplicaPod>[]) =>
   startIdle().on(
     syncRequest(
       makeCaches(
         [set],
-        pods.map((args) => makePod(...args)),
+        pods.map((args) => makeReplicaPod(...args)),
       ),
     ),
   )
@@ -44,7 +44,7 @@ const steadyStatus = {
 const acceptCreates = (count: number, initial: Harness): Harness => {
   let actor = initial
   for (let i = 0; i < count; i++) {
-    const createdPod = makePod(`web-${i}`, { version: 20 + i })
+    const createdPod = makeReplicaPod(`web-${i}`, { version: 20 + i })
     actor = actor.on(okResponse(createdPod), { channel: `${i}` })
   }
   return actor
@@ -65,7 +65,7 @@ describe('a ReplicaSet', () => {
     expect(requests(actor)).toMatchObject([
       { verb: 'create', resource: 'pods', namespace: 'default', body: { metadata: { generateName: 'web-' } } },
     ])
-    actor = actor.on(okResponse(makePod('web-x', { version: 11 })), { channel: '0' })
+    actor = actor.on(okResponse(makeReplicaPod('web-x', { version: 11 })), { channel: '0' })
     expect(sentEvents(actor)).toMatchObject([
       { reason: 'SuccessfulCreate', message: 'Created pod: web-x', kind: 'Normal' },
     ])
@@ -93,7 +93,7 @@ describe('a ReplicaSet', () => {
     )
     expect([withStaleCache.state, requests(withStaleCache)]).toEqual(['idle', []])
     const half = withStaleCache.on(
-      syncRequest(makeCaches([makeReplicaSet({}, steadyStatus)], [makePod('web-0')], '20')),
+      syncRequest(makeCaches([makeReplicaSet({}, steadyStatus)], [makeReplicaPod('web-0')], '20')),
     )
     expect(requests(half)).toMatchObject([{ verb: 'create' }])
   })
@@ -155,12 +155,17 @@ describe('a ReplicaSet', () => {
     const next = both.on(okResponse())
     expect(next.state).toBe('idle')
     const old = next.on(
-      syncRequest(makeCaches([makeReplicaSet({ replicas: 1 })], [makePod('a'), makePod('b'), makePod('c')])),
+      syncRequest(
+        makeCaches([makeReplicaSet({ replicas: 1 })], [makeReplicaPod('a'), makeReplicaPod('b'), makeReplicaPod('c')]),
+      ),
     )
     expect(requests(old).map(({ verb }) => verb)).toEqual(['update'])
     const seen = next.on(
       syncRequest(
-        makeCaches([makeReplicaSet({ replicas: 1 })], [makePod('a'), makePod('b', { deleted: true }), makePod('c')]),
+        makeCaches(
+          [makeReplicaSet({ replicas: 1 })],
+          [makeReplicaPod('a'), makeReplicaPod('b', { deleted: true }), makeReplicaPod('c')],
+        ),
       ),
     )
     expect(requests(seen).map(({ verb }) => verb)).toEqual(['delete'])
@@ -186,9 +191,9 @@ describe('a ReplicaSet', () => {
     const set = makeReplicaSet({ replicas: 1 }, steadyStatus, owner)
     const old = makeReplicaSet({ replicas: 1 }, steadyStatus, { ...owner, name: 'old', uid: 'old' })
     const pods = [
-      makePod('a', { node: 'node-1' }),
-      makePod('b', { node: 'node-2' }),
-      makePod('old-a', { owner: 'old', node: 'node-2' }),
+      makeReplicaPod('a', { node: 'node-1' }),
+      makeReplicaPod('b', { node: 'node-2' }),
+      makeReplicaPod('old-a', { owner: 'old', node: 'node-2' }),
     ]
     const actor = startIdle().on(syncRequest(makeCaches([set, old], pods)))
     expect(requests(actor)).toMatchObject([{ verb: 'delete', name: 'b' }])
@@ -220,7 +225,7 @@ describe('ReplicaSet pod ownership', () => {
     expect(requests(adopting)).toMatchObject([
       { verb: 'patch', patchType: 'strategic', name: 'a', body: { metadata: { uid: 'uid-a' } } },
     ])
-    const counted = adopting.on(okResponse(makePod('a')))
+    const counted = adopting.on(okResponse(makeReplicaPod('a')))
     expect((requests(counted)[0]?.body as { status: object }).status).toMatchObject({ replicas: 1, readyReplicas: 1 })
   })
 
@@ -237,7 +242,7 @@ describe('ReplicaSet pod ownership', () => {
 
   test('adopts all orphans after a single live check', () => {
     const first = startSync(makeReplicaSet(), orphan, ['b', { owner: undefined }]).on(okResponse(makeReplicaSet()))
-    expect(requests(first.on(okResponse(makePod('a'))))).toMatchObject([{ verb: 'patch', name: 'b' }])
+    expect(requests(first.on(okResponse(makeReplicaPod('a'))))).toMatchObject([{ verb: 'patch', name: 'b' }])
   })
 
   test('releases and replaces a pod whose labels no longer match', () => {
@@ -288,7 +293,7 @@ function runSync(before: Harness, set: ReturnType<typeof makeReplicaSet>, pods: 
   for (let calls = actor.effectsOfType('call'); calls.length > 0; calls = actor.effectsOfType('call'))
     for (const { event, channel } of calls) {
       const { verb, resource, name } = event as unknown as { verb: string; resource: string; name: string }
-      const createdPod = makePod(`new-${version}`, { version: ++version })
+      const createdPod = makeReplicaPod(`new-${version}`, { version: ++version })
       if (verb === 'create') currentPods = [...currentPods, createdPod]
       if (verb === 'delete') currentPods = currentPods.filter(({ metadata }) => metadata.name !== name)
       actor = actor.on(okResponse(resource === 'pods' && verb === 'create' ? createdPod : set), { channel })
@@ -307,7 +312,7 @@ test('one sync reaches the desired replicas regardless of pod order, and a secon
   fc.assert(
     fc.property(podOptionLists, fc.nat(12), (optionList, replicas) => {
       const set = makeReplicaSet({ replicas })
-      const pods = optionList.map((options, i) => makePod(`p${i}`, options))
+      const pods = optionList.map((options, i) => makeReplicaPod(`p${i}`, options))
       const first = runSync(startIdle(), set, pods)
       expect(first.pods.filter(isPodActive)).toHaveLength(replicas)
       expect(

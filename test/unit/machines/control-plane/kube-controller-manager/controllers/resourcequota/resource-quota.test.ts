@@ -1,6 +1,12 @@
 import { expect, test } from 'vitest'
 import { resourceQuotaMachine } from '#control-plane/kube-controller-manager/controllers/resourcequota/resource-quota'
-import { makeCaches, makeObject, makePod, objectInput, syncRequestedEvent } from '#test/support/fixtures/controllers'
+import {
+  makeCaches,
+  makeObject,
+  makeRunningPod,
+  objectInput,
+  syncRequestedEvent,
+} from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { asEvent, callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 
@@ -12,7 +18,7 @@ const startSync = (status: Record<string, unknown> = {}) =>
     syncRequestedEvent(makeCaches({ resourcequotas: [quota(status)] })),
   )
 const pods = () =>
-  asEvent({ type: 'cache.response', resource: 'pods', cache: makeCaches({ pods: [makePod('a')] }).pods })
+  asEvent({ type: 'cache.response', resource: 'pods', cache: makeCaches({ pods: [makeRunningPod('a')] }).pods })
 const writing = () => startSync().on(pods())
 const getOutcomes = (actor: ReturnType<typeof startSync>) =>
   actor.effectsOfType('send').map((sent) => (sent.event as { outcome?: string }).outcome)

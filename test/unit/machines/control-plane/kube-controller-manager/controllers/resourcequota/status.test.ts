@@ -6,7 +6,7 @@ import {
 } from '#control-plane/kube-controller-manager/controllers/resourcequota/status'
 import { objectKey } from '#protocol/objects'
 import { SortedMap } from '#runtime/base/sorted-map'
-import { makeObject, makePod, NOW_MS } from '#test/support/fixtures/controllers'
+import { makeObject, makeRunningPod, NOW_MS } from '#test/support/fixtures/controllers'
 import { features } from '#test/support/profile'
 
 const hard = { pods: '2', 'count/deployments.apps': '1', unknown: '3' }
@@ -16,7 +16,7 @@ const quota = (status: Record<string, unknown>) =>
     spec: { hard },
     status,
   }) as ResourceQuota
-const pods = [makePod('a'), makePod('b', { metadata: { namespace: 'other' } })]
+const pods = [makeRunningPod('a'), makeRunningPod('b', { metadata: { namespace: 'other' } })]
 const getObjects = (resource: string) =>
   resource === 'pods' ? SortedMap.of(pods.map((item) => [objectKey(item), item] as const)) : undefined
 const used = { pods: '1', 'count/deployments.apps': '0' }

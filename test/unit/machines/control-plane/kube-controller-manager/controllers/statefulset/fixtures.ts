@@ -1,10 +1,12 @@
 /** A StatefulSet, its revisions, pods and claims, for tests. */
+
 import type { ControllerRevision } from '#client/controller/history'
 import { chooseUpdateRevision } from '#control-plane/kube-controller-manager/controllers/statefulset/revisions'
 import type { StatefulSetObservedState } from '#control-plane/kube-controller-manager/controllers/statefulset/tasks'
 import type { InformerCaches } from '#protocol/cache'
 import type { ApiObject, apps, Pod, StatefulSet } from '#protocol/objects'
-import { makeCaches, makeObject } from '#test/support/fixtures/controllers'
+import { makeCaches, makeObject, makeStoredMetadata } from '#test/support/fixtures/controllers'
+import { makePod } from '#test/support/make-pod'
 
 const POD_LABELS = { app: 'db' }
 export const makePodTemplate = (image: string) => ({
@@ -61,7 +63,7 @@ const makeOwnerReference = (uid: string) => ({
   controller: true,
 })
 
-export function makePod(ordinal: number, options: PodOptions = {}): Pod {
+export function makeStatefulPod(ordinal: number, options: PodOptions = {}): Pod {
   const {
     ready = true,
     phase = 'Running',
@@ -78,8 +80,9 @@ export function makePod(ordinal: number, options: PodOptions = {}): Pod {
     status: ready ? 'True' : 'False',
     lastTransitionTime: options.since ?? '1970-01-01T00:00:00Z',
   }
-  return makeObject('v1', 'Pod', name, {
+  return makePod(name, {
     metadata: {
+      ...makeStoredMetadata(name),
       namespace: 'default',
       labels: { ...identity, ...labels },
       ...(owner === undefined ? {} : { ownerReferences: [makeOwnerReference(owner)] }),
@@ -87,11 +90,11 @@ export function makePod(ordinal: number, options: PodOptions = {}): Pod {
     },
     spec: { containers: [], ...(volumes === undefined ? {} : { volumes }) },
     status: { phase, conditions: [condition] },
-  }) as Pod
+  })
 }
 /** Builds pods with the ordinals 0 to `count - 1`. */
 export const makePods = (count: number, options: PodOptions = {}): Pod[] =>
-  Array.from({ length: count }, (_, i) => makePod(i, options))
+  Array.from({ length: count }, (_, i) => makeStatefulPod(i, options))
 
 export const makePvc = (ordinal: number, metadata: object = {}): ApiObject =>
   makeObject('v1', 'PersistentVolumeClaim', `data-db-${ordinal}`, { metadata: { namespace: 'default', ...metadata } })

@@ -6,9 +6,9 @@ import {
   isStatefulSetMember,
 } from '#control-plane/kube-controller-manager/controllers/statefulset/identity'
 import type { Pod } from '#protocol/objects'
-import { makePod, makeStatefulSet } from './fixtures.ts'
+import { makeStatefulPod, makeStatefulSet } from './fixtures.ts'
 
-const makeNamedPod = (name: string) => ({ ...makePod(0), metadata: { name } }) as Pod
+const makeNamedPod = (name: string) => ({ ...makeStatefulPod(0), metadata: { name } }) as Pod
 
 test.each([
   ['db-0', 0, true],
@@ -32,5 +32,5 @@ test('the ordinal range starts at spec.ordinals.start', () => {
 })
 
 test("a pod's identity requires the pod-name label", () => {
-  expect([hasPodIdentityLabel(makePod(1)), hasPodIdentityLabel(makeNamedPod('db-1'))]).toEqual([true, false])
+  expect([hasPodIdentityLabel(makeStatefulPod(1)), hasPodIdentityLabel(makeNamedPod('db-1'))]).toEqual([true, false])
 })

@@ -4,10 +4,10 @@ import { planStatefulSetSync } from '#control-plane/kube-controller-manager/cont
 import type { ApiObject, Pod, StatefulSet } from '#protocol/objects'
 import {
   makeObservedState,
-  makePod,
   makePods,
   makePodTemplate,
   makePvc,
+  makeStatefulPod,
   makeStatefulSet,
   PARALLEL_POLICY_SPEC,
   SECOND_REVISION,
@@ -39,10 +39,10 @@ describe('OrderedReady pod management', () => {
     [
       'creates a missing pod before scaling down',
       makeStatefulSet({ replicas: 2 }),
-      [makePod(0), makePod(2)],
+      [makeStatefulPod(0), makeStatefulPod(2)],
       ['create db-1'],
     ],
-    ['deletes a failed pod', makeStatefulSet(), [makePod(0, { phase: 'Failed' })], ['delete db-0']],
+    ['deletes a failed pod', makeStatefulSet(), [makeStatefulPod(0, { phase: 'Failed' })], ['delete db-0']],
     [
       'waits for a finished pod that is terminating',
       makeStatefulSet(),
@@ -53,19 +53,19 @@ describe('OrderedReady pod management', () => {
     [
       'waits for a deleted pod to disappear before deleting the next',
       makeStatefulSet({ replicas: 1 }),
-      [makePod(0), makePod(1), makePod(2, { deleted: true })],
+      [makeStatefulPod(0), makeStatefulPod(1), makeStatefulPod(2, { deleted: true })],
       [],
     ],
     [
       'keeps an unhealthy condemned pod while a lower ordinal is unhealthy',
       makeStatefulSet({ replicas: 1 }),
-      [makePod(0), makePod(1, UNREADY), makePod(2, UNREADY)],
+      [makeStatefulPod(0), makeStatefulPod(1, UNREADY), makeStatefulPod(2, UNREADY)],
       [],
     ],
     [
       'deletes a condemned pod that is the only unhealthy one',
       makeStatefulSet({ replicas: 1 }),
-      [makePod(0), makePod(1), makePod(2, UNREADY)],
+      [makeStatefulPod(0), makeStatefulPod(1), makeStatefulPod(2, UNREADY)],
       ['delete db-2'],
     ],
     ['does nothing when all pods are healthy', makeStatefulSet(), makePods(3), []],
@@ -93,7 +93,9 @@ describe('OrderedReady pod management', () => {
 
   test('restores a changed pod-name label', () => {
     const labels = { 'statefulset.kubernetes.io/pod-name': 'x' }
-    expect(plan(makeStatefulSet({ replicas: 2 }), [makePod(0, { labels }), makePod(1)])).toEqual(['update db-0'])
+    expect(plan(makeStatefulSet({ replicas: 2 }), [makeStatefulPod(0, { labels }), makeStatefulPod(1)])).toEqual([
+      'update db-0',
+    ])
   })
 })
 
@@ -106,7 +108,12 @@ describe('Parallel pod management', () => {
     ])
   })
   test('deletes all condemned pods without waiting for readiness', () => {
-    const pods = [makePod(0, UNREADY), makePod(1, { deleted: true }), makePod(2), makePod(3)]
+    const pods = [
+      makeStatefulPod(0, UNREADY),
+      makeStatefulPod(1, { deleted: true }),
+      makeStatefulPod(2),
+      makeStatefulPod(3),
+    ]
     expect(plan(makeStatefulSet({ ...PARALLEL_POLICY_SPEC, replicas: 1 }), pods)).toEqual([
       'delete db-3',
       'delete db-2',
@@ -116,9 +123,9 @@ describe('Parallel pod management', () => {
     expect(plan(withNewTemplate(PARALLEL_POLICY_SPEC), makePods(3))).toEqual(['delete db-2'])
     expect(
       plan(withNewTemplate(PARALLEL_POLICY_SPEC), [
-        makePod(0),
-        makePod(1),
-        makePod(2, { ...UNREADY, revision: SECOND_REVISION }),
+        makeStatefulPod(0),
+        makeStatefulPod(1),
+        makeStatefulPod(2, { ...UNREADY, revision: SECOND_REVISION }),
       ]),
     ).toEqual([])
   })
@@ -128,9 +135,14 @@ describe('a template update', () => {
   const second = { revision: SECOND_REVISION }
   test.each<[string, object, readonly Pod[], readonly string[]]>([
     ['replaces the last pod first', {}, makePods(3), ['delete db-2']],
-    ['continues once the replaced pod is ready', {}, [makePod(0), makePod(1), makePod(2, second)], ['delete db-1']],
+    [
+      'continues once the replaced pod is ready',
+      {},
+      [makeStatefulPod(0), makeStatefulPod(1), makeStatefulPod(2, second)],
+      ['delete db-1'],
+    ],
     ['is done when all are replaced', {}, makePods(3, second), []],
-    ['stops at the partition', partition(2), [makePod(0), makePod(1), makePod(2, second)], []],
+    ['stops at the partition', partition(2), [makeStatefulPod(0), makeStatefulPod(1), makeStatefulPod(2, second)], []],
     ['deletes no pods with the OnDelete strategy', { updateStrategy: { type: 'OnDelete' } }, makePods(3), []],
   ])('%s', (_, spec, pods, expected) => {
     expect(plan(withNewTemplate(spec), pods)).toEqual(expected)
@@ -156,14 +168,17 @@ describe('PVCs', () => {
     expect(plan(set, [], [makePvc(0)])).toEqual(['create db-0'])
   })
   test('are recreated for a pending pod', () => {
-    expect(plan(set, [makePod(0, { phase: 'Pending', ready: false })])).toEqual(['create data-db-0'])
+    expect(plan(set, [makeStatefulPod(0, { phase: 'Pending', ready: false })])).toEqual(['create data-db-0'])
   })
   test('that are terminating block pod creation and cause an Event', () => {
     const terminating = [makePvc(0, { deletionTimestamp: 'now' })]
     const [batch] = planSync(makeObservedState(set, [], terminating), NOW_MS).batches
     const message = 'create Pod db-0 in StatefulSet db failed error: pvc data-db-0 is being deleted'
     expect(batch).toMatchObject([{ operations: [], isBlocked: true, events: [{ reason: 'FailedCreate', message }] }])
-    const waiting = planSync(makeObservedState(set, [makePod(0, { phase: 'Pending' })], terminating), NOW_MS).batches
+    const waiting = planSync(
+      makeObservedState(set, [makeStatefulPod(0, { phase: 'Pending' })], terminating),
+      NOW_MS,
+    ).batches
     expect(waiting).toMatchObject([[{ isBlocked: true, events: [] }]])
   })
   test('that are owned by an earlier pod delay pod creation', () => {
@@ -171,7 +186,7 @@ describe('PVCs', () => {
     expect(plan(makeStatefulSet(deleting), [], [makePvc(0, { ownerReferences })])).toEqual([])
   })
   test('get their owner references before a scale-down deletes the pod', () => {
-    const pods = [makePod(0, withDataVolume(0)), makePod(1, withDataVolume(1))]
+    const pods = [makeStatefulPod(0, withDataVolume(0)), makeStatefulPod(1, withDataVolume(1))]
     const claims = [makePvc(0), makePvc(1)]
     expect(plan(makeStatefulSet({ ...deleting, replicas: 1 }), pods, claims)).toEqual([
       'update data-db-0, update db-0',
@@ -190,7 +205,7 @@ describe('two billion replicas', () => {
     expect(plan(makeStatefulSet({ replicas }), makePods(2))).toEqual(['create db-2'])
   })
   test('a parallel set creates 500 pods per sync and still handles existing pods beyond them', () => {
-    const pods = [makePod(replicas), makePod(9_000, { phase: 'Failed' }), makePod(0)]
+    const pods = [makeStatefulPod(replicas), makeStatefulPod(9_000, { phase: 'Failed' }), makeStatefulPod(0)]
     const steps = plan(makeStatefulSet({ ...PARALLEL_POLICY_SPEC, replicas }), pods).flatMap((batch) =>
       batch.split(', '),
     )
@@ -199,11 +214,11 @@ describe('two billion replicas', () => {
   })
   test('a rolling update starts only when the highest ordinal exists', () => {
     const set = withNewTemplate({ ...PARALLEL_POLICY_SPEC, replicas })
-    expect(planSync(makeObservedState(set, [makePod(replicas - 2)]), NOW_MS).outdatedPodCount).toBe(0)
-    expect(plan(set, [makePod(replicas - 1)]).at(-1)).toBe(`delete db-${replicas - 1}`)
+    expect(planSync(makeObservedState(set, [makeStatefulPod(replicas - 2)]), NOW_MS).outdatedPodCount).toBe(0)
+    expect(plan(set, [makeStatefulPod(replicas - 1)]).at(-1)).toBe(`delete db-${replicas - 1}`)
   })
   test('a pod whose ordinal overflows int32 is not condemned', () => {
-    expect(plan(makeStatefulSet({ replicas: 0 }), [makePod(2 ** 31)])).toEqual([])
-    expect(plan(makeStatefulSet({ replicas: 0 }), [makePod(2 ** 31 - 1)])).toEqual(['delete db-2147483647'])
+    expect(plan(makeStatefulSet({ replicas: 0 }), [makeStatefulPod(2 ** 31)])).toEqual([])
+    expect(plan(makeStatefulSet({ replicas: 0 }), [makeStatefulPod(2 ** 31 - 1)])).toEqual(['delete db-2147483647'])
   })
 })

@@ -4,12 +4,12 @@ import {
   hasUnexpectedController,
 } from '#control-plane/kube-controller-manager/controllers/statefulset/retention'
 import type { OwnerReference } from '#protocol/objects'
-import { makePod, makePvc, makeStatefulSet } from './fixtures.ts'
+import { makePvc, makeStatefulPod, makeStatefulSet } from './fixtures.ts'
 
 type Policy = readonly [whenDeleted: string, whenScaled: string]
 const setWith = ([whenDeleted, whenScaled]: Policy) =>
   makeStatefulSet({ replicas: 1, persistentVolumeClaimRetentionPolicy: { whenDeleted, whenScaled } })
-const makeReplica = (ordinal: number) => ({ ordinal, object: makePod(ordinal) })
+const makeReplica = (ordinal: number) => ({ ordinal, object: makeStatefulPod(ordinal) })
 const reference = (kind: string, name: string, uid: string, controller = true): OwnerReference => ({
   apiVersion: kind === 'StatefulSet' ? 'apps/v1' : 'v1',
   ...{ kind, name, uid, controller },
@@ -45,7 +45,7 @@ test('the retention policy is ignored for a PVC with another controller', () => 
   expect(getOwnerKinds(['Delete', 'Delete'], 0, [other])).toBeUndefined()
   expect(getOwnerKinds(['Delete', 'Delete'], 0, [other, SET])).toEqual(['Other'])
   const isUnexpected = (...references: OwnerReference[]) =>
-    hasUnexpectedController(setWith(['Delete', 'Delete']), makePod(0), references)
+    hasUnexpectedController(setWith(['Delete', 'Delete']), makeStatefulPod(0), references)
   expect([
     isUnexpected(SET),
     isUnexpected({ ...SET, uid: 'old' }),

@@ -5,7 +5,7 @@ import {
   findRevisionsToDelete,
   renameCollidingRevision,
 } from '#control-plane/kube-controller-manager/controllers/statefulset/revisions'
-import { FIRST_REVISION, makePod, makePodTemplate, makeStatefulSet, SECOND_REVISION } from './fixtures.ts'
+import { FIRST_REVISION, makePodTemplate, makeStatefulPod, makeStatefulSet, SECOND_REVISION } from './fixtures.ts'
 
 const updatedSet = makeStatefulSet({ template: makePodTemplate('img:2') })
 
@@ -43,9 +43,12 @@ test('unused revisions beyond the history limit are deleted', () => {
   const third = { ...SECOND_REVISION, revision: 3, metadata: { ...SECOND_REVISION.metadata, name: 'db-third' } }
   const getDeleted = (limit: number | undefined, revision = third) => {
     const set = makeStatefulSet(limit === undefined ? {} : { revisionHistoryLimit: limit })
-    return findRevisionsToDelete(set, [makePod(0, { revision })], [FIRST_REVISION, SECOND_REVISION, third], third).map(
-      ({ revision }) => revision,
-    )
+    return findRevisionsToDelete(
+      set,
+      [makeStatefulPod(0, { revision })],
+      [FIRST_REVISION, SECOND_REVISION, third],
+      third,
+    ).map(({ revision }) => revision)
   }
   expect([getDeleted(0), getDeleted(1), getDeleted(undefined), getDeleted(0, FIRST_REVISION)]).toEqual([
     [1, 2],

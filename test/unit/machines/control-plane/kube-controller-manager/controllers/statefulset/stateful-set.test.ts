@@ -7,10 +7,10 @@ import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { asEvent, callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 import {
   FIRST_REVISION,
-  makePod,
   makePods,
   makePodTemplate,
   makePvc,
+  makeStatefulPod,
   makeStatefulSet,
   makeStatefulSetCaches,
   PARALLEL_POLICY_SPEC,
@@ -193,7 +193,7 @@ describe('a conflicting StatefulSet status update', () => {
 describe('StatefulSet ownership', () => {
   test('adopts orphaned revisions and pods after confirming that the StatefulSet still exists', () => {
     const orphan = { ...FIRST_REVISION, metadata: { ...FIRST_REVISION.metadata, ownerReferences: [] } }
-    const checking = startSync([complete({ replicas: 1 })], [makePod(0, { owner: undefined })], [orphan])
+    const checking = startSync([complete({ replicas: 1 })], [makeStatefulPod(0, { owner: undefined })], [orphan])
     expect(requestSummaries(checking)).toEqual(['get statefulsets.apps db'])
     const adopting = checking.on(okResponse(makeStatefulSet()))
     expect(requestSummaries(adopting)).toEqual([`patch controllerrevisions.apps ${REVISION}`])
@@ -206,7 +206,7 @@ describe('StatefulSet ownership', () => {
   })
 
   test('releases pods that no longer match the selector', () => {
-    const releasing = startSync([complete()], [makePod(0, { labels: { app: 'other' } })])
+    const releasing = startSync([complete()], [makeStatefulPod(0, { labels: { app: 'other' } })])
     expect(requests(releasing)).toMatchObject([
       { verb: 'patch', body: { metadata: { ownerReferences: [{ $patch: 'delete' }] } } },
     ])

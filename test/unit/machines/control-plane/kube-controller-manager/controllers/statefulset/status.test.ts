@@ -5,7 +5,7 @@ import {
   isStatefulSetStatusUpToDate,
 } from '#control-plane/kube-controller-manager/controllers/statefulset/status'
 import type { StatefulSet } from '#protocol/objects'
-import { FIRST_REVISION, makePod, makePods, makeStatefulSet, SECOND_REVISION } from './fixtures.ts'
+import { FIRST_REVISION, makePods, makeStatefulPod, makeStatefulSet, SECOND_REVISION } from './fixtures.ts'
 
 const NOW_MS = 86_400_000
 const REVISIONS = { current: FIRST_REVISION.metadata.name, updated: SECOND_REVISION.metadata.name, collisions: 0 }
@@ -14,10 +14,10 @@ const status = (pods: ReturnType<typeof makePods>, replaced = 0, set: StatefulSe
 
 test('counts pods by readiness, and non-terminating pods by revision', () => {
   const pods = [
-    makePod(0),
-    makePod(1, { ready: false }),
-    makePod(2, { revision: SECOND_REVISION }),
-    makePod(3, { deleted: true }),
+    makeStatefulPod(0),
+    makeStatefulPod(1, { ready: false }),
+    makeStatefulPod(2, { revision: SECOND_REVISION }),
+    makeStatefulPod(3, { deleted: true }),
   ]
   expect(status(pods)).toEqual({
     observedGeneration: 1,

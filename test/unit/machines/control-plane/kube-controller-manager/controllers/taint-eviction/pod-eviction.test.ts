@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { podEvictionMachine } from '#control-plane/kube-controller-manager/controllers/taint-eviction/pod-eviction'
-import { controllerInput, makePod, NOW_MS } from '#test/support/fixtures/controllers'
+import { controllerInput, makeRunningPod, NOW_MS } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { callLostEvent, errorResponse, okResponse } from '#test/unit/machines/shared/client/response-fixtures'
 
@@ -13,7 +13,7 @@ const start = (afterMs: number) =>
   )
 const cancel = { type: 'eviction.cancelled' }
 const ended = { event: { type: 'eviction.ended', pod: 'default/p', uid: 'uid-p' } }
-const marked = makePod('p', {
+const marked = makeRunningPod('p', {
   status: {
     conditions: [
       {
@@ -40,7 +40,7 @@ describe('the eviction of a pod', () => {
         },
       },
     ])
-    const marking = reading.on(okResponse(makePod('p')))
+    const marking = reading.on(okResponse(makeRunningPod('p')))
     expect(marking.effectsOfType('call')[0]?.event).toMatchObject({
       verb: 'patch',
       subresource: 'status',
@@ -87,8 +87,8 @@ describe('the eviction of a pod', () => {
       actor = actor.on(fail).after('retry')
       expect(actor.state).toBe('evicting.reading')
     }
-    expect(actor.on(okResponse(makePod('p'))).on(callLostEvent()).state).toBe('evicting.waiting')
-    expect(actor.on(okResponse(makePod('p'))).on(errorResponse(409, 'Conflict')).state).toBe('evicting.waiting')
+    expect(actor.on(okResponse(makeRunningPod('p'))).on(callLostEvent()).state).toBe('evicting.waiting')
+    expect(actor.on(okResponse(makeRunningPod('p'))).on(errorResponse(409, 'Conflict')).state).toBe('evicting.waiting')
     expect(actor.on(okResponse(marked)).on(callLostEvent()).state).toBe('evicting.waiting')
     const last = actor.on(okResponse(marked)).on(errorResponse(500, 'x')).after('retry')
     expect([last.done, last.effectsOfType('send')]).toMatchObject([true, [ended]])

@@ -6,7 +6,7 @@ import {
   cacheFilledEvent,
   controllerInput,
   makeNode,
-  makePod,
+  makeRunningPod,
 } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
@@ -14,7 +14,7 @@ const NO_EXECUTE_TAINT = { key: 'node.kubernetes.io/unreachable', effect: 'NoExe
 const healthy = makeNode('node-1')
 const tainted = makeNode('node-1', 'Unknown', { spec: { taints: [NO_EXECUTE_TAINT] } })
 const toleratingPod = (name: string, tolerationSeconds?: number): Pod =>
-  makePod(name, {
+  makeRunningPod(name, {
     spec: {
       tolerations: [{ operator: 'Exists', ...(tolerationSeconds === undefined ? {} : { tolerationSeconds }) }],
     },
@@ -66,7 +66,7 @@ describe('the taint eviction controller', () => {
     expect(scheduled.on(longer).effects).toEqual([])
     const indefinite = cacheChangedEvent('pods', [toleratingPod('p')], [toleratingPod('p', 10), toleratingPod('p')])
     expect(scheduled.on(indefinite).effectsOfType('send')).toMatchObject([{ event: { type: 'eviction.cancelled' } }])
-    const untolerated = cacheChangedEvent('pods', [makePod('p')], [toleratingPod('p', 10), makePod('p')])
+    const untolerated = cacheChangedEvent('pods', [makeRunningPod('p')], [toleratingPod('p', 10), makeRunningPod('p')])
     expect(scheduled.on(untolerated).effectsOfType('send')).toMatchObject([{ event: { type: 'toleration.ended' } }])
     expect(
       start().on(cacheChangedEvent('pods', [toleratingPod('q')], [undefined, toleratingPod('q')])).effects,

@@ -4,7 +4,7 @@ import { UsageError } from '#runtime/base/options/usage-error'
 import { correctController, makeConvergenceTest } from '#test/support/convergence/sample-controllers'
 import { ConvergenceScript, TEST_ADMIN_USER } from '#test/support/convergence/script'
 import { CONTROLLER_MANAGER_ADDRESS, listReflectorAddresses } from '#test/support/convergence/test-cluster'
-import { createObjectAction, makeObject, makePod } from '#test/support/object-builders'
+import { createObjectAction, makeObject, makePodWithIp } from '#test/support/object-builders'
 
 const convergenceTest = makeConvergenceTest(correctController)
 const names = (script: ConvergenceScript): string =>
@@ -46,7 +46,7 @@ describe('the script of a convergence test', () => {
   })
 
   test('creates initial objects with status and owners, and runs reactors', () => {
-    const owned = makePod('a', '10.0.0.1', {
+    const owned = makePodWithIp('a', '10.0.0.1', {
       metadata: {
         ownerReferences: [{ apiVersion: 'v1', kind: 'Namespace', name: 'default', uid: 'uid of Namespace default' }],
       },
