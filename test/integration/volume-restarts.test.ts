@@ -72,14 +72,14 @@ function expectLost(cluster: Cluster, lost: readonly string[], container?: strin
 
 function cyclePower({ faults }: Cluster): void {
   faults.powerOff('node-1')
-  faults.restoreDiskSpeed('node-1')
+  for (const handle of faults.list()) if (handle.fault.kind === 'slow-disk') handle.end()
   faults.powerOn('node-1')
 }
 const crashContainer = ({ faults }: Cluster) => faults.crash('pod/app')
 const crashRuntime = ({ faults }: Cluster) => faults.crash('containerd/node-1')
 const crashKubelet = ({ faults }: Cluster) => faults.crash('kubelet/node-1')
 const deletePod = ({ kubectl }: Cluster) => kubectl.delete('pod/app')
-const createPod = (cluster: Cluster) => cluster.apply(toPod('app', 'true'))
+const applyPod = (cluster: Cluster) => cluster.apply(toPod('app', 'true'))
 const shutDown = ({ faults }: Cluster) => faults.shutdown('node-1', { gracePeriod: '30s' })
 const powerOn = ({ faults }: Cluster) => faults.powerOn('node-1')
 const POD_SCOPED = ['tmp', 'memory', 'disk', 'ephemeral']
@@ -92,8 +92,8 @@ test.each<[string, string[], ((cluster: Cluster) => unknown)[]]>([
   ['a restart of the runtime', [], [crashRuntime]],
   ['a restart of all three', ['tmp'], [crashKubelet, crashRuntime, crashContainer]],
   ['a power loss', ['tmp', 'memory'], [cyclePower]],
-  ['a new pod', POD_SCOPED, [deletePod, createPod]],
-  ['a new pod after a graceful shutdown', POD_SCOPED, [shutDown, powerOn, deletePod, createPod]],
+  ['a new pod', POD_SCOPED, [deletePod, applyPod]],
+  ['a new pod after a graceful shutdown', POD_SCOPED, [shutDown, powerOn, deletePod, applyPod]],
 ])('%s empties only %j', (_, lost, steps) => {
   const cluster = running.fork()
   exec(cluster, WRITE)
@@ -106,7 +106,7 @@ test.each<[string, string[], ((cluster: Cluster) => unknown)[]]>([
 
 test('a power loss keeps the completed writes to a slow disk', () => {
   const cluster = running.fork()
-  cluster.faults.slowDisk('node-1', '1m')
+  cluster.faults.inject({ kind: 'slow-disk', host: 'node-1', latency: '1m' })
   exec(cluster, WRITE)
   cyclePower(cluster)
   cluster.run('1m')
