@@ -17,7 +17,7 @@ export type {
 export type { WarningId, WarningLevel, WarningLevels } from '#cluster/options/warnings'
 export type { FaultProfile } from '#faults/random'
 export type { StateFunction } from '#inspection/lifecycle/states'
-export type { AlwaysHandle, ClusterPredicate } from '#testing/engine/properties'
+export type { AlwaysHandle, ClusterPredicate } from '#testing/engine/evaluation/condition'
 export {
   type Coverage,
   type Diagnostic,

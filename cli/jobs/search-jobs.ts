@@ -1,6 +1,7 @@
 /** The worker jobs that plan, run and evaluate a random or systematic fault search for a scenario. */
+
+import { withoutConsoleOutput } from '#testing/engine/diagnostics/silence'
 import type { FinishedRun } from '#testing/engine/run'
-import { withoutConsoleOutput } from '#testing/engine/silence'
 import { runTaskSync } from '#testing/engine/task'
 import {
   concludeSearch,

@@ -1,5 +1,5 @@
 import { formatVirtualTime } from '#runtime/base/options/duration'
-import { setLookAheadListener } from '#testing/engine/progress'
+import { setLookAheadListener } from '#testing/engine/look-ahead/progress'
 import { printErrorLineSync } from './terminal.ts'
 
 const INTERVAL_MS = 10_000

@@ -15,7 +15,7 @@ import { formatCauses } from '#inspection/explanations/format'
 import { recordTrace } from '#inspection/recording/recorder'
 import { defineController } from '#machines/index'
 import { loadSource } from '#test/support/program-instance'
-import { explainFailure } from '#testing/engine/explain'
+import { explainFailure } from '#testing/engine/diagnostics/explain'
 import { createDiagnostic } from '#testing/engine/verdict'
 import { web } from './questions.ts'
 

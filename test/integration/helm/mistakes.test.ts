@@ -4,7 +4,7 @@ import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { createTempDirectory } from '#test/support/cli'
 import { useHelm, writeChartOf } from '#test/support/helm'
-import { explainVerdict } from '#testing/engine/explain'
+import { explainVerdict } from '#testing/engine/diagnostics/explain'
 import { runTest } from '#testing/engine/run'
 import { judge } from '#testing/engine/verdict'
 

@@ -5,7 +5,7 @@ import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { type ModelTest, runModel } from '#machines/testing'
-import { passes } from '#testing/engine/passes'
+import { passes } from '#testing/engine/evaluation/passes'
 import { buildObject, buildPod } from '#testing/graph/manifests'
 
 const booted = createCluster({ nodes: 1, seed: 7 })

@@ -7,7 +7,7 @@ import { listIgnoredOptions } from '#cluster/real-connection/support'
 import { addStorageWriteListener } from '#control-plane/kube-apiserver/storage/write-listeners'
 import type { ApiObject } from '#protocol/objects'
 import { ScriptedConnection } from '#test/support/scripted-connection'
-import { passes } from '#testing/engine/passes'
+import { passes } from '#testing/engine/evaluation/passes'
 import type { ScenarioContext } from '#testing/scenario/context'
 import { type RunScenarioOptions, runScenario, scenario } from '#testing/scenario/scenario'
 

@@ -3,7 +3,7 @@
 import { listWorkloads } from '#cluster/waits/readiness'
 import { getContainerStatuses, type Workload } from '#cluster-core/queries/workloads'
 import { formatVirtualTime } from '#runtime/base/options/duration'
-import { findLateFailures } from '#testing/engine/late-failures'
+import { findLateFailures } from '#testing/engine/look-ahead/late-failures'
 import { listFacts } from '../observation/facts.ts'
 import { Monitor, type WorkloadHistory } from '../observation/monitor.ts'
 import { observeSymptoms } from '../observation/symptoms.ts'

@@ -1,9 +1,9 @@
 import type { WarningId } from '#cluster/options/warnings'
-import type { Diagnostics } from './diagnostics.ts'
-import type { GeneratedFaults } from './generated-faults.ts'
-import type { GoalContext } from './goal.ts'
-import type { NameTracker } from './names.ts'
+import type { NameTracker } from './coverage/names.ts'
+import type { Diagnostics } from './diagnostics/diagnostics.ts'
+import type { GeneratedFaults } from './faults/generated-faults.ts'
 import type { RunOptions } from './run-options.ts'
+import type { GoalContext } from './waiting/eventually.ts'
 
 /** The members of `TestRun` that its conditions and monitors use. */
 export interface RunContext extends GoalContext {

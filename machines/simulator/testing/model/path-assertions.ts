@@ -1,7 +1,7 @@
 /** Calls a model's `assertions` on a simulated cluster, and keeps what they have read. */
 
 import type { TestRun } from '../engine/run.ts'
-import type { ScriptRead, ScriptReads } from '../engine/script-reads.ts'
+import type { ScriptRead, ScriptReads } from '../engine/script/script-reads.ts'
 import type { Task } from '../engine/task.ts'
 import { warnOfEarlyAssertion } from '../engine/warnings/early-assertion.ts'
 

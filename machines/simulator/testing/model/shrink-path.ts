@@ -1,5 +1,5 @@
 /** Generates smaller valid paths of the model, to shrink a failing path. */
-import { shrinkStepwise } from '../engine/shrink.ts'
+import { shrinkStepwise } from '../engine/faults/shrink.ts'
 import { fingerprintValue } from '../graph/identity.ts'
 import {
   type EventChoice,

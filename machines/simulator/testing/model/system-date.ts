@@ -1,6 +1,6 @@
 /** Decides which `Date` the functions of a model see. See docs/decisions/0074-scripts-have-the-virtual-date.md. */
 import { withScriptDate } from '#runtime/engines/xstate/virtual-globals'
-import { createScriptScope } from '../engine/script-scope.ts'
+import { createScriptScope } from '../engine/script/script-scope.ts'
 import { type Task, wrapTask } from '../engine/task.ts'
 import { findRealClock } from './external-run.ts'
 import { findCluster, findSimulation } from './path-run.ts'

@@ -1,7 +1,7 @@
 /** Checks that a run with faults reaches the same final state as a run without faults. */
 import type { WaitOptions } from '#cluster/waits/waiting'
-import type { ExplainFailure } from '../engine/goal.ts'
 import type { TestRun } from '../engine/run.ts'
+import type { ExplainFailure } from '../engine/waiting/eventually.ts'
 import type { StateDifference } from './normalized-state.ts'
 
 const FINAL_STATE_PROPERTY = 'the final state is that of the run without faults'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
-import { passes } from '#testing/engine/passes'
+import { passes } from '#testing/engine/evaluation/passes'
 import { executeScenario, scenario } from '#testing/scenario/scenario'
 import { findFailedLine, recordScript } from '../../../../cli/runs/script.ts'
 import type { ScriptStep } from '../../../../cli/runs/types.ts'

@@ -1,11 +1,11 @@
 /** Bugs of the runner that the generated models must expose. `vi.restoreAllMocks` removes them. */
 import { vi } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
-import { Conditions, type GoalRequest } from '#testing/engine/conditions'
-import { Goal } from '#testing/engine/goal'
-import { OpenGoals } from '#testing/engine/open-goals'
+import { listTrafficGenerators } from '#testing/engine/coverage/traffic'
 import { TestRun } from '#testing/engine/run'
-import { listTrafficGenerators } from '#testing/engine/traffic'
+import { Conditions, type GoalRequest } from '#testing/engine/run-conditions'
+import { Goal } from '#testing/engine/waiting/eventually'
+import { OpenGoals } from '#testing/engine/waiting/pending-conditions'
 import { ModelRunner } from '#testing/model/run-model'
 
 interface PlantedBug {

@@ -10,12 +10,12 @@ import type { TrafficContext } from '#node/workload/network/traffic'
 import type { ApiObject } from '#protocol/objects'
 import type { Address } from '#runtime/actor/contract'
 import { formatVirtualTime } from '#runtime/base/options/duration'
-import { canLookAhead } from '../look-ahead.ts'
-import { awaitDecision } from '../open-goals.ts'
-import { StabilityWindow } from '../properties.ts'
+import { withoutConsoleOutput } from '../diagnostics/silence.ts'
+import { StabilityWindow } from '../evaluation/condition.ts'
+import { canLookAhead } from '../look-ahead/look-ahead.ts'
 import type { RunContext } from '../run-context.ts'
-import { readAgain, type ScriptRead, type StateBeforeAction } from '../script-reads.ts'
-import { withoutConsoleOutput } from '../silence.ts'
+import { readAgain, type ScriptRead, type StateBeforeAction } from '../script/script-reads.ts'
+import { awaitDecision } from '../waiting/pending-conditions.ts'
 
 /** A scalar or the length of a list that has not changed since the last action. */
 interface UnchangedValue {

@@ -5,11 +5,11 @@ import type { MvccKeyChange } from '#control-plane/etcd/mvcc/store'
 import { isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
 import type { ApiObject } from '#protocol/objects'
 import { formatVirtualTime } from '#runtime/base/options/duration'
-import { ConditionObserver } from '../condition-observer.ts'
-import type { Goal } from '../goal.ts'
-import type { ClusterPredicate } from '../properties.ts'
+import type { ClusterPredicate } from '../evaluation/condition.ts'
+import { ConditionObserver } from '../evaluation/observer.ts'
 import type { RunContext } from '../run-context.ts'
 import type { WarningInput } from '../verdict.ts'
+import type { Goal } from '../waiting/eventually.ts'
 
 export class RegressionMonitor {
   readonly goal: Goal

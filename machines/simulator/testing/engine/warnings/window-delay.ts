@@ -9,11 +9,11 @@ import type { TrafficContext } from '#node/workload/network/traffic'
 import { type ApiObject, type DaemonSet, type Deployment, isTerminating, type Job, type Pod } from '#protocol/objects'
 import type { Address } from '#runtime/actor/contract'
 import { formatVirtualTime } from '#runtime/base/options/duration'
-import type { Goal } from '../goal.ts'
-import type { Reads } from '../reads.ts'
+import type { Reads } from '../coverage/reads.ts'
+import { listTrafficGenerators } from '../coverage/traffic.ts'
 import type { RunContext } from '../run-context.ts'
-import { listTrafficGenerators } from '../traffic.ts'
 import type { WarningInput } from '../verdict.ts'
+import type { Goal } from '../waiting/eventually.ts'
 
 /** An `action` is a command or a fault. */
 export type DelayedCall = 'action' | LoadChange

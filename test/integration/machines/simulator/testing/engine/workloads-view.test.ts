@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { ClusterPredicate } from '#testing/engine/properties'
+import type { ClusterPredicate } from '#testing/engine/evaluation/condition'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import type { ScenarioBody } from '#testing/scenario/scenario'
 import { deployed, runBody } from './fixtures.ts'

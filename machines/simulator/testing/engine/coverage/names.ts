@@ -1,0 +1,423 @@
+/** Detects misspelled names in a test. A condition about an object that never existed often passes by accident. */
+
+import type { ResourceInfo } from '#api/schema/schema'
+import { findNearestName } from '#base/collections/nearest'
+import type { Cluster } from '#cluster/cluster'
+import type { WarningId } from '#cluster/options/warnings'
+import type { QueryListener } from '#cluster/waits/tracked-queries'
+import { createObjectHistory, listStoredVersions, type ObjectHistory } from '#cluster-core/queries/object-history'
+import { findRemovedObject } from '#cluster-core/queries/objects'
+import { findReleaseOfSecretId } from '#cluster-core/queries/release-view'
+import type { MvccStore } from '#control-plane/etcd/mvcc/store'
+import { getStoreGeneration } from '#control-plane/etcd/mvcc/store'
+import { toEtcdKey } from '#control-plane/kube-apiserver/storage/etcd-keys'
+import { describeFault, type Fault, getFaultBehaviour, getTrigger } from '#faults/kinds'
+import type { FaultState } from '#faults/schedule'
+import { PROGRAM_START_TOPIC } from '#node/workload/node-process/observation'
+import { type ApiObject, type Secret, toNamespacedKey } from '#protocol/objects'
+import type { Address } from '#runtime/actor/contract'
+import { findSimilarName } from '#runtime/base/nearest'
+import { USED_STUB_TOPIC } from '#runtime/engines/xstate/stub'
+import type { RequirementProblem } from '../verdict.ts'
+import {
+  explainUnstartedProgram,
+  findImageUse,
+  hasSimilarImage,
+  listHookImageUses,
+  listImageUses,
+  suggestImage,
+  TEMPLATE_RESOURCES,
+} from './image-uses.ts'
+import { formatId, type NamedObject, Reads } from './reads.ts'
+
+/**
+ * The result of checking that a part of a test had an effect: for example, that the name of an object, fault target or
+ * webhook matched something, or that traffic was sent. `problem` is set if the check failed. It makes the test
+ * inconclusive, unless it has the ID of a warning.
+ */
+export interface CoverageCheck {
+  readonly id: string
+  readonly problem: RequirementProblem | undefined
+}
+
+/** The names that a finished run has used, and the objects and actors that existed during the run. */
+export interface RunNames {
+  readonly checks: readonly CoverageCheck[]
+  readonly missingObjects: readonly NamedObject[]
+  /** The etcd key of every object that ever existed. */
+  readonly objectKeys: readonly string[]
+  readonly finishedActors: readonly Address[]
+}
+
+const WEBHOOK_CONFIGURATIONS = ['mutatingwebhookconfigurations', 'validatingwebhookconfigurations']
+
+export class NameTracker implements QueryListener<Cluster> {
+  /** The tested cluster and its forks. */
+  readonly clusters: Cluster[] = []
+  /** What the condition of each `runUntil` has read. */
+  readonly waits: Reads[] = []
+  /** Receives the queries of the condition that is being evaluated. */
+  reads: Reads | undefined
+  /** The queried objects that were never found, by ID. The value becomes `undefined` once a query finds the object. */
+  private readonly objects = new Map<string, NamedObject | undefined>()
+  private readonly lastQueries = new Map<string, NamedObject & { readonly id: string }>()
+  private readonly addresses = new Map<Address, boolean>()
+  /** For each scripted fault or repair, why its target was not found, or `undefined` if it was found. */
+  private readonly faultNames = new Map<string, string | undefined>()
+  /** The etcd store before each compaction, kept so that every past version of every object can be looked up. */
+  private readonly earlierStores: MvccStore[] = []
+  private readonly cleanups: (() => void)[] = []
+
+  /** The tracker of an enclosing test, such as the scenario that calls a matcher. Queries are forwarded to it. */
+  private readonly outer: QueryListener<Cluster> | undefined
+  private onTrack: ((cluster: Cluster) => void) | undefined
+
+  constructor(cluster: Cluster) {
+    this.outer = cluster.queries.listener
+    this.onFork(cluster)
+  }
+
+  /** Calls `listener` with the tested cluster, and later with each fork. */
+  forEachCluster(listener: (cluster: Cluster) => void): void {
+    this.onTrack = listener
+    for (const cluster of this.clusters) listener(cluster)
+  }
+
+  onFork(cluster: Cluster): void {
+    const previous = cluster.queries.listener
+    let { store } = cluster.reader
+    const keepHistory = (): void => {
+      const current = cluster.reader.store
+      const hasLostHistory =
+        current?.compactRevision !== store?.compactRevision || getStoreGeneration(current) !== getStoreGeneration(store)
+      if (store !== undefined && hasLostHistory) this.earlierStores.push(store)
+      store = current
+    }
+    const stopObserving = cluster.addObserver(keepHistory)
+    cluster.queries.listener = this
+    this.clusters.push(cluster)
+    this.onTrack?.(cluster)
+    // A compaction is no write, so the last one may not have called the observer.
+    this.cleanups.push(keepHistory, stopObserving, () => {
+      cluster.queries.listener = previous
+    })
+  }
+
+  /** Evaluates a condition on `cluster`, and adds what it reads to `reads`. */
+  track(reads: Reads, cluster: Cluster, evaluate: () => boolean | undefined): boolean | undefined {
+    const { reads: outer } = this
+    this.reads = reads
+    try {
+      return reads.track(evaluate, (object) => this.wasRemoved(cluster, object))
+    } finally {
+      this.reads = outer
+    }
+  }
+
+  onWait(cluster: Cluster, name: string, evaluate: () => boolean | undefined): [typeof evaluate, Reads] {
+    const reads = new Reads(cluster, 'wait', name)
+    this.waits.push(reads)
+    return [() => this.track(reads, cluster, evaluate), reads]
+  }
+
+  onQuery(resource: ResourceInfo, namespace?: string, name?: string, outcome?: 'found' | 'missing' | 'exempt'): void {
+    const scope = resource.namespaced ? namespace : undefined
+    const id = name === undefined ? undefined : this.getId(resource, scope, name)
+    this.reads?.onQuery(resource, id, outcome === 'exempt')
+    if (this.outer !== undefined) return this.outer.onQuery(resource, namespace, name, outcome)
+    if (name === undefined || id === undefined) {
+      if (scope !== undefined)
+        this.recordMissingObject({ resource: this.resolve('namespaces'), namespace: undefined, name: scope })
+      return
+    }
+    if (outcome === 'found') this.objects.set(id, undefined)
+    if (outcome === 'missing') this.recordMissingObject({ resource, namespace: scope, name })
+  }
+
+  /** Like `formatId`. A repeated query gets the same string, which V8 need not hash again. */
+  private getId(resource: ResourceInfo, namespace: string | undefined, name: string): string {
+    const last = this.lastQueries.get(name)
+    if (last?.resource === resource && last.namespace === namespace) return last.id
+    const id = formatId({ resource, namespace, name })
+    this.lastQueries.set(name, { resource, namespace, name, id })
+    return id
+  }
+
+  onActorQuery(address: Address, isRunning: boolean): void {
+    if (this.outer !== undefined) return this.outer.onActorQuery(address, isRunning)
+    this.addresses.set(address, isRunning || this.addresses.get(address) === true)
+  }
+
+  onFaultNames(fault: Fault, problem: string | undefined): void {
+    if (this.outer !== undefined) return this.outer.onFaultNames(fault, problem)
+    this.recordFaultTarget(describeFault(fault), problem)
+  }
+
+  /** Returns the names as plain data, so that the clusters can be garbage-collected. */
+  summarize(): RunNames {
+    const objectKeys = new Set<string>()
+    for (const { keys } of this.stores) for (const key of keys.keys()) objectKeys.add(key)
+    return {
+      checks: [...this.checkQueries(), ...this.checkDeclarations()],
+      missingObjects: [...this.objects.values()].filter((missing) => missing !== undefined),
+      objectKeys: [...objectKeys],
+      finishedActors: this.clusters.flatMap(({ system }) => [...system.internals.finalSnapshots.keys()]),
+    }
+  }
+
+  stop(): void {
+    for (const cleanup of this.cleanups.splice(0)) cleanup()
+  }
+
+  /** Checks the objects and actors that the test has asked for. */
+  checkQueries(): CoverageCheck[] {
+    return [
+      ...[...this.objects].map(([id, missing]) => this.checkObject(id, missing)),
+      ...[...this.addresses].map(([address, wasRunning]) => this.checkAddress(address, wasRunning)),
+    ]
+  }
+
+  /** Checks that the test's faults, webhook functions, stubs and container profiles have matched something, and that its programs have started. */
+  checkDeclarations(): CoverageCheck[] {
+    return [...this.checkFaults(), ...this.checkWebhooks(), ...this.checkStubs(), ...this.checkImageProfiles()]
+  }
+
+  /** Lists the namespaces that have ever had an object of a resource. */
+  listNamespacesWith(resource: ResourceInfo): string[] {
+    return [...new Set(this.listVersions(resource).flatMap(({ metadata }) => metadata.namespace ?? []))]
+  }
+
+  private wasRemoved({ reader }: Cluster, { resource, namespace, name }: NamedObject): boolean {
+    const path = toNamespacedKey(namespace, name)
+    return [reader.store, ...this.earlierStores].some((store) => findRemovedObject(store, resource, path) !== undefined)
+  }
+
+  private recordMissingObject(named: NamedObject): void {
+    if (!this.objects.has(formatId(named))) this.objects.set(formatId(named), named)
+  }
+
+  private recordFaultTarget(description: string, problem: string | undefined): void {
+    if (problem === undefined || !this.faultNames.has(description)) this.faultNames.set(description, problem)
+  }
+
+  private checkObject(id: string, missing: NamedObject | undefined): CoverageCheck {
+    if (missing === undefined) return createNameCheck(id)
+    const { resource, namespace } = missing
+    const ids = this.listVersions(resource).map(({ metadata }) =>
+      formatId({ resource, name: metadata.name, namespace: namespace && metadata.namespace }),
+    )
+    return checkObjectExisted(id, ids)
+  }
+
+  private checkAddress(address: Address, wasRunning: boolean): CoverageCheck {
+    const id = formatActorId(address)
+    if (wasRunning || this.clusters.some(({ system }) => system.peekFinal(address))) return createNameCheck(id)
+    return createNameCheck(
+      id,
+      `no state machine ever ran at the address ${address}. ${suggestName(address, this.cluster.system.addresses)}`,
+    )
+  }
+
+  private checkFaults(): CoverageCheck[] {
+    const scripted = this.clusters.flatMap(({ faults }) => faults.list()).filter(({ owner }) => owner === 'script')
+    // A fault that fired has found its target, even if the target did not exist when the fault was scheduled.
+    for (const { fault, injected } of scripted)
+      if (injected > 0) this.recordFaultTarget(describeFault(fault), undefined)
+    const isAhead = ({ status, startsAtMs }: FaultState): boolean => status === 'pending' && startsAtMs !== undefined
+    const ahead = new Set(scripted.filter(isAhead).map(({ fault }) => describeFault(fault)))
+    const names = [...this.faultNames].map(([description, problem]) => {
+      const message = problem && `the fault "${description}" was not tested: ${problem}`
+      return createNameCheck(`names of fault ${description}`, message, { mayBeUnreached: ahead.has(description) })
+    })
+    const effects = scripted
+      .filter(({ fault }) => this.faultNames.get(describeFault(fault)) === undefined)
+      .map(({ fault, injected, startedAtMs, problem: reason }): CoverageCheck => {
+        const description = describeFault(fault)
+        const { interceptor, findRejection, isInstant } = getFaultBehaviour(fault)
+        const hint =
+          startedAtMs === undefined || isInstant
+            ? 'Check the target and the start of the fault.'
+            : 'No request matched the fault while it was active. Check its target, or add requests or traffic for it to affect.'
+        const problem = `the fault "${description}" never fired, so it was not tested${reason === undefined ? `. ${hint}` : `: ${reason}`}`
+        // An unfired fault that needs no request or pod is only a warning: its target may have been down already.
+        const awaitsRequests = (getTrigger(fault) ?? interceptor ?? findRejection) !== undefined
+        const check = createNameCheck(`fault ${description}`, injected > 0 ? undefined : problem, {
+          mayBeUnreached: ahead.has(description),
+        })
+        return awaitsRequests || 'pods' in fault ? check : toWarningCheck(check, 'unfired-fault')
+      })
+    return [...names, ...effects]
+  }
+
+  private checkWebhooks(): CoverageCheck[] {
+    const { admission = {}, conversion = {} } = this.cluster.options.webhooks ?? {}
+    const check = (noun: string, keys: readonly string[], listNames: () => readonly string[]): CoverageCheck[] => {
+      const names = keys.length === 0 ? [] : listNames()
+      return keys.map((key) => {
+        const problem = `no ${noun} is named ${key}, so its function was never called. ${suggestName(key, names)}`
+        const mayBeUnreached = findSimilarName(key, names) === undefined
+        return createNameCheck(`${noun} ${key}`, names.includes(key) ? undefined : problem, { mayBeUnreached })
+      })
+    }
+    const listWebhooks = (): string[] =>
+      WEBHOOK_CONFIGURATIONS.flatMap((resource) => this.listVersions(this.resolve(resource)))
+        .flatMap((object) => (object as { readonly webhooks?: readonly { readonly name: string }[] }).webhooks ?? [])
+        .map(({ name }) => name)
+    const listConverted = (): string[] =>
+      this.listVersions(this.resolve('customresourcedefinitions'))
+        .filter(
+          (crd) => (crd as { spec?: { conversion?: { strategy?: string } } }).spec?.conversion?.strategy === 'Webhook',
+        )
+        .map(({ metadata }) => metadata.name)
+    return [
+      ...check('webhook', Object.keys(admission), listWebhooks),
+      ...check('CRD with a conversion webhook', Object.keys(conversion), listConverted),
+    ]
+  }
+
+  /** Checks that each actor stub marked `dynamic` was used. `spawn` has already validated the other stubs' names. */
+  private checkStubs(): CoverageCheck[] {
+    const systems = this.clusters.map(({ system }) => system)
+    const stubs = systems
+      .flatMap(({ internals }) => [...internals.logics.values()])
+      .flatMap(({ stubs = [] }) => [...stubs])
+    return [...new Set(stubs.filter(([, { dynamic }]) => dynamic).map(([name]) => name))].map((name) => {
+      const isUsed = systems.some(({ notes }) => notes.get(USED_STUB_TOPIC)?.has(name))
+      const problem = `no actor named ${name} was spawned, so its stub was never used.`
+      return createNameCheck(`stub ${name}`, isUsed ? undefined : problem, { mayBeUnreached: true })
+    })
+  }
+
+  private checkImageProfiles(): CoverageCheck[] {
+    const { images: profiles } = this.cluster.options
+    if (profiles.length === 0) return []
+    const listUses = (resource: string) => this.listVersions(this.resolve(resource)).flatMap(listImageUses)
+    const containers = listUses('pods')
+    const isEveryProfileUsed = profiles.every((profile) => findImageUse(profile, containers))
+    const uses = isEveryProfileUsed ? containers : [...containers, ...TEMPLATE_RESOURCES.flatMap(listUses)]
+    const needsHooks = profiles.some((profile) => !findImageUse(profile, uses))
+    const secrets = needsHooks ? (this.listVersions(this.resolve('secrets')) as Secret[]) : []
+    const hookUses = listHookImageUses(secrets, this.cluster.profile)
+    return profiles.map((profile) => {
+      const pattern = [profile.image, profile.command].filter(Boolean).join(' ')
+      const match = findImageUse(profile, uses)
+      const mismatch = match
+        ? undefined
+        : `${pattern} matched no container. ${suggestImage(profile, profiles, uses)}`.trim()
+      const mayBeUnreached = match ? match.object.kind !== 'Pod' : !hasSimilarImage(profile, profiles, uses)
+      if (profile.program === undefined) {
+        const isUsed = match !== undefined || findImageUse(profile, hookUses) !== undefined
+        const check = createNameCheck(`profile ${pattern}`, isUsed ? undefined : `the profile ${mismatch}`, {
+          mayBeUnreached,
+        })
+        return toWarningCheck(check, `unused-profile:${profile.image}`)
+      }
+      const { name, hash } = profile.program
+      const hasStarted = this.clusters.some(({ system }) => system.notes.get(PROGRAM_START_TOPIC)?.has(hash))
+      const reason = match
+        ? explainUnstartedProgram(match)
+        : `${mismatch} Correct the image, or give the program only to the tests that deploy it.`
+      // The ID has no hash, so a program that replaces another for the same image meets the requirements of both.
+      const problem =
+        match?.object.kind === 'Pod' && hasStarted
+          ? undefined
+          : `the program ${name} never started, so it was not tested: ${reason}`
+      return createNameCheck(`program for ${pattern}`, problem, { mayBeUnreached })
+    })
+  }
+
+  /** Lists every stored version of the objects of a resource. With an external etcd, only the present ones are known. */
+  listVersions(resource: ResourceInfo): ApiObject[] {
+    const prefix = toEtcdKey(resource, '')
+    const { stores } = this
+    if (stores.length === 0) return this.cluster.revision === 0 ? [] : this.cluster.reader.list(resource)
+    return listStoredVersions(stores, prefix)
+  }
+
+  /** Returns all objects that the tested cluster and its forks have had. With an external etcd, there are none. */
+  readHistory(): ObjectHistory {
+    // The tested cluster comes last, so that its version of an object takes precedence over that of a fork.
+    const current = this.clusters.toReversed().flatMap(({ reader }) => reader.store ?? [])
+    return createObjectHistory([...this.earlierStores, ...current], this.cluster.reader.profile)
+  }
+
+  private get stores(): MvccStore[] {
+    return [...this.earlierStores, ...this.clusters.flatMap(({ reader }) => reader.store ?? [])]
+  }
+
+  private get cluster(): Cluster {
+    return this.clusters[0] as Cluster
+  }
+
+  private resolve(resource: string): ResourceInfo {
+    return this.cluster.reader.resolve(resource)
+  }
+}
+
+/** Combines the names used by several runs. A name is valid if it matches an object or actor in any of the runs. */
+export function mergeNames(runs: readonly RunNames[]): CoverageCheck[] {
+  const keys = [...new Set(runs.flatMap(({ objectKeys }) => objectKeys))]
+  const missing = new Map(runs.flatMap(({ missingObjects }) => missingObjects).map((each) => [formatId(each), each]))
+  const objects = [...missing].map(([id, { resource, namespace }]) => {
+    const prefix = toEtcdKey(resource, '')
+    const toId = (key: string): string => {
+      const [name = '', scope] = key.slice(prefix.length).split('/').reverse()
+      return formatId({ resource, name, namespace: namespace && scope })
+    }
+    return checkObjectExisted(id, keys.filter((key) => key.startsWith(prefix)).map(toId))
+  })
+  const actors = runs
+    .flatMap(({ finishedActors }) => finishedActors)
+    .map((address) => createNameCheck(formatActorId(address)))
+  // `judge` reports the first problem with a name. The last run is the longest, so it has the best suggestions.
+  return [...objects, ...actors, ...runs.toReversed().flatMap(({ checks }) => checks)]
+}
+
+function checkObjectExisted(id: string, existingIds: readonly string[]): CoverageCheck {
+  if (existingIds.includes(id)) return createNameCheck(id)
+  const release = findReleaseOfSecretId(id)
+  if (release !== undefined) {
+    const releases = existingIds.flatMap((each) => findReleaseOfSecretId(each) ?? [])
+    // Helm may have removed the Secret that was asked for from the history.
+    if (releases.includes(release)) return createNameCheck(id)
+    const problem = `the Helm release ${release} never existed, so nothing was checked.`
+    return createNameCheck(id, `${problem} ${suggestName(release, releases)}`, {
+      object: id,
+      mayBeUnreached: !hasSimilarName(release, releases),
+    })
+  }
+  const advice = 'To assert that an object is absent, use cluster.exists.'
+  return createNameCheck(id, `${id} never existed, so nothing was checked. ${suggestName(id, existingIds)} ${advice}`, {
+    object: id,
+    mayBeUnreached: !hasSimilarName(id, existingIds),
+  })
+}
+
+/** Compares the last segments of IDs. Their common kind and namespace would make any two look alike. */
+function hasSimilarName(id: string, existingIds: readonly string[]): boolean {
+  const getName = (each: string): string => each.slice(each.lastIndexOf('/') + 1)
+  const names = existingIds.map(getName)
+  return names.includes(getName(id)) || findSimilarName(getName(id), names) !== undefined
+}
+
+const formatActorId = (address: Address): string => `actor ${address}`
+
+const createNameCheck = (
+  id: string,
+  message?: string,
+  fields: Pick<RequirementProblem, 'object' | 'mayBeUnreached'> = {},
+): CoverageCheck => ({
+  id,
+  problem: message === undefined ? undefined : { kind: 'name', property: id, object: null, message, ...fields },
+})
+
+/** Returns a check whose problem is only a warning. */
+const toWarningCheck = (check: CoverageCheck, id: WarningId): CoverageCheck => ({
+  id: check.id,
+  problem: check.problem && { ...check.problem, id },
+})
+
+function suggestName(name: string, candidates: readonly string[]): string {
+  const nearest = findNearestName(name, new Set(candidates))
+  return nearest === undefined ? 'Nothing of this kind existed during the run.' : `Did you mean ${nearest}?`
+}

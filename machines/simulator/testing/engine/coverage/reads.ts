@@ -1,0 +1,234 @@
+/** Records what a condition reads, to detect results that do not rest on the present state of the cluster under test. */
+import { formatObjectId } from '#api/assumptions/assumption'
+import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
+import type { Cluster } from '#cluster/cluster'
+import { ReadLog } from '#cluster-core/queries/read-log'
+import { type FieldRead, type ObjectRead, RELEASE_RESOURCE, type ViewTarget } from '#cluster-core/queries/reads'
+import { toReleaseSecretName } from '#cluster-core/queries/release-view'
+import type { Workload } from '#cluster-core/queries/workloads'
+import { BlindSpots } from '#runtime/handles/blind-spots'
+import type { DiagnosticInput, WarningInput } from '../verdict.ts'
+
+export interface NamedObject {
+  readonly resource: ResourceInfo
+  /** Undefined for any namespace, and for a cluster-scoped object. */
+  readonly namespace: string | undefined
+  readonly name: string
+}
+
+export const formatId = ({ resource, namespace, name }: NamedObject): string =>
+  formatObjectId(resource.kind, namespace === undefined ? { name } : { name, namespace })
+
+const CONTROLLER_MANAGER_API_GROUPS = ['apps', 'batch', 'autoscaling', 'policy', 'discovery.k8s.io']
+const CONTROLLER_MANAGER_CORE_KINDS = /^(ReplicationController|Endpoints|ResourceQuota|PersistentVolume(Claim)?)$/
+
+const isUpdatedByControllerManager = ({ group, kind }: ResourceInfo): boolean =>
+  group === '' ? CONTROLLER_MANAGER_CORE_KINDS.test(kind) : CONTROLLER_MANAGER_API_GROUPS.includes(group)
+
+/** Whether a field is a number or a pod list. */
+const isCount = ({ field, value }: FieldRead): boolean => typeof value === 'number' || field === 'pods'
+
+/** The objects and fields that one condition has read. */
+export class Reads extends ReadLog {
+  readonly kind: 'always' | 'eventually' | 'sometimes' | 'wait'
+  readonly name: string
+  readonly blindSpots: BlindSpots
+  readsObjects = false
+  readsLists = false
+  /** Whether the condition read a kind whose status kube-controller-manager maintains. */
+  readsControlledStatus = false
+  /** The object that the condition queried last. In `a && b`, the last query decides the result. */
+  object: string | null = null
+  /** The fields that the last evaluation read from views such as `cluster.deployment('web')`, in order. */
+  private fields: FieldRead[] = []
+  /** Whether the last evaluation was true only because deleted objects report 0 replicas and so on. */
+  isVacuous = false
+  /** The first deleted object that made the condition vacuously true. */
+  private removedObject: string | undefined
+  /** The objects that the last evaluation passed to `exists`. */
+  private testedForExistence: string[] = []
+  /** An error that was created during the first read. Its stack leads to the line of the condition. */
+  origin: Error | undefined
+  /** The cluster that is passed to the condition. */
+  readonly cluster: Cluster
+  private readonly testedSystem: object
+  private readsTestedCluster = false
+  private readsOtherCluster = false
+  /** When the newest of the cumulative values that were read began. Any other such read counts as Infinity. */
+  private cumulativeSinceMs: number | undefined
+  private hasReadItems = false
+  /** The namespaced lists that were empty when they were read. */
+  private readonly emptyLists = new Map<string, { readonly resource: ResourceInfo; readonly namespace: string }>()
+  private readonly results = new Set<boolean | undefined>()
+
+  constructor(cluster: Cluster, kind: Reads['kind'], name: string) {
+    super(cluster.reader)
+    this.cluster = cluster
+    this.testedSystem = cluster.system
+    this.kind = kind
+    this.name = name
+    // A wait for a state that it cannot see fails by itself.
+    this.blindSpots = new BlindSpots({ findsUnseenStates: kind === 'always' })
+  }
+
+  /** Records one evaluation on the cluster under test, and returns its result. */
+  track(evaluate: () => boolean | undefined, wasRemoved: (object: NamedObject) => boolean): boolean | undefined {
+    this.fields = []
+    this.blindSpots.beginEvaluation()
+    this.testedForExistence = []
+    const result = this.record(evaluate)
+    const removed = result === true ? this.listMissingObjects().find(wasRemoved) : undefined
+    this.results.add(result)
+    this.isVacuous = removed !== undefined
+    this.removedObject ??= removed && formatId(removed)
+    return result
+  }
+
+  /** The workloads that `release().ready` and `workloads().ready` have called ready in the last evaluation. */
+  get readyWorkloads(): Workload[] {
+    const workloads: Workload[] = []
+    for (const { readyWorkloads } of this.fields) if (readyWorkloads !== undefined) workloads.push(...readyWorkloads)
+    return workloads
+  }
+
+  onQuery(resource: ResourceInfo, id: string | undefined, isExistenceTest: boolean): void {
+    this.readsObjects = true
+    this.readsControlledStatus ||= isUpdatedByControllerManager(resource)
+    if (id === undefined) return
+    this.object = id
+    if (isExistenceTest) this.testedForExistence.push(id)
+  }
+
+  override onSystemRead(system: object): void {
+    this.origin ??= new Error('first read')
+    if (system === this.testedSystem) this.readsTestedCluster = true
+    else this.readsOtherCluster = true
+  }
+
+  override onObjectRead(read: ObjectRead): void {
+    super.onObjectRead(read)
+    const { resource, namespace, field, value } = read
+    if (this.hasReadItems || !Array.isArray(value)) return
+    this.readsLists = true
+    this.hasReadItems = value.length > 0
+    if (this.readsOtherCluster || field !== 'items' || namespace === undefined) return
+    // The resource is looked up now, because its definition may be gone at the end of the run.
+    const info = findResourceByName(this.cluster.reader.profile, resource)
+    if (info !== undefined) this.emptyLists.set(`${resource}/${namespace}`, { resource: info, namespace })
+  }
+
+  override onOtherRead(id: string, describe: () => string, cumulativeSinceMs = Infinity): void {
+    super.onOtherRead(id, describe)
+    this.cumulativeSinceMs = Math.max(this.cumulativeSinceMs ?? 0, cumulativeSinceMs)
+  }
+
+  override onFieldRead(read: FieldRead): void {
+    super.onFieldRead(read)
+    this.fields.push(read)
+  }
+
+  /**
+   * Returns why the condition's result cannot be trusted, if there is a reason. Vacuous truth is not a reason for
+   * `eventually` and `sometimes`, because they already treat it as false.
+   */
+  findInconclusiveReason(): DiagnosticInput | undefined {
+    const acceptsVacuousTruth = this.kind === 'always' || this.kind === 'wait'
+    return this.findOtherCluster() ?? (acceptsVacuousTruth ? this.findVacuousTruth() : undefined)
+  }
+
+  /** Returns a diagnostic if the condition has read only another cluster. */
+  findOtherCluster(): DiagnosticInput | undefined {
+    if (this.readsTestedCluster || !this.readsOtherCluster) return undefined
+    return this.describe(
+      'the condition queries a different cluster from the one under test. Use the cluster passed to it',
+    )
+  }
+
+  /** Returns a diagnostic if the condition was ever true only because an object had been deleted. */
+  findVacuousTruth(): DiagnosticInput | undefined {
+    const { removedObject: object } = this
+    if (object === undefined) return undefined
+    const remark = `the condition was true while ${object} had been removed, and the counts of a missing object are 0. To require or allow its absence, use cluster.exists`
+    return { ...this.describe(remark), object }
+  }
+
+  /** Returns a warning if the condition may be a constant, such as a field of an object that was fetched earlier. */
+  findConstantResult(): WarningInput | undefined {
+    if (this.readsTestedCluster || this.results.size !== 1) return undefined
+    const remark =
+      'the condition read nothing from the cluster, and its result never changed. Objects, lists and snapshots do not update, so fetch them inside the condition'
+    return { ...this.describe(remark), kind: 'coverage', id: `constant-condition:${this.name}` }
+  }
+
+  /** Returns a warning if the last evaluation may have taken a stopped actor for a running one. */
+  findStoppedActor(): WarningInput | undefined {
+    const isInvariant = this.kind === 'always'
+    // An `eventually` may well wait for the last context of an actor, or for its successor.
+    const address = isInvariant ? this.blindSpots.stoppedActor : this.blindSpots.stoppedActorAskedForState
+    if (address === undefined) return undefined
+    const remark = isInvariant
+      ? `${address} was not running when the condition ended, so no state matched and its context did not change. Look the actor up inside the condition, or read the snapshot's status if it may be stopped`
+      : `the condition held while ${address} was not running, and a stopped actor matches no state. Wait for the state that should follow, or read the snapshot's status if the actor may be stopped`
+    return { ...this.describe(remark), kind: 'coverage', id: `stopped-actor:${this.name}` }
+  }
+
+  /** Returns a warning if an actor has passed through a state that the condition asks for. */
+  findUnseenState(): WarningInput | undefined {
+    const unseen = this.blindSpots.unseenState
+    if (unseen === undefined) return undefined
+    const remark = `${unseen.address} entered and left "${unseen.path}" within one step, which no snapshot shows. Count its entries with handle.countEntries('${unseen.path}')`
+    return { ...this.describe(remark), kind: 'coverage', id: `unseen-state:${this.name}` }
+  }
+
+  /** Returns a warning if the condition has read only totals of traffic that is older than the action at `actionMs`. */
+  findCumulativeReads(actionMs: number): WarningInput | undefined {
+    const { cumulativeSinceMs = Infinity } = this
+    if (this.readsObjects || cumulativeSinceMs >= actionMs) return undefined
+    const remark =
+      "the condition was true at once, and read only the traffic's succeeded or latencyMs, which include the requests from before the last command or fault. Read the recent ones, as in requests.last('30s').succeeded"
+    return { ...this.describe(remark), kind: 'coverage', id: `cumulative-traffic:${this.name}` }
+  }
+
+  /** Returns a warning if every list was always empty, and objects of its kind have existed only in other namespaces. */
+  findWrongNamespace(listNamespacesWith: (resource: ResourceInfo) => readonly string[]): WarningInput | undefined {
+    if (this.hasReadItems) return undefined
+    for (const { resource, namespace } of this.emptyLists.values()) {
+      const namespaces = listNamespacesWith(resource)
+      // The cluster's own objects are no sign that the test has put its objects elsewhere.
+      const other = namespaces.find((each) => !each.startsWith('kube-'))
+      if (other === undefined || namespaces.includes(namespace)) continue
+      const remark = `its list was always empty: the namespace ${namespace} has never had a ${resource.kind}, but ${other} has. Check the namespace`
+      return { ...this.describe(remark), kind: 'coverage', id: `wrong-namespace:${this.name}` }
+    }
+    return undefined
+  }
+
+  describe(remark: string): DiagnosticInput {
+    const { kind, name, object } = this
+    return { kind, property: name, object, message: `${kind === 'wait' ? 'runUntil' : kind}: ${name} (${remark})` }
+  }
+
+  /**
+   * Lists the missing objects whose counts, such as `replicas`, the condition read as 0 without checking that they
+   * exist. The list is empty if the condition also read a count of an existing object.
+   */
+  private listMissingObjects(): NamedObject[] {
+    const { fields } = this
+    if (fields.every(({ target }) => target.isKnown)) return []
+    const counted = fields.filter(isCount)
+    if (counted.some(({ target }) => target.isKnown)) return []
+    // A test may wait for the last pod of a deleted workload to go, but an invariant about no pods checks nothing.
+    const isEvidence = ({ value }: FieldRead): boolean =>
+      Array.isArray(value) && (value.length > 0 || this.kind !== 'always')
+    const defaulted = counted.filter((read) => !isEvidence(read))
+    const getObject = ({ target }: FieldRead): NamedObject => this.resolve(target)
+    const tested = fields.filter(({ field }) => field === 'object').map((read) => formatId(getObject(read)))
+    return defaulted.map(getObject).filter((each) => ![...tested, ...this.testedForExistence].includes(formatId(each)))
+  }
+
+  private resolve({ resource, namespace, name }: ViewTarget): NamedObject {
+    if (resource === RELEASE_RESOURCE)
+      return { resource: this.cluster.reader.resolve('secrets'), namespace, name: toReleaseSecretName(name, 1) }
+    return { resource: this.cluster.reader.resolve(resource), namespace, name }
+  }
+}

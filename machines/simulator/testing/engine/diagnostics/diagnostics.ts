@@ -1,0 +1,118 @@
+/** Collects what one run has checked and found. */
+
+import type { Cluster } from '#cluster/cluster'
+import { describeFacts } from '#inspection/summaries/facts'
+import type { LateFailures } from '../look-ahead/late-failures.ts'
+import {
+  createDiagnostic,
+  createRequirement,
+  createWarning,
+  type Diagnostic,
+  type DiagnosticInput,
+  type LookAheadResult,
+  type Requirement,
+  type RequirementProblem,
+  type RunResult,
+  type Warning,
+  type WarningInput,
+} from '../verdict.ts'
+import { describeRecentFaults } from './explain.ts'
+import { suggestStandIn } from './fault-targets.ts'
+
+type Outcome = 'failed' | 'inconclusive'
+
+export class Diagnostics {
+  /** How far the run has looked ahead, if at all. */
+  lookAhead: LookAheadResult | undefined
+  private readonly cluster: Cluster
+  private readonly checks = new Set<string>()
+  private readonly requirements: Requirement[] = []
+  private readonly lists: Record<Outcome, Diagnostic[]> = { failed: [], inconclusive: [] }
+  private readonly warnings: Warning[] = []
+
+  constructor(cluster: Cluster) {
+    this.cluster = cluster
+  }
+
+  /** @internal */
+  get hasFailure(): boolean {
+    return this.lists.failed.length > 0
+  }
+
+  /**
+   * Withdraws the failures so far, because what the run has observed cannot be trusted.
+   *
+   * @internal
+   */
+  discardFailures(): void {
+    this.lists.failed = []
+  }
+
+  /** Adds a diagnostic without ending the run. It gets the facts about the cluster that it does not mention yet. */
+  report(outcome: Outcome, diagnostic: DiagnosticInput): void {
+    const { cluster } = this
+    const { message, details: own = [] } = diagnostic
+    const details = [...own, ...describeFacts(cluster, [message, ...own].join('\n'))]
+    // A failure gets its faults later, together with its explanation.
+    if (outcome === 'failed') details.push(...suggestStandIn(cluster))
+    else details.push(...describeRecentFaults(cluster))
+    this.lists[outcome].push(createDiagnostic({ ...this.origin, ...diagnostic, details }))
+  }
+
+  warn(warning: WarningInput): void {
+    this.warnings.push(createWarning({ ...this.origin, ...warning }))
+  }
+
+  /**
+   * Records the warnings and the extent of a look-ahead on a fork. The caller judges its failures.
+   *
+   * @internal
+   */
+  reportLateFailures({ warnings, lookAhead }: LateFailures): void {
+    this.lookAhead = lookAhead
+    for (const warning of warnings) this.warn(warning)
+  }
+
+  /** Records a check that is neither a condition nor a wait, such as `assertions`. */
+  countCheck(name: string): void {
+    this.checks.add(name)
+  }
+
+  /**
+   * Records a requirement that at least one run of the test must meet.
+   *
+   * @param problem The diagnostic to report if no run meets it, or undefined if this run has met it. One with
+   * an ID is a warning.
+   */
+  require(id: string, problem?: RequirementProblem, outcome: Outcome = 'inconclusive'): void {
+    const isInconclusive = problem !== undefined && problem.id === undefined && outcome === 'inconclusive'
+    const complete = isInconclusive ? this.addFactsToFirstReason(problem) : problem
+    this.requirements.push(createRequirement(id, complete, this.origin, outcome))
+  }
+
+  /** A run that has only unmet requirements has no other diagnostic that would show the facts. */
+  private addFactsToFirstReason(problem: RequirementProblem): RequirementProblem {
+    const { cluster, lists, requirements } = this
+    const hasReport = lists.failed.length > 0 || lists.inconclusive.length > 0
+    if (hasReport || requirements.some(({ unmet }) => unmet?.outcome === 'inconclusive')) return problem
+    const facts = describeFacts(cluster, problem.message)
+    if (facts.length === 0) return problem
+    return { ...problem, details: [...(problem.details ?? []), ...facts, ...describeRecentFaults(cluster)] }
+  }
+
+  /** @internal */
+  toResult(): Partial<RunResult> {
+    return {
+      failures: this.lists.failed,
+      inconclusive: this.lists.inconclusive,
+      warnings: this.warnings,
+      requirements: this.requirements,
+      checks: [...this.checks],
+      ...(this.lookAhead && { lookAhead: this.lookAhead }),
+    }
+  }
+
+  private get origin(): Pick<Diagnostic, 'atMs' | 'seed'> {
+    return { atMs: this.cluster.now, seed: this.cluster.system.seed }
+  }
+}

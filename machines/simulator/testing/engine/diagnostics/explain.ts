@@ -1,0 +1,98 @@
+/** Adds explanations to failures. An explanation requires a replay, so only the reported failures get one. */
+
+import type { Cluster } from '#cluster/cluster'
+import { usesExternalEtcd } from '#cluster-core/topology/topology'
+import { hasTakenEffect, listScheduledFaults } from '#faults/schedule'
+import type { Explanation } from '#inspection/changes/types'
+import { explainProblem } from '#inspection/explanations/explain'
+import { explainFailedCheck, isExplainable } from '#inspection/explanations/failure'
+import { selectFaults } from '#inspection/explanations/faults'
+import { formatFaults } from '#inspection/explanations/format'
+import { describeProgramActivity } from '#inspection/explanations/program-activity'
+import { toFaultPeriod } from '#inspection/recording/fault-periods'
+import { getRedactor } from '#inspection/redaction/cluster-redactor'
+import { describeEarlierOutages } from '#inspection/summaries/control-plane-outages'
+import { findKeyOfObjectId } from '#inspection/trace/object-reference'
+import type { ClusterTrace } from '#inspection/trace/trace'
+import type { Recording } from '#runtime/actor-system/replay/record'
+import type { Diagnostic } from '../verdict.ts'
+import { withoutConsoleOutput } from './silence.ts'
+
+/**
+ * Adds an explanation to a failure that concerns a Kubernetes object, the recent faults, and what the user's programs were doing.
+ * The result is a report, so its text is redacted.
+ *
+ * @param cluster The cluster at the end of the failed run.
+ */
+export function explainFailure<F extends Diagnostic>(cluster: Cluster, failure: F): F {
+  const explained = addExplanation(cluster, failure)
+  const { message, details, explanation, programActivity } = explained
+  const text = { message, details, ...(explanation && { explanation }), ...(programActivity && { programActivity }) }
+  return { ...explained, ...getRedactor(cluster).redactData({ ...text, ...findRecentFaults(cluster, failure) }) }
+}
+
+/** This needs no replay, so a failure without an explanation has its faults too. */
+function findRecentFaults({ system }: Cluster, { atMs }: Pick<Diagnostic, 'atMs'>): Pick<Diagnostic, 'recentFaults'> {
+  const periods = listScheduledFaults(system).flatMap((entry) => toFaultPeriod(entry) ?? [])
+  const recentFaults = selectFaults(periods, atMs)
+  return recentFaults.length > 0 ? { recentFaults } : {}
+}
+
+/** Returns labelled lines with the faults in effect now, and the last that has ended. */
+export function describeRecentFaults(cluster: Cluster): string[] {
+  const { recentFaults = [] } = findRecentFaults(cluster, { atMs: cluster.now })
+  return formatFaults(recentFaults).map((line) => getRedactor(cluster).redactText(line))
+}
+
+function addExplanation<F extends Diagnostic>(cluster: Cluster, failure: F): F {
+  if (usesExternalEtcd(cluster.options)) return failure
+  const needsExplanation = !('explanation' in failure) && isExplainable(failure)
+  const needsActivity = hasPrograms(cluster) && failure.programActivity === undefined && failure.kind !== 'internal'
+  const faults = listScheduledFaults(cluster.system).filter(hasTakenEffect)
+  const needsOutages = faults.length > 0 && failure.earlierOutages === undefined && failure.kind !== 'internal'
+  const trace = needsExplanation || needsActivity || needsOutages ? tryTraceRun(cluster) : undefined
+  if (trace === undefined) return failure
+  const explanation = needsExplanation && explainFailedCheck(trace, failure)
+  const programActivity = needsActivity && describeProgramActivity(trace, faults, failure)
+  const earlierOutages = needsOutages && describeEarlierOutages(trace, trace.findStepAt(failure.atMs))
+  return {
+    ...failure,
+    ...(explanation && { explanation }),
+    ...(programActivity && { programActivity }),
+    ...(earlierOutages && { earlierOutages }),
+  }
+}
+
+export const hasPrograms = ({ options }: Cluster): boolean =>
+  options.images.some(({ program }) => program !== undefined)
+
+/** Explains the first failure, which is the one that has ended the run. The others get only their faults. */
+export function explainVerdict<V extends { readonly failures: readonly Diagnostic[] }>(
+  cluster: Cluster,
+  verdict: V,
+): V {
+  const [first, ...others] = verdict.failures
+  if (first === undefined) return verdict
+  const addFaults = (failure: Diagnostic): Diagnostic => ({
+    ...failure,
+    ...getRedactor(cluster).redactData(findRecentFaults(cluster, failure)),
+  })
+  return { ...verdict, failures: [explainFailure(cluster, first), ...others.map(addFaults)] }
+}
+
+/** Explains the first object in `ids` that has or had a problem. An ID is `Kind/namespace/name` or `Kind/name`. */
+export const explainObjectIds = (trace: ClusterTrace, ids: readonly string[]): Explanation | undefined =>
+  explainProblem(
+    trace,
+    ids.flatMap((id) => findKeyOfObjectId(trace, id) ?? []),
+  )
+
+/** Replays a run to trace it. Returns undefined if the replay throws, as with a nondeterministic user controller. */
+export function tryTraceRun(cluster: Cluster, recording?: Recording): ClusterTrace | undefined {
+  if (cluster.real !== undefined) return undefined
+  try {
+    return withoutConsoleOutput(() => cluster.history.trace(recording))
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,74 @@
+/** What a test reports about the faults that have hit or spared the user's code. */
+import type { Cluster } from '#cluster/cluster'
+import { addLabel } from '#cluster-core/queries/read-log'
+import { canHit, isKilling } from '#faults/aim'
+import { CALL_FAULT_KINDS } from '#faults/program-calls'
+import type { RandomFaultKind } from '#faults/random'
+import { listScheduledFaults } from '#faults/schedule'
+import { listUserCode, type UserCode } from '#faults/user-code'
+import { listSpawnedActors } from '#runtime/handles/spawned'
+import { createRequirement, createWarning, type RunResult, type Warning } from '../verdict.ts'
+
+const MAX_LISTED = 5
+
+const formatNames = (names: readonly string[]): string =>
+  names.slice(0, MAX_LISTED).join(', ') + (names.length > MAX_LISTED ? ', …' : '')
+
+export function describeStoppedActors({ system }: Cluster): string[] {
+  const stopped = listSpawnedActors(system, 'stopped')
+  if (stopped.length === 0) return []
+  return addLabel('Stopped', [
+    `${formatNames(stopped)}. After a crash, a power cut or stop(), an actor stays stopped until you spawn it again.`,
+  ])
+}
+
+/** Warns if there are spawned actors, which `faults`, such as "systematic faults", never target. */
+export function warnOfSparedActors({ system }: Cluster, faults: string): Warning[] {
+  const actors = listSpawnedActors(system)
+  if (actors.length === 0) return []
+  const advice = 'Use random pause faults, or call cluster.faults.crash(actor.id) and spawn the actor again.'
+  const message = `${faults} do not target spawned actors (${formatNames(actors)}). ${advice}`
+  return [createWarning({ id: 'spared-code', property: 'spawned actors', message })]
+}
+
+const listFiredFaults = ({ system }: Cluster) =>
+  listScheduledFaults(system).filter(({ owner, injected }) => owner === 'generated' && injected > 0)
+
+/** Counts the generated faults that have hit the user's code. Returns undefined if there is no such code. */
+export function countHits(cluster: Cluster): number | undefined {
+  if (listUserCode(cluster).length === 0) return undefined
+  return listFiredFaults(cluster).filter(({ hits = [] }) => hits.length > 0).length
+}
+
+function canReach(kind: RandomFaultKind, code: UserCode): boolean {
+  const isProgram = code.type === 'program'
+  if (kind === 'pods') return isProgram
+  return canHit(kind, code) || (isProgram && CALL_FAULT_KINDS.includes(kind))
+}
+
+/** Adds the requirement that a generated fault hits the user's code in some run, if one of `kinds` can. */
+export function requireHit(cluster: Cluster, result: RunResult, kinds: readonly RandomFaultKind[]): RunResult {
+  const isReachable = (code: UserCode): boolean => kinds.some((kind) => canReach(kind, code))
+  const names = listUserCode(cluster)
+    .filter(isReachable)
+    .map(({ name }) => name)
+  // A search in which no fault fires has a diagnostic of its own.
+  if (names.length === 0 || result.faults.length === 0) return result
+  const property = 'hits'
+  const message = `no generated fault hit your code (${formatNames(names)}). Check that it runs while the body lets time pass, or use more seeds.`
+  const requirement = createRequirement(
+    property,
+    result.hits === 0 ? { id: 'spared-code', property, message } : undefined,
+  )
+  return { ...result, requirements: [...result.requirements, requirement] }
+}
+
+/** Mentions `standIn` if a generated fault has killed a program, which may be a fake that keeps its data in memory. */
+export function suggestStandIn(cluster: Cluster): string[] {
+  const killed = listFiredFaults(cluster)
+    .filter(({ fault }) => isKilling(fault.kind))
+    .flatMap(({ hits = [] }) => hits.filter(({ type }) => type === 'program'))
+  if (killed.length === 0) return []
+  const names = formatNames([...new Set(killed.map(({ name }) => name))])
+  return addLabel('Killed', [`${names}. If a program only replaces a dependency, set standIn: true in its profile.`])
+}

@@ -1,0 +1,63 @@
+/** Decides what the result or the exception of a user's condition means. See docs/reference/verdicts.md#conditions. */
+import { type Attempt, evaluateClusterPredicate, isBlockFailure, NoDataError } from '#cluster-core/condition'
+import { isAssertionError } from '#runtime/base/assertion'
+import { isRetryable } from '../errors.ts'
+
+/** The parts of a run that the interpreter uses. */
+export interface InterpreterContext {
+  readonly hasEnded: boolean
+}
+
+/** A model's state is an `eventually`. */
+type ConditionKind = 'always' | 'eventually' | 'sometimes' | 'linearizable'
+
+/** Interprets the calls of one condition in one run. */
+export class ConditionInterpreter {
+  private readonly run: InterpreterContext
+  private readonly kind: ConditionKind
+  private readonly label: string
+
+  constructor(run: InterpreterContext, kind: ConditionKind, name: string) {
+    this.run = run
+    this.kind = kind
+    this.label = `${kind}: ${name}`
+  }
+
+  /**
+   * @throws {UsageError} When the result is not a truth value. An exception of the condition that does not count as
+   *   false is thrown as it is.
+   */
+  attempt(call: () => unknown): Attempt {
+    try {
+      return this.interpretResult(call())
+    } catch (error) {
+      return this.interpretError(error)
+    }
+  }
+
+  /** Like `attempt`, for a system that is not simulated, whose conditions may be async. */
+  async attemptAsync(call: () => unknown): Promise<Attempt> {
+    try {
+      return this.interpretResult(await call())
+    } catch (error) {
+      return this.interpretError(error)
+    }
+  }
+
+  private interpretResult(result: unknown): Attempt {
+    return { value: evaluateClusterPredicate(() => result, undefined, this.label) }
+  }
+
+  private interpretError(error: unknown): Attempt {
+    if (!this.countsAsFalse(error)) throw error
+    return { value: false, error }
+  }
+
+  private countsAsFalse(error: unknown): boolean {
+    if (!isRetryable(error)) return false
+    // An actor or another condition can end the run while this condition waits for a response.
+    if (this.kind === 'eventually') return !this.run.hasEnded
+    if (isBlockFailure(error) || error instanceof NoDataError) return true
+    return this.kind !== 'sometimes' && isAssertionError(error)
+  }
+}

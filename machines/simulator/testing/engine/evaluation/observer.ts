@@ -1,0 +1,72 @@
+/** Evaluates a condition where it is not required, as a warning does. */
+
+import type { Cluster } from '#cluster/cluster'
+import { NoDataError } from '#cluster-core/condition'
+import { ReadLog } from '#cluster-core/queries/read-log'
+import { runReadOnly } from '#runtime/engines/reentry'
+import type { ClusterPredicate } from './condition.ts'
+import { ConditionInterpreter, type InterpreterContext } from './interpreter.ts'
+
+/** Evaluates a condition without any effect on the run. */
+export class ConditionObserver {
+  readonly reads: ReadLog
+  private readonly run: InterpreterContext & { readonly cluster: Cluster }
+  private readonly evaluate: () => boolean | undefined
+  private isObservable = true
+  private lacksData = false
+  private seenSkippedMs: number
+  /** The virtual time by which every heartbeat has come again after the last skip of idle time. */
+  private heartbeatsFreshAtMs = 0
+
+  constructor(run: ConditionObserver['run'], { name, predicate }: { name: string; predicate: ClusterPredicate }) {
+    const interpreter = new ConditionInterpreter(run, 'eventually', name)
+    this.run = run
+    this.seenSkippedMs = run.cluster.system.idle.skippedMs
+    this.reads = new ReadLog(run.cluster.reader)
+    this.evaluate = () => {
+      const { value, error } = interpreter.attempt(() => predicate(run.cluster))
+      this.lacksData = error instanceof NoDataError
+      return value
+    }
+  }
+
+  /** Whether an actor that the condition has read has taken a step since. */
+  get hasActorChanged(): boolean {
+    return this.isObservable && this.reads.actorReads.hasChanged
+  }
+
+  /**
+   * Returns whether the condition is true. The result is undefined while it has no data, and once it has thrown a usage
+   * error or tried to take time, as a request does.
+   */
+  observe(): boolean | undefined {
+    const { clock, queries, real, system } = this.run.cluster
+    // On a real cluster, even a query can start a watch, and so take time.
+    if (!this.isObservable || real !== undefined) return undefined
+    const { timeReads } = system.idle
+    this.noteSkippedTime()
+    const areHeartbeatsStale = clock.now < this.heartbeatsFreshAtMs
+    // The names that a condition asks for, and whether they are found, count towards the verdict.
+    const { listener } = queries
+    queries.listener = undefined
+    try {
+      const isTrue = runReadOnly(() => this.reads.record(this.evaluate)) === true
+      // A watch must not prevent skipping, so a condition that reads the time can see a Lease that seems to have expired.
+      const mayBeMisled = areHeartbeatsStale && system.idle.timeReads !== timeReads
+      return this.lacksData || mayBeMisled ? undefined : isTrue
+    } catch {
+      this.isObservable = false
+      return undefined
+    } finally {
+      queries.listener = listener
+    }
+  }
+
+  /** Call it at each observation that does not call `observe`, or else an old skip of idle time counts as recent. */
+  noteSkippedTime(): void {
+    const { clock, system } = this.run.cluster
+    if (system.idle.skippedMs === this.seenSkippedMs) return
+    this.seenSkippedMs = system.idle.skippedMs
+    this.heartbeatsFreshAtMs = clock.now + system.idle.catchUpMs
+  }
+}

@@ -1,0 +1,36 @@
+/** Turns a block of assertions into a condition. */
+import type { Cluster } from '#cluster/cluster'
+import { assertSynchronousResult, markBlockFailure } from '#cluster-core/condition'
+import { UsageError } from '#runtime/base/options/usage-error'
+import { isRetryable } from '../errors.ts'
+
+/**
+ * Makes a condition of a block of assertions from any library. The condition holds unless `block` throws or returns
+ * `false`. When the block throws, an `eventually`, a `sometimes` and `runUntil` are not true yet, and an `always` is
+ * violated. The failure shows the exception.
+ *
+ * @param block Gets the arguments of the condition, such as the cluster, or a model's system and snapshot.
+ * @throws {UsageError} From the condition, when `block` is async. A usage error or a ReferenceError in the block is a
+ *   mistake in the test, and is thrown as it is.
+ * @example
+ * eventually('web has scaled', passes((c) => {
+ *   expect(c.deployment('web').availableReplicas).toBe(3)
+ * }))
+ */
+export function passes<Args extends unknown[] = [cluster: Cluster]>(
+  block: (...args: Args) => unknown,
+): (...args: Args) => boolean {
+  if (typeof block !== 'function')
+    throw new UsageError("passes takes a function: passes((c) => { expect(c.pod('web').ready).toBe(true) })")
+  const condition = (...args: Args): boolean => {
+    try {
+      const result = block(...args)
+      assertSynchronousResult(result, 'passes: the function')
+      return result !== false
+    } catch (error) {
+      throw isRetryable(error) ? markBlockFailure(error) : error
+    }
+  }
+  // `runUntil` and the matchers have no name for a condition, so their messages quote it.
+  return Object.assign(condition, { toString: () => `passes(${block})` })
+}

@@ -1,0 +1,175 @@
+/** Finds workloads that become ready but fail later, when the look-ahead advances time to the pending timers. */
+
+import type { Cluster } from '#cluster/cluster'
+import { listWorkloads } from '#cluster/waits/readiness'
+import { getObjectCondition, isReady } from '#cluster-core/queries/views'
+import { getContainerStatuses, getController, type Workload } from '#cluster-core/queries/workloads'
+import type { Event, Pod } from '#protocol/objects'
+import { type Duration, formatVirtualTime } from '#runtime/base/options/duration'
+import type { DiagnosticInput, LookAheadResult, WarningInput } from '../verdict.ts'
+import { lookAhead } from './look-ahead.ts'
+
+const SLEEP_ADVICE = 'If its command stands in for a server, use "sleep infinity".'
+
+interface WorkloadFailure {
+  /** Identifies this eviction, crash or failure, so that it is not confused with an earlier one. */
+  readonly id: string
+  /** The reason that Kubernetes gives, such as `Evicted`, `OOMKilled` or `BackoffLimitExceeded`. */
+  readonly reason: string
+  readonly description: string
+  /** Whether a container has exited with 0 of its own accord, which is only a warning. */
+  readonly isCleanExit?: boolean
+}
+
+/** The first eviction, crash or failure of a workload. */
+export interface LateFailure extends Pick<WorkloadFailure, 'reason' | 'description'> {
+  readonly workload: Workload
+  /** A fork of the cluster at the time of the eviction, crash or failure. */
+  readonly cluster: Cluster
+}
+
+export interface LateFailures {
+  readonly failures: readonly LateFailure[]
+  /** One for each workload that has a container that exited with 0, and so is restarted. */
+  readonly warnings: readonly WarningInput[]
+  readonly lookAhead: LookAheadResult
+}
+
+interface LateFailureOptions {
+  /** See `LookAheadOptions`. */
+  readonly limit?: Duration | undefined
+  /** Selects the workloads to watch. Default: all. */
+  readonly selects?: (workload: Workload) => boolean
+  /** Whether to stop at the first eviction, crash or failure. Default false. */
+  readonly stopsAtFailure?: boolean
+}
+
+/** Looks ahead, and lists the workloads with evicted or crashed pods or with pods that end up unready, and failed Jobs. */
+export function findLateFailures(cluster: Cluster, options: LateFailureOptions): LateFailures {
+  const { limit, selects = () => true, stopsAtFailure = false } = options
+  const seen = new Set(listAllWorkloadFailures(cluster).map(({ id }) => id))
+  const failures = new Map<string, LateFailure>()
+  const warnings = new Map<string, WarningInput>()
+  const readyPodUids = new Set(
+    cluster
+      .get('pods')
+      .filter(isReady)
+      .map(({ metadata }) => metadata.uid),
+  )
+  let observedChanges = cluster.reader.changeCount
+  const isDone = (): boolean => {
+    if (cluster.reader.changeCount === observedChanges) return false
+    observedChanges = cluster.reader.changeCount
+    for (const { id, workload, reason, description, isCleanExit } of listAllWorkloadFailures(cluster)) {
+      if (seen.has(id) || failures.has(workload.id) || !selects(workload)) continue
+      seen.add(id)
+      if (!isCleanExit) failures.set(workload.id, { workload, reason, description, cluster: cluster.forkUnfrozen() })
+      else if (!warnings.has(workload.id)) warnings.set(workload.id, describeCleanExit(cluster, workload, description))
+    }
+    return stopsAtFailure && failures.size > 0
+  }
+  const result = lookAhead(cluster, { limit, isDone })
+  for (const workload of listWorkloads(cluster).filter(selects)) {
+    const pod = workload.pods.find((each) => readyPodUids.has(each.metadata.uid) && isRunningUnready(each))
+    const isExplained = failures.has(workload.id) || warnings.has(workload.id)
+    if (pod === undefined || isExplained || workload.object.kind === 'Job') continue
+    const description = `Pod ${pod.metadata.name} was no longer ready`
+    failures.set(workload.id, { workload, reason: 'Unhealthy', description, cluster: cluster.forkUnfrozen() })
+  }
+  return { failures: [...failures.values()], warnings: [...warnings.values()], lookAhead: result }
+}
+
+const isRunningUnready = (pod: Pod): boolean =>
+  pod.status?.phase === 'Running' && pod.metadata.deletionTimestamp === undefined && !isReady(pod)
+
+function describeCleanExit({ now }: Cluster, { id }: Workload, description: string): WarningInput {
+  const message = `${id}: ${description} at ${formatVirtualTime(now)}, and is restarted. ${SLEEP_ADVICE}`
+  return { id: 'late-exit', property: 'late exit', object: id, atMs: now, message }
+}
+
+/** Returns the notes for a failure in a look-ahead that began at the virtual time `startMs`. */
+export function describeLateFailure(
+  cluster: Cluster,
+  startMs: number,
+  kind: DiagnosticInput['kind'],
+  { isModel = false },
+): string[] {
+  const timing = `The failure happened after the script had ended, ${formatVirtualTime(cluster.now - startMs)} into the look-ahead.`
+  if (kind !== 'always') return [timing]
+  const remedy = isModel
+    ? 'set "lookAhead" in the options of the model'
+    : 'call end() on the result of always(), or set "lookAhead" in the fourth argument of scenario()'
+  const advice = `If the condition need not hold that long, ${remedy}.`
+  return [`${timing} ${advice}`, ...describeEndedSleep(cluster)]
+}
+
+/** Mentions a container that has exited with 0 after a `sleep`, although its pod is meant to keep it running. */
+function describeEndedSleep({ reader }: Cluster): string[] {
+  const pods = (reader.isReadable ? reader.list('pods') : []) as Pod[]
+  for (const pod of pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined)) {
+    const ended = getContainerStatuses(pod).find(({ name, state, lastState }) => {
+      const exit = state?.terminated ?? lastState?.terminated
+      return exit?.exitCode === 0 && isSleepingServer(pod, name)
+    })
+    if (ended !== undefined)
+      return [`Container ${ended.name} of Pod ${pod.metadata.name} has exited with 0. ${SLEEP_ADVICE}`]
+  }
+  return []
+}
+
+function isSleepingServer({ spec }: Pod, name: string): boolean {
+  const initContainer = spec.initContainers?.find((each) => each.name === name)
+  const { command = [], args = [] } = initContainer ?? spec.containers.find((each) => each.name === name) ?? {}
+  return (initContainer ?? spec).restartPolicy === 'Always' && /\bsleep +\d/.test([...command, ...args].join(' '))
+}
+
+function listAllWorkloadFailures(cluster: Cluster) {
+  const events = cluster.get('events').filter(({ reason }) => reason === 'Evicted' || reason === 'Killing')
+  return listWorkloads(cluster).flatMap((workload) =>
+    listWorkloadFailures(workload, events).map((failure) => ({ ...failure, workload })),
+  )
+}
+
+/** Lists the evictions and crashes of a workload. A Job retries its pods, so only the failure of the Job counts. */
+function listWorkloadFailures({ id, object, pods }: Workload, events: readonly Event[]): WorkloadFailure[] {
+  // The pods of a deleted Job remain until the garbage collector removes them.
+  if (getController(object)?.kind === 'Job') return []
+  if (object.kind !== 'Job') return pods.flatMap((pod) => listPodFailures(pod, events))
+  const { status, reason = 'Failed' } = getObjectCondition(object, 'Failed') ?? {}
+  return status === 'True' ? [{ id, reason, description: `Job ${object.metadata.name} failed (${reason})` }] : []
+}
+
+function listPodFailures(pod: Pod, events: readonly Event[]): WorkloadFailure[] {
+  const { uid: id = '', name, deletionTimestamp } = pod.metadata
+  const { phase, reason } = pod.status ?? {}
+  const ownEvents = events.filter(({ involvedObject }) => involvedObject.uid === id)
+  // An evicted pod that exits with 0 ends as Succeeded, so its phase hides the eviction.
+  const eviction = ownEvents.find((event) => event.reason === 'Evicted') ?? findDisruption(pod)
+  if (eviction !== undefined)
+    return [{ id, reason: eviction.reason ?? 'Evicted', description: `Pod ${name} was evicted (${eviction.message})` }]
+  if (deletionTimestamp !== undefined) return []
+  if (phase === 'Failed' && reason !== undefined) return [{ id, reason, description: `Pod ${name} failed (${reason})` }]
+  return listExits(pod, ownEvents)
+}
+
+/** Finds an involuntary disruption. The eviction API respects disruption budgets, so its evictions are ignored. */
+function findDisruption(pod: Pod) {
+  const condition = getObjectCondition(pod, 'DisruptionTarget')
+  return condition?.status === 'True' && condition.reason !== 'EvictionByEvictionAPI' ? condition : undefined
+}
+
+/** Lists the latest exit of each container. `events` are the pod's Events with the reason `Killing`. */
+export function listExits(pod: Pod, events: readonly Event[]): (WorkloadFailure & { readonly container: string })[] {
+  const { uid: id, name } = pod.metadata
+  return getContainerStatuses(pod).flatMap(({ name: container, state, lastState, restartCount }) => {
+    const hasFailed = pod.spec.restartPolicy === 'Never' && Boolean(state?.terminated?.exitCode)
+    const exit = hasFailed ? state?.terminated : lastState?.terminated
+    if (exit === undefined) return []
+    const { exitCode, reason: exitReason = 'Error', containerID = restartCount } = exit
+    const description = `container ${container} of Pod ${name} exited with ${exitCode} (${exitReason})`
+    // A container that the kubelet kills, as after a failed liveness probe, may exit with 0 too.
+    const wasKilled = events.some(({ involvedObject }) => involvedObject.fieldPath?.endsWith(`{${container}}`))
+    const isCleanExit = exitCode === 0 && !wasKilled
+    return { id: `${id} ${container} ${containerID}`, container, reason: exitReason, description, isCleanExit }
+  })
+}

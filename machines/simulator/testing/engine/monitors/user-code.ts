@@ -1,0 +1,244 @@
+/** Monitors the user's controllers, webhook functions and external systems, without changing the run. */
+
+import { formatObjectId } from '#api/assumptions/assumption'
+import type { ControllerContext, ControllerDefinition } from '#client/controller/definition'
+import { isConflict } from '#client/errors'
+import type { WarningId } from '#cluster/options/warnings'
+import type { ResolvedClusterOptions } from '#cluster-core/options/options'
+import type { WriteRequestContext } from '#control-plane/kube-apiserver/request/context'
+import { isTxnSuccessful } from '#control-plane/kube-apiserver/storage/etcd-requests'
+import type { WebhookCall, WebhookResult } from '#control-plane/kube-apiserver/webhooks/types'
+import type { ApiRequest } from '#protocol/api'
+import type { CacheDelta, InformerCacheChanged, RecordEventMessage, SyncFinished } from '#protocol/cache'
+import type { EtcdResponse, TxnReply } from '#protocol/etcd'
+import { isExternalRequest } from '#protocol/external-system'
+import type { Address } from '#runtime/actor/contract'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import type { ActorStepSnapshots, TraceRecord, TraceSink } from '#runtime/actor-system/trace'
+import type { CoverageCheck } from '../coverage/names.ts'
+import { RunEndedError } from '../errors.ts'
+import type { WarningInput } from '../verdict.ts'
+import { UnfinishedSyncMonitor } from '../warnings/unfinished-syncs.ts'
+
+const MAX_SELF_TRIGGERED_RECONCILES = 100
+
+/** The reconciles of one object by one controller. */
+interface ReconcileHistory {
+  readonly controller: ControllerDefinition
+  /** The changes that have enqueued the object since its last reconcile began. */
+  triggers: string[]
+  /** The number of consecutive reconciles that only the controller's own writes have triggered. */
+  selfTriggers: number
+  /**
+   * The length of the causal chain (write, reconcile, write, …) that led to the current reconcile. A hot loop has a
+   * long chain, whereas independent writes, such as one per timed requeue, have short chains.
+   */
+  depth: number
+  hadConflict: boolean
+}
+
+/** Throws when a controller keeps reconciling an object only because of its own writes. */
+class HotLoopMonitor {
+  /** The user's controllers, keyed by the ID of the machine that runs the work queue. */
+  private readonly controllers: ReadonlyMap<string, ControllerDefinition>
+  /** The history of each object, keyed by the address of the actor that reconciles the object. */
+  private readonly objects = new Map<Address, ReconcileHistory>()
+  /** Maps each request to the reconcile that last sent it. The API server sees only the controller's shared client. */
+  private readonly requests = new Map<string, ReconcileHistory>()
+  private readonly writes = new Map<string, Pick<ReconcileHistory, 'controller' | 'depth'>>()
+
+  constructor(controllers: readonly ControllerDefinition[]) {
+    this.controllers = new Map(controllers.map((controller) => [`${controller.name}-controller`, controller]))
+  }
+
+  observe(record: TraceRecord, { before, after }: ActorStepSnapshots): void {
+    const { machine, event, to } = record
+    if (after === undefined) return
+    if (machine === 'api-request' && event.type === 'etcd.response')
+      this.recordWrite(before?.context as WriteRequestContext, event as EtcdResponse)
+    const reconciled = this.objects.get(to)
+    if (reconciled !== undefined) this.trackReconcile(reconciled, record)
+    const controller = this.controllers.get(machine)
+    if (controller !== undefined) this.trackWorkQueue(controller, record, after.context as ControllerContext)
+  }
+
+  private trackReconcile(history: ReconcileHistory, { event, effects }: TraceRecord): void {
+    if (event.type === 'api.response') history.hadConflict = isConflict(event)
+    for (const effect of effects)
+      if (effect.do === 'call' && effect.event.type === 'api.request')
+        this.requests.set(getRequestId(effect.event as ApiRequest), history)
+  }
+
+  /** Records a write once etcd confirms it. API responses would mislead: a no-op returns another write's version. */
+  private recordWrite({ request, current }: WriteRequestContext, response: EtcdResponse): void {
+    const writer = this.requests.get(getRequestId(request))
+    if (writer === undefined || !isTxnSuccessful(response)) return
+    const write = { controller: writer.controller, depth: writer.depth }
+    this.writes.set(String(response.revision), write)
+    const isRemoval = (response.reply as TxnReply).replies.some((reply) => 'deleted' in reply)
+    if (isRemoval) this.writes.set(current?.metadata.uid ?? '', write)
+  }
+
+  private trackWorkQueue(
+    controller: ControllerDefinition,
+    { to, event, effects }: TraceRecord,
+    { view }: ControllerContext,
+  ): void {
+    const { resource, deltas = [], isInitialList } = event as Partial<InformerCacheChanged>
+    const isRunning = controller.caches.every((cache) => view[cache.resource] !== undefined)
+    if (resource !== undefined && isRunning && !isInitialList)
+      for (const delta of deltas)
+        for (const key of controller.mapToKeys(resource, delta, view))
+          if (typeof key === 'string') this.getHistory(controller, `${to}/${key}`).triggers.push(getChangeId(delta))
+    for (const effect of effects) {
+      if (effect.do !== 'send' || effect.event.type !== 'sync.requested') continue
+      if (!this.startReconcile(this.getHistory(controller, effect.to))) continue
+      const object = view[controller.resource]?.objects.get(effect.to.slice(to.length + 1))
+      if (object !== undefined) throw createHotLoopError(controller, formatObjectId(object.kind, object.metadata))
+    }
+  }
+
+  /** Records the start of a reconcile, and returns whether `MAX_SELF_TRIGGERED_RECONCILES` is reached. */
+  private startReconcile(history: ReconcileHistory): boolean {
+    const { controller, triggers, hadConflict } = history
+    history.triggers = []
+    history.hadConflict = false
+    if (triggers.length === 0) {
+      // A timed requeue resets the chain of self-triggered reconciles, unless it retries a write after a conflict.
+      if (!hadConflict) history.depth = 0
+      return false
+    }
+    const ownWrites = triggers.flatMap((id) => this.writes.get(id) ?? []).filter((w) => w.controller === controller)
+    const isSelfTriggered = ownWrites.length === triggers.length
+    history.selfTriggers = isSelfTriggered ? history.selfTriggers + 1 : 0
+    history.depth = isSelfTriggered ? Math.max(...ownWrites.map(({ depth }) => depth)) + 1 : 0
+    return Math.min(history.selfTriggers, history.depth) >= MAX_SELF_TRIGGERED_RECONCILES
+  }
+
+  private getHistory(controller: ControllerDefinition, address: Address): ReconcileHistory {
+    const history = this.objects.get(address) ?? {
+      controller,
+      triggers: [],
+      selfTriggers: 0,
+      depth: 0,
+      hadConflict: false,
+    }
+    this.objects.set(address, history)
+    return history
+  }
+}
+
+const getRequestId = ({ user, verb, resource, namespace, name }: ApiRequest): string =>
+  [user.name, verb, resource, namespace, name].join(' ')
+
+/** Identifies a change by its resourceVersion, or a deletion by its UID, since the cache keeps no version for it. */
+const getChangeId = ({ previous, current }: CacheDelta): string =>
+  (current === undefined ? previous?.metadata.uid : current.metadata.resourceVersion) ?? ''
+
+const createHotLoopError = ({ name }: ControllerDefinition, object: string): RunEndedError =>
+  new RunEndedError('failed', {
+    kind: 'invariant',
+    property: `the ${name} controller does not retrigger itself`,
+    object,
+    message: `the ${name} controller retriggered itself ${MAX_SELF_TRIGGERED_RECONCILES} times in a row on ${object}`,
+    details: [
+      'Each reconcile writes a new value, such as a counter or a time. Write only when the desired state differs, or add a predicate.',
+    ],
+  })
+
+/** Monitors the controllers and webhook functions of a cluster and of its forks. */
+export class UserCodeMonitor {
+  private readonly controllers: readonly ControllerDefinition[]
+  private readonly registrations: ResolvedClusterOptions['controllers']
+  private readonly syncMonitors: UnfinishedSyncMonitor[] = []
+  private readonly webhooks: readonly string[]
+  /** Whether each external system has been called, by name. */
+  private readonly externalSystems: Map<string, boolean>
+  /** The last error of each function that was called, or undefined if any of its calls has succeeded. */
+  private readonly errors = new Map<string, string | undefined>()
+  /** The names of the controllers, by the id of the machine that reconciles an object. */
+  private readonly reconcilers: ReadonlyMap<string, string>
+
+  constructor({ controllers, webhooks, externalSystems }: ResolvedClusterOptions) {
+    this.externalSystems = new Map(externalSystems.map(({ name }) => [name, false]))
+    this.registrations = controllers
+    this.controllers = controllers
+      .map(({ descriptor }) => descriptor)
+      .filter((descriptor): descriptor is ControllerDefinition => 'mapToKeys' in descriptor)
+    this.webhooks = Object.keys({ ...webhooks?.admission, ...webhooks?.conversion })
+    this.reconcilers = new Map(this.controllers.map(({ object, name }) => [object, name]))
+  }
+
+  /** Returns a trace observer that throws when a controller hot-loops, or undefined if there is no user code. */
+  createSink(system: ActorSystem): TraceSink | undefined {
+    if (this.controllers.length === 0 && this.webhooks.length === 0) return undefined
+    const hotLoops = new HotLoopMonitor(this.controllers)
+    const syncs = new UnfinishedSyncMonitor(system, this.registrations)
+    this.syncMonitors.push(syncs)
+    return (record, snapshots) => {
+      if (isExternalRequest(record.event)) this.externalSystems.set(record.event.system, true)
+      this.recordCall(record, snapshots)
+      syncs.observe(record)
+      hotLoops.observe(record, snapshots)
+    }
+  }
+
+  listUnfinishedSyncs(): readonly WarningInput[] {
+    return this.syncMonitors.flatMap((monitor) => monitor.listWarnings())
+  }
+
+  /** Checks that each function was called, and did not always throw. */
+  checkFunctions(): readonly CoverageCheck[] {
+    const toCheck = (id: WarningId, property: string, remark: string | undefined): CoverageCheck => ({
+      id: property,
+      problem: remark === undefined ? undefined : { id, property, message: `${property}: ${remark}` },
+    })
+    return [
+      ...this.controllers.map(({ name, resource }) => {
+        const wasCalled = this.errors.has(formatReconcile(name))
+        return toCheck(
+          `unused-code:${name}`,
+          `the ${name} controller reconciled nothing`,
+          wasCalled ? undefined : `create or change ${resource}, and install the CRD of each kind that it watches`,
+        )
+      }),
+      ...this.webhooks.map((name) =>
+        toCheck(
+          `unused-code:${name}`,
+          `the webhook ${name} was never called`,
+          this.errors.has(formatWebhookCall(name)) ? undefined : 'check the rules of its webhook configuration',
+        ),
+      ),
+      ...[...this.externalSystems].map(([name, wasCalled]) =>
+        toCheck(
+          `unused-code:${name}`,
+          `the external system ${name} was never called`,
+          wasCalled ? undefined : 'call the system from a reconcile function',
+        ),
+      ),
+      ...[...this.errors].map(([description, error]) => toCheck('failing-code', `every ${description} threw`, error)),
+    ]
+  }
+
+  private recordCall({ machine, effects }: TraceRecord, { after }: ActorStepSnapshots): void {
+    const controller = this.reconcilers.get(machine)
+    if (controller === undefined && machine !== 'webhook-call') return
+    const sent = effects.flatMap((effect) => (effect.do === 'send' ? [effect.event] : []))
+    const result = sent.find((event): event is WebhookResult => event.type === 'webhook.result')
+    if (result?.isFunctionError || result?.body !== undefined)
+      this.record(formatWebhookCall((after?.context as WebhookCall | undefined)?.webhook.name), result.error)
+    const finished = sent.find((event): event is SyncFinished => event.type === 'sync.finished')
+    if (controller === undefined || finished === undefined || finished.outcome === 'gone') return
+    const events = sent.filter((event): event is RecordEventMessage => event.type === 'event.record')
+    const failure = finished.outcome === 'failed' ? events.find(({ reason }) => reason === 'ReconcileError') : undefined
+    this.record(formatReconcile(controller), failure?.message)
+  }
+
+  private record(description: string, error: string | undefined): void {
+    const hasReturned = this.errors.has(description) && this.errors.get(description) === undefined
+    if (!hasReturned) this.errors.set(description, error)
+  }
+}
+
+const formatWebhookCall = (webhook = ''): string => `call of the webhook ${webhook}`
+const formatReconcile = (controller: string): string => `reconcile of the ${controller} controller`

@@ -1,0 +1,232 @@
+/** Logs what a test's script has read since time last advanced, to give a failed assertion a cause. */
+
+import { formatObjectId } from '#api/assumptions/assumption'
+import { findResourceByName } from '#api/schema/schema'
+import type { Cluster } from '#cluster/cluster'
+import { readTrafficContext } from '#cluster/traffic/traffic'
+import { describeUnmetCondition } from '#cluster/waits/readiness'
+import { type ConditionReads, ReadLog } from '#cluster-core/queries/read-log'
+import {
+  type CallRead,
+  type FieldRead,
+  type ObjectRead,
+  type ObjectReadListener,
+  type TrafficCounter,
+} from '#cluster-core/queries/reads'
+import { type ListFailedRequests, RequestReads } from '#cluster-core/queries/request-reads'
+import { createView } from '#cluster-core/queries/workload-views'
+import type { TrafficContext } from '#node/workload/network/traffic'
+import type { ApiObject, Service } from '#protocol/objects'
+import type { Address } from '#runtime/actor/contract'
+import { UsageError } from '#runtime/base/options/usage-error'
+import { addScriptListener } from '#runtime/handles/reads'
+import { listTrafficGenerators } from '../coverage/traffic.ts'
+import type { RunContext } from '../run-context.ts'
+import type { DiagnosticInput } from '../verdict.ts'
+import { observeActions } from './actions.ts'
+
+/** The state just before a command or a fault of the script. */
+export interface StateBeforeAction {
+  readonly revision: number
+  readonly traffic: ReadonlyMap<Address, TrafficContext | undefined>
+}
+
+/** The script has received a `value` itself. Of a `source`, it has seen only something derived, such as kubectl's output. */
+type Content =
+  | { readonly type: 'value' | 'source'; readonly read: ObjectRead }
+  | { readonly type: 'counter'; readonly address: Address; readonly counter: TrafficCounter }
+  | { readonly type: 'text'; readonly describe: () => string }
+
+/** A read, and how far the script had got when it made the read. */
+export type ScriptRead = Content & {
+  readonly assertionCount: number
+  readonly conditionCount: number
+  readonly lastAction: StateBeforeAction | undefined
+}
+
+/** Each failing run of a search looks for the last write to a value, so that work is limited. */
+const MAX_SEARCHED_REVISIONS = 1_000
+
+export class ScriptReads implements ObjectReadListener {
+  lastAction: StateBeforeAction | undefined
+  /** Ends the logging. */
+  readonly stop: () => void
+  private readonly run: RunContext
+  private readonly countConditions: () => number
+  /** The latest read of each value, oldest first. */
+  private readonly reads = new Map<string, ScriptRead>()
+  /** The requests that were read for the latest assertion. */
+  private readonly requestReads = new RequestReads()
+  /** The last two times at which the script has read each result. */
+  private readonly requestReadTimes = new Map<string, { readonly lastMs: number; readonly previousMs: number }>()
+  private lastAssertionCount = 0
+  private readAtMs = -Infinity
+  /** The number of assertions before the first of `reads`. */
+  private firstAssertionCount = 0
+
+  constructor(run: RunContext, countConditions: () => number) {
+    const { system, reader } = run.cluster
+    this.run = run
+    this.countConditions = countConditions
+    this.stop = addScriptListener(system, this)
+    const stopObserving = observeActions(run.cluster, () => {
+      const traffic = listTrafficGenerators(system).map((each) => [each, readTrafficContext(system, each)] as const)
+      this.lastAction = { revision: reader.revision, traffic: new Map(traffic) }
+    })
+    run.onFinish(this.stop)
+    run.onFinish(stopObserving)
+  }
+
+  onObjectRead(read: ObjectRead): void {
+    // The script may change the list that it has received.
+    this.addObject('value', { ...read, value: Array.isArray(read.value) ? [...read.value] : read.value })
+  }
+
+  onFieldRead({ target: { resource, namespace, name, sources }, field, value }: FieldRead): void {
+    this.onObjectRead({ resource, namespace, name, field, value, sources })
+  }
+
+  onOtherRead(id: string, describe: () => string): void {
+    this.add(id, { type: 'text', describe })
+  }
+
+  onCounterRead(address: string, counter: TrafficCounter): void {
+    const last = readTrafficContext(this.run.cluster.system, address as Address)?.last
+    if (last?.failure !== undefined) this.addService(last.ip)
+    this.add(`${address}/${counter}`, { type: 'counter', address: address as Address, counter })
+  }
+
+  onRequestsRead(id: string, list: ListFailedRequests): void {
+    const { now } = this.run.cluster.clock
+    const known = this.requestReadTimes.get(id)
+    const times = known?.lastMs === now ? known : { lastMs: now, previousMs: known?.lastMs ?? -Infinity }
+    this.requestReadTimes.set(id, times)
+    this.requestReads.add(id, () => list(times.previousMs))
+  }
+
+  onCall({ startMs, description, targets, showsTargets, failedIp }: CallRead): void {
+    // The time that a read itself takes does not count, so a script can make several requests and then compare them.
+    if (this.readAtMs === startMs) this.readAtMs = this.run.cluster.clock.now
+    if (failedIp !== undefined) this.addService(failedIp)
+    // Only the last read is traced to a write, and no write explains an error or the output of a container.
+    if (showsTargets) this.onOtherRead(description, () => description)
+    for (const target of targets) this.addSource(target)
+    if (!showsTargets) this.onOtherRead(description, () => description)
+  }
+
+  /** Lists the reads since time last advanced, oldest first. */
+  list(): ScriptRead[] {
+    return this.readAtMs === this.run.cluster.clock.now ? [...this.reads.values()] : []
+  }
+
+  /** Lists the reads for the last assertion, unless a wait or a condition has followed it. */
+  listForFinalAssertion(): ScriptRead[] {
+    const { assertionCount } = this.run
+    const conditionCount = this.countConditions()
+    // `expect` is counted before its matcher runs, and the matcher may read further values.
+    const reads = this.list().filter(
+      (read) => read.conditionCount === conditionCount && read.assertionCount >= assertionCount - 1,
+    )
+    return this.firstAssertionCount < assertionCount ? reads : []
+  }
+
+  /** Describes the reads and what holds up their objects, for the failure that ends the run. */
+  describe(): Pick<DiagnosticInput, 'details' | 'reads'> | undefined {
+    const { cluster } = this.run
+    const entries = this.list()
+    const last = entries.at(-1)
+    this.stop()
+    if (last === undefined) return undefined
+    const log = new ScriptLog(cluster.reader)
+    // The sources of a call follow it, but what the script has seen of it must be shown last.
+    const lastSeen = entries.filter(({ type }) => type === 'text' || type === 'value').slice(-1)
+    for (const entry of [...entries, ...lastSeen]) {
+      if (entry.type === 'text') log.onOtherRead(String(entries.indexOf(entry)), entry.describe)
+      if ('read' in entry) log.onObjectRead(entry.read)
+    }
+    const { details, reads } = describeUnmetCondition(cluster, log)
+    if (reads === undefined) return { details }
+    const write = 'read' in last ? findLastWrite(cluster, last.read) : undefined
+    return { details, reads: { ...reads, ...this.requestReads.summarize(), ...(write && { write }) } }
+  }
+
+  /** A failed request knows only that a Service has no endpoints. The Service's own diagnosis says why. */
+  private addService(ip: string): void {
+    const { reader } = this.run.cluster
+    if (!reader.isReadable) return
+    const service = (reader.list('services') as Service[]).find(({ spec }) => spec.clusterIP === ip)
+    if (service !== undefined) this.addSource({ resource: 'services', ...service.metadata })
+  }
+
+  private addSource({ resource, namespace, name }: CallRead['targets'][number]): void {
+    const { cluster } = this.run
+    const info = findResourceByName(cluster.reader.profile, resource)
+    // Metrics are served but not stored, so their lists would look empty.
+    if (info === undefined || info.group === 'metrics.k8s.io' || !cluster.reader.isReadable) return
+    const field = name === undefined ? 'items' : 'object'
+    const target = { resource, namespace: (info.namespaced && namespace) || undefined, name, field }
+    try {
+      this.addObject('source', { ...target, value: readAgain(cluster, target) })
+    } catch (error) {
+      // kubectl may ask for a namespace whose name is invalid, which a query refuses.
+      if (!(error instanceof UsageError)) throw error
+    }
+  }
+
+  private addObject(type: 'value' | 'source', read: ObjectRead): void {
+    this.add(`${read.resource}/${read.namespace}/${read.name}/${read.field}`, { type, read })
+  }
+
+  private add(key: string, content: Content): void {
+    const { cluster, assertionCount } = this.run
+    const isForSameAssertion = this.readAtMs === cluster.clock.now && this.lastAssertionCount === assertionCount
+    if (!isForSameAssertion) this.requestReads.clear()
+    this.requestReads.noteOtherRead()
+    this.lastAssertionCount = assertionCount
+    if (this.readAtMs !== cluster.clock.now) {
+      this.reads.clear()
+      this.readAtMs = cluster.clock.now
+      this.firstAssertionCount = assertionCount
+    }
+    this.reads.delete(key)
+    this.reads.set(key, {
+      ...content,
+      assertionCount,
+      conditionCount: this.countConditions(),
+      lastAction: this.lastAction,
+    })
+  }
+}
+
+/** The assertion may be about something else, so the heading claims less than that of a condition. */
+class ScriptLog extends ReadLog {
+  protected override addHeading(lines: readonly string[]): string[] {
+    return ['The test last read:', ...lines.map((line) => `  ${line}`)]
+  }
+}
+
+/** Returns the present value of something that was read. It does not count as a use of the object's name. */
+export function readAgain(cluster: Cluster, { resource, namespace, name, field }: Omit<ObjectRead, 'value'>): unknown {
+  const { system, options, reader } = cluster
+  if (name === undefined) return reader.list(resource, namespace)
+  if (field === 'object') return reader.find(resource, name, namespace)
+  const source = { system, options, reader, queries: reader }
+  return Reflect.get(createView(source, resource, name, namespace), field)
+}
+
+function findLastWrite(cluster: Cluster, read: ObjectRead): ConditionReads['write'] {
+  const { reader } = cluster
+  if (read.field === 'object' && read.value !== undefined) {
+    // Which fields of a plain object the script has read is unknown, so any write counts.
+    const { kind, metadata } = read.value as ApiObject
+    const revision = Number(metadata.resourceVersion)
+    return { object: formatObjectId(kind, metadata), afterRevision: 0, revision, madeFalse: false }
+  }
+  const log = new ReadLog(reader)
+  const evaluate = (): boolean => {
+    log.onObjectRead({ ...read, value: readAgain(cluster, read) })
+    return false
+  }
+  reader.readEachRevisionAfter(reader.revision - MAX_SEARCHED_REVISIONS, () => log.record(evaluate))
+  return log.summarize().write
+}

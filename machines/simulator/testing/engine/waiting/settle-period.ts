@@ -1,0 +1,88 @@
+/** The settle period follows the test script. It waits for faults to end and for the cluster to stabilize. */
+
+import type { Cluster } from '#cluster/cluster'
+import { rejectUnrunWorkloads, WaitTimeoutError } from '#cluster/waits/checked-waits'
+import { awaitReadiness } from '#cluster/waits/readiness'
+import { resolveWait, StatusFreshness, type WaitOptions } from '#cluster/waits/waiting'
+import { type FaultState, listScheduledFaults } from '#faults/schedule'
+import { listUnsettledReasons } from '../../invariants/settled.ts'
+import { StabilityWindow } from '../evaluation/condition.ts'
+import { isScheduledByScript } from './eventually.ts'
+import { awaitDecision } from './pending-conditions.ts'
+
+/** Whether a fault has a scheduled start or end still ahead, which the run must wait for. */
+const isTimedAndUnfinished = (fault: FaultState): boolean =>
+  isScheduledByScript(fault) || (fault.status === 'active' && fault.endsAtMs !== undefined)
+
+export const countStartedFaults = ({ system }: Cluster): number =>
+  listScheduledFaults(system).filter(({ startedAtMs }) => startedAtMs !== undefined).length
+
+/** Returns a function that tells whether a timed fault is under way. Observers are called when such a fault ends. */
+function watchTimedFaults({ system, clock }: Cluster): () => boolean {
+  const observedEndsMs = new Set<number>()
+  return () => {
+    const unfinished = listScheduledFaults(system).filter(isTimedAndUnfinished)
+    for (const { startsAtMs = 0, endsAtMs = startsAtMs } of unfinished) {
+      if (!observedEndsMs.has(endsAtMs)) clock.scheduleObservation(endsAtMs)
+      observedEndsMs.add(endsAtMs)
+    }
+    return unfinished.length > 0
+  }
+}
+
+/** Advances time until the script's faults have started, and every fault with a duration has ended. */
+export function awaitTimedFaults(cluster: Cluster): void {
+  const isFaultUnderWay = watchTimedFaults(cluster)
+  awaitDecision(cluster, () => !isFaultUnderWay())
+}
+
+/**
+ * Advances time through the timed faults and one stability window after them.
+ *
+ * @param isNeeded Ends the wait early by returning false.
+ * @returns Whether the objects' statuses are up to date when the wait ends.
+ */
+export function awaitStabilityWindow(
+  cluster: Cluster,
+  stableForMs: number | undefined,
+  isNeeded: () => boolean,
+): StatusFreshness {
+  const freshness = new StatusFreshness(cluster)
+  const isFaultUnderWay = watchTimedFaults(cluster)
+  let last: { readonly window: StabilityWindow; readonly startedFaults: number } | undefined
+  awaitDecision(cluster, () => {
+    freshness.update(cluster.now)
+    if (!isNeeded()) return true
+    if (isFaultUnderWay()) return false
+    // A request can trigger a fault at any time, and each new fault restarts the stability window.
+    const startedFaults = countStartedFaults(cluster)
+    if (last?.startedFaults !== startedFaults)
+      last = { window: new StabilityWindow(cluster, stableForMs), startedFaults }
+    return last.window.hasEnded(freshness)
+  })
+  return freshness
+}
+
+/**
+ * Advances time until the workloads and nodes are ready, the deletions have finished and the endpoints are current.
+ *
+ * @throws {WaitTimeoutError} When the limit is reached.
+ */
+export function awaitSettled(cluster: Cluster, options: WaitOptions): void {
+  const { within, stableForMs } = resolveWait('', {}, options)
+  awaitTimedFaults(cluster)
+  const findBlockers = (): readonly string[] => listUnsettledReasons(cluster)
+  const {
+    problems,
+    workloads,
+    isStale = false,
+  } = awaitReadiness(cluster, { within, stableFor: stableForMs, findBlockers })
+  const unready = workloads.find(({ ready }) => !ready)?.object
+  if (problems.length > 0)
+    throw new WaitTimeoutError(`the cluster did not settle within ${within}`, cluster, {
+      details: problems,
+      object: unready,
+      isInconclusive: isStale,
+    })
+  rejectUnrunWorkloads(cluster)
+}
