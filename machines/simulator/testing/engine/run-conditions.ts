@@ -4,22 +4,17 @@ import { isObserving } from '#cluster/waits/default-limits'
 import { resolveWait, type WaitOptions } from '#cluster/waits/waiting'
 import { getClusterObservers, type LoadChange } from '#faults/observers'
 import { REQUEST_CPU_TOPIC } from '#node/workload/cpu/types'
-import { formatVirtualTime } from '#runtime/base/options/duration'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { rejectWaitInCondition } from '#runtime/handles/reads'
-import {
-  type AlwaysHandle,
-  type ClusterPredicate,
-  Condition,
-  listTruthRequirements,
-  requireInvariant,
-} from './evaluation/condition.ts'
+import { type AlwaysHandle, type ClusterPredicate, Condition, requireInvariant } from './evaluation/condition.ts'
 import { ConditionInterpreter } from './evaluation/interpreter.ts'
+import { reportVacuousConditions } from './monitors/vacuity.ts'
 import type { RunContext } from './run-context.ts'
-import { type Action, type ActionKind, mayHaveEffect, observeActions } from './script/actions.ts'
+import { ActionLog } from './script/action-log.ts'
+import { type ActionKind, observeActions } from './script/actions.ts'
 import { Goal, type GoalDefinition } from './waiting/eventually.ts'
 import { OpenGoals } from './waiting/pending-conditions.ts'
-import { awaitStabilityWindow, awaitTimedFaults } from './waiting/settle-period.ts'
+import { awaitStabilityWindow, awaitTimedFaults, needsSettling, type SettleFacts } from './waiting/settle-period.ts'
 import { listLivenessKills } from './warnings/late-crashes.ts'
 import { RegressionMonitor } from './warnings/regression.ts'
 import { type DelayedCall, WindowDelay } from './warnings/window-delay.ts'
@@ -29,7 +24,7 @@ export type GoalRequest = Omit<GoalDefinition, 'wait'> & { readonly options?: Wa
 
 export class Conditions {
   private readonly run: RunContext
-  private readonly earlierWaits: number
+  private readonly actions: ActionLog
   private readonly conditions: Condition[] = []
   /** The `always` conditions that have not been ended. */
   private readonly invariants = new Set<Condition>()
@@ -40,22 +35,20 @@ export class Conditions {
   private readonly regressionMonitors = new Map<RegressionMonitor, () => void>()
   /** When the last settle period ended. If time advances or a condition is added, the run must settle again. */
   private settledAtMs: number | undefined
-  private firstActionMs: number | undefined
-  private lastActionMs = -Infinity
-  private waitsBeforeLastAction = 0
-  /** The last action, until a condition has covered it. */
-  private lastAction: Action | undefined
   /** The goal whose stability window has ended most recently. */
   private lastHeldGoal: Goal | undefined
   private hasCheckAtEnd = false
   private isFinished = false
   private isAbandoned = false
 
-  /** @internal */
-  constructor(run: RunContext) {
+  /**
+   * @param anchorsFaults Whether generated faults are timed from the script's actions.
+   * @internal
+   */
+  constructor(run: RunContext, anchorsFaults: boolean) {
     const { cluster } = run
     this.run = run
-    this.earlierWaits = cluster.clock.checkedWaits
+    this.actions = new ActionLog(run, anchorsFaults, () => this.count)
     this.goals = new OpenGoals(cluster, run.generatedFaults, {
       onError: (error) => run.end(error),
       onHeld: (goal) => this.reviewHeldGoal(goal),
@@ -63,7 +56,7 @@ export class Conditions {
     run.onFinish(observeActions(cluster, run.guard(this.beginAction.bind(this))))
     const { beforeLoadChange, beforeRequest } = getClusterObservers(cluster.system)
     run.onFinish(beforeLoadChange.subscribe(run.guard(this.beginLoadChange.bind(this))))
-    run.onFinish(beforeRequest.subscribe(() => this.countAction({ isOrigin: false })))
+    run.onFinish(beforeRequest.subscribe(() => this.actions.anchorFaults({ isOrigin: false })))
     run.onFinish(() => {
       this.isFinished = true
       this.dropGoals()
@@ -86,7 +79,7 @@ export class Conditions {
   always(name: string, predicate: ClusterPredicate): AlwaysHandle {
     const { cluster, names, generatedFaults } = this.run
     this.requireValidCondition('always', name, predicate)
-    if (!this.conditions.some(({ kind }) => kind === 'always')) this.countAction({ isOrigin: true })
+    if (!this.conditions.some(({ kind }) => kind === 'always')) this.actions.anchorFaults({ isOrigin: true })
     cluster.clock.catchUp()
     const condition = this.createCondition('always', name, predicate)
     const period = generatedFaults.addTestedPeriod(cluster.now, Infinity)
@@ -112,7 +105,7 @@ export class Conditions {
       cluster.reader.mirror?.confirmConnection()
       stop()
       period.toMs = cluster.now
-      this.lastAction = undefined
+      this.actions.markLastActionChecked()
       this.run.guard(verify)()
     }
     return { end }
@@ -126,7 +119,7 @@ export class Conditions {
   checkAtEnd(name: string, sinceMs: number, check: () => void): void {
     const { diagnostics, generatedFaults } = this.run
     if (this.isFinished) throw new UsageError(`${name}: called after the scenario ended. Remove timers and callbacks.`)
-    if (!this.hasCheckAtEnd) this.countAction({ isOrigin: true })
+    if (!this.hasCheckAtEnd) this.actions.anchorFaults({ isOrigin: true })
     this.hasCheckAtEnd = true
     generatedFaults.addTestedPeriod(sinceMs, Infinity)
     diagnostics.countCheck(name)
@@ -146,7 +139,7 @@ export class Conditions {
     this.settledAtMs = undefined
     const evaluate = (): void => {
       if (condition.wasTrue || this.isAbandoned) return
-      this.lastAction = undefined
+      this.actions.markLastActionChecked()
       condition.evaluate(this.run.cluster, this.run.names, () => undefined)
       if (!condition.wasTrue) condition.requireEveryWrite(this.run.cluster)
     }
@@ -162,7 +155,7 @@ export class Conditions {
     const { goals } = this
     const { cluster } = this.run
     const goal = this.createGoal({ name, predicate, options })
-    this.run.generatedFaults.addTestedPeriod(this.firstActionMs ?? 0, cluster.now)
+    this.run.generatedFaults.addTestedPeriod(this.actions.firstActionMs ?? 0, cluster.now)
     goals.add([goal])
     // A condition that advances time would disturb the script's other waits, so its window is completed here.
     goals.advanceUntil(() => !goals.has(goal) || (goal.isReached && !goal.advancesTime))
@@ -221,14 +214,19 @@ export class Conditions {
    * more stability window. The run calls this method when it finishes, too.
    */
   settle(): void {
-    const { conditions } = this
     const { cluster, options } = this.run
     this.run.generatedFaults.stop()
     this.run.verify()
-    const isAwaited = ({ kind, wasTrue }: Condition): boolean => kind === 'sometimes' && !wasTrue
-    const isFirstSettlePeriod = this.settledAtMs === undefined
-    const isNeeded = (): boolean => this.invariants.size > 0 || (isFirstSettlePeriod && conditions.some(isAwaited))
-    if (this.settledAtMs !== cluster.now && isNeeded()) {
+    let lastSettled: SettleFacts['lastSettled'] = 'never'
+    if (this.settledAtMs !== undefined) lastSettled = this.settledAtMs === cluster.now ? 'now' : 'earlier'
+    // This is asked again during the wait, which ends early once the last `sometimes` has been true.
+    const isNeeded = (): boolean =>
+      needsSettling({
+        lastSettled,
+        hasActiveAlways: this.hasActiveAlways,
+        hasUnmetSometimes: this.conditions.some(({ kind, wasTrue }) => kind === 'sometimes' && !wasTrue),
+      })
+    if (isNeeded()) {
       cluster.clock.catchUp()
       const freshness = awaitStabilityWindow(cluster, resolveWait('', {}, options).stableForMs, isNeeded)
       for (const condition of this.invariants) {
@@ -243,13 +241,8 @@ export class Conditions {
 
   /** Warns if no condition, wait or assertion follows the last action of the test script. */
   reportUncheckedAction(): void {
-    const { lastAction: action } = this
-    if (action === undefined || this.hasCheckAtEnd || this.invariants.size > 0 || this.run.options.settles) return
-    const isAfterLastCheck = action.checks > 0 && action.checks === this.countChecks()
-    if (!isAfterLastCheck || !mayHaveEffect(action, this.run.cluster)) return
-    const message =
-      'the script acts after its last check, and no always is active. Add an eventually, a wait or an assertion at its end.'
-    this.run.warn({ id: 'unchecked-action', property: 'last action', atMs: action.atMs, message })
+    const hasLaterCheck = this.hasCheckAtEnd || this.hasActiveAlways || this.run.options.settles === true
+    this.actions.warnIfLastActionIsUnchecked({ hasLaterCheck })
   }
 
   /**
@@ -280,32 +273,8 @@ export class Conditions {
    * @internal
    */
   finish(): void {
-    const { diagnostics, names } = this.run
-    for (const { id, problem, outcome } of listTruthRequirements(this.conditions))
-      diagnostics.require(id, problem, outcome)
-    for (const reads of [...this.conditions, ...names.waits]) {
-      const inconclusiveReason = reads.findInconclusiveReason()
-      if (inconclusiveReason !== undefined) diagnostics.report('inconclusive', inconclusiveReason)
-      else diagnostics.require(`reads of ${reads.kind}: ${reads.name}`, reads.findConstantResult())
-    }
-    for (const condition of this.conditions.filter(({ readsLists }) => readsLists)) {
-      const problem = condition.findWrongNamespace((resource) => names.listNamespacesWith(resource))
-      diagnostics.require(`lists of ${condition.kind}: ${condition.name}`, problem)
-    }
-    for (const [condition, atMs] of this.unwatchedActions) {
-      // A condition that has never had data is inconclusive.
-      if (!condition.wasTrue || this.run.hasEnded) continue
-      const remark = `it had no data from the command or fault at ${formatVirtualTime(atMs)} on, so it checked nothing after that. Keep the traffic running, or call end() on the result of always()`
-      this.run.warn({ ...condition.describe(remark), id: `no-data:${condition.name}` })
-    }
-    if (!this.run.hasEnded) this.reportBlindSpots()
-    if (this.countWaits() > 0) diagnostics.countCheck('waits')
-  }
-
-  private reportBlindSpots(): void {
-    const invariants = this.conditions.filter(({ kind }) => kind === 'always')
-    const warnings = invariants.flatMap((each) => [each.findStoppedActor(), each.findUnseenState()])
-    for (const warning of warnings) if (warning !== undefined) this.run.warn(warning)
+    reportVacuousConditions(this.run, this.conditions, this.unwatchedActions)
+    if (this.actions.countWaits() > 0) this.run.diagnostics.countCheck('waits')
   }
 
   private requireValidCondition(kind: Condition['kind'], name: unknown, predicate: unknown): void {
@@ -325,7 +294,7 @@ export class Conditions {
     this.requireValidCondition('eventually', name, predicate)
     const wait = resolveWait(`eventually: ${name}`, options, this.run.options)
     // A generated fault delays the first attempt, so the condition may have needed that time.
-    const actionMs = this.run.generatedFaults.fired.length === 0 ? this.lastActionMs : undefined
+    const actionMs = this.run.generatedFaults.fired.length === 0 ? this.actions.lastActionMs : undefined
     this.run.cluster.clock.catchUp()
     const goal = new Goal(this.run, this.run.names, { ...definition, wait, actionMs })
     this.conditions.push(goal.condition)
@@ -346,7 +315,7 @@ export class Conditions {
       openGoals: this.goals.list(),
       goals: [...this.regressionMonitors.keys()].map(({ goal }) => goal),
       waits: this.run.names.waits
-        .slice(this.waitsBeforeLastAction)
+        .slice(this.actions.waitsBeforeLastAction)
         .filter(({ cluster }) => cluster === this.run.cluster),
     })
     this.goals.complete()
@@ -357,26 +326,11 @@ export class Conditions {
     if (this.goals.isUpdating || this.run.hasEnded) return
     this.completeWindowsBefore('action')
     this.dropGoals()
-    this.countAction({ isOrigin: this.firstActionMs === undefined })
-    this.firstActionMs ??= this.run.cluster.now
-    this.lastActionMs = this.run.cluster.now
-    this.waitsBeforeLastAction = this.run.names.waits.length
-    for (const condition of this.invariants)
-      if (condition.lacksData && !this.unwatchedActions.has(condition))
-        this.unwatchedActions.set(condition, this.lastActionMs)
-    this.lastAction = {
-      kind,
-      atMs: this.run.cluster.now,
-      revision: this.run.cluster.revision,
-      checks: this.countChecks(),
+    this.actions.add(kind)
+    for (const condition of this.invariants) {
+      const hasJustLostData = condition.lacksData && !this.unwatchedActions.has(condition)
+      if (hasJustLostData) this.unwatchedActions.set(condition, this.actions.lastActionMs)
     }
-  }
-
-  /** Lets the generated faults follow the script. A model's actions are its events, which its own loop counts. */
-  private countAction(options: { readonly isOrigin: boolean }): void {
-    const { cluster, generatedFaults } = this.run
-    if (this.run.options.scope === 'path' || getClusterObservers(cluster.system).isRepeatingCommand) return
-    generatedFaults.beginAction(options)
   }
 
   /** Unlike an action, it needs no check after it, because scripts also stop their traffic to tidy up. */
@@ -392,13 +346,5 @@ export class Conditions {
     this.goals.clear()
     for (const stop of this.regressionMonitors.values()) stop()
     this.regressionMonitors.clear()
-  }
-
-  private countWaits(): number {
-    return this.run.names.clusters.reduce((sum, { clock }) => sum + clock.checkedWaits, 0) - this.earlierWaits
-  }
-
-  private countChecks(): number {
-    return this.conditions.length + this.countWaits() + this.run.assertionCount
   }
 }

@@ -13,11 +13,21 @@ export interface RunContext extends GoalContext {
   readonly generatedFaults: GeneratedFaults
   readonly assertionCount: number
   readonly isLookingAhead: boolean
+  /** Whether the option `warnings` leaves a warning on. */
   isWarningOn(id: WarningId): boolean
+  /** Calls `step` unless the run has ended. An exception ends the run, and is not rethrown. */
+  execute(step: () => void): void
+  /** Ends the run because of an exception. Later calls are ignored. */
   end(error: unknown): void
+  /** Like `end`, but withdraws an earlier failure. */
+  replaceEnding(error: unknown): void
+  /** Wraps `verify` so that its exceptions end the run, even if the test script catches them. */
   guard<A extends unknown[]>(verify: (...args: A) => void): (...args: A) => void
+  /** Calls `verify` now and whenever the cluster's observers run, until the returned function is called. */
   monitor(verify: () => void, isDue?: () => boolean): () => void
+  /** Calls each function that `monitor` has registered. */
   verify(): void
+  /** Calls `cleanup` when the run has ended, before its result is collected. */
   onFinish(cleanup: () => void): void
 }
 

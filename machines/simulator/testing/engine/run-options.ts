@@ -31,19 +31,10 @@ export interface CommonRunOptions extends WaitOptions {
 
 /** The options of one run. */
 export interface RunOptions extends CommonRunOptions {
-  /**
-   * What the run covers. The caller judges the names of all `path`s of a model together. After a `matcher`, the test
-   * continues, and may still use its faults, controllers and traffic. Default `'test'`.
-   *
-   * @internal
-   */
-  readonly scope?: 'test' | 'path' | 'matcher' | undefined
   /** Checks the components' invariants after each step. Default true. */
   readonly invariants?: boolean | undefined
   /** Checks the names in queries, and the references between objects, for misspellings. Default true. */
   readonly names?: boolean | undefined
-  /** Whether the script is part of Orrery. An unexpected exception is then rethrown as a bug. Default false. */
-  readonly isBuiltIn?: boolean | undefined
 }
 
 /** It has no defaults, so that a run can tell which options the user has set. */

@@ -24,6 +24,7 @@ import { judge, type Verdict } from '../engine/verdict.ts'
 import { warnOfEarlyAssertion } from '../engine/warnings/early-assertion.ts'
 import { lookForLateCrash } from '../engine/warnings/late-crashes.ts'
 import { createScenarioContext, type ScenarioContext } from './context.ts'
+import { SCENARIO } from './front-end.ts'
 
 /** The test script of a scenario. Its return type is not plain `void`, so that TypeScript rejects async functions. */
 export type ScenarioBody = (context: ScenarioContext) => void | KubectlResult | AlwaysHandle
@@ -65,7 +66,7 @@ export const scenario = (
   defaults: Pick<Scenario, 'faultProfile' | 'lookAhead' | 'warnings'> = {},
 ): Scenario => ({ ...defaults, name, options, body })
 
-export interface RunScenarioOptions extends Omit<RunOptions, 'isBuiltIn'> {
+export interface RunScenarioOptions extends RunOptions {
   /** Overrides the seed in the scenario's cluster options. */
   readonly seed?: number | undefined
   /**
@@ -126,7 +127,8 @@ export function executeScenario(scenario: Scenario, options: RunScenarioOptions 
       : { cluster: options.cluster }
   const script = (run: TestRun): void =>
     bootFailure === undefined ? playScenario(scenario, run, options) : repeatBootFailure(run, bootFailure)
-  const finished = runTest(cluster, (run) => guard(run, () => script(run)), { ...options, lookAhead, warnings })
+  const runOptions = { ...options, lookAhead, warnings }
+  const finished = runTest(cluster, (run) => guard(run, () => script(run)), runOptions, SCENARIO)
   return { ...judge([finished.result], { isSample: true }), ...finished }
 }
 

@@ -63,13 +63,13 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   {
     name: 'there is no look-ahead',
     model: 14,
-    plant: () => runBefore(TestRun.prototype, 'finish', ({ options }) => Object.assign(options, { lookAhead: 0 })),
+    plant: () => runBefore(TestRun.prototype, 'settle', ({ options }) => Object.assign(options, { lookAhead: 0 })),
   },
   {
     name: 'traffic stops after the last step',
     model: 35,
     plant: () =>
-      runBefore(TestRun.prototype, 'finish', ({ cluster: { system } }) => {
+      runBefore(TestRun.prototype, 'settle', ({ cluster: { system } }) => {
         for (const address of listTrafficGenerators(system)) system.send(address, { type: 'traffic.stop' })
       }),
   },

@@ -19,11 +19,6 @@ export const listTrafficGenerators = (system: ActorSystem): readonly Address[] =
   ...getClusterObservers(system).realTraffic.keys(),
 ]
 
-/** A real cluster has no look-ahead, in which a request that hangs at the end of the script would fail. */
-export function finishRealTraffic({ system }: Cluster): void {
-  for (const traffic of getClusterObservers(system).realTraffic.values()) traffic.finish()
-}
-
 /** Stops the traffic that keeps a history. This is no action of the script, so regressions are still reported. */
 export function stopOperations({ system }: Cluster, completeWindows: () => void): void {
   for (const address of listTrafficWithOperations(system)) {
@@ -32,11 +27,11 @@ export function stopOperations({ system }: Cluster, completeWindows: () => void)
   }
 }
 
-/** Keeps test traffic running after the script only if an `always` condition is still there to check it. */
-export function prepareTrafficForLookAhead({ system }: Cluster, hasActiveAlways: boolean): void {
+/** Lets the test's traffic go on through a look-ahead, or stops it. Traffic that keeps a history of operations always stops. */
+export function prepareTrafficForLookAhead({ system }: Cluster, keepsTraffic: boolean): void {
   const withOperations = listTrafficWithOperations(system)
   for (const address of listTrafficGenerators(system)) {
-    const goesOn = hasActiveAlways && !withOperations.includes(address)
+    const goesOn = keepsTraffic && !withOperations.includes(address)
     system.send(address, { type: goesOn ? 'traffic.lookAhead' : 'traffic.stop' })
   }
 }
@@ -46,7 +41,10 @@ export function prepareTrafficForLookAhead({ system }: Cluster, hasActiveAlways:
  *
  * @param options.mustReadCounters False for a run that is only a part of a test, which may read the counters later.
  */
-export const listTrafficRequirements = ({ system }: Cluster, { mustReadCounters = true }): CoverageCheck[] =>
+export const listTrafficRequirements = (
+  { system }: Cluster,
+  { mustReadCounters }: { readonly mustReadCounters: boolean },
+): CoverageCheck[] =>
   listTrafficGenerators(system).flatMap((address) => {
     const traffic = readTrafficContext(system, address) as TrafficContext
     const reader = mustReadCounters

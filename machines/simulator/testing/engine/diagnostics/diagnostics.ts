@@ -2,7 +2,6 @@
 
 import type { Cluster } from '#cluster/cluster'
 import { describeFacts } from '#inspection/summaries/facts'
-import type { LateFailures } from '../look-ahead/late-failures.ts'
 import {
   createDiagnostic,
   createRequirement,
@@ -68,9 +67,9 @@ export class Diagnostics {
    *
    * @internal
    */
-  reportLateFailures({ warnings, lookAhead }: LateFailures): void {
-    this.lookAhead = lookAhead
-    for (const warning of warnings) this.warn(warning)
+  reportLateFailures(found: { readonly warnings: readonly WarningInput[]; readonly lookAhead: LookAheadResult }): void {
+    this.lookAhead = found.lookAhead
+    for (const warning of found.warnings) this.warn(warning)
   }
 
   /** Records a check that is neither a condition nor a wait, such as `assertions`. */

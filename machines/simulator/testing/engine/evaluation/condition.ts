@@ -1,9 +1,8 @@
-/** The conditions of a run: their evaluation as time passes, and the stability window. */
+/** Evaluates one condition of any kind on each state of the cluster, and decides whether a result violates an `always`. */
 
 import type { Cluster } from '#cluster/cluster'
-import { computeDefaultWindowMs } from '#cluster/waits/readiness'
-import { MAX_WINDOW_MS, MIN_WINDOW_MS, type StatusFreshness } from '#cluster/waits/waiting'
-import { type Attempt, describeLastAttempt, evaluateClusterPredicate, NoDataError } from '#cluster-core/condition'
+import type { StatusFreshness } from '#cluster/waits/waiting'
+import { type Attempt, evaluateClusterPredicate, NoDataError } from '#cluster-core/condition'
 import type { ObjectMirror } from '#cluster-core/queries/object-mirror'
 import { formatVirtualTime } from '#runtime/base/options/duration'
 import { UsageError } from '#runtime/base/options/usage-error'
@@ -11,7 +10,6 @@ import { withoutReportingReads } from '#runtime/handles/reads'
 import type { NameTracker } from '../coverage/names.ts'
 import { Reads } from '../coverage/reads.ts'
 import { describeAssertion, RunEndedError } from '../errors.ts'
-import type { DiagnosticInput } from '../verdict.ts'
 
 /**
  * A synchronous condition. It holds only if it returns `true`; `undefined` means that the object does not exist. Wrap a
@@ -144,93 +142,8 @@ export function requireInvariant(
 export const describeFailedAssertion = (error: unknown): string =>
   `The condition threw: ${describeAssertion(error).message}`
 
-/** Less than the quiet period that precedes a skip of idle time, so that no skip rests on an outdated default window. */
-const WINDOW_REVIEW_INTERVAL_MS = 10_000
-
-/** The period for which a condition must stay true. It starts when the condition becomes true. */
-export class StabilityWindow {
-  readonly sinceMs: number
-  readonly sinceRevision: number
-  private readonly cluster: Cluster
-  private readonly stableForMs: number | undefined
-  private defaultMs = MIN_WINDOW_MS
-  /** The virtual time as of which `defaultMs` holds. It is final once the shortest window has passed. */
-  private reviewedAtMs: number
-  private observedEnd: { readonly atMs: number; readonly withdraw: () => void } | undefined
-
-  /** @param stableForMs Undefined for the default window. */
-  constructor(cluster: Cluster, stableForMs: number | undefined) {
-    this.sinceMs = cluster.now
-    this.reviewedAtMs = this.sinceMs
-    this.sinceRevision = cluster.reader.revision
-    this.cluster = cluster
-    this.stableForMs = stableForMs
-  }
-
-  /** Whether the window has ended. If not, this schedules a call of the cluster's observers at the expected end. */
-  hasEnded(freshness: StatusFreshness): boolean {
-    const { now, clock } = this.cluster
-    const endMs = this.computeEndMs(freshness)
-    if (now >= endMs) return true
-    if (endMs === this.observedEnd?.atMs) return false
-    this.observedEnd?.withdraw()
-    this.observedEnd = { atMs: endMs, withdraw: clock.scheduleObservation(endMs) }
-    return false
-  }
-
-  /** Returns when the window ends. The default window waits until lost nodes are detected, for ten minutes at most. */
-  private computeEndMs({ nodeLossPendingUntilMs }: StatusFreshness): number {
-    const { cluster, sinceMs, stableForMs } = this
-    if (stableForMs !== undefined) return sinceMs + stableForMs
-    if (this.isReviewDue()) {
-      this.reviewedAtMs = cluster.now
-      this.defaultMs = computeDefaultWindowMs(cluster)
-    }
-    const decisionMs = sinceMs + MIN_WINDOW_MS
-    // No skip has jumped over the decision, so the pods may still change, and must be read at exactly that time.
-    if (cluster.now < decisionMs && cluster.now >= decisionMs - WINDOW_REVIEW_INTERVAL_MS) return decisionMs
-    return Math.min(sinceMs + MAX_WINDOW_MS, Math.max(sinceMs + this.defaultMs, nodeLossPendingUntilMs))
-  }
-
-  /**
-   * The pods that run after the shortest window decide the default. It is also estimated before, because an observation
-   * after one minute would interrupt the idle time of a longer window.
-   */
-  private isReviewDue(): boolean {
-    const { now, clock } = this.cluster
-    const decisionMs = this.sinceMs + MIN_WINDOW_MS
-    if (this.reviewedAtMs >= decisionMs) return false
-    const maySkipIdleTime = clock.peer === undefined
-    return now >= decisionMs || (maySkipIdleTime && now >= this.reviewedAtMs + WINDOW_REVIEW_INTERVAL_MS)
-  }
-}
-
 /** The handle that `always` returns, with which a test can stop requiring the condition. */
 export interface AlwaysHandle {
   /** Evaluates the condition a last time, and stops requiring it. Further calls do nothing. */
   end(): void
-}
-
-function describeNeverTrue(condition: Condition): DiagnosticInput {
-  const details = describeLastAttempt(condition.lastAttempt)
-  if (condition.kind !== 'always') return { ...condition.describe('never true'), details }
-  if (condition.lacksData) return { ...condition.describe('it never had data, so nothing was checked'), details }
-  return condition.describe(NEVER_TRUE_REMARK)
-}
-
-/** Requires each `always` and `sometimes` to have been true at least once. `problem` is set for those never true. */
-export function listTruthRequirements(conditions: readonly Condition[]) {
-  const counts = new Map<string, number>()
-  return conditions
-    .filter(({ kind }) => kind !== 'eventually')
-    .map((condition) => {
-      const { kind, name, wasTrue } = condition
-      const vacuous = condition.findVacuousTruth()
-      const outcome = kind === 'always' || vacuous ? 'inconclusive' : 'failed'
-      // Conditions that share a name are numbered, so that each has its own ID and one cannot satisfy another.
-      const label = `${kind}: ${name}`
-      counts.set(label, (counts.get(label) ?? 0) + 1)
-      const problem = wasTrue ? undefined : (vacuous ?? describeNeverTrue(condition))
-      return { id: `${label} #${counts.get(label)}`, problem, outcome } as const
-    })
 }

@@ -3,7 +3,6 @@
 import type { Fault } from '#faults/kinds'
 import { toMilliseconds } from '#runtime/base/options/duration'
 import { isAuthoringError } from '../errors.ts'
-import type { FinishedRun } from '../run.ts'
 import type { Task } from '../task.ts'
 import { getDiagnosticKey, type RunResult } from '../verdict.ts'
 
@@ -64,7 +63,7 @@ export const isSameFailure = ({ failures: [a] }: RunResult, { failures: [b] }: R
  *
  * @param rerun Repeats the run, with the same seed and script, under other faults.
  */
-export function* shrinkFaults<R extends Pick<FinishedRun, 'result'>>(
+export function* shrinkFaults<R extends { readonly result: RunResult }>(
   failed: R,
   rerun: (faults: readonly Fault[]) => Task<R>,
   isSame = isSameFailure,

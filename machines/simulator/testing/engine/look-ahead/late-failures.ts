@@ -87,18 +87,19 @@ function describeCleanExit({ now }: Cluster, { id }: Workload, description: stri
   return { id: 'late-exit', property: 'late exit', object: id, atMs: now, message }
 }
 
-/** Returns the notes for a failure in a look-ahead that began at the virtual time `startMs`. */
+/**
+ * Returns the notes for a failure in a look-ahead that began at the virtual time `startMs`.
+ *
+ * @param remedy Tells the user how to limit an `always` that need not hold that long.
+ */
 export function describeLateFailure(
   cluster: Cluster,
   startMs: number,
   kind: DiagnosticInput['kind'],
-  { isModel = false },
+  remedy: string,
 ): string[] {
   const timing = `The failure happened after the script had ended, ${formatVirtualTime(cluster.now - startMs)} into the look-ahead.`
   if (kind !== 'always') return [timing]
-  const remedy = isModel
-    ? 'set "lookAhead" in the options of the model'
-    : 'call end() on the result of always(), or set "lookAhead" in the fourth argument of scenario()'
   const advice = `If the condition need not hold that long, ${remedy}.`
   return [`${timing} ${advice}`, ...describeEndedSleep(cluster)]
 }

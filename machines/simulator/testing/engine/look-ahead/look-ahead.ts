@@ -12,40 +12,20 @@ import { describeTimer, isRequeue } from '#cluster-core/queries/pending-timers'
 import { usesExternalEtcd } from '#cluster-core/topology/topology'
 import type { CronJob } from '#protocol/objects'
 import type { EventQueueItem, PendingTimer } from '#runtime/actor-system/actor-system'
-import { type Duration, toMilliseconds } from '#runtime/base/options/duration'
+import { toMilliseconds } from '#runtime/base/options/duration'
 import type { LookAheadResult, UnreachedTimer } from '../verdict.ts'
+import { type BudgetOptions, type BudgetUsage, getMaxSteps, isCutShort } from './budget.ts'
 import { reportLookAheadProgress } from './progress.ts'
 
 const DEFAULT_LIMIT = '24h'
-/** The first minutes have a larger budget, so that even a busy cluster is followed that far. */
-const FIRST_PERIOD = { durationMs: 600_000, maxSteps: 100_000 }
-const MAX_STEPS = 30_000
-/** A search makes hundreds of runs with generated faults. */
-const MAX_STEPS_WITH_FAULTS = 3_000
-/** How long a systematic search follows requeues before it compares final states. */
-const REQUEUE_PERIOD_MS = 600_000
 const POLL_INTERVAL_MS = 1_000
 const MAX_REPORTED_TIMERS = 100
 
-export interface Spending {
-  readonly virtualMs: number
-  readonly steps: number
-}
-
-export interface LookAheadOptions {
-  /**
-   * How far to go in virtual time, however many steps that takes. Default: to the last timer, for at most 24 hours and
-   * within a budget of steps.
-   */
-  readonly limit?: Duration | undefined
+export interface LookAheadOptions extends BudgetOptions {
   /** How far to go within the limit and the budget even if no timer is left, in milliseconds. Default 0. */
   readonly minMs?: number
-  /** Selects the smaller budget. Default false. */
-  readonly hasGeneratedFaults?: boolean
-  /** Replaces the default budget of steps. */
-  readonly maxSteps?: number
   /** What an earlier look-ahead of the run has used, which counts towards the budget. */
-  readonly spent?: Spending | undefined
+  readonly earlierUsage?: BudgetUsage | undefined
   /** Selects the timers to wait for. The look-ahead then ends after the last of them, even before its `limit`. */
   readonly follows?: (timer: PendingTimer) => boolean
   /** Is called after each step, and ends the look-ahead by returning true. */
@@ -71,16 +51,16 @@ export function lookAhead(cluster: Cluster, options: LookAheadOptions = {}): Loo
     atMs: Math.round(dueMs),
   })
   const pending = timers.slice(0, MAX_REPORTED_TIMERS).map(describe)
-  // A retry sets new timers for ever, so a limit on those is no sign of anything that the test has missed.
-  const knownDueTimes = new Set(timersAtStart.map(({ dueMs }) => dueMs))
-  const isKnown = ({ dueMs }: PendingTimer): boolean => knownDueTimes.has(dueMs) && dueMs <= startMs + limitMs
-  // Few look-aheads last until a nightly CronJob runs, so that is an assumption.
-  const known = timers.findLast((each) => isKnown(each) && !isCronJobTimer(cluster, each))
-  const elapsedMs = cluster.now - startMs + (options.spent?.virtualMs ?? 0)
-  const isCutShort = isOutOfSteps && (elapsedMs < FIRST_PERIOD.durationMs || known !== undefined)
-  const missed = isCutShort && known !== undefined && { missed: describe(known) }
+  // A retry sets new timers for ever, so only a timer that was pending from the start counts as missed.
+  const dueTimesAtStart = new Set(timersAtStart.map(({ dueMs }) => dueMs))
+  const wasExpected = ({ dueMs }: PendingTimer): boolean => dueTimesAtStart.has(dueMs) && dueMs <= startMs + limitMs
+  // Few look-aheads last until a nightly CronJob runs, so that is reported as an assumption, and not as a missed timer.
+  const missedTimer = timers.findLast((each) => wasExpected(each) && !isCronJobTimer(cluster, each))
+  const elapsedMs = cluster.now - startMs + (options.earlierUsage?.virtualMs ?? 0)
+  const isShort = isCutShort({ isOutOfSteps, elapsedMs, hasMissedTimer: missedTimer !== undefined })
+  const missed = isShort && missedTimer !== undefined && { missed: describe(missedTimer) }
   const assumptions = timers.some((each) => isCronJobTimer(cluster, each)) ? listUnrunCronJobs(cluster) : []
-  return { endMs: Math.round(cluster.now), pending, isOutOfSteps, isCutShort, ...missed, assumptions }
+  return { endMs: Math.round(cluster.now), pending, isOutOfSteps, isCutShort: isShort, ...missed, assumptions }
 }
 
 const isCronJobTimer = ({ system }: Cluster, { timer }: PendingTimer): boolean =>
@@ -94,22 +74,12 @@ function listUnrunCronJobs({ reader }: Cluster): SimulatorAssumption[] {
     .map((object) => toSimulatorAssumption({ feature: 'later-schedule', object, field: 'spec.schedule' }))
 }
 
-/** Advances time through the requeues that are due within ten minutes of the virtual time `fromMs`. */
-export function awaitRequeues(cluster: Cluster, fromMs: number): Spending {
-  const { internals } = cluster.system
-  const { now: startMs, steps: startSteps } = internals
-  const endMs = fromMs + REQUEUE_PERIOD_MS
-  const follows = ({ timer, dueMs }: PendingTimer): boolean => isRequeue(timer) && dueMs <= endMs
-  lookAhead(cluster, { limit: Math.max(0, endMs - startMs), follows })
-  return { virtualMs: internals.now - startMs, steps: internals.steps - startSteps }
-}
-
 /** @returns Whether the budget of steps has ended the look-ahead early. */
 function advanceThroughTimers(cluster: Cluster, limitMs: number, options: LookAheadOptions): boolean {
   const { system, clock } = cluster
-  const { follows = () => true, isDone = () => false, spent = { virtualMs: 0, steps: 0 } } = options
+  const { follows = () => true, isDone = () => false, earlierUsage = { virtualMs: 0, steps: 0 } } = options
   const startMs = clock.now
-  const startSteps = system.internals.steps - spent.steps
+  const startSteps = system.internals.steps - earlierUsage.steps
   // A condition can also turn false without such a timer, if it reads the clock or an Event that expires.
   const runsToLimit = options.limit !== undefined && options.follows === undefined
   // The script's last action may have effects too, but a wait for certain timers ends at once if there is none.
@@ -136,7 +106,7 @@ function advanceThroughTimers(cluster: Cluster, limitMs: number, options: LookAh
     if (clock.now < earliestEndMs) wakeAtMs = areTimersDone ? earliestEndMs : Math.min(wakeAtMs, earliestEndMs)
   }
   const isOutOfSteps = (): boolean =>
-    system.internals.steps - startSteps >= getMaxSteps(spent.virtualMs + clock.now - startMs, options)
+    system.internals.steps - startSteps >= getMaxSteps(earlierUsage.virtualMs + clock.now - startMs, options)
 
   reportProgress()
   let isComplete = false
@@ -148,13 +118,6 @@ function advanceThroughTimers(cluster: Cluster, limitMs: number, options: LookAh
   clock.advance(shouldEnd, { withinMs: limitMs, every: 'step', wakeAtMs: () => wakeAtMs })
   // The budget drops after the first period, which must not count against a look-ahead that is complete by then.
   return !isComplete && isOutOfSteps()
-}
-
-function getMaxSteps(elapsedMs: number, { limit, hasGeneratedFaults, maxSteps }: LookAheadOptions): number {
-  if (maxSteps !== undefined) return maxSteps
-  if (limit !== undefined) return Infinity
-  if (elapsedMs < FIRST_PERIOD.durationMs) return FIRST_PERIOD.maxSteps
-  return hasGeneratedFaults ? MAX_STEPS_WITH_FAULTS : MAX_STEPS
 }
 
 /** A poll may notice what a timer did only later, so the run goes on until it is idle, or for a stability window. */

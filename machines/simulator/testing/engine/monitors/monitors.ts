@@ -1,4 +1,4 @@
-/** The checks that every run makes besides its conditions. To add a rule for all tests, add a monitor to the list. */
+/** The checks that a run makes besides its conditions. A front end lists those that it wants; see ../front-end.ts. */
 import { createRefusal } from '#cluster/real-connection/support'
 import { judgeEtcdHistory, recordEtcdHistories } from '../../etcd/consistency.ts'
 import { formatInvariantViolation, InvariantMonitor } from '../../invariants/invariants.ts'
@@ -6,77 +6,64 @@ import type { CoverageCheck } from '../coverage/names.ts'
 import { listTrafficRequirements } from '../coverage/traffic.ts'
 import { RunEndedError } from '../errors.ts'
 import type { Monitor, RunContext } from '../run-context.ts'
-import { monitorReferences } from '../warnings/broken-references.ts'
-import { monitorDroppedCalls } from '../warnings/dropped-calls.ts'
-import { monitorGuessedPeers } from '../warnings/guessed-peers.ts'
-import { listRedirectChecks } from '../warnings/redirected-traffic.ts'
-import { monitorUndeclaredDependencies } from '../warnings/undeclared-dependencies.ts'
-import { monitorUndeclaredPorts } from '../warnings/undeclared-ports.ts'
-import { monitorWrittenObjects } from '../warnings/written-objects.ts'
 import { UserCodeMonitor } from './user-code.ts'
 
-export const startMonitors = (run: RunContext): Monitor[] =>
-  [
-    monitorUserCode,
-    monitorNames,
-    monitorTraffic,
-    monitorApiWarnings,
-    monitorReferences,
-    monitorUndeclaredPorts,
-    monitorUndeclaredDependencies,
-    monitorDroppedCalls,
-    monitorGuessedPeers,
-    monitorWrittenObjects,
-    monitorEtcdHistory,
-    monitorInvariants,
-  ].flatMap((start) => start(run) ?? [])
+/** Returns a monitor that, at the end of the run, makes each check a requirement that some run of the test must meet. */
+const requireAtEnd = ({ diagnostics }: RunContext, listChecks: () => readonly CoverageCheck[]): Monitor => ({
+  finish() {
+    for (const { id, problem } of listChecks()) diagnostics.require(id, problem)
+  },
+})
 
-function requireAll({ diagnostics }: RunContext, checks: readonly CoverageCheck[]): void {
-  for (const { id, problem } of checks) diagnostics.require(id, problem)
+/** Fails a controller's hot loop and warns of its unfinished syncs. Also warns of user code that was never called. */
+export function monitorUserCode(run: RunContext): Monitor {
+  const monitor = observeUserCode(run)
+  return {
+    finish() {
+      for (const { id, problem } of monitor.checkFunctions()) run.diagnostics.require(id, problem)
+      for (const warning of monitor.listUnfinishedSyncs()) run.warn(warning)
+    },
+  }
 }
 
-function monitorUserCode(run: RunContext): Monitor {
-  const { cluster, options, diagnostics } = run
-  const monitor = new UserCodeMonitor(cluster.options)
+/** Fails a controller's hot loop and warns of its unfinished syncs, but accepts code that was never called. */
+export function monitorControllerProgress(run: RunContext): Monitor {
+  const monitor = observeUserCode(run)
+  return {
+    finish() {
+      for (const warning of monitor.listUnfinishedSyncs()) run.warn(warning)
+    },
+  }
+}
+
+/** Follows the steps of the user's controllers and webhooks, on the tested cluster and its forks, until the run ends. */
+function observeUserCode(run: RunContext): UserCodeMonitor {
+  const monitor = new UserCodeMonitor(run.cluster.options)
   run.names.forEachCluster(({ system }) => {
     const sink = monitor.createSink(system)
     if (sink !== undefined) run.onFinish(system.observers.trace.subscribe(run.guard(sink)))
   })
-  return {
-    finish() {
-      if (options.scope !== 'matcher') requireAll(run, monitor.checkFunctions())
-      for (const warning of monitor.listUnfinishedSyncs()) diagnostics.warn(warning)
-    },
-  }
+  return monitor
 }
 
-function monitorNames(run: RunContext): Monitor | undefined {
-  const { names, options } = run
-  if (options.scope === 'path') return undefined
-  return {
-    finish() {
-      const queries = options.names === false ? [] : names.checkQueries()
-      if (options.scope !== 'matcher') return requireAll(run, [...queries, ...names.checkDeclarations()])
-      // `.not` turns the failure of a matcher into a pass, so each of its names counts.
-      for (const { id, problem } of queries)
-        run.diagnostics.require(id, problem && { ...problem, mayBeUnreached: false })
-    },
-  }
+/** Requires each object and actor that the test asks for to have existed. "`wbe` has no restarts" proves nothing. */
+export function monitorQueriedNames(run: RunContext): Monitor | undefined {
+  if (run.options.names === false) return undefined
+  return requireAtEnd(run, () => run.names.checkQueries())
 }
 
-function monitorTraffic(run: RunContext): Monitor {
-  const { scope, isBuiltIn } = run.options
-  const mustReadCounters = scope !== 'matcher' && !isBuiltIn
-  return {
-    finish: () =>
-      requireAll(run, [...listTrafficRequirements(run.cluster, { mustReadCounters }), ...listRedirectChecks(run)]),
-  }
-}
+/** Requires each of the test's faults, webhook functions, stubs and container profiles to have matched something. */
+export const monitorDeclarations = (run: RunContext): Monitor => requireAtEnd(run, () => run.names.checkDeclarations())
 
-/** The manifest check has a rule of its own for these warnings. */
-function monitorApiWarnings(run: RunContext): Monitor | undefined {
-  return run.options.isBuiltIn ? undefined : { finish: () => reportCommandWarnings(run) }
-}
+/** Requires the test's traffic to have had a running sender, and the test to have read its results. */
+export const monitorTraffic = (run: RunContext): Monitor =>
+  requireAtEnd(run, () => listTrafficRequirements(run.cluster, { mustReadCounters: true }))
+
+/** Requires the test's traffic to have had a running sender, whether or not its results were read. */
+export const monitorTrafficSenders = (run: RunContext): Monitor =>
+  requireAtEnd(run, () => listTrafficRequirements(run.cluster, { mustReadCounters: false }))
+
+export const monitorCommandWarnings = (run: RunContext): Monitor => ({ finish: () => reportCommandWarnings(run) })
 
 /** Reports the warnings of kubectl and Helm that no test on this cluster has reported yet. */
 export function reportCommandWarnings({ cluster, diagnostics }: Pick<RunContext, 'cluster' | 'diagnostics'>): void {
@@ -96,7 +83,8 @@ function formatWarnedObjects(objects: readonly string[]): string {
   return ` for ${objects.slice(0, MAX_WARNED_OBJECTS).join(', ')}${omittedCount > 0 ? ` and ${omittedCount} more` : ''}`
 }
 
-function monitorEtcdHistory(run: RunContext): Monitor | undefined {
+/** With the option `etcdLinearizable`, records the operations on etcd, and judges their history at the end. */
+export function monitorEtcdHistory(run: RunContext): Monitor | undefined {
   const { cluster, options, diagnostics } = run
   if (!options.etcdLinearizable) return undefined
   if (cluster.real !== undefined) {
@@ -114,8 +102,8 @@ function monitorEtcdHistory(run: RunContext): Monitor | undefined {
   }
 }
 
-/** A violation ends the run at once, so there is nothing to report at its end. */
-function monitorInvariants(run: RunContext): undefined {
+/** Checks the invariants of the built-in components. A violation ends the run at once, so nothing is left for its end. */
+export function monitorInvariants(run: RunContext): undefined {
   if (run.options.invariants === false || run.cluster.real !== undefined) return
   const { system, profile, options } = run.cluster
   const monitor = new InvariantMonitor(system, profile, options)

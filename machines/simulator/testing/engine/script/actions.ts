@@ -18,6 +18,24 @@ export interface Action {
   readonly checks: number
 }
 
+/** How many conditions, waits and assertions a script had made at two points. */
+export interface CheckCounts {
+  readonly beforeAction: number
+  readonly afterScript: number
+  /** Whether something is still checked after the script: an `always`, `linearizable` or the option `settles`. */
+  readonly hasLaterCheck: boolean
+}
+
+/** Whether nothing checks the effect of a script's last action. */
+export function isActionUnchecked({ beforeAction, afterScript, hasLaterCheck }: CheckCounts): boolean {
+  // `always('web is available', …)` followed by `powerOff` is a sound test, because the settle period checks it.
+  if (hasLaterCheck) return false
+  // A script of commands alone is inconclusive because it checks nothing, and would get two messages for one mistake.
+  if (beforeAction === 0) return false
+  // `eventually('web is available', …)` followed by `powerOff` would pass, and seem to show that web survives.
+  return afterScript === beforeAction
+}
+
 /** Whether an action may have changed the cluster. A command that wrote nothing, such as a rejected one, has not. */
 export function mayHaveEffect({ kind, revision }: Action, { reader }: Cluster): boolean {
   const isHistoryKnown = (reader.store?.compactRevision ?? Infinity) <= revision

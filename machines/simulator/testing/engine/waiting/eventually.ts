@@ -11,10 +11,11 @@ import { type FaultState, listScheduledFaults, type ScheduledFault } from '#faul
 import { isEvaluatingCondition, withoutReportingReads } from '#runtime/handles/reads'
 import type { NameTracker } from '../coverage/names.ts'
 import { RunEndedError } from '../errors.ts'
-import { type ClusterPredicate, Condition, StabilityWindow } from '../evaluation/condition.ts'
+import { type ClusterPredicate, Condition } from '../evaluation/condition.ts'
 import { ConditionInterpreter, type InterpreterContext } from '../evaluation/interpreter.ts'
 import { ConditionObserver } from '../evaluation/observer.ts'
 import type { DiagnosticInput, WarningInput } from '../verdict.ts'
+import { StabilityWindow } from './stability-window.ts'
 
 /** Returns details for the report of a failed `eventually`, and optionally the object that the report should name. */
 export type ExplainFailure = () => Pick<DiagnosticInput, 'object' | 'details' | 'harms'>

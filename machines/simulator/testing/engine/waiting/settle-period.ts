@@ -6,9 +6,28 @@ import { awaitReadiness } from '#cluster/waits/readiness'
 import { resolveWait, StatusFreshness, type WaitOptions } from '#cluster/waits/waiting'
 import { type FaultState, listScheduledFaults } from '#faults/schedule'
 import { listUnsettledReasons } from '../../invariants/settled.ts'
-import { StabilityWindow } from '../evaluation/condition.ts'
 import { isScheduledByScript } from './eventually.ts'
 import { awaitDecision } from './pending-conditions.ts'
+import { StabilityWindow } from './stability-window.ts'
+
+export interface SettleFacts {
+  /** When the last settle period ended. It is `never` again once the script declares an `always` or a `sometimes`. */
+  readonly lastSettled: 'never' | 'earlier' | 'now'
+  readonly hasActiveAlways: boolean
+  /** Whether a `sometimes` has not been true yet. */
+  readonly hasUnmetSometimes: boolean
+}
+
+/** Whether a run must go on for one more stability window after its script. */
+export function needsSettling({ lastSettled, hasActiveAlways, hasUnmetSometimes }: SettleFacts): boolean {
+  // A scenario settles after its body, and the engine asks again at once. Each run would get a second window.
+  if (lastSettled === 'now') return false
+  // `always('the node is ready', …)` would pass if the script ended with `powerOff`, which shows only after a minute.
+  if (hasActiveAlways) return true
+  // `sometimes('a pod is pending', …)` would fail if the script ended with `scale`, before any pod was created. It gets
+  // only one window, or else a search would wait for it again after each of its own waits.
+  return hasUnmetSometimes && lastSettled === 'never'
+}
 
 /** Whether a fault has a scheduled start or end still ahead, which the run must wait for. */
 const isTimedAndUnfinished = (fault: FaultState): boolean =>

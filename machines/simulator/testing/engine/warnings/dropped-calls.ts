@@ -2,8 +2,7 @@
 import { DROPPED_CALL_TOPIC, type DroppedCallNote } from '#node/workload/assumptions'
 import type { Monitor, RunContext } from '../run-context.ts'
 
-export function monitorDroppedCalls({ options, names, diagnostics }: RunContext): Monitor | undefined {
-  if (options.isBuiltIn) return undefined
+export function monitorDroppedCalls({ names, diagnostics }: RunContext): Monitor {
   return {
     finish() {
       const notes = names.clusters.flatMap(({ system }) => system.notes.get(DROPPED_CALL_TOPIC)?.values() ?? [])

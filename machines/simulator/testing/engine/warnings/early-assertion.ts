@@ -11,11 +11,11 @@ import type { ApiObject } from '#protocol/objects'
 import type { Address } from '#runtime/actor/contract'
 import { formatVirtualTime } from '#runtime/base/options/duration'
 import { withoutConsoleOutput } from '../diagnostics/silence.ts'
-import { StabilityWindow } from '../evaluation/condition.ts'
 import { canLookAhead } from '../look-ahead/look-ahead.ts'
 import type { RunContext } from '../run-context.ts'
 import { readAgain, type ScriptRead, type StateBeforeAction } from '../script/script-reads.ts'
 import { awaitDecision } from '../waiting/pending-conditions.ts'
+import { StabilityWindow } from '../waiting/stability-window.ts'
 
 /** A scalar or the length of a list that has not changed since the last action. */
 interface UnchangedValue {

@@ -13,8 +13,7 @@ const POD_EXPLANATION =
   "admitted a connection only because the simulator guesses that its ipBlock contains your pods' addresses. " +
   'If it does not, the connection is denied. Select the pods with a podSelector or a namespaceSelector.'
 
-export function monitorGuessedPeers({ options, names, diagnostics }: RunContext): Monitor | undefined {
-  if (options.isBuiltIn) return undefined
+export function monitorGuessedPeers({ names, diagnostics }: RunContext): Monitor {
   return {
     finish() {
       const guesses = names.clusters.flatMap(({ system }) => system.notes.get(DOUBTFUL_GUESS_TOPIC)?.values() ?? [])

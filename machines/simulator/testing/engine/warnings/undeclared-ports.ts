@@ -7,10 +7,9 @@ import { ASSUMED_PORT_TOPIC, type AssumedPortNote } from '#node/workload/assumpt
 import type { Monitor, RunContext } from '../run-context.ts'
 import type { WarningInput } from '../verdict.ts'
 
-/** The manifest check has a finding for such a port, and the test around a matcher has this monitor. */
 export function monitorUndeclaredPorts(run: RunContext): Monitor | undefined {
-  const { cluster, options, diagnostics } = run
-  if (options.isBuiltIn || options.scope === 'matcher' || !run.isWarningOn('undeclared-port')) return undefined
+  const { cluster, diagnostics } = run
+  if (!run.isWarningOn('undeclared-port')) return undefined
   const { system, reader } = cluster
   const warnings = new Map<string, WarningInput>()
   let examined: unknown

@@ -7,9 +7,7 @@ import { getManifestId } from '#manifests/source-position'
 import type { ApiObject } from '#protocol/objects'
 import type { Monitor, RunContext } from '../run-context.ts'
 
-/** The test around a matcher has this monitor. */
-export function monitorWrittenObjects({ cluster, options, diagnostics }: RunContext): Monitor | undefined {
-  if (options.scope === 'matcher') return undefined
+export function monitorWrittenObjects({ cluster, diagnostics }: RunContext): Monitor {
   return {
     finish() {
       for (const { placeholder, writer, isHook, isNamedAsObject } of cluster.assumedWrites.list()) {

@@ -17,6 +17,7 @@ import {
   RECOVERY_MS,
   reportUncomparedState,
 } from './observed-run.ts'
+import { awaitRequeues } from './requeues.ts'
 import type { SystemRun } from './system-under-test.ts'
 import type { WriteObserver } from './writes.ts'
 
@@ -33,7 +34,7 @@ export function* runWithFaults<R extends SystemRun>(
       awaitRecovery(reference, run)
       if (options.compareFinalState && reference.hasFinalState) {
         // The reference run counts from the end of its script too. A later requeue would look like a difference.
-        run.awaitRequeues(scriptEndMs)
+        awaitRequeues(run, scriptEndMs)
         compareWithReference(reference, run, observer)
       }
       // The fault may have fired after an `eventually` had passed, so conditions that are false now must recover.

@@ -2,6 +2,7 @@ import assert from 'node:assert'
 import { from, map, merge, tap } from 'rxjs'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createMachine } from 'xstate'
+import { MANIFEST_CHECK } from '#check/front-end'
 import type { Cluster } from '#cluster/cluster'
 import { type ControllerOptions, type CustomObject, createCluster, defineController } from '#machines/index'
 import { runTest } from '#testing/engine/run'
@@ -388,7 +389,8 @@ test("a failed assertion is judged in the tool's own script too", () => {
       cluster.apply(thing())
       cluster.run('1s')
     },
-    { isBuiltIn: true },
+    {},
+    MANIFEST_CHECK,
   )
   expect(judge([result])).toMatchObject(failsAssertion)
 })

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { type AnyActorRef, createMachine } from 'xstate'
+import { MATCHER } from '#cli/library/vitest/front-end'
 import { createCluster } from '#cluster/create'
 import { runModel } from '#machines/testing'
 import { withEventDeliveryMetadata } from '#runtime/actor/with-delivery'
@@ -52,7 +53,7 @@ test('Date is real in a built-in step, with a peer, and in a matcher', () => {
     cluster.clock.peer = { synchronize: () => false, awaitLateWork: () => false }
     seen.push(isDateReal())
   })
-  runTest(createCluster(OPTIONS), () => seen.push(isDateReal()), { scope: 'matcher' })
+  runTest(createCluster(OPTIONS), () => seen.push(isDateReal()), {}, MATCHER)
   expect(seen).toEqual([false, true, true, true])
 })
 

@@ -1,13 +1,18 @@
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
+import { MANIFEST_CHECK } from '#check/front-end'
+import { MATCHER } from '#cli/library/vitest/front-end'
+import { READINESS_TEST } from '#cli/runs/readiness-front-end'
 import { listPathScenarios } from '#cli/test-files/model-scenarios'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { runModel } from '#machines/testing'
+import type { FrontEnd } from '#testing/engine/front-end'
 import { runTest } from '#testing/engine/run'
 import type { RunOptions } from '#testing/engine/run-options'
 import { runTaskSync } from '#testing/engine/task'
 import { addWarnings, judge, type Verdict } from '#testing/engine/verdict'
+import { SCENARIO } from '#testing/scenario/front-end'
 import type { RunScenarioOptions } from '#testing/scenario/scenario'
 import { deployed, runBody } from '../fixtures.ts'
 
@@ -102,12 +107,13 @@ test('the option warnings selects it by its object', () => {
   expect(play([ROUTE], { warnings: { [WARNING]: 'off' } }).warnings).toEqual([])
 })
 
-test.each<[RunOptions, string[]]>([
-  [{ isBuiltIn: true }, [WARNING]],
-  [{ names: false }, []],
-  [{ scope: 'matcher' }, []],
-])('a run with %j has the warnings %j', (options, expected) => {
-  const { result } = runTest(deployed.fork(), ({ cluster }) => void cluster.kubectl(ROUTE), options)
+test.each<[string, FrontEnd, RunOptions, string[]]>([
+  ['orrery run', READINESS_TEST, {}, [WARNING]],
+  ['a scenario without the check of names', SCENARIO, { names: false }, []],
+  ['the manifest check', MANIFEST_CHECK, {}, []],
+  ['a matcher', MATCHER, {}, []],
+])('the warnings of %s', (_, frontEnd, options, expected) => {
+  const { result } = runTest(deployed.fork(), ({ cluster }) => void cluster.kubectl(ROUTE), options, frontEnd)
   expect(listIds(judge([result]))).toEqual(expected)
 })
 

@@ -1,0 +1,39 @@
+/** What a matcher asks of the test engine. Its run is only one line of a test, which goes on afterwards. */
+import type { FrontEnd } from '#testing/engine/front-end'
+import {
+  monitorCommandWarnings,
+  monitorControllerProgress,
+  monitorTrafficSenders,
+} from '#testing/engine/monitors/monitors'
+import type { Monitor, RunContext } from '#testing/engine/run-context'
+import { monitorDroppedCalls } from '#testing/engine/warnings/dropped-calls'
+import { monitorGuessedPeers } from '#testing/engine/warnings/guessed-peers'
+import { SCENARIO } from '#testing/scenario/front-end'
+
+export const MATCHER: FrontEnd = {
+  ...SCENARIO,
+  // Unused faults, webhooks and traffic are not reported, because the rest of the test may still use them.
+  monitors: [
+    monitorControllerProgress,
+    monitorEveryQueriedName,
+    monitorTrafficSenders,
+    monitorCommandWarnings,
+    monitorDroppedCalls,
+    monitorGuessedPeers,
+  ],
+  // A matcher's condition must see the same `Date` as the test around it, with whose times it is compared.
+  createScope: () => (code) => code(),
+  // The test around the matcher looks for late crashes, ends its traffic, and confirms the connection to a real cluster.
+  beforeLookAhead: undefined,
+  beforeFinish: undefined,
+}
+
+/** Reports each name that matches nothing, even beside a failure, because `.not` turns that failure into a pass. */
+function monitorEveryQueriedName({ names, diagnostics }: RunContext): Monitor {
+  return {
+    finish() {
+      for (const { id, problem } of names.checkQueries())
+        diagnostics.require(id, problem && { ...problem, mayBeUnreached: false })
+    },
+  }
+}

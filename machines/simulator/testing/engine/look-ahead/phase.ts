@@ -1,0 +1,75 @@
+/** The look-ahead of one run: makes its plan, carries it out, and records how far it got. */
+import { toMilliseconds } from '#runtime/base/options/duration'
+import { prepareTrafficForLookAhead } from '../coverage/traffic.ts'
+import type { RunContext } from '../run-context.ts'
+import { countStartedFaults } from '../waiting/settle-period.ts'
+import type { BudgetUsage } from './budget.ts'
+import { canLookAhead, type LookAheadOptions, lookAhead } from './look-ahead.ts'
+import { type LookAheadPlan, planLookAhead } from './plan.ts'
+
+interface LookAheadContext extends RunContext {
+  readonly conditions: { readonly hasActiveAlways: boolean; settle(): void }
+}
+
+export class LookAheadPhase {
+  /** The virtual time at which the phase began to advance time. Undefined before that, and if it advances none. */
+  startMs: number | undefined
+  private readonly run: LookAheadContext
+  private readonly onStart: (plan: LookAheadPlan) => void
+  private earlierUsage: BudgetUsage | undefined
+
+  /** @param onStart Is called just before time advances. */
+  constructor(run: LookAheadContext, onStart: (plan: LookAheadPlan) => void) {
+    this.run = run
+    this.onStart = onStart
+  }
+
+  /** Follows some timers before the phase begins. The time and the steps count towards the budget of the phase. */
+  advanceEarly(options: LookAheadOptions): void {
+    const { cluster } = this.run
+    const { internals } = cluster.system
+    const startMs = internals.now
+    const startSteps = internals.steps
+    lookAhead(cluster, options)
+    this.earlierUsage = { virtualMs: internals.now - startMs, steps: internals.steps - startSteps }
+  }
+
+  /**
+   * Advances time as far as `planLookAhead` says, while the run's conditions and monitors are still checked.
+   *
+   * @param minMs How far to go even without an `always`, unless the option `lookAhead` is shorter.
+   */
+  complete(minMs: number): void {
+    const { cluster, options, conditions, diagnostics, generatedFaults } = this.run
+    const limit = options.lookAhead
+    const plan = planLookAhead({
+      isRealCluster: cluster.real !== undefined,
+      canFastForward: canLookAhead(cluster),
+      hasActiveAlways: conditions.hasActiveAlways,
+      limitMs: limit === undefined ? undefined : toMilliseconds(limit),
+      minMs,
+    })
+    if (plan.extent === 'none') return
+    if (plan.extent !== 'report-only') this.start(plan)
+    const earlierFaultCount = countStartedFaults(cluster)
+    const endMs = plan.extent === 'minimum' ? cluster.now + minMs : Infinity
+    const result = lookAhead(cluster, {
+      limit,
+      minMs,
+      isDone: () => cluster.clock.now >= endMs,
+      hasGeneratedFaults: generatedFaults.fired.length > 0,
+      earlierUsage: this.earlierUsage,
+    })
+    // A request has triggered a fault, which must run to its end, and may leave the status stale.
+    if (countStartedFaults(cluster) > earlierFaultCount) conditions.settle()
+    this.run.verify()
+    diagnostics.lookAhead = result
+  }
+
+  private start(plan: LookAheadPlan): void {
+    const { cluster } = this.run
+    prepareTrafficForLookAhead(cluster, plan.keepsTraffic)
+    this.startMs = cluster.now
+    this.onStart(plan)
+  }
+}
