@@ -196,7 +196,7 @@ class ConvergenceStrategy implements SearchStrategy<ConvergenceCoverage> {
       stepTimesMs.push(at)
     })
     const play = (run: TestRun): void => {
-      run.conditions.awaitGoals({
+      run.conditions.awaitAll({
         name: this.test.expectedState,
         predicate: () => script.isConverged,
         options: { stableFor: 0 },

@@ -6,37 +6,42 @@ import { getClusterObservers, type LoadChange } from '#faults/observers'
 import { REQUEST_CPU_TOPIC } from '#node/workload/cpu/types'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { rejectWaitInCondition } from '#runtime/handles/reads'
-import { type AlwaysHandle, type ClusterPredicate, Condition, requireInvariant } from './evaluation/condition.ts'
+import { type AlwaysHandle, type ClusterPredicate, Condition, throwIfViolated } from './evaluation/condition.ts'
 import { ConditionInterpreter } from './evaluation/interpreter.ts'
 import { reportVacuousConditions } from './monitors/vacuity.ts'
 import type { RunContext } from './run-context.ts'
 import { ActionLog } from './script/action-log.ts'
 import { type ActionKind, observeActions } from './script/actions.ts'
-import { Goal, type GoalDefinition } from './waiting/eventually.ts'
-import { OpenGoals } from './waiting/pending-conditions.ts'
+import { EventuallyCondition, type EventuallyDefinition } from './waiting/eventually.ts'
+import { PendingConditions } from './waiting/pending-conditions.ts'
 import { awaitStabilityWindow, awaitTimedFaults, needsSettling, type SettleFacts } from './waiting/settle-period.ts'
 import { listLivenessKills } from './warnings/late-crashes.ts'
 import { RegressionMonitor } from './warnings/regression.ts'
 import { type DelayedCall, WindowDelay } from './warnings/window-delay.ts'
 
 /** An `eventually` condition. `options` default to those of the run. */
-export type GoalRequest = Omit<GoalDefinition, 'wait'> & { readonly options?: WaitOptions | undefined }
+export type EventuallyRequest = Omit<EventuallyDefinition, 'wait'> & { readonly options?: WaitOptions | undefined }
 
-export class Conditions {
+/**
+ * Takes the conditions that a script declares, and keeps them checked while time advances. Before each command or fault
+ * of the script, it lets the stability windows of the earlier `eventually` conditions end.
+ */
+export class RunConditions {
   private readonly run: RunContext
   private readonly actions: ActionLog
   private readonly conditions: Condition[] = []
   /** The `always` conditions that have not been ended. */
-  private readonly invariants = new Set<Condition>()
+  private readonly activeAlways = new Set<Condition>()
   /** For each `always` that has had no data since some action of the script, the time of that action. */
-  private readonly unwatchedActions = new Map<Condition, number>()
-  private readonly goals: OpenGoals
+  private readonly noDataSinceMs = new Map<Condition, number>()
+  /** The `eventually` conditions whose stability windows have not ended. */
+  private readonly pending: PendingConditions
   /** A monitor for each `eventually` since the script's last action, mapped to the function that stops the monitor. */
   private readonly regressionMonitors = new Map<RegressionMonitor, () => void>()
   /** When the last settle period ended. If time advances or a condition is added, the run must settle again. */
   private settledAtMs: number | undefined
-  /** The goal whose stability window has ended most recently. */
-  private lastHeldGoal: Goal | undefined
+  /** The condition whose stability window has ended most recently. */
+  private lastHeld: EventuallyCondition | undefined
   private hasCheckAtEnd = false
   private isFinished = false
   private isAbandoned = false
@@ -49,9 +54,9 @@ export class Conditions {
     const { cluster } = run
     this.run = run
     this.actions = new ActionLog(run, anchorsFaults, () => this.count)
-    this.goals = new OpenGoals(cluster, run.generatedFaults, {
+    this.pending = new PendingConditions(cluster, run.generatedFaults, {
       onError: (error) => run.end(error),
-      onHeld: (goal) => this.reviewHeldGoal(goal),
+      onHeld: (eventually) => this.warnOfUnnoticedFailures(eventually),
     })
     run.onFinish(observeActions(cluster, run.guard(this.beginAction.bind(this))))
     const { beforeLoadChange, beforeRequest } = getClusterObservers(cluster.system)
@@ -59,7 +64,7 @@ export class Conditions {
     run.onFinish(beforeRequest.subscribe(() => this.actions.anchorFaults({ isOrigin: false })))
     run.onFinish(() => {
       this.isFinished = true
-      this.dropGoals()
+      this.dropEventuallyConditions()
     })
   }
 
@@ -68,18 +73,21 @@ export class Conditions {
   }
 
   get hasActiveAlways(): boolean {
-    return this.invariants.size > 0
+    return this.activeAlways.size > 0
   }
 
   /** The error of an `eventually` that could not be decided, if any. */
   get undecided(): Error | undefined {
-    return this.goals.undecided
+    return this.pending.undecided
   }
 
+  /** Evaluates the condition now and after each change, until the run or the handle ends. A violation ends the run. */
   always(name: string, predicate: ClusterPredicate): AlwaysHandle {
     const { cluster, names, generatedFaults } = this.run
     this.requireValidCondition('always', name, predicate)
-    if (!this.conditions.some(({ kind }) => kind === 'always')) this.actions.anchorFaults({ isOrigin: true })
+    // Random faults can be noticed from the first `always` on, so their period begins there.
+    const isFirstAlways = !this.conditions.some(({ kind }) => kind === 'always')
+    if (isFirstAlways) this.actions.anchorFaults({ isOrigin: true })
     cluster.clock.catchUp()
     const condition = this.createCondition('always', name, predicate)
     const period = generatedFaults.addTestedPeriod(cluster.now, Infinity)
@@ -88,19 +96,19 @@ export class Conditions {
       condition.requireEveryWrite(cluster)
       condition.evaluate(cluster, names, (result) => {
         if (condition.lacksData) return
-        this.unwatchedActions.delete(condition)
+        this.noDataSinceMs.delete(condition)
         // The confirmation calls the predicate again, which overwrites the last attempt.
         const { error } = condition.lastAttempt
         condition.confirmViolation(cluster, result)
-        requireInvariant(condition, result, cluster.now, error)
+        throwIfViolated(condition, result, cluster.now, error)
       })
     }
     this.conditions.push(condition)
-    this.invariants.add(condition)
+    this.activeAlways.add(condition)
     this.settledAtMs = undefined
     const stop = this.run.monitor(verify, () => condition.actorReads.hasChanged)
     const end = (): void => {
-      if (this.isFinished || !this.invariants.delete(condition)) return
+      if (this.isFinished || !this.activeAlways.delete(condition)) return
       cluster.clock.catchUp()
       cluster.reader.mirror?.confirmConnection()
       stop()
@@ -132,6 +140,7 @@ export class Conditions {
     })
   }
 
+  /** Evaluates the condition now and after each change, until it has been true once. It is judged at the end. */
   sometimes(name: string, predicate: ClusterPredicate): void {
     this.requireValidCondition('sometimes', name, predicate)
     const condition = this.createCondition('sometimes', name, predicate)
@@ -152,15 +161,15 @@ export class Conditions {
    */
   eventually(name: string, predicate: ClusterPredicate, options?: WaitOptions): void {
     rejectWaitInCondition('eventually')
-    const { goals } = this
+    const { pending } = this
     const { cluster } = this.run
-    const goal = this.createGoal({ name, predicate, options })
+    const eventually = this.createEventually({ name, predicate, options })
     this.run.generatedFaults.addTestedPeriod(this.actions.firstActionMs ?? 0, cluster.now)
-    goals.add([goal])
+    pending.add([eventually])
     // A condition that advances time would disturb the script's other waits, so its window is completed here.
-    goals.advanceUntil(() => !goals.has(goal) || (goal.isReached && !goal.advancesTime))
-    const regression = new RegressionMonitor(this.run, goal, predicate)
-    const update = this.run.guard(() => regression.update(!goals.has(goal), this.run.isLookingAhead))
+    pending.advanceUntil(() => !pending.has(eventually) || (eventually.isReached && !eventually.advancesTime))
+    const regression = new RegressionMonitor(this.run, eventually, predicate)
+    const update = this.run.guard(() => regression.update(!pending.has(eventually), this.run.isLookingAhead))
     this.regressionMonitors.set(regression, cluster.addObserver(update))
   }
 
@@ -168,13 +177,13 @@ export class Conditions {
    * Waits until the scheduled faults have ended, and then until the conditions have held together, each for its
    * stability window. A slow condition does not extend the timeout of another.
    */
-  awaitGoals(...requests: readonly GoalRequest[]): void {
-    const goals = requests.map((request) => this.createGoal(request))
+  awaitAll(...requests: readonly EventuallyRequest[]): void {
+    const conditions = requests.map((request) => this.createEventually(request))
     this.run.generatedFaults.setWaiting(true)
     // A condition that is expected to turn false could be over by the time that the faults end.
     if (requests.every(({ stableUntilMs }) => stableUntilMs === undefined)) awaitTimedFaults(this.run.cluster)
-    this.goals.add(goals)
-    this.goals.complete()
+    this.pending.add(conditions)
+    this.pending.complete()
   }
 
   /**
@@ -182,8 +191,8 @@ export class Conditions {
    *
    * @internal
    */
-  listRegressedGoals(): Goal[] {
-    return [...this.regressionMonitors.keys()].map(({ goal }) => goal).filter((goal) => goal.isFalse())
+  listRegressed(): EventuallyCondition[] {
+    return [...this.regressionMonitors.keys()].map(({ eventually }) => eventually).filter((each) => each.isFalse())
   }
 
   /**
@@ -191,12 +200,12 @@ export class Conditions {
    *
    * @internal
    */
-  awaitAgain(goals: readonly Goal[]): void {
-    if (goals.length === 0) return
+  awaitAgain(conditions: readonly EventuallyCondition[]): void {
+    if (conditions.length === 0) return
     this.run.cluster.clock.catchUp()
-    for (const goal of goals) goal.restart()
-    this.goals.add(...goals.map((goal) => [goal]))
-    this.goals.complete()
+    for (const eventually of conditions) eventually.restart()
+    this.pending.add(...conditions.map((eventually) => [eventually]))
+    this.pending.complete()
   }
 
   /**
@@ -205,7 +214,7 @@ export class Conditions {
    * @internal
    */
   completeWindows(): void {
-    this.goals.complete()
+    this.pending.complete()
   }
 
   /**
@@ -229,13 +238,13 @@ export class Conditions {
     if (isNeeded()) {
       cluster.clock.catchUp()
       const freshness = awaitStabilityWindow(cluster, resolveWait('', {}, options).stableForMs, isNeeded)
-      for (const condition of this.invariants) {
+      for (const condition of this.activeAlways) {
         const problem = condition.findStaleness(freshness)
         if (problem !== undefined)
           this.run.warn({ ...condition.describe(problem), id: `stale-status:${condition.name}` })
       }
     }
-    this.goals.complete()
+    this.pending.complete()
     this.settledAtMs = cluster.now
   }
 
@@ -252,7 +261,7 @@ export class Conditions {
    */
   abandon(): void {
     this.isAbandoned = true
-    this.dropGoals()
+    this.dropEventuallyConditions()
   }
 
   /**
@@ -273,7 +282,7 @@ export class Conditions {
    * @internal
    */
   finish(): void {
-    reportVacuousConditions(this.run, this.conditions, this.unwatchedActions)
+    reportVacuousConditions(this.run, this.conditions, this.noDataSinceMs)
     if (this.actions.countWaits() > 0) this.run.diagnostics.countCheck('waits')
   }
 
@@ -289,61 +298,71 @@ export class Conditions {
     return new Condition(this.run.cluster, kind, name, (cluster) => interpreter.attempt(() => predicate(cluster)))
   }
 
-  private createGoal({ options, ...definition }: GoalRequest): Goal {
+  /** Validates and registers an `eventually`, and fills in its options. The wait for it does not start yet. */
+  private createEventually({ options, ...definition }: EventuallyRequest): EventuallyCondition {
     const { name, predicate } = definition
     this.requireValidCondition('eventually', name, predicate)
     const wait = resolveWait(`eventually: ${name}`, options, this.run.options)
     // A generated fault delays the first attempt, so the condition may have needed that time.
     const actionMs = this.run.generatedFaults.fired.length === 0 ? this.actions.lastActionMs : undefined
     this.run.cluster.clock.catchUp()
-    const goal = new Goal(this.run, this.run.names, { ...definition, wait, actionMs })
-    this.conditions.push(goal.condition)
-    return goal
+    const eventually = new EventuallyCondition(this.run, this.run.names, { ...definition, wait, actionMs })
+    this.conditions.push(eventually.condition)
+    return eventually
   }
 
-  /** Warns of what a condition has missed, although it has held for its whole stability window. */
-  private reviewHeldGoal(goal: Goal): void {
-    this.lastHeldGoal = goal
-    const warnings = [goal.condition.findStoppedActor(), ...listLivenessKills(this.run, goal)]
+  /** Warns if an actor has stopped or a liveness probe has killed a container, although the condition has held. */
+  private warnOfUnnoticedFailures(eventually: EventuallyCondition): void {
+    this.lastHeld = eventually
+    const warnings = [eventually.condition.findStoppedActor(), ...listLivenessKills(this.run, eventually)]
     for (const warning of warnings) if (warning !== undefined) this.run.warn(warning)
   }
 
   /** Completes the open stability windows, and warns if the call that has to wait for them comes too late. */
   private completeWindowsBefore(call: DelayedCall): void {
-    if (this.goals.isEmpty) return this.goals.complete()
+    if (this.pending.isEmpty) return this.pending.complete()
     const delay = new WindowDelay(this.run, call, {
-      openGoals: this.goals.list(),
-      goals: [...this.regressionMonitors.keys()].map(({ goal }) => goal),
+      pending: this.pending.list(),
+      awaited: [...this.regressionMonitors.keys()].map(({ eventually }) => eventually),
       waits: this.run.names.waits
         .slice(this.actions.waitsBeforeLastAction)
         .filter(({ cluster }) => cluster === this.run.cluster),
     })
-    this.goals.complete()
-    for (const warning of delay.listWarnings(this.lastHeldGoal)) this.run.warn(warning)
+    this.pending.complete()
+    for (const warning of delay.listWarnings(this.lastHeld)) this.run.warn(warning)
   }
 
+  /**
+   * Is called before each command or fault of the script. The action may rightly undo the earlier `eventually`
+   * conditions, so their stability windows end first, and they are no longer watched afterwards.
+   */
   private beginAction(kind: ActionKind): void {
-    if (this.goals.isUpdating || this.run.hasEnded) return
+    // A command that a condition runs is no action of the script.
+    if (this.pending.isUpdating || this.run.hasEnded) return
     this.completeWindowsBefore('action')
-    this.dropGoals()
+    this.dropEventuallyConditions()
     this.actions.add(kind)
-    for (const condition of this.invariants) {
-      const hasJustLostData = condition.lacksData && !this.unwatchedActions.has(condition)
-      if (hasJustLostData) this.unwatchedActions.set(condition, this.actions.lastActionMs)
+    for (const condition of this.activeAlways) {
+      const hasJustLostData = condition.lacksData && !this.noDataSinceMs.has(condition)
+      if (hasJustLostData) this.noDataSinceMs.set(condition, this.actions.lastActionMs)
     }
   }
 
-  /** Unlike an action, it needs no check after it, because scripts also stop their traffic to tidy up. */
+  /**
+   * Lets the stability windows end before the script starts or stops traffic. Unlike an action, that needs no check after
+   * it, because scripts also stop their traffic to tidy up.
+   */
   private beginLoadChange(change: LoadChange): void {
-    if (this.goals.isUpdating || this.run.hasEnded || isObserving(this.run.cluster)) return
+    if (this.pending.isUpdating || this.run.hasEnded || isObserving(this.run.cluster)) return
     this.completeWindowsBefore(change)
     // Load can rightly undo an earlier condition, as when an autoscaler follows it. Other traffic excuses no regression.
     const requestsCostCpu = this.run.cluster.system.notes.get(REQUEST_CPU_TOPIC) !== undefined
-    if (requestsCostCpu) this.dropGoals()
+    if (requestsCostCpu) this.dropEventuallyConditions()
   }
 
-  private dropGoals(): void {
-    this.goals.clear()
+  /** Stops waiting for and watching the `eventually` conditions so far, without passing or failing them. */
+  private dropEventuallyConditions(): void {
+    this.pending.clear()
     for (const stop of this.regressionMonitors.values()) stop()
     this.regressionMonitors.clear()
   }

@@ -3,10 +3,10 @@ import type { NameTracker } from './coverage/names.ts'
 import type { Diagnostics } from './diagnostics/diagnostics.ts'
 import type { GeneratedFaults } from './faults/generated-faults.ts'
 import type { RunOptions } from './run-options.ts'
-import type { GoalContext } from './waiting/eventually.ts'
+import type { EventuallyContext } from './waiting/eventually.ts'
 
 /** The members of `TestRun` that its conditions and monitors use. */
-export interface RunContext extends GoalContext {
+export interface RunContext extends EventuallyContext {
   readonly options: RunOptions
   readonly diagnostics: Diagnostics
   readonly names: NameTracker

@@ -406,6 +406,7 @@ const NOTHING_CHECKED_DIAGNOSTIC = createDiagnostic({
     "The scenario's assert and vitest's expect are counted; node:assert is not.",
 })
 
+/** Sums up what the runs of a test have checked, and how far the shortest look-ahead got. */
 function measureCoverage(results: readonly RunResult[], hasFailed: boolean): Coverage {
   const shortest = hasFailed ? undefined : findShortestLookAhead(results)
   const hits = results.flatMap((result) => result.hits ?? [])
@@ -421,7 +422,10 @@ function measureCoverage(results: readonly RunResult[], hasFailed: boolean): Cov
   }
 }
 
-/** A run that left no timer has nothing more to show, however early it ended, so the other runs come first. */
+/**
+ * Returns the look-ahead that ended first with a timer left. One that left no timer has nothing more to show, so it
+ * counts only if all are such.
+ */
 function findShortestLookAhead(results: readonly RunResult[]): LookAheadResult | undefined {
   const all = results.flatMap(({ lookAhead }) => lookAhead ?? []).sort((a, b) => a.endMs - b.endMs)
   return all.find(({ pending }) => pending.length > 0) ?? all[0]
@@ -454,6 +458,7 @@ function warnOfShortLookAhead(results: readonly RunResult[]): Warning[] {
 
 type UnmetRequirement = Requirement & Required<Pick<Requirement, 'unmet'>>
 
+/** Lists the requirements that no run has met, each with the problem of the first run that had it. */
 function listUnmetRequirements(results: readonly RunResult[]): UnmetRequirement[] {
   const byId = new Map<string, Requirement>()
   for (const each of results.flatMap(({ requirements }) => requirements))
@@ -461,7 +466,10 @@ function listUnmetRequirements(results: readonly RunResult[]): UnmetRequirement[
   return [...byId.values()].filter((each): each is UnmetRequirement => each.unmet !== undefined)
 }
 
-/** Whether a requirement is about a name that may be why runs have ended: it looks wrong, or one of `endings` has read it. */
+/**
+ * Whether an unmet requirement is about a name that may be the reason why runs have failed or were inconclusive. That
+ * is so if the name looks misspelled, or if one of these `endings` concerns its object.
+ */
 function mayExplain({ unmet, mayBeUnreached }: UnmetRequirement, endings: readonly Diagnostic[]): boolean {
   const { kind, object } = unmet.diagnostic
   if (kind !== 'name') return false

@@ -30,5 +30,5 @@ export function requireFinalState(
     const harms = differences.map((difference) => ({ property, ...difference }))
     return { object: differences[0]?.object ?? null, details: differences.map(({ message }) => message), harms }
   }
-  run.conditions.awaitGoals({ name: property, predicate: compare, options: wait, explain })
+  run.conditions.awaitAll({ name: property, predicate: compare, options: wait, explain })
 }

@@ -18,7 +18,7 @@ import { type Duration, toMilliseconds } from '#runtime/base/options/duration'
 import { durationSchema, parseOptions, positiveMillisecondsSchema } from '#runtime/base/options/parse'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { DEFAULT_SEED } from '#runtime/base/random'
-import { requireHit, warnOfSparedActors } from '../engine/diagnostics/fault-targets.ts'
+import { requireFaultOnUserCode, warnOfUntargetedActors } from '../engine/diagnostics/fault-targets.ts'
 import type { FaultGenerator } from '../engine/faults/generated-faults.ts'
 import type { FinishedRun } from '../engine/run.ts'
 import { type CommonRunOptions, runOptionsSchema } from '../engine/run-options.ts'
@@ -177,11 +177,11 @@ export function createFaultPlanStrategy<R extends FinishedRun>(
         checksInForks: seed === firstSeed && given === undefined && !startsWithSites,
       })
       if (!hasFaults) return finished
-      const result = requireHit(finished.cluster, finished.result, listRandomKinds(finished.cluster, named))
-      const spared = areCrashesRequested ? warnOfSparedActors(finished.cluster, 'random crash faults') : []
+      const result = requireFaultOnUserCode(finished.cluster, finished.result, listRandomKinds(finished.cluster, named))
+      const untargeted = areCrashesRequested ? warnOfUntargetedActors(finished.cluster, 'random crash faults') : []
       // The recording also has the generated faults that never fired, so a replay must generate them again.
       const replay = given === undefined && { replayJob: { seed } }
-      return { ...finished, ...replay, result: { ...result, warnings: [...result.warnings, ...spared] } }
+      return { ...finished, ...replay, result: { ...result, warnings: [...result.warnings, ...untargeted] } }
     },
     groupFailures: (failed) => failed.slice(0, 1).map((first) => [first]),
     summarize(results) {

@@ -3,9 +3,9 @@ import { vi } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { listTrafficGenerators } from '#testing/engine/coverage/traffic'
 import { TestRun } from '#testing/engine/run'
-import { Conditions, type GoalRequest } from '#testing/engine/run-conditions'
-import { Goal } from '#testing/engine/waiting/eventually'
-import { OpenGoals } from '#testing/engine/waiting/pending-conditions'
+import { type EventuallyRequest, RunConditions } from '#testing/engine/run-conditions'
+import { EventuallyCondition } from '#testing/engine/waiting/eventually'
+import { PendingConditions } from '#testing/engine/waiting/pending-conditions'
 import { ModelRunner } from '#testing/model/run-model'
 
 interface PlantedBug {
@@ -29,14 +29,14 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     name: 'the conditions of a state need not hold together',
     model: 16,
     plant() {
-      const { add } = OpenGoals.prototype
-      vi.spyOn(OpenGoals.prototype, 'add').mockImplementation(function (
-        this: OpenGoals,
-        ...lists: (readonly Goal[])[]
+      const { add } = PendingConditions.prototype
+      vi.spyOn(PendingConditions.prototype, 'add').mockImplementation(function (
+        this: PendingConditions,
+        ...lists: (readonly EventuallyCondition[])[]
       ) {
         add.apply(
           this,
-          lists.flat().map((goal) => [goal]),
+          lists.flat().map((condition) => [condition]),
         )
       })
     },
@@ -44,19 +44,21 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   {
     name: 'a condition need not stay true',
     model: 17,
-    plant: () => vi.spyOn(Goal.prototype, 'hasHeld').mockReturnValue(true),
+    plant: () => vi.spyOn(EventuallyCondition.prototype, 'hasHeld').mockReturnValue(true),
   },
   {
     name: 'the conditions of parent states are ignored',
     model: 17,
     plant() {
-      const { awaitGoals } = Conditions.prototype
-      vi.spyOn(Conditions.prototype, 'awaitGoals').mockImplementation(function (
-        this: Conditions,
-        ...goals: GoalRequest[]
+      const { awaitAll } = RunConditions.prototype
+      vi.spyOn(RunConditions.prototype, 'awaitAll').mockImplementation(function (
+        this: RunConditions,
+        ...conditions: EventuallyRequest[]
       ) {
-        const leaves = goals.filter((goal) => !goals.some(({ name }) => name.startsWith(`${goal.name}.`)))
-        awaitGoals.apply(this, leaves)
+        const leaves = conditions.filter(
+          (condition) => !conditions.some(({ name }) => name.startsWith(`${condition.name}.`)),
+        )
+        awaitAll.apply(this, leaves)
       })
     },
   },

@@ -51,6 +51,10 @@ export interface RunNames {
 
 const WEBHOOK_CONFIGURATIONS = ['mutatingwebhookconfigurations', 'validatingwebhookconfigurations']
 
+/**
+ * Listens to the queries of a run, on its cluster and the forks. It passes them on to the condition that is being
+ * evaluated, and checks at the end that each name has matched something.
+ */
 export class NameTracker implements QueryListener<Cluster> {
   /** The tested cluster and its forks. */
   readonly clusters: Cluster[] = []
@@ -83,6 +87,7 @@ export class NameTracker implements QueryListener<Cluster> {
     for (const cluster of this.clusters) listener(cluster)
   }
 
+  /** Starts to track the queries of a cluster, and to keep the history of its objects that etcd is about to lose. */
   onFork(cluster: Cluster): void {
     const previous = cluster.queries.listener
     let { store } = cluster.reader
@@ -114,12 +119,17 @@ export class NameTracker implements QueryListener<Cluster> {
     }
   }
 
+  /** Starts to record the reads of a `runUntil`. Returns the condition to call in place of `evaluate`, and its reads. */
   onWait(cluster: Cluster, name: string, evaluate: () => boolean | undefined): [typeof evaluate, Reads] {
     const reads = new Reads(cluster, 'wait', name)
     this.waits.push(reads)
     return [() => this.track(reads, cluster, evaluate), reads]
   }
 
+  /**
+   * Notes whether a query has found its object. A list names only its namespace. `exempt` marks a query such as
+   * `exists`, which may rightly name an object that never existed.
+   */
   onQuery(resource: ResourceInfo, namespace?: string, name?: string, outcome?: 'found' | 'missing' | 'exempt'): void {
     const scope = resource.namespaced ? namespace : undefined
     const id = name === undefined ? undefined : this.getId(resource, scope, name)
@@ -196,6 +206,7 @@ export class NameTracker implements QueryListener<Cluster> {
     if (!this.objects.has(formatId(named))) this.objects.set(formatId(named), named)
   }
 
+  /** Keeps the first problem with the target of a fault, until the target is found once. */
   private recordFaultTarget(description: string, problem: string | undefined): void {
     if (problem === undefined || !this.faultNames.has(description)) this.faultNames.set(description, problem)
   }
@@ -218,6 +229,7 @@ export class NameTracker implements QueryListener<Cluster> {
     )
   }
 
+  /** Checks that the target of each of the script's faults has existed, and that each such fault has fired. */
   private checkFaults(): CoverageCheck[] {
     const scripted = this.clusters.flatMap(({ faults }) => faults.list()).filter(({ owner }) => owner === 'script')
     // A fault that fired has found its target, even if the target did not exist when the fault was scheduled.
@@ -249,6 +261,7 @@ export class NameTracker implements QueryListener<Cluster> {
     return [...names, ...effects]
   }
 
+  /** Checks that each of the user's webhook functions is named after a webhook or a CRD that has existed. */
   private checkWebhooks(): CoverageCheck[] {
     const { admission = {}, conversion = {} } = this.cluster.options.webhooks ?? {}
     const check = (noun: string, keys: readonly string[], listNames: () => readonly string[]): CoverageCheck[] => {
@@ -288,6 +301,10 @@ export class NameTracker implements QueryListener<Cluster> {
     })
   }
 
+  /**
+   * Checks that each container profile has matched a container, and that its program has started. An unused profile
+   * without a program is only a warning.
+   */
   private checkImageProfiles(): CoverageCheck[] {
     const { images: profiles } = this.cluster.options
     if (profiles.length === 0) return []
@@ -373,6 +390,10 @@ export function mergeNames(runs: readonly RunNames[]): CoverageCheck[] {
   return [...objects, ...actors, ...runs.toReversed().flatMap(({ checks }) => checks)]
 }
 
+/**
+ * Checks that an object's ID is among `existingIds`, and otherwise suggests a similar one. A Helm release is stored in
+ * Secrets, any of which counts.
+ */
 function checkObjectExisted(id: string, existingIds: readonly string[]): CoverageCheck {
   if (existingIds.includes(id)) return createNameCheck(id)
   const release = findReleaseOfSecretId(id)
@@ -402,6 +423,7 @@ function hasSimilarName(id: string, existingIds: readonly string[]): boolean {
 
 const formatActorId = (address: Address): string => `actor ${address}`
 
+/** Returns the check of a name, which has failed if there is a `message`. */
 const createNameCheck = (
   id: string,
   message?: string,

@@ -99,12 +99,14 @@ export class Reads extends ReadLog {
     if (isExistenceTest) this.testedForExistence.push(id)
   }
 
+  /** Notes whether a read was made on the cluster under test, or on another one. */
   override onSystemRead(system: object): void {
     this.origin ??= new Error('first read')
     if (system === this.testedSystem) this.readsTestedCluster = true
     else this.readsOtherCluster = true
   }
 
+  /** Also remembers the namespaced lists that were empty, until some list has had an item. See `findWrongNamespace`. */
   override onObjectRead(read: ObjectRead): void {
     super.onObjectRead(read)
     const { resource, namespace, field, value } = read
@@ -226,6 +228,7 @@ export class Reads extends ReadLog {
     return defaulted.map(getObject).filter((each) => ![...tested, ...this.testedForExistence].includes(formatId(each)))
   }
 
+  /** Returns the stored object behind a view. For a Helm release, that is the Secret of its first revision. */
   private resolve({ resource, namespace, name }: ViewTarget): NamedObject {
     if (resource === RELEASE_RESOURCE)
       return { resource: this.cluster.reader.resolve('secrets'), namespace, name: toReleaseSecretName(name, 1) }

@@ -74,6 +74,10 @@ function checkSenderHadPods({ input, senderLostAtMs, unsent }: TrafficContext): 
   return { id: `${property} from ${object}: end`, problem: describe(reason) }
 }
 
+/**
+ * Says why the test's reads of a traffic's results could not have shown its failures, or returns undefined if they
+ * could.
+ */
 function describeUnreadResults({ sent, failed }: TrafficContext, read: CounterRead | undefined): string | undefined {
   if (read === 'read') return undefined
   const failures = `${failed} of ${sent} requests failed`
@@ -85,6 +89,10 @@ function describeUnreadResults({ sent, failed }: TrafficContext, read: CounterRe
   return `${reason}, and ${failures}. Check the results in an always condition, or after time has passed.`
 }
 
+/**
+ * Warns if the test has not looked at a traffic's results properly. Traffic that was never read and never failed is
+ * accepted.
+ */
 function checkCountersWereRead(
   traffic: TrafficContext,
   address: Address,

@@ -89,7 +89,10 @@ export class Diagnostics {
     this.requirements.push(createRequirement(id, complete, this.origin, outcome))
   }
 
-  /** A run that has only unmet requirements has no other diagnostic that would show the facts. */
+  /**
+   * Adds the facts about the cluster and the recent faults to an unmet requirement, unless an earlier diagnostic of the
+   * run already shows them.
+   */
   private addFactsToFirstReason(problem: RequirementProblem): RequirementProblem {
     const { cluster, lists, requirements } = this
     const hasReport = lists.failed.length > 0 || lists.inconclusive.length > 0

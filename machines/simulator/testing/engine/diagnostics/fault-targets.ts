@@ -1,4 +1,4 @@
-/** What a test reports about the faults that have hit or spared the user's code. */
+/** What a test reports about whether its faults have reached the user's programs, controllers and actors. */
 import type { Cluster } from '#cluster/cluster'
 import { addLabel } from '#cluster-core/queries/read-log'
 import { canHit, isKilling } from '#faults/aim'
@@ -14,6 +14,7 @@ const MAX_LISTED = 5
 const formatNames = (names: readonly string[]): string =>
   names.slice(0, MAX_LISTED).join(', ') + (names.length > MAX_LISTED ? ', …' : '')
 
+/** Returns a line for the report of a failure that names the user's spawned actors that have stopped, if any. */
 export function describeStoppedActors({ system }: Cluster): string[] {
   const stopped = listSpawnedActors(system, 'stopped')
   if (stopped.length === 0) return []
@@ -23,7 +24,7 @@ export function describeStoppedActors({ system }: Cluster): string[] {
 }
 
 /** Warns if there are spawned actors, which `faults`, such as "systematic faults", never target. */
-export function warnOfSparedActors({ system }: Cluster, faults: string): Warning[] {
+export function warnOfUntargetedActors({ system }: Cluster, faults: string): Warning[] {
   const actors = listSpawnedActors(system)
   if (actors.length === 0) return []
   const advice = 'Use random pause faults, or call cluster.faults.crash(actor.id) and spawn the actor again.'
@@ -35,11 +36,12 @@ const listFiredFaults = ({ system }: Cluster) =>
   listScheduledFaults(system).filter(({ owner, injected }) => owner === 'generated' && injected > 0)
 
 /** Counts the generated faults that have hit the user's code. Returns undefined if there is no such code. */
-export function countHits(cluster: Cluster): number | undefined {
+export function countFaultsOnUserCode(cluster: Cluster): number | undefined {
   if (listUserCode(cluster).length === 0) return undefined
   return listFiredFaults(cluster).filter(({ hits = [] }) => hits.length > 0).length
 }
 
+/** Whether a kind of random fault can affect a program, controller or actor of the user. */
 function canReach(kind: RandomFaultKind, code: UserCode): boolean {
   const isProgram = code.type === 'program'
   if (kind === 'pods') return isProgram
@@ -47,7 +49,11 @@ function canReach(kind: RandomFaultKind, code: UserCode): boolean {
 }
 
 /** Adds the requirement that a generated fault hits the user's code in some run, if one of `kinds` can. */
-export function requireHit(cluster: Cluster, result: RunResult, kinds: readonly RandomFaultKind[]): RunResult {
+export function requireFaultOnUserCode(
+  cluster: Cluster,
+  result: RunResult,
+  kinds: readonly RandomFaultKind[],
+): RunResult {
   const isReachable = (code: UserCode): boolean => kinds.some((kind) => canReach(kind, code))
   const names = listUserCode(cluster)
     .filter(isReachable)

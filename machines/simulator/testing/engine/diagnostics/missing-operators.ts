@@ -17,6 +17,7 @@ export function describeMissingOperators(cluster: Cluster): string[] {
   return [`This may be because no controller runs ${ids.join(', ')}. ${SIMULATION_GAPS['workload-operator'].override}`]
 }
 
+/** Lists the custom resources of well-known operators for which no controller runs, and that have no status. */
 function listUnoperatedObjects(cluster: Cluster): ApiObject[] {
   const { reader, options, system, real } = cluster
   if (real !== undefined || system.internals.externalHandlers.has(OPERATOR_ADDRESS) || !reader.isReadable) return []

@@ -17,6 +17,7 @@ import { describeAssertion, RunEndedError } from '../errors.ts'
  */
 export type ClusterPredicate = (cluster: Cluster) => boolean | undefined
 
+/** A condition of a test, with what it has read and returned so far. */
 export class Condition extends Reads {
   wasTrue = false
   lastAttempt: Attempt = { value: false }
@@ -83,7 +84,10 @@ export class Condition extends Reads {
     throw new RunEndedError('inconclusive', { ...this.describe(remark), details: this.describeReads() })
   }
 
-  /** Whether the other resources were read only because a failed assertion has printed a view with its pods. */
+  /**
+   * Whether the condition is false even when it reads only one resource of a real cluster. The others were then read
+   * only because a failed assertion has printed a view with its pods.
+   */
   private isViolatedByOneResource(cluster: Cluster, mirror: ObjectMirror): boolean {
     mirror.hidesViewPods = true
     try {
@@ -115,7 +119,7 @@ export const NEVER_TRUE_REMARK =
  * @param failedAssertion The exception that made the result false, if any. It becomes the error's `cause`.
  * @throws {RunEndedError} When `result` violates an `always` condition.
  */
-export function requireInvariant(
+export function throwIfViolated(
   condition: Condition,
   result: boolean | undefined,
   nowMs: number,

@@ -53,6 +53,11 @@ export class ConditionInterpreter {
     return { value: false, error }
   }
 
+  /**
+   * Whether an exception means that the condition is false, instead of ending the run. An `eventually` may throw until
+   * its object exists. The other kinds accept only missing data and failed assertions, which a `sometimes` must wrap in
+   * `passes`.
+   */
   private countsAsFalse(error: unknown): boolean {
     if (!isRetryable(error)) return false
     // An actor or another condition can end the run while this condition waits for a response.

@@ -164,6 +164,10 @@ export class GeneratedFaults {
     return this.waits.at(-1)?.toMs === Infinity
   }
 
+  /**
+   * Returns the faults that belong to the script's present action. A listed fault gets its start from its anchor, and a
+   * generated one gets its anchor from its start, so that a replay can repeat it.
+   */
   private listFaultsOfAction(): Fault[] {
     const { cluster, source, action, originMs } = this
     const nowMs = Math.ceil(cluster.now)
@@ -178,6 +182,9 @@ export class GeneratedFaults {
     })
   }
 
+  /**
+   * Queues the faults that have a start time. Those that a request triggers, or that are due already, are injected now.
+   */
   private add(faults: readonly Fault[]): void {
     const { now } = this.cluster
     for (const fault of faults) {
@@ -189,6 +196,10 @@ export class GeneratedFaults {
     this.scheduleNext()
   }
 
+  /**
+   * Puts the earliest queued fault on the cluster's schedule, in place of one that has not started. Faults whose time
+   * has passed are dropped, and none is scheduled while an `eventually` is open.
+   */
   private scheduleNext(): void {
     const { system, now } = this.cluster
     this.detach()
@@ -219,6 +230,9 @@ export class GeneratedFaults {
   }
 }
 
+/**
+ * Returns when a fault ends or has ended. An instant fault ends when it starts, and one without a duration never does.
+ */
 function getEndMs({ status, startedAtMs = -Infinity, endsAtMs }: FaultState): number {
   return endsAtMs ?? (status === 'active' ? Infinity : startedAtMs)
 }

@@ -86,6 +86,7 @@ export function* shrinkFaults<R extends { readonly result: RunResult }>(
 
 const MIN_FAULT_DURATION_MS = 1_000
 
+/** Returns the fault with half its duration, in whole seconds, or nothing if it lasts only a second already. */
 function halveDuration(fault: Fault): Fault[] {
   const durationMs = toMilliseconds(fault.duration ?? 0)
   if (durationMs <= MIN_FAULT_DURATION_MS) return []

@@ -118,6 +118,7 @@ function describeEndedSleep({ reader }: Cluster): string[] {
   return []
 }
 
+/** Whether a container is meant to keep running, but its command is a `sleep` of limited length. */
 function isSleepingServer({ spec }: Pod, name: string): boolean {
   const initContainer = spec.initContainers?.find((each) => each.name === name)
   const { command = [], args = [] } = initContainer ?? spec.containers.find((each) => each.name === name) ?? {}
@@ -140,6 +141,7 @@ function listWorkloadFailures({ id, object, pods }: Workload, events: readonly E
   return status === 'True' ? [{ id, reason, description: `Job ${object.metadata.name} failed (${reason})` }] : []
 }
 
+/** Returns a pod's eviction, or else its failure, or else the exits of its containers. A deleted pod has none. */
 function listPodFailures(pod: Pod, events: readonly Event[]): WorkloadFailure[] {
   const { uid: id = '', name, deletionTimestamp } = pod.metadata
   const { phase, reason } = pod.status ?? {}

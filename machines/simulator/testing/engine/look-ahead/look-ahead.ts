@@ -66,6 +66,7 @@ export function lookAhead(cluster: Cluster, options: LookAheadOptions = {}): Loo
 const isCronJobTimer = ({ system }: Cluster, { timer }: PendingTimer): boolean =>
   isRequeue(timer) && system.machineId(timer.to) === 'cronjob-controller'
 
+/** Returns an assumption for each CronJob that is not suspended and has not run yet, and so was not tested. */
 function listUnrunCronJobs({ reader }: Cluster): SimulatorAssumption[] {
   const cronJobs = reader.isReadable ? (reader.list('cronjobs.batch') as CronJob[]) : []
   return cronJobs
@@ -74,7 +75,10 @@ function listUnrunCronJobs({ reader }: Cluster): SimulatorAssumption[] {
     .map((object) => toSimulatorAssumption({ feature: 'later-schedule', object, field: 'spec.schedule' }))
 }
 
-/** @returns Whether the budget of steps has ended the look-ahead early. */
+/**
+ * Advances time, and asks once a second for the next timer to follow, so that the idle time before it can be skipped.
+ * Returns whether the budget of steps has ended the look-ahead early.
+ */
 function advanceThroughTimers(cluster: Cluster, limitMs: number, options: LookAheadOptions): boolean {
   const { system, clock } = cluster
   const { follows = () => true, isDone = () => false, earlierUsage = { virtualMs: 0, steps: 0 } } = options
@@ -120,7 +124,10 @@ function advanceThroughTimers(cluster: Cluster, limitMs: number, options: LookAh
   return !isComplete && isOutOfSteps()
 }
 
-/** A poll may notice what a timer did only later, so the run goes on until it is idle, or for a stability window. */
+/**
+ * Whether the effects of the last timer have had time to show. A poll may notice them only later, so that takes until
+ * the cluster is idle, or else a stability window.
+ */
 function haveEffectsShown(cluster: Cluster, sinceTimerMs: number): boolean {
   const { system } = cluster
   if (system.idle.isIdle) return true

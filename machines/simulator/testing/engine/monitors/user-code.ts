@@ -62,6 +62,7 @@ class HotLoopMonitor {
     if (controller !== undefined) this.trackWorkQueue(controller, record, after.context as ControllerContext)
   }
 
+  /** Remembers which reconcile has sent each API request, and whether its last response was a conflict. */
   private trackReconcile(history: ReconcileHistory, { event, effects }: TraceRecord): void {
     if (event.type === 'api.response') history.hadConflict = isConflict(event)
     for (const effect of effects)
@@ -79,6 +80,7 @@ class HotLoopMonitor {
     if (isRemoval) this.writes.set(current?.metadata.uid ?? '', write)
   }
 
+  /** Notes which changes have enqueued each object, and throws when a reconcile starts that completes a hot loop. */
   private trackWorkQueue(
     controller: ControllerDefinition,
     { to, event, effects }: TraceRecord,
@@ -220,6 +222,7 @@ export class UserCodeMonitor {
     ]
   }
 
+  /** Records whether a call of a webhook function or a reconcile has returned or thrown, if this step ends one. */
   private recordCall({ machine, effects }: TraceRecord, { after }: ActorStepSnapshots): void {
     const controller = this.reconcilers.get(machine)
     if (controller === undefined && machine !== 'webhook-call') return
@@ -234,6 +237,7 @@ export class UserCodeMonitor {
     this.record(formatReconcile(controller), failure?.message)
   }
 
+  /** Keeps the latest error of a function, unless one of its calls has returned. */
   private record(description: string, error: string | undefined): void {
     const hasReturned = this.errors.has(description) && this.errors.get(description) === undefined
     if (!hasReturned) this.errors.set(description, error)

@@ -20,7 +20,7 @@ export function reportVacuousConditions(
   warnOfUnseenActorStates(run, conditions)
 }
 
-/** Otherwise `always('ready', (c) => c.object('deploy', 'web')?.status?.redy)` would pass by staying undefined. */
+/** Otherwise `always('paused', (c) => c.object('deploy', 'web')?.spec.paused)` would pass by staying undefined. */
 function requireEachToBeTrueOnce({ diagnostics }: RunContext, conditions: readonly Condition[]): void {
   const counts = new Map<string, number>()
   for (const condition of conditions.filter(({ kind }) => kind !== 'eventually')) {

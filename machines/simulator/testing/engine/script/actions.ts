@@ -83,6 +83,7 @@ function classifyOperation(operation: ExternalOperation, system: ActorSystem): A
   }
 }
 
+/** Whether an API request may change the cluster. An `exec` may, although its verb is `get`. */
 function isCommandRequest({ verb, subresource, helmCommand }: ApiRequest): boolean {
   // All requests of a Helm command are one action. It begins before Helm plans, so that the plan is not stale.
   if (helmCommand !== undefined) return helmCommand.isStart

@@ -96,6 +96,7 @@ export class ScriptReads implements ObjectReadListener {
     this.add(`${address}/${counter}`, { type: 'counter', address: address as Address, counter })
   }
 
+  /** Logs a read of a traffic's results. A failure then lists the requests that have failed since the previous read. */
   onRequestsRead(id: string, list: ListFailedRequests): void {
     const { now } = this.run.cluster.clock
     const known = this.requestReadTimes.get(id)
@@ -104,6 +105,7 @@ export class ScriptReads implements ObjectReadListener {
     this.requestReads.add(id, () => list(times.previousMs))
   }
 
+  /** Logs a command or a request whose result the script has seen, and the objects that this result came from. */
   onCall({ startMs, description, targets, showsTargets, failedIp }: CallRead): void {
     // The time that a read itself takes does not count, so a script can make several requests and then compare them.
     if (this.readAtMs === startMs) this.readAtMs = this.run.cluster.clock.now
@@ -150,7 +152,10 @@ export class ScriptReads implements ObjectReadListener {
     return { details, reads: { ...reads, ...this.requestReads.summarize(), ...(write && { write }) } }
   }
 
-  /** A failed request knows only that a Service has no endpoints. The Service's own diagnosis says why. */
+  /**
+   * Logs the Service with a cluster IP as read. A failed request knows only that it has no endpoints, and its diagnosis
+   * says why.
+   */
   private addService(ip: string): void {
     const { reader } = this.run.cluster
     if (!reader.isReadable) return
@@ -158,6 +163,7 @@ export class ScriptReads implements ObjectReadListener {
     if (service !== undefined) this.addSource({ resource: 'services', ...service.metadata })
   }
 
+  /** Logs the present value of an object or a list from which the output of a command was derived. */
   private addSource({ resource, namespace, name }: CallRead['targets'][number]): void {
     const { cluster } = this.run
     const info = findResourceByName(cluster.reader.profile, resource)
@@ -177,6 +183,7 @@ export class ScriptReads implements ObjectReadListener {
     this.add(`${read.resource}/${read.namespace}/${read.name}/${read.field}`, { type, read })
   }
 
+  /** Logs a read as the latest. If time has advanced since the previous read, the older ones are forgotten. */
   private add(key: string, content: Content): void {
     const { cluster, assertionCount } = this.run
     const isForSameAssertion = this.readAtMs === cluster.clock.now && this.lastAssertionCount === assertionCount
@@ -214,6 +221,7 @@ export function readAgain(cluster: Cluster, { resource, namespace, name, field }
   return Reflect.get(createView(source, resource, name, namespace), field)
 }
 
+/** Finds the write that gave a value its present content, by reading it again at each recent revision. */
 function findLastWrite(cluster: Cluster, read: ObjectRead): ConditionReads['write'] {
   const { reader } = cluster
   if (read.field === 'object' && read.value !== undefined) {

@@ -1,30 +1,31 @@
 /** A wait for conditions that must hold together, such as those of a model's active states. */
 import type { StatusFreshness } from '#cluster/waits/waiting'
 import { RunEndedError } from '../errors.ts'
-import type { Goal } from './eventually.ts'
+import type { EventuallyCondition } from './eventually.ts'
 
 /**
- * The stability windows of all goals start when the last has become true. If one turns false within its window, they all
- * start again. A scenario's `eventually` is a wait with one goal.
+ * The stability windows of all conditions start when the last has become true. If one turns false within its window, they all
+ * start again. A scenario's `eventually` is a wait with one condition.
  */
-export class JointWait {
-  readonly goals: Set<Goal>
-  /** The goals whose windows have not ended. */
-  private open: readonly Goal[]
+export class Conjunction {
+  readonly members: Set<EventuallyCondition>
+  /** The conditions whose windows have not ended. */
+  private unfinished: readonly EventuallyCondition[]
   /** When the windows began. Undefined while some condition is false. */
   private sinceMs: number | undefined
   private isUpdating = false
   private readonly onInconclusive: (error: RunEndedError) => void
 
-  /** @param onInconclusive Called for a goal that cannot be decided. The wait goes on, because another may still fail. */
-  constructor(goals: readonly Goal[], onInconclusive: (error: RunEndedError) => void) {
-    this.goals = new Set(goals)
-    this.open = goals
+  /** @param onInconclusive Called for a condition that cannot be decided. The wait goes on, because another may still fail. */
+  constructor(members: readonly EventuallyCondition[], onInconclusive: (error: RunEndedError) => void) {
+    this.members = new Set(members)
+    this.unfinished = members
     this.onInconclusive = onInconclusive
   }
 
+  /** Whether an actor that an unfinished condition has read has taken a step since. */
   get hasActorChanged(): boolean {
-    return this.open.some((goal) => goal.hasActorChanged)
+    return this.unfinished.some((member) => member.hasActorChanged)
   }
 
   /**
@@ -32,15 +33,19 @@ export class JointWait {
    *
    * @param isNested Whether a condition of this or another wait is in the middle of a call that takes time.
    * @param isDue Selects the conditions to evaluate. Default: all.
-   * @throws {RunEndedError} When a goal has failed.
+   * @throws {RunEndedError} When a condition has failed.
    */
-  update(freshness: StatusFreshness, isNested: boolean, isDue: (goal: Goal) => boolean = () => true): boolean {
-    const evaluate = (goal: Goal): boolean =>
-      this.goals.has(goal) && this.decide(goal, () => goal.update(freshness, isNested))
+  update(
+    freshness: StatusFreshness,
+    isNested: boolean,
+    isDue: (member: EventuallyCondition) => boolean = () => true,
+  ): boolean {
+    const evaluate = (member: EventuallyCondition): boolean =>
+      this.members.has(member) && this.decide(member, () => member.update(freshness, isNested))
     const wasUpdating = this.isUpdating
     this.isUpdating = true
     try {
-      const evaluated = this.open.filter(isDue).filter(evaluate)
+      const evaluated = this.unfinished.filter(isDue).filter(evaluate)
       // While one of the conditions has yet to return, the others are only watched.
       return !wasUpdating && this.updateWindows(freshness, evaluated, evaluate)
     } finally {
@@ -48,37 +53,47 @@ export class JointWait {
     }
   }
 
-  private updateWindows(freshness: StatusFreshness, evaluated: Goal[], evaluate: (goal: Goal) => boolean): boolean {
-    const isInterrupted = this.sinceMs === undefined || this.open.some((goal) => goal.trueSinceMs !== this.sinceMs)
+  /**
+   * Starts all windows again if some condition has been false since they began, and returns whether all have ended.
+   *
+   * @param evaluated The conditions that have just been evaluated. Only their windows can end now.
+   */
+  private updateWindows(
+    freshness: StatusFreshness,
+    evaluated: EventuallyCondition[],
+    evaluate: (member: EventuallyCondition) => boolean,
+  ): boolean {
+    const isInterrupted =
+      this.sinceMs === undefined || this.unfinished.some((member) => member.trueSinceMs !== this.sinceMs)
     if (isInterrupted) {
       evaluated.push(...this.reopen().filter(evaluate))
       this.sinceMs = undefined
-      if (this.open.some((goal) => goal.trueSinceMs === undefined)) return false
-      for (const goal of this.open) goal.restartWindow()
-      this.sinceMs = this.open[0]?.trueSinceMs
+      if (this.unfinished.some((member) => member.trueSinceMs === undefined)) return false
+      for (const member of this.unfinished) member.restartWindow()
+      this.sinceMs = this.unfinished[0]?.trueSinceMs
     }
-    const held = evaluated.filter((goal) => this.decide(goal, () => goal.hasHeld(freshness)))
-    this.open = this.open.filter((goal) => !held.includes(goal))
-    return this.open.length === 0
+    const held = evaluated.filter((member) => this.decide(member, () => member.hasHeld(freshness)))
+    this.unfinished = this.unfinished.filter((member) => !held.includes(member))
+    return this.unfinished.length === 0
   }
 
-  /** Requires the goals whose windows had ended again, and returns them. */
-  private reopen(): Goal[] {
-    const ended = [...this.goals].filter((goal) => !this.open.includes(goal))
-    for (const goal of ended) goal.condition.skipHistory()
-    this.open = [...this.goals]
+  /** Makes the conditions whose windows had already ended unfinished again, and returns them. */
+  private reopen(): EventuallyCondition[] {
+    const ended = [...this.members].filter((member) => !this.unfinished.includes(member))
+    for (const member of ended) member.condition.skipHistory()
+    this.unfinished = [...this.members]
     return ended
   }
 
-  /** Returns the result of `check`, or drops the goal and returns false if it is inconclusive. */
-  private decide(goal: Goal, check: () => boolean): boolean {
+  /** Returns the result of `check`, or drops the condition and returns false if it is inconclusive. */
+  private decide(member: EventuallyCondition, check: () => boolean): boolean {
     try {
       return check()
     } catch (error) {
       if (!(error instanceof RunEndedError) || error.outcome !== 'inconclusive') throw error
       this.onInconclusive(error)
-      this.goals.delete(goal)
-      this.open = this.open.filter((each) => each !== goal)
+      this.members.delete(member)
+      this.unfinished = this.unfinished.filter((each) => each !== member)
       return false
     }
   }

@@ -1,4 +1,4 @@
-/** Decides whether one `eventually` condition passes. A condition that is being waited for is called a goal. */
+/** Decides whether one `eventually` condition passes. */
 
 import type { Cluster } from '#cluster/cluster'
 import { POLL_ALLOWANCE_MS, PollTimer } from '#cluster/waits/poll-timer'
@@ -20,7 +20,7 @@ import { StabilityWindow } from './stability-window.ts'
 /** Returns details for the report of a failed `eventually`, and optionally the object that the report should name. */
 export type ExplainFailure = () => Pick<DiagnosticInput, 'object' | 'details' | 'harms'>
 
-export interface GoalDefinition {
+export interface EventuallyDefinition {
   readonly name: string
   readonly predicate: ClusterPredicate
   /** Is called after each call of `predicate`. @internal */
@@ -37,8 +37,8 @@ export interface GoalDefinition {
   readonly replaceFailure?: (error: RunEndedError) => RunEndedError
 }
 
-/** The parts of `TestRun` that a `Goal` uses. */
-export interface GoalContext extends InterpreterContext {
+/** The parts of `TestRun` that an `EventuallyCondition` uses. */
+export interface EventuallyContext extends InterpreterContext {
   readonly cluster: Cluster
   warn(warning: WarningInput): void
 }
@@ -58,7 +58,7 @@ const TRANSIENT_STATE_HINT = '; to wait for a state that does not last, use runU
  * An `eventually` condition that is being waited for. The wait has three stages: active generated faults end, the
  * condition becomes true, and the condition stays true for its stability window. A new fault can restart the wait.
  */
-export class Goal {
+export class EventuallyCondition {
   readonly condition: Condition
   /** Whether the condition became true before its timeout, so that the test script may continue. */
   isReached = false
@@ -67,9 +67,9 @@ export class Goal {
   /** Whether the first call of the condition has returned true, so that the script did not have to wait. */
   wasTrueAtFirst = false
   readonly timer: PollTimer
-  private readonly run: GoalContext
+  private readonly run: EventuallyContext
   private readonly names: NameTracker
-  private readonly definition: GoalDefinition
+  private readonly definition: EventuallyDefinition
   private readonly interpreter: ConditionInterpreter
   private readonly startedFaults = new Set<number>()
   /** When the timeout began to count. Undefined while a generated fault is still active. */
@@ -88,7 +88,7 @@ export class Goal {
   /** The workload whose restart has ended the last stability window, although the condition stayed true. */
   private restartedWorkload: Workload | undefined
 
-  constructor(run: GoalContext, names: NameTracker, definition: GoalDefinition) {
+  constructor(run: EventuallyContext, names: NameTracker, definition: EventuallyDefinition) {
     this.run = run
     this.names = names
     this.definition = definition
@@ -142,7 +142,7 @@ export class Goal {
   /**
    * Evaluates the condition, unless a generated fault is active, or the condition is polled and not due.
    *
-   * @param isNested Whether another goal's condition is in the middle of a call that takes time.
+   * @param isNested Whether another condition's condition is in the middle of a call that takes time.
    * @returns Whether the condition was evaluated.
    * @throws {RunEndedError} When the timeout has expired.
    */
@@ -248,7 +248,10 @@ export class Goal {
     }
   }
 
-  /** Without a pause, a condition that sends a request would send thousands during its stability window. */
+  /**
+   * Schedules the next evaluation of a condition that takes time, for `latestMs` at the latest. Without a pause, a
+   * condition that sends a request would send thousands during its stability window.
+   */
   private schedulePoll(startMs: number, latestMs: number): void {
     const { clock } = this.run.cluster
     const pauseMs = Math.min(POLL_PAUSE.maxMs, (clock.now - startMs) * POLL_PAUSE.share)
@@ -257,6 +260,10 @@ export class Goal {
       clock.scheduleObservation(Math.max(this.nextPollMs, clock.now))
   }
 
+  /**
+   * Evaluates the condition on each state since the last call. A true result before the deadline starts the window. A
+   * false result, or the restart of a workload that the condition has called ready, discards it.
+   */
   private updateStabilityWindow(freshness: StatusFreshness, deadlineMs: number): void {
     const { cluster } = this.run
     const { stableForMs } = this.definition.wait
@@ -281,7 +288,10 @@ export class Goal {
     if (!hasBeenTrue) this.window = undefined
   }
 
-  /** A restart does not count if the condition would hold without that workload, as `a.ready || b.ready` may. */
+  /**
+   * Returns a workload that has restarted between two evaluations that both called it ready. A restart does not count if
+   * the condition would hold without that workload, as `a.ready || b.ready` may.
+   */
   private findRelevantRestart(readyWorkloads: readonly Workload[]): Workload | undefined {
     const restarted = findRestartedWorkload(this.readyWorkloads, readyWorkloads)
     if (restarted === undefined) return undefined
@@ -305,6 +315,7 @@ export class Goal {
     return false
   }
 
+  /** Calls the predicate once, and notes whether the call has taken virtual time, and whether the first call was true. */
   private attempt(cluster: Cluster): Attempt {
     const { predicate, isWaived, onAttempt } = this.definition
     const { now } = cluster.clock
@@ -326,11 +337,13 @@ export class Goal {
     }
   }
 
+  /** Warns if the condition was true at once only because of requests from before the action that it should check. */
   private warnOfCumulativeReads(): void {
     const warning = this.condition.findCumulativeReads(this.definition.actionMs ?? -Infinity)
     if (warning !== undefined) withoutReportingReads(() => this.run.warn(warning))
   }
 
+  /** Whether the condition reads objects whose status the control plane cannot update at present. */
   private isStale(freshness: StatusFreshness): boolean {
     return this.condition.readsObjects && freshness.isStale
   }
@@ -378,6 +391,7 @@ export class Goal {
 export const describeTimeout = (within: ResolvedWait['within'], wasTrue: boolean): string =>
   `not within ${within}${wasTrue ? ': the condition became true, but did not stay true' : ''}`
 
+/** Whether a fault of a search is in effect and has a known end, so that an `eventually` can wait for that end. */
 function isActiveGeneratedFault({ owner, status, endsAtMs, outlastsCall }: ScheduledFault, nowMs: number): boolean {
   if (owner !== 'generated' || endsAtMs === undefined) return false
   return outlastsCall ? nowMs < endsAtMs : status === 'active'

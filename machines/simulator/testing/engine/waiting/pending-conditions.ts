@@ -3,52 +3,52 @@ import type { Cluster } from '#cluster/cluster'
 import { StatusFreshness } from '#cluster/waits/waiting'
 import { RunEndedError } from '../errors.ts'
 import type { GeneratedFaults } from '../faults/generated-faults.ts'
-import { JointWait } from './conjunction.ts'
-import type { Goal } from './eventually.ts'
+import { Conjunction } from './conjunction.ts'
+import type { EventuallyCondition } from './eventually.ts'
 
-interface GoalListener {
+interface PendingListener {
   /** Is called before a failure is thrown, so that a `catch` in the script cannot hide it. */
   readonly onError: (error: unknown) => void
-  /** Is called when a goal has stayed true for its whole stability window. */
-  readonly onHeld: (goal: Goal) => void
+  /** Is called when a condition has stayed true for its whole stability window. */
+  readonly onHeld: (condition: EventuallyCondition) => void
 }
 
-export class OpenGoals {
+export class PendingConditions {
   /** The error of an inconclusive condition. It is thrown last, so that it cannot hide another condition's failure. */
   undecided: RunEndedError | undefined
   /** Whether a condition is being evaluated. Commands that a condition runs do not count as actions of the script. */
   isUpdating = false
   private readonly cluster: Cluster
   private readonly faults: GeneratedFaults
-  private readonly listener: GoalListener
-  private readonly waits = new Set<JointWait>()
+  private readonly listener: PendingListener
+  private readonly conjunctions = new Set<Conjunction>()
   /** The subscription to the cluster. It exists only while conditions are being tracked. */
-  private watch: { readonly freshness: StatusFreshness; readonly stop: () => void } | undefined
+  private subscription: { readonly freshness: StatusFreshness; readonly stop: () => void } | undefined
 
-  constructor(cluster: Cluster, faults: GeneratedFaults, listener: GoalListener) {
+  constructor(cluster: Cluster, faults: GeneratedFaults, listener: PendingListener) {
     this.listener = listener
     this.cluster = cluster
     this.faults = faults
   }
 
   get isEmpty(): boolean {
-    return this.waits.size === 0
+    return this.conjunctions.size === 0
   }
 
-  list(): Goal[] {
-    return [...this.waits].flatMap(({ goals }) => [...goals])
+  list(): EventuallyCondition[] {
+    return [...this.conjunctions].flatMap(({ members }) => [...members])
   }
 
-  has(goal: Goal): boolean {
-    for (const { goals } of this.waits) if (goals.has(goal)) return true
+  has(condition: EventuallyCondition): boolean {
+    for (const { members } of this.conjunctions) if (members.has(condition)) return true
     return false
   }
 
-  /** Starts a wait for each list of goals that must hold together. No random fault starts until all conditions are decided. */
-  add(...lists: readonly (readonly Goal[])[]): void {
+  /** Starts a wait for each list of conditions that must hold together. No random fault starts until all conditions are decided. */
+  add(...lists: readonly (readonly EventuallyCondition[])[]): void {
     const { cluster } = this
     this.faults.setWaiting(true)
-    this.watch ??= {
+    this.subscription ??= {
       freshness: new StatusFreshness(cluster),
       stop: cluster.clock.addObserver(
         () => this.updateAll(),
@@ -58,11 +58,11 @@ export class OpenGoals {
     const onInconclusive = (error: RunEndedError): void => {
       this.undecided ??= error
     }
-    for (const goals of lists) this.waits.add(new JointWait(goals, onInconclusive))
+    for (const members of lists) this.conjunctions.add(new Conjunction(members, onInconclusive))
     this.updateAll()
   }
 
-  /** Like `awaitDecision`, for a question about the goals, which the step of an actor can decide between observations. */
+  /** Advances time until `isDecided` returns true. It is asked after every step, because any step can decide a condition. */
   advanceUntil(isDecided: () => boolean): void {
     awaitDecision(this.cluster, isDecided, 'step')
   }
@@ -70,7 +70,7 @@ export class OpenGoals {
   /**
    * Advances time until every tracked condition has stayed true for its stability window.
    *
-   * @throws {RunEndedError} When a goal fails or could not be decided.
+   * @throws {RunEndedError} When a condition fails or could not be decided.
    */
   complete(): void {
     if (!this.isEmpty) this.advanceUntil(() => this.isEmpty)
@@ -79,68 +79,77 @@ export class OpenGoals {
 
   /** Stops tracking all conditions, without passing or failing them. */
   clear(): void {
-    for (const goal of this.list()) goal.release()
-    this.waits.clear()
-    this.watch?.stop()
-    this.watch = undefined
+    for (const condition of this.list()) condition.release()
+    this.conjunctions.clear()
+    this.subscription?.stop()
+    this.subscription = undefined
     this.undecided = undefined
     this.isUpdating = false
   }
 
+  /** Evaluates all conditions, and forgets those that have held for their stability windows. */
   private updateAll(): void {
     this.update((freshness, isNested) => {
       freshness.update(this.cluster.now)
-      for (const wait of this.waits) if (this.isDecided(wait, freshness, isNested)) this.waits.delete(wait)
+      for (const conjunction of this.conjunctions)
+        if (this.isDecided(conjunction, freshness, isNested)) this.conjunctions.delete(conjunction)
     })
   }
 
-  /** Leaves the other conditions alone, so that they become true at the same times as without this one. */
+  /**
+   * Evaluates only the conditions that read an actor which has just taken a step. The others are left alone, so that the
+   * times at which they become true do not depend on their neighbours.
+   */
   private updateAfterActorStep(): void {
-    for (const wait of this.waits) {
-      if (!wait.hasActorChanged) continue
+    for (const conjunction of this.conjunctions) {
+      if (!conjunction.hasActorChanged) continue
       this.update((freshness, isNested) => {
-        if (this.isDecided(wait, freshness, isNested, (goal) => goal.hasActorChanged)) this.waits.delete(wait)
+        if (this.isDecided(conjunction, freshness, isNested, (condition) => condition.hasActorChanged))
+          this.conjunctions.delete(conjunction)
       })
     }
   }
 
+  /** Calls `evaluate`, reports its exception to the run, and stops observing the cluster once no condition is left. */
   private update(evaluate: (freshness: StatusFreshness, isNested: boolean) => void): void {
-    const { watch, waits } = this
-    if (watch === undefined) return
+    const { subscription, conjunctions } = this
+    if (subscription === undefined) return
     // While one condition takes time, the observers go on, because the others have limits and windows of their own.
     const isNested = this.isUpdating
     this.isUpdating = true
     try {
-      evaluate(watch.freshness, isNested)
+      evaluate(subscription.freshness, isNested)
     } catch (error) {
       this.listener.onError(error)
       throw error
     } finally {
       this.isUpdating = isNested
     }
-    if (waits.size > 0) return
-    watch.stop()
-    this.watch = undefined
+    if (conjunctions.size > 0) return
+    subscription.stop()
+    this.subscription = undefined
     this.faults.setWaiting(false)
   }
 
+  /** Evaluates the conditions of a conjunction, and returns whether all have held for their stability windows. */
   private isDecided(
-    wait: JointWait,
+    conjunction: Conjunction,
     freshness: StatusFreshness,
     isNested: boolean,
-    isDue?: (goal: Goal) => boolean,
+    isDue?: (condition: EventuallyCondition) => boolean,
   ): boolean {
     try {
-      const isOver = wait.update(freshness, isNested, isDue)
+      const isOver = conjunction.update(freshness, isNested, isDue)
       if (!isOver) return false
-      for (const goal of wait.goals) {
-        goal.release()
-        this.listener.onHeld(goal)
+      for (const condition of conjunction.members) {
+        condition.release()
+        this.listener.onHeld(condition)
       }
       return true
     } catch (error) {
+      // An external operator works in real time. If it was still busy, the timeout proves nothing, and the waits start again.
       if (!(error instanceof RunEndedError) || !this.cluster.clock.awaitLateWork()) throw error
-      for (const { goals } of this.waits) for (const goal of goals) goal.restart()
+      for (const { members } of this.conjunctions) for (const condition of members) condition.restart()
       return false
     }
   }

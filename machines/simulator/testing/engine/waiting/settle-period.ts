@@ -22,7 +22,7 @@ export interface SettleFacts {
 export function needsSettling({ lastSettled, hasActiveAlways, hasUnmetSometimes }: SettleFacts): boolean {
   // A scenario settles after its body, and the engine asks again at once. Each run would get a second window.
   if (lastSettled === 'now') return false
-  // `always('the node is ready', …)` would pass if the script ended with `powerOff`, which shows only after a minute.
+  // `always('the node is ready', …)` would pass if the script ended with `powerOff`, which takes a while to show.
   if (hasActiveAlways) return true
   // `sometimes('a pod is pending', …)` would fail if the script ended with `scale`, before any pod was created. It gets
   // only one window, or else a search would wait for it again after each of its own waits.

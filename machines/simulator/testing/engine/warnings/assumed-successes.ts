@@ -28,7 +28,10 @@ export function findAssumedSuccess(
   return undefined
 }
 
-/** A script makes its own calls, but the program that it starts, as in `sh -c 'exec server'`, does not. */
+/**
+ * Whether nothing says which calls a container makes. A script makes its own calls, but the program that it starts, as
+ * in `sh -c 'exec server'`, does not.
+ */
 function hasUnknownCalls({ program: { runs, role, behaviour }, shell }: ContainerContext): boolean {
   if ((behaviour.dependsOn ?? behaviour.program ?? behaviour.actor ?? role) !== undefined) return false
   return runs === 'behaviour' || shell.processes.some(isRunningUnsimulatedProgram)
@@ -38,7 +41,10 @@ function hasUnknownCalls({ program: { runs, role, behaviour }, shell }: Containe
 const isTask = ({ config: { origin }, graceMs }: ContainerContext): boolean =>
   origin?.runsToCompletion === true && origin.field.includes('.containers[') && graceMs === 0
 
-/** Leaves out probes, health checks, and the requests that scripts in the cluster make in the background. */
+/**
+ * Whether a request comes from the test, directly or through a dependent. Probes, health checks and the background
+ * requests of scripts in the cluster do not.
+ */
 export function isTestRequest(system: ActorSystem, { payload, client }: Packet): boolean {
   // A mere connection would not make the container call its dependencies, unless it comes from a dependent.
   const isFromDependent = 'callChain' in payload

@@ -104,6 +104,7 @@ function findExternalDenial(client: PolicyClient, { scheme = '', address }: Name
   return evaluatePolicies(client.table, flow, 'egress').denial?.reason
 }
 
+/** Returns why a NetworkPolicy denies the pod's queries to the cluster's DNS, if it does. */
 function findLookupDenial(client: PolicyClient): string | undefined {
   const { pod, table } = client
   if (pod.spec.hostNetwork || !getPodDnsConfig(pod).servers.includes(CLUSTER_DNS_IP)) return undefined
@@ -119,6 +120,7 @@ function findStatedPort({ texts }: PolicyClient, { scheme = '', address }: Named
   return isMentioned || getSchemePort(scheme) === port ? port : undefined
 }
 
+/** Lists where a connection to a Service may go: its ready endpoints, or what an ExternalName stands for. */
 function listTargets(reader: ObjectReader, host: string, service: Service, port: number | undefined): Target[] {
   const { type, externalName = '' } = service.spec
   if (type !== 'ExternalName') return listEndpoints(reader, host, service, port)
@@ -152,6 +154,7 @@ function listEndpoints(reader: ObjectReader, host: string, service: Service, por
     )
 }
 
+/** Returns why the client's egress rules or the target's ingress rules deny a connection, if they do. */
 function findConnectionDenial(client: PolicyClient, target: Target): string | undefined {
   const { table, pod } = client
   const flow = createFlow(client, target)

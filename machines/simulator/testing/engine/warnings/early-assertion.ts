@@ -61,6 +61,7 @@ function findUnchangedValue(fork: Cluster, action: StateBeforeAction, entry: Scr
   return undefined
 }
 
+/** Returns a traffic's counter if it is the same as before the action, with a way to read it again in the fork. */
 function findUnchangedCounter(
   { system }: Cluster,
   action: StateBeforeAction,
@@ -76,6 +77,7 @@ function findUnchangedCounter(
   return { label, value: count(traffic), read: () => count(readTraffic()) }
 }
 
+/** Returns a value of an object if no write since the action has changed it, with a way to read it again in the fork. */
 function findUnchangedField(fork: Cluster, action: StateBeforeAction, read: ObjectRead): UnchangedValue | undefined {
   // A test picks a few Events from a list that grows whenever anything happens.
   if (read.resource === 'events') return undefined
@@ -92,7 +94,10 @@ function findUnchangedField(fork: Cluster, action: StateBeforeAction, read: Obje
   }
 }
 
-/** The assertion may be about any field of a plain object, so each write to one counts as a change that it has seen. */
+/**
+ * Returns a scalar as it is, and the resourceVersions of objects. The assertion may be about any field of a plain
+ * object, so each write to one counts as a change.
+ */
 function toVersion(value: unknown): unknown {
   if (typeof value !== 'object') return value
   return [value as ApiObject | ApiObject[]]

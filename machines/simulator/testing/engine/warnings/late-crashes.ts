@@ -17,7 +17,7 @@ import { listExits } from '../look-ahead/late-failures.ts'
 import { canLookAhead, lookAhead } from '../look-ahead/look-ahead.ts'
 import type { RunContext } from '../run-context.ts'
 import { listUnsupportedCalls, type WarningInput } from '../verdict.ts'
-import type { Goal } from '../waiting/eventually.ts'
+import type { EventuallyCondition } from '../waiting/eventually.ts'
 import { countStartedFaults } from '../waiting/settle-period.ts'
 
 /** A look-ahead that can only warn gets fewer steps than one that can fail a test. */
@@ -60,6 +60,7 @@ class LateCrashMonitor {
     }
   }
 
+  /** Looks for the first crash, if the cluster has been written to since the last call. */
   update(): void {
     const { reader } = this.cluster
     if (this.warning !== undefined || this.pods.size === 0 || reader.changeCount === this.observedChanges) return
@@ -67,6 +68,7 @@ class LateCrashMonitor {
     for (const pod of reader.list('pods') as Pod[]) this.warning ??= this.findCrash(pod)
   }
 
+  /** Returns a warning if a watched container of the pod has newly crashed, and no fault or command explains that. */
   private findCrash(pod: Pod): WarningInput | undefined {
     const { reader, now } = this.cluster
     const { uid, deletionTimestamp } = pod.metadata
@@ -106,22 +108,22 @@ class LateCrashMonitor {
 /** Lists the containers that have failed, or have restarted more often than faults have hit their pod. */
 function listCrashedContainers({ system }: Cluster, pod: Pod): string[] {
   const key = `${pod.metadata.namespace}/${pod.metadata.name}`
-  const hits = listScheduledFaults(system).filter(({ pods }) => pods?.includes(key)).length
+  const faultCount = listScheduledFaults(system).filter(({ pods }) => pods?.includes(key)).length
   return getContainerStatuses(pod)
     .filter(({ restartCount, state, lastState }) => {
       const isDown = !state?.running && Boolean((state?.terminated ?? lastState?.terminated)?.exitCode)
-      return restartCount + Number(isDown) > hits
+      return restartCount + Number(isDown) > faultCount
     })
     .map(({ name }) => name)
 }
 
 /**
- * Warns of each workload with a container that its liveness probe has killed during the stability window of a goal that
+ * Warns of each workload with a container that its liveness probe has killed during the stability window of a condition that
  * has held. The first restarts of such a loop are too quick to show in the workload's status.
  */
-export function listLivenessKills({ cluster }: RunContext, goal: Goal): WarningInput[] {
+export function listLivenessKills({ cluster }: RunContext, eventually: EventuallyCondition): WarningInput[] {
   const { reader, real, now } = cluster
-  const { trueSinceRevision = Infinity } = goal
+  const { trueSinceRevision = Infinity } = eventually
   // On a real cluster, reading the Events would take time.
   if (real !== undefined || !reader.isReadable || reader.revision <= trueSinceRevision) return []
   // A probe is meant to kill a container that a fault has disabled.
@@ -140,7 +142,7 @@ export function listLivenessKills({ cluster }: RunContext, goal: Goal): WarningI
     const container = fieldPath.slice(fieldPath.indexOf('{') + 1, -1)
     const message =
       `${object}: a liveness probe killed container ${container} of Pod ${name} during the stability window of ` +
-      `"${goal.condition.name}", which held all the same. To fail on that, wait for workloads().ready, or add an always on its restarts.`
+      `"${eventually.condition.name}", which held all the same. To fail on that, wait for workloads().ready, or add an always on its restarts.`
     // Only an Event's message says which probe has failed.
     const failure = events.findLast(
       ({ message = '', involvedObject }) =>
@@ -173,7 +175,10 @@ export function lookForLateCrash(run: RunContext): void {
   if (run.isWarningOn('late-crash')) lookAheadInFork(run)
 }
 
-/** Only the timers of the watched pods are followed, so no time passes if none of them has one. */
+/**
+ * Advances a fork of the cluster, and warns of the first crash of a container that is healthy now. Only the timers of
+ * such pods are followed, so no time passes if none of them has one.
+ */
 function lookAheadInFork(run: RunContext): void {
   const fork = run.cluster.history.forkUnobserved()
   const monitor = new LateCrashMonitor(fork)

@@ -9,10 +9,10 @@ import type { ClusterPredicate } from '../evaluation/condition.ts'
 import { ConditionObserver } from '../evaluation/observer.ts'
 import type { RunContext } from '../run-context.ts'
 import type { WarningInput } from '../verdict.ts'
-import type { Goal } from '../waiting/eventually.ts'
+import type { EventuallyCondition } from '../waiting/eventually.ts'
 
 export class RegressionMonitor {
-  readonly goal: Goal
+  readonly eventually: EventuallyCondition
   private readonly cluster: Cluster
   private readonly observer: ConditionObserver
   private readonly isWarningOn: boolean
@@ -24,24 +24,24 @@ export class RegressionMonitor {
    */
   private lateCause: string | undefined
 
-  constructor(run: RunContext, goal: Goal, predicate: ClusterPredicate) {
+  constructor(run: RunContext, eventually: EventuallyCondition, predicate: ClusterPredicate) {
     this.cluster = run.cluster
-    this.goal = goal
-    this.observer = new ConditionObserver(run, { name: goal.condition.name, predicate })
+    this.eventually = eventually
+    this.observer = new ConditionObserver(run, { name: eventually.condition.name, predicate })
     this.revision = run.cluster.revision
-    this.isWarningOn = run.isWarningOn(`regression:${goal.condition.name}`)
+    this.isWarningOn = run.isWarningOn(`regression:${eventually.condition.name}`)
   }
 
   /**
    * Evaluates the condition again if anything but a heartbeat was written since the previous call.
    *
-   * @param isWindowComplete Whether the stability window has ended. Before that, `Goal` evaluates the condition.
+   * @param isWindowComplete Whether the stability window has ended. Before that, `EventuallyCondition` evaluates the condition.
    */
   update(isWindowComplete: boolean, isLookingAhead: boolean): void {
-    const { cluster, goal, revision } = this
+    const { cluster, eventually, revision } = this
     this.revision = cluster.revision
     this.observer.noteSkippedTime()
-    if (!isWindowComplete || !this.isWatching || !goal.condition.readsObjects) return
+    if (!isWindowComplete || !this.isWatching || !eventually.condition.readsObjects) return
     const writes = cluster.reader.listChangesAfter(revision)
     if (writes.length === 0) return
     if (this.observer.observe() !== false) this.cause = undefined
@@ -52,10 +52,10 @@ export class RegressionMonitor {
   /** Returns a warning if the condition is false now, or was false during the look-ahead. */
   findRegression(): WarningInput | undefined {
     if (!this.isWatching) return undefined
-    const { goal, cause = 'and no write to an object explains why' } = this
+    const { eventually, cause = 'and no write to an object explains why' } = this
     const describe = (remark: string): WarningInput => ({
-      ...goal.condition.describe(`the condition passed, but ${remark}`),
-      id: `regression:${goal.condition.name}`,
+      ...eventually.condition.describe(`the condition passed, but ${remark}`),
+      id: `regression:${eventually.condition.name}`,
     })
     if (this.observer.observe() === false) return describe(`is false at the end of the run, ${cause}`)
     if (this.lateCause === undefined) return undefined
@@ -64,7 +64,7 @@ export class RegressionMonitor {
 
   /** A condition that takes time would change the run, which advice must not do. */
   private get isWatching(): boolean {
-    return this.isWarningOn && !this.goal.advancesTime
+    return this.isWarningOn && !this.eventually.advancesTime
   }
 }
 

@@ -31,6 +31,7 @@ export function monitorUndeclaredPorts(run: RunContext): Monitor | undefined {
   }
 }
 
+/** Returns a warning for each port that a connection has used, and that its workload does not declare. */
 function listWarnings({ system, reader, clock, options }: Cluster): WarningInput[] {
   const used = (system.notes.get(ASSUMED_PORT_TOPIC)?.values() ?? []) as readonly AssumedPortNote[]
   const source = { reader, assumptions: listSimulatorAssumptions(system) }

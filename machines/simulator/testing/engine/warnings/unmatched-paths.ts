@@ -56,6 +56,7 @@ export function listUnsimulatedProbeWarnings(cluster: Cluster): WarningInput[] {
   return [...new Map(warnings.map((each) => [each.property, each])).values()]
 }
 
+/** Warns of each exec probe of a container that passes a path of its `dependsOn` to a program that is not simulated. */
 function checkProbes(cluster: Cluster, pod: Pod, { config, dependencies }: ContainerContext): WarningInput[] {
   const workload = config.origin?.object
   if (dependencies === undefined || workload === undefined) return []

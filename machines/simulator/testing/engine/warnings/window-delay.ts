@@ -13,7 +13,7 @@ import type { Reads } from '../coverage/reads.ts'
 import { listTrafficGenerators } from '../coverage/traffic.ts'
 import type { RunContext } from '../run-context.ts'
 import type { WarningInput } from '../verdict.ts'
-import type { Goal } from '../waiting/eventually.ts'
+import type { EventuallyCondition } from '../waiting/eventually.ts'
 
 /** An `action` is a command or a fault. */
 export type DelayedCall = 'action' | LoadChange
@@ -70,7 +70,7 @@ function listReadWorkloads(reads: Reads): ApiObject[] {
 }
 
 /** Returns the listed pod that was written last, which has probably ended the wait, unless it was written after that. */
-function findAwaitedPod({ condition, trueSinceRevision = 0 }: Goal): ApiObject | undefined {
+function findAwaitedPod({ condition, trueSinceRevision = 0 }: EventuallyCondition): ApiObject | undefined {
   const pods = condition.listObjects('items').filter(({ kind }) => kind === 'Pod')
   const lastWritten = pods.toSorted((a, b) => getRevision(a) - getRevision(b)).at(-1)
   return lastWritten && getRevision(lastWritten) <= trueSinceRevision ? lastWritten : undefined
@@ -93,9 +93,9 @@ interface WatchedWorkload {
 
 /** What the script has waited for since its last action. */
 interface RecentWaits {
-  readonly goals: readonly Goal[]
-  /** Those of the goals whose windows the call has to wait for. */
-  readonly openGoals: readonly Goal[]
+  readonly awaited: readonly EventuallyCondition[]
+  /** Those of the conditions whose windows the call has to wait for. */
+  readonly pending: readonly EventuallyCondition[]
   /** The conditions of `runUntil`. */
   readonly waits: readonly Reads[]
 }
@@ -105,22 +105,22 @@ export class WindowDelay {
   private readonly run: RunContext
   private readonly call: DelayedCall
   private readonly startMs: number
-  /** The open goals, each with the beginning of its window. */
-  private readonly windowStarts: ReadonlyMap<Goal, number | undefined>
+  /** The open conditions, each with the beginning of its window. */
+  private readonly windowStarts: ReadonlyMap<EventuallyCondition, number | undefined>
   /** The key is `Kind/namespace/name`. */
   private readonly workloads = new Map<string, WatchedWorkload>()
   private readonly traffic = new Map<Address, Pick<TrafficContext, 'sent' | 'failed'>>()
 
-  constructor(run: RunContext, call: DelayedCall, { goals, openGoals, waits }: RecentWaits) {
+  constructor(run: RunContext, call: DelayedCall, { awaited, pending, waits }: RecentWaits) {
     const { system, now } = run.cluster
     this.run = run
     this.call = call
     this.startMs = now
-    this.windowStarts = new Map(openGoals.map((goal) => [goal, goal.trueSinceMs]))
+    this.windowStarts = new Map(pending.map((eventually) => [eventually, eventually.trueSinceMs]))
     for (const reads of waits) this.watch(listReadWorkloads(reads))
-    for (const goal of goals) {
-      const pod = goal.wasTrueAtFirst ? undefined : findAwaitedPod(goal)
-      this.watch([...listReadWorkloads(goal.condition), ...(pod ? [pod] : [])])
+    for (const eventually of awaited) {
+      const pod = eventually.wasTrueAtFirst ? undefined : findAwaitedPod(eventually)
+      this.watch([...listReadWorkloads(eventually.condition), ...(pod ? [pod] : [])])
     }
     for (const address of listTrafficGenerators(system)) {
       const { sent, failed } = readTrafficContext(system, address) as TrafficContext
@@ -131,14 +131,15 @@ export class WindowDelay {
   /**
    * Lists the warnings, once the windows have ended.
    *
-   * @param lastGoal The goal whose window has ended last, and so has set the length of the delay.
+   * @param lastHeld The condition whose window has ended last, and so has set the length of the delay.
    */
-  listWarnings(lastGoal: Goal | undefined): WarningInput[] {
-    const isUnexpected = this.isUnexpected(lastGoal)
-    const changedWorkload = isUnexpected && lastGoal ? this.findChangedWorkload(lastGoal) : undefined
+  listWarnings(lastHeld: EventuallyCondition | undefined): WarningInput[] {
+    const isUnexpected = this.isUnexpected(lastHeld)
+    const changedWorkload = isUnexpected && lastHeld ? this.findChangedWorkload(lastHeld) : undefined
     return [...(changedWorkload ? [changedWorkload] : []), ...this.listTrafficWarnings(isUnexpected)]
   }
 
+  /** Remembers how far each of the workloads has come now, unless it has ended. */
   private watch(objects: readonly ApiObject[]): void {
     for (const object of objects) {
       const present = this.findPresent(object)
@@ -163,13 +164,16 @@ export class WindowDelay {
     return changes.length > 0 ? `went ${changes.join(', and ')}` : undefined
   }
 
-  /** The author expects a delay that `stableFor` sets, and changes in a run that a lapse or a random fault has disturbed. */
-  private isUnexpected(lastGoal: Goal | undefined): boolean {
-    if (lastGoal?.hasDefaultWindow !== true || this.run.generatedFaults.fired.length > 0) return false
-    return [...this.windowStarts].every(([goal, startMs]) => goal.trueSinceMs === startMs)
+  /**
+   * Whether the delay may surprise the test's author. It does not if `stableFor` has set its length, if a random fault has
+   * fired, or if a condition has turned false meanwhile.
+   */
+  private isUnexpected(lastHeld: EventuallyCondition | undefined): boolean {
+    if (lastHeld?.hasDefaultWindow !== true || this.run.generatedFaults.fired.length > 0) return false
+    return [...this.windowStarts].every(([eventually, startMs]) => eventually.trueSinceMs === startMs)
   }
 
-  private findChangedWorkload({ condition: { name } }: Goal): WarningInput | undefined {
+  private findChangedWorkload({ condition: { name } }: EventuallyCondition): WarningInput | undefined {
     for (const [object, workload] of this.workloads) {
       const change = this.describeChange(workload)
       if (change === undefined) continue
@@ -179,6 +183,7 @@ export class WindowDelay {
     return undefined
   }
 
+  /** Warns of traffic that has sent its last request during the delay, or whose failures the delay may hide. */
   private listTrafficWarnings(isUnexpected: boolean): WarningInput[] {
     const warnings: WarningInput[] = []
     for (const [address, before] of this.traffic) {

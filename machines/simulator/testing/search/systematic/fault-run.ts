@@ -25,7 +25,7 @@ export function* runWithFaults<R extends SystemRun>(
   reference: Reference<R>,
   faults: readonly Fault[],
 ): Task<ObservedRun<R> & { readonly found: WriteFindings }> {
-  const { options, transientGoals } = reference
+  const { options, transientConditions } = reference
   const concurrentWrite = faults.find((fault) => fault.kind === 'concurrent-write')
   const finished = yield* observeRun(reference, faults, {
     before: concurrentWrite && (yield* createConcurrentWriteOracle(reference, concurrentWrite)),
@@ -39,7 +39,7 @@ export function* runWithFaults<R extends SystemRun>(
       }
       // The fault may have fired after an `eventually` had passed, so conditions that are false now must recover.
       run.conditions.awaitAgain(
-        run.conditions.listRegressedGoals().filter(({ condition }) => !transientGoals.includes(condition.name)),
+        run.conditions.listRegressed().filter(({ condition }) => !transientConditions.includes(condition.name)),
       )
     },
   })

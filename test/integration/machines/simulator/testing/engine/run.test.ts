@@ -21,7 +21,7 @@ test.each([
     (run) => {
       const fault = { kind: 'pause', process: 'kubelet/node-1', start: { after: '2s' }, duration: '1s' } as const
       run.cluster.faults.inject(fault, { owner })
-      run.conditions.awaitGoals({ name: 'x', predicate: () => true, options: { stableFor: 0 } })
+      run.conditions.awaitAll({ name: 'x', predicate: () => true, options: { stableFor: 0 } })
     },
     { lookAhead: 0 },
   )
