@@ -14,16 +14,17 @@ import { type Fault, getTrigger } from '#faults/kinds'
 import type { FaultProfile } from '#faults/random'
 import { isAssertionError } from '#runtime/base/assertion'
 import { UsageError } from '#runtime/base/options/usage-error'
-import { explainVerdict } from '../engine/explain.ts'
-import type { FaultGenerator } from '../engine/generated-faults.ts'
-import type { AlwaysHandle } from '../engine/properties.ts'
+import { stopOperations } from '../engine/coverage/traffic.ts'
+import { explainVerdict } from '../engine/diagnostics/explain.ts'
+import type { AlwaysHandle } from '../engine/evaluation/condition.ts'
+import type { FaultGenerator } from '../engine/faults/generated-faults.ts'
 import { type FinishedRun, runTest, type TestRun } from '../engine/run.ts'
 import type { RunOptions } from '../engine/run-options.ts'
-import { stopOperations } from '../engine/traffic.ts'
 import { judge, type Verdict } from '../engine/verdict.ts'
 import { warnOfEarlyAssertion } from '../engine/warnings/early-assertion.ts'
 import { lookForLateCrash } from '../engine/warnings/late-crashes.ts'
 import { createScenarioContext, type ScenarioContext } from './context.ts'
+import { SCENARIO } from './front-end.ts'
 
 /** The test script of a scenario. Its return type is not plain `void`, so that TypeScript rejects async functions. */
 export type ScenarioBody = (context: ScenarioContext) => void | KubectlResult | AlwaysHandle
@@ -65,7 +66,7 @@ export const scenario = (
   defaults: Pick<Scenario, 'faultProfile' | 'lookAhead' | 'warnings'> = {},
 ): Scenario => ({ ...defaults, name, options, body })
 
-export interface RunScenarioOptions extends Omit<RunOptions, 'isBuiltIn'> {
+export interface RunScenarioOptions extends RunOptions {
   /** Overrides the seed in the scenario's cluster options. */
   readonly seed?: number | undefined
   /**
@@ -126,7 +127,8 @@ export function executeScenario(scenario: Scenario, options: RunScenarioOptions 
       : { cluster: options.cluster }
   const script = (run: TestRun): void =>
     bootFailure === undefined ? playScenario(scenario, run, options) : repeatBootFailure(run, bootFailure)
-  const finished = runTest(cluster, (run) => guard(run, () => script(run)), { ...options, lookAhead, warnings })
+  const runOptions = { ...options, lookAhead, warnings }
+  const finished = runTest(cluster, (run) => guard(run, () => script(run)), runOptions, SCENARIO)
   return { ...judge([finished.result], { isSample: true }), ...finished }
 }
 

@@ -1,11 +1,11 @@
 /** Bugs of the runner that the generated models must expose. `vi.restoreAllMocks` removes them. */
 import { vi } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
-import { Conditions, type GoalRequest } from '#testing/engine/conditions'
-import { Goal } from '#testing/engine/goal'
-import { OpenGoals } from '#testing/engine/open-goals'
+import { listTrafficGenerators } from '#testing/engine/coverage/traffic'
 import { TestRun } from '#testing/engine/run'
-import { listTrafficGenerators } from '#testing/engine/traffic'
+import { type EventuallyRequest, RunConditions } from '#testing/engine/run-conditions'
+import { EventuallyCondition } from '#testing/engine/waiting/eventually'
+import { PendingConditions } from '#testing/engine/waiting/pending-conditions'
 import { ModelRunner } from '#testing/model/run-model'
 
 interface PlantedBug {
@@ -29,14 +29,14 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     name: 'the conditions of a state need not hold together',
     model: 16,
     plant() {
-      const { add } = OpenGoals.prototype
-      vi.spyOn(OpenGoals.prototype, 'add').mockImplementation(function (
-        this: OpenGoals,
-        ...lists: (readonly Goal[])[]
+      const { add } = PendingConditions.prototype
+      vi.spyOn(PendingConditions.prototype, 'add').mockImplementation(function (
+        this: PendingConditions,
+        ...lists: (readonly EventuallyCondition[])[]
       ) {
         add.apply(
           this,
-          lists.flat().map((goal) => [goal]),
+          lists.flat().map((condition) => [condition]),
         )
       })
     },
@@ -44,32 +44,34 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   {
     name: 'a condition need not stay true',
     model: 17,
-    plant: () => vi.spyOn(Goal.prototype, 'hasHeld').mockReturnValue(true),
+    plant: () => vi.spyOn(EventuallyCondition.prototype, 'hasHeld').mockReturnValue(true),
   },
   {
     name: 'the conditions of parent states are ignored',
     model: 17,
     plant() {
-      const { awaitGoals } = Conditions.prototype
-      vi.spyOn(Conditions.prototype, 'awaitGoals').mockImplementation(function (
-        this: Conditions,
-        ...goals: GoalRequest[]
+      const { awaitAll } = RunConditions.prototype
+      vi.spyOn(RunConditions.prototype, 'awaitAll').mockImplementation(function (
+        this: RunConditions,
+        ...conditions: EventuallyRequest[]
       ) {
-        const leaves = goals.filter((goal) => !goals.some(({ name }) => name.startsWith(`${goal.name}.`)))
-        awaitGoals.apply(this, leaves)
+        const leaves = conditions.filter(
+          (condition) => !conditions.some(({ name }) => name.startsWith(`${condition.name}.`)),
+        )
+        awaitAll.apply(this, leaves)
       })
     },
   },
   {
     name: 'there is no look-ahead',
     model: 14,
-    plant: () => runBefore(TestRun.prototype, 'finish', ({ options }) => Object.assign(options, { lookAhead: 0 })),
+    plant: () => runBefore(TestRun.prototype, 'settle', ({ options }) => Object.assign(options, { lookAhead: 0 })),
   },
   {
     name: 'traffic stops after the last step',
     model: 35,
     plant: () =>
-      runBefore(TestRun.prototype, 'finish', ({ cluster: { system } }) => {
+      runBefore(TestRun.prototype, 'settle', ({ cluster: { system } }) => {
         for (const address of listTrafficGenerators(system)) system.send(address, { type: 'traffic.stop' })
       }),
   },

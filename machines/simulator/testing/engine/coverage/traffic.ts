@@ -1,0 +1,108 @@
+/** Checks that test traffic was really sent and examined. Otherwise "no request failed" would prove nothing. */
+
+import { formatObjectId } from '#api/assumptions/assumption'
+import type { Cluster } from '#cluster/cluster'
+import { listTrafficWithOperations, readTrafficContext } from '#cluster/traffic/traffic'
+import { type CounterRead, getClusterObservers } from '#faults/observers'
+import { getRequestedHost } from '#node/workload/network/request-names'
+import type { TrafficContext } from '#node/workload/network/traffic'
+import type { Address } from '#runtime/actor/contract'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import { formatVirtualTime } from '#runtime/base/options/duration'
+import type { CoverageCheck } from './names.ts'
+
+/** The longest pause in traffic that causes no warning. A rollout or restart of the sending pod takes less. */
+const MAX_TRAFFIC_PAUSE_MS = 60_000
+
+export const listTrafficGenerators = (system: ActorSystem): readonly Address[] => [
+  ...system.addresses.filter((address) => system.machineId(address) === 'traffic'),
+  ...getClusterObservers(system).realTraffic.keys(),
+]
+
+/** Stops the traffic that keeps a history. This is no action of the script, so regressions are still reported. */
+export function stopOperations({ system }: Cluster, completeWindows: () => void): void {
+  for (const address of listTrafficWithOperations(system)) {
+    completeWindows()
+    system.send(address, { type: 'traffic.stop' })
+  }
+}
+
+/** Lets the test's traffic go on through a look-ahead, or stops it. Traffic that keeps a history of operations always stops. */
+export function prepareTrafficForLookAhead({ system }: Cluster, keepsTraffic: boolean): void {
+  const withOperations = listTrafficWithOperations(system)
+  for (const address of listTrafficGenerators(system)) {
+    const goesOn = keepsTraffic && !withOperations.includes(address)
+    system.send(address, { type: goesOn ? 'traffic.lookAhead' : 'traffic.stop' })
+  }
+}
+
+/**
+ * Requires each traffic generator to have a running sender, and the test to read its request counters.
+ *
+ * @param options.mustReadCounters False for a run that is only a part of a test, which may read the counters later.
+ */
+export const listTrafficRequirements = (
+  { system }: Cluster,
+  { mustReadCounters }: { readonly mustReadCounters: boolean },
+): CoverageCheck[] =>
+  listTrafficGenerators(system).flatMap((address) => {
+    const traffic = readTrafficContext(system, address) as TrafficContext
+    const reader = mustReadCounters
+      ? checkCountersWereRead(traffic, address, getClusterObservers(system).counterReads.get(address))
+      : undefined
+    return [checkSenderHadPods(traffic), reader].filter((each) => each !== undefined)
+  })
+
+/** Reports traffic whose sending workload has lost its pods, either permanently or for over `MAX_TRAFFIC_PAUSE_MS`. */
+function checkSenderHadPods({ input, senderLostAtMs, unsent }: TrafficContext): CoverageCheck | undefined {
+  const { workload, request, intervalMs } = input
+  const gapMs = unsent * intervalMs
+  if (workload === undefined || (senderLostAtMs === undefined && gapMs <= MAX_TRAFFIC_PAUSE_MS)) return undefined
+  const object = formatObjectId(workload.kind, workload)
+  const property = `traffic to ${getRequestedHost(request)}`
+  const describe = (reason: string) =>
+    ({ kind: 'coverage', property, object, message: `${property}: no request was sent ${reason}` }) as const
+  if (senderLostAtMs === undefined) {
+    const gap = describe(`for ${formatVirtualTime(gapMs)} in all, because ${object} had no running pod.`)
+    return {
+      id: `${property} from ${object}: gap`,
+      problem: { ...gap, id: `timing-gap:${getRequestedHost(request)}` },
+    }
+  }
+  const advice = 'Stop the traffic before its sender ends, or send it from a workload that keeps running.'
+  const reason = `after ${formatVirtualTime(senderLostAtMs)}, because ${object} has had no running pod since. ${advice}`
+  return { id: `${property} from ${object}: end`, problem: describe(reason) }
+}
+
+/**
+ * Says why the test's reads of a traffic's results could not have shown its failures, or returns undefined if they
+ * could.
+ */
+function describeUnreadResults({ sent, failed }: TrafficContext, read: CounterRead | undefined): string | undefined {
+  if (read === 'read') return undefined
+  const failures = `${failed} of ${sent} requests failed`
+  if (read === 'only latency') {
+    const advice = 'Check `failed` too. The latency does not show a failure, because a refused request is fast.'
+    return failed === 0 ? undefined : `were read, but none of their counts, and ${failures}. ${advice}`
+  }
+  const reason = read === 'too early' ? 'were read only before any request had finished' : 'were never read'
+  return `${reason}, and ${failures}. Check the results in an always condition, or after time has passed.`
+}
+
+/**
+ * Warns if the test has not looked at a traffic's results properly. Traffic that was never read and never failed is
+ * accepted.
+ */
+function checkCountersWereRead(
+  traffic: TrafficContext,
+  address: Address,
+  read: CounterRead | undefined,
+): CoverageCheck | undefined {
+  if (read === undefined && traffic.failed === 0) return undefined
+  const host = getRequestedHost(traffic.input.request)
+  const property = `results of the traffic to ${host}`
+  const id = `${property} from ${address}`
+  const reason = describeUnreadResults(traffic, read)
+  if (reason === undefined) return { id, problem: undefined }
+  return { id, problem: { id: `unread-traffic:${host}`, property, message: `the ${property} ${reason}` } }
+}

@@ -1,0 +1,153 @@
+/** Evaluates one condition of any kind on each state of the cluster, and decides whether a result violates an `always`. */
+
+import type { Cluster } from '#cluster/cluster'
+import type { StatusFreshness } from '#cluster/waits/waiting'
+import { type Attempt, evaluateClusterPredicate, NoDataError } from '#cluster-core/condition'
+import type { ObjectMirror } from '#cluster-core/queries/object-mirror'
+import { formatVirtualTime } from '#runtime/base/options/duration'
+import { UsageError } from '#runtime/base/options/usage-error'
+import { withoutReportingReads } from '#runtime/handles/reads'
+import type { NameTracker } from '../coverage/names.ts'
+import { Reads } from '../coverage/reads.ts'
+import { describeAssertion, RunEndedError } from '../errors.ts'
+
+/**
+ * A synchronous condition. It holds only if it returns `true`; `undefined` means that the object does not exist. Wrap a
+ * block of assertions in `passes`.
+ */
+export type ClusterPredicate = (cluster: Cluster) => boolean | undefined
+
+/** A condition of a test, with what it has read and returned so far. */
+export class Condition extends Reads {
+  wasTrue = false
+  lastAttempt: Attempt = { value: false }
+  private readonly predicate: ClusterPredicate
+  private readonly sinceMs: number
+  private evaluatedRevision = Infinity
+
+  constructor(cluster: Cluster, kind: Condition['kind'], name: string, attempt: (cluster: Cluster) => Attempt) {
+    super(cluster, kind, name)
+    this.predicate = (target) => {
+      this.lastAttempt = attempt(target)
+      return this.lastAttempt.value
+    }
+    this.sinceMs = cluster.clock.now
+  }
+
+  /** Whether the last result is unknown, because a read had no data. It then counts as false. */
+  get lacksData(): boolean {
+    return this.lastAttempt.error instanceof NoDataError
+  }
+
+  /** Evaluates the predicate on each state since the previous call, oldest first. */
+  evaluate(cluster: Cluster, names: NameTracker, onResult: (result: boolean | undefined) => void): void {
+    if (names.reads === this)
+      throw new UsageError(
+        `${this.kind}: ${this.name}: a condition must not advance time. Read objects with queries such as cluster.get in place of kubectl, and send requests with traffic`,
+      )
+    const evaluate = () => evaluateClusterPredicate(this.predicate, cluster, `${this.kind}: ${this.name}`)
+    const evaluateOnce = (): void => {
+      const value = cluster.system.idle.evaluateCondition(() => names.track(this, cluster, evaluate))
+      // A result that is true only because the object was deleted is retried, since the object may be recreated.
+      const result = value && (this.kind === 'always' || !this.isVacuous)
+      onResult(result)
+      this.wasTrue ||= result === true
+    }
+    const { evaluatedRevision: revision } = this
+    this.evaluatedRevision = cluster.revision
+    cluster.reader.readEachRevisionAfter(this.readsObjects ? revision : Infinity, evaluateOnce)
+  }
+
+  /** Whether a result violates an `always`. */
+  isViolatedBy(result: boolean | undefined): boolean {
+    return result === false || (result === undefined && this.wasTrue)
+  }
+
+  /** @throws {RealClusterError} When the watch of a resource that the condition reads may have missed writes. */
+  requireEveryWrite(cluster: Cluster): void {
+    cluster.reader.mirror?.requireEveryWrite(`${this.kind}: ${this.name}`, this.sinceMs, this.mirroredResources)
+  }
+
+  /**
+   * The watches of a real cluster are not ordered, so several resources together can show a state that never existed.
+   *
+   * @throws {RunEndedError} When `result` is a violation that rests on several resources, and fresh lists show none.
+   */
+  confirmViolation(cluster: Cluster, result: boolean | undefined): void {
+    const { mirror } = cluster.reader
+    const resources = this.lastMirroredResources
+    if (mirror === undefined || resources.length < 2 || !this.isViolatedBy(result)) return
+    if (this.isViolatedByOneResource(cluster, mirror)) return
+    const freshResult = mirror.withFreshLists(() => withoutReportingReads(() => this.predicate(cluster)))
+    if (this.isViolatedBy(freshResult)) return
+    const remark = `false at ${formatVirtualTime(cluster.now)}, but a fresh list did not confirm that. The watches of ${resources.join(', ')} are not ordered, so that state may never have existed. A condition that reads one kind is exact: for example, filter get('pods') by label in place of a view's pods`
+    throw new RunEndedError('inconclusive', { ...this.describe(remark), details: this.describeReads() })
+  }
+
+  /**
+   * Whether the condition is false even when it reads only one resource of a real cluster. The others were then read
+   * only because a failed assertion has printed a view with its pods.
+   */
+  private isViolatedByOneResource(cluster: Cluster, mirror: ObjectMirror): boolean {
+    mirror.hidesViewPods = true
+    try {
+      const { result, resources } = mirror.trackReads(() => withoutReportingReads(() => this.predicate(cluster)))
+      return result === false && resources.length === 1
+    } catch {
+      // The condition has copied a view, and does need its pods.
+      return false
+    } finally {
+      mirror.hidesViewPods = false
+    }
+  }
+
+  /** Makes the next evaluation check only the current state, and skip the revisions since the previous evaluation. */
+  skipHistory(): void {
+    this.evaluatedRevision = Infinity
+  }
+
+  /** Returns why the object statuses that the condition reads may be out of date, or undefined if they are current. */
+  findStaleness(freshness: StatusFreshness): string | undefined {
+    return this.readsObjects ? freshness.findProblem(this.readsControlledStatus) : undefined
+  }
+}
+
+export const NEVER_TRUE_REMARK =
+  'never true, so nothing was checked; return a boolean, or wrap a block of assertions in passes(…)'
+
+/**
+ * @param failedAssertion The exception that made the result false, if any. It becomes the error's `cause`.
+ * @throws {RunEndedError} When `result` violates an `always` condition.
+ */
+export function throwIfViolated(
+  condition: Condition,
+  result: boolean | undefined,
+  nowMs: number,
+  failedAssertion: unknown,
+): void {
+  if (!condition.isViolatedBy(result)) return
+  const cause = result === undefined ? ': the condition became undefined' : ''
+  const thrown = failedAssertion === undefined ? [] : [describeFailedAssertion(failedAssertion)]
+  const error = new RunEndedError('failed', {
+    ...condition.describe(`violated at ${formatVirtualTime(nowMs)}${cause}`),
+    details: [
+      ...thrown,
+      ...condition.describeFailure(),
+      ...(condition.wasTrue ? [] : ['The condition was never true.']),
+    ],
+    // A violated `always` is explained by the write that broke it, so the objects that it read are left out.
+    reads: { ...condition.summarize(), objects: [] },
+  })
+  error.origin = condition.origin
+  if (failedAssertion !== undefined) error.cause = failedAssertion
+  throw error
+}
+
+export const describeFailedAssertion = (error: unknown): string =>
+  `The condition threw: ${describeAssertion(error).message}`
+
+/** The handle that `always` returns, with which a test can stop requiring the condition. */
+export interface AlwaysHandle {
+  /** Evaluates the condition a last time, and stops requiring it. Further calls do nothing. */
+  end(): void
+}

@@ -1,0 +1,140 @@
+/**
+ * The look-ahead: after the test script ends, time advances through the pending timers, such as a CronJob's next run,
+ * to expose delayed failures. See docs/decisions/0030-tests-look-ahead.md.
+ */
+
+import { formatObjectId, type SimulatorAssumption } from '#api/assumptions/assumption'
+import type { Cluster } from '#cluster/cluster'
+import { computeDefaultWindowMs } from '#cluster/waits/readiness'
+import { MIN_WINDOW_MS } from '#cluster/waits/waiting'
+import { toSimulatorAssumption } from '#cluster-core/queries/assumptions'
+import { describeTimer, isRequeue } from '#cluster-core/queries/pending-timers'
+import type { CronJob } from '#protocol/objects'
+import type { EventQueueItem, PendingTimer } from '#runtime/actor-system/actor-system'
+import { toMilliseconds } from '#runtime/base/options/duration'
+import type { LookAheadResult, UnreachedTimer } from '../verdict.ts'
+import { type BudgetOptions, type BudgetUsage, getMaxSteps, isCutShort } from './budget.ts'
+import { reportLookAheadProgress } from './progress.ts'
+
+const DEFAULT_LIMIT = '24h'
+const POLL_INTERVAL_MS = 1_000
+const MAX_REPORTED_TIMERS = 100
+
+export interface LookAheadOptions extends BudgetOptions {
+  /** How far to go within the limit and the budget even if no timer is left, in milliseconds. Default 0. */
+  readonly minMs?: number
+  /** What an earlier look-ahead of the run has used, which counts towards the budget. */
+  readonly earlierUsage?: BudgetUsage | undefined
+  /** Selects the timers to wait for. The look-ahead then ends after the last of them, even before its `limit`. */
+  readonly follows?: (timer: PendingTimer) => boolean
+  /** Is called after each step, and ends the look-ahead by returning true. */
+  readonly isDone?: () => boolean
+}
+
+/** Whether time can be fast-forwarded. An external operator runs in real time, and cannot be forked. */
+export const canLookAhead = ({ clock }: Cluster): boolean => clock.peer === undefined
+
+/**
+ * Advances time until no ordinary timer or deadline is left and the effects of the last one have shown, or until the
+ * limit. The cluster's observers keep checking their conditions meanwhile.
+ */
+export function lookAhead(cluster: Cluster, options: LookAheadOptions = {}): LookAheadResult {
+  const limitMs = toMilliseconds(options.limit ?? DEFAULT_LIMIT)
+  const startMs = cluster.now
+  const timersAtStart = cluster.system.idle.listPendingTimers()
+  const isOutOfSteps = limitMs > 0 && canLookAhead(cluster) && advanceThroughTimers(cluster, limitMs, options)
+  const timers = cluster.system.idle.listPendingTimers().filter(({ timer }) => !isRequestTimeout(cluster, timer))
+  const describe = ({ timer, dueMs }: PendingTimer): UnreachedTimer => ({
+    ...describeTimer(cluster, timer),
+    atMs: Math.round(dueMs),
+  })
+  const pending = timers.slice(0, MAX_REPORTED_TIMERS).map(describe)
+  // A retry sets new timers for ever, so only a timer that was pending from the start counts as missed.
+  const dueTimesAtStart = new Set(timersAtStart.map(({ dueMs }) => dueMs))
+  const wasExpected = ({ dueMs }: PendingTimer): boolean => dueTimesAtStart.has(dueMs) && dueMs <= startMs + limitMs
+  // Few look-aheads last until a nightly CronJob runs, so that is reported as an assumption, and not as a missed timer.
+  const missedTimer = timers.findLast((each) => wasExpected(each) && !isCronJobTimer(cluster, each))
+  const elapsedMs = cluster.now - startMs + (options.earlierUsage?.virtualMs ?? 0)
+  const isShort = isCutShort({ isOutOfSteps, elapsedMs, hasMissedTimer: missedTimer !== undefined })
+  const missed = isShort && missedTimer !== undefined && { missed: describe(missedTimer) }
+  const assumptions = timers.some((each) => isCronJobTimer(cluster, each)) ? listUnrunCronJobs(cluster) : []
+  return { endMs: Math.round(cluster.now), pending, isOutOfSteps, isCutShort: isShort, ...missed, assumptions }
+}
+
+const isCronJobTimer = ({ system }: Cluster, { timer }: PendingTimer): boolean =>
+  isRequeue(timer) && system.machineId(timer.to) === 'cronjob-controller'
+
+/** Returns an assumption for each CronJob that is not suspended and has not run yet, and so was not tested. */
+function listUnrunCronJobs({ reader }: Cluster): SimulatorAssumption[] {
+  const cronJobs = reader.list('cronjobs.batch') as CronJob[]
+  return cronJobs
+    .filter(({ spec, status }) => !spec.suspend && status?.lastScheduleTime === undefined)
+    .map(({ kind, metadata }) => formatObjectId(kind, metadata))
+    .map((object) => toSimulatorAssumption({ feature: 'later-schedule', object, field: 'spec.schedule' }))
+}
+
+/**
+ * Advances time, and asks once a second for the next timer to follow, so that the idle time before it can be skipped.
+ * Returns whether the budget of steps has ended the look-ahead early.
+ */
+function advanceThroughTimers(cluster: Cluster, limitMs: number, options: LookAheadOptions): boolean {
+  const { system, clock } = cluster
+  const { follows = () => true, isDone = () => false, earlierUsage = { virtualMs: 0, steps: 0 } } = options
+  const startMs = clock.now
+  const startSteps = system.internals.steps - earlierUsage.steps
+  // A condition can also turn false without such a timer, if it reads the clock or an Event that expires.
+  const runsToLimit = options.limit !== undefined && options.follows === undefined
+  // The script's last action may have effects too, but a wait for certain timers ends at once if there is none.
+  let lastTimerSeenMs = options.follows === undefined ? startMs : -Infinity
+  const earliestEndMs = startMs + (options.minMs ?? 0)
+  let areTimersDone = false
+  let nextPollMs = startMs
+  let wakeAtMs = runsToLimit ? Infinity : startMs
+
+  const reportProgress = (): void => {
+    if (options.limit !== undefined) reportLookAheadProgress(clock.now - startMs, limitMs)
+  }
+  const pollTimers = (): void => {
+    // A control loop that is waiting for a response has not set its next timer yet.
+    if (clock.now < nextPollMs || system.idle.hasMessagesInFlight) return
+    nextPollMs = clock.now + POLL_INTERVAL_MS
+    reportProgress()
+    if (runsToLimit) return
+    const next = system.idle.listPendingTimers().find(follows)
+    if (next !== undefined) lastTimerSeenMs = clock.now
+    areTimersDone = next === undefined && haveEffectsShown(cluster, clock.now - lastTimerSeenMs)
+    // No time is skipped after the last timer, so that the look-ahead ends as soon as the cluster is idle.
+    wakeAtMs = next?.dueMs ?? clock.now
+    if (clock.now < earliestEndMs) wakeAtMs = areTimersDone ? earliestEndMs : Math.min(wakeAtMs, earliestEndMs)
+  }
+  const isOutOfSteps = (): boolean =>
+    system.internals.steps - startSteps >= getMaxSteps(earlierUsage.virtualMs + clock.now - startMs, options)
+
+  reportProgress()
+  let isComplete = false
+  const shouldEnd = (): boolean => {
+    pollTimers()
+    isComplete = isDone() || (areTimersDone && clock.now >= earliestEndMs)
+    return isComplete || isOutOfSteps()
+  }
+  clock.advance(shouldEnd, { withinMs: limitMs, every: 'step', wakeAtMs: () => wakeAtMs })
+  // The budget drops after the first period, which must not count against a look-ahead that is complete by then.
+  return !isComplete && isOutOfSteps()
+}
+
+/**
+ * Whether the effects of the last timer have had time to show. A poll may notice them only later, so that takes until
+ * the cluster is idle, or else a stability window.
+ */
+function haveEffectsShown(cluster: Cluster, sinceTimerMs: number): boolean {
+  const { system } = cluster
+  if (system.idle.isIdle) return true
+  const minWindowMs = Math.max(MIN_WINDOW_MS, system.idle.roundMs + POLL_INTERVAL_MS)
+  return sinceTimerMs >= minWindowMs && sinceTimerMs >= computeDefaultWindowMs(cluster)
+}
+
+/** Whether a timer is only the timeout of an in-flight request, which is not worth reporting as pending. */
+function isRequestTimeout({ system, clock }: Cluster, { to, due, upTo: delayMs }: EventQueueItem): boolean {
+  const hasOpenCall = system.internals.actors.get(to)?.channels.all.some(({ kind }) => kind === 'call') === true
+  return hasOpenCall && due - delayMs > clock.now - POLL_INTERVAL_MS
+}

@@ -1,0 +1,118 @@
+/** The checks that a run makes besides its conditions. A front end lists those that it wants; see ../front-end.ts. */
+import { createRefusal } from '#cluster/real-connection/support'
+import { judgeEtcdHistory, recordEtcdHistories } from '../../etcd/consistency.ts'
+import { formatInvariantViolation, InvariantMonitor } from '../../invariants/invariants.ts'
+import type { CoverageCheck } from '../coverage/names.ts'
+import { listTrafficRequirements } from '../coverage/traffic.ts'
+import { RunEndedError } from '../errors.ts'
+import type { Monitor, RunContext } from '../run-context.ts'
+import { UserCodeMonitor } from './user-code.ts'
+
+/** Returns a monitor that, at the end of the run, makes each check a requirement that some run of the test must meet. */
+const requireAtEnd = ({ diagnostics }: RunContext, listChecks: () => readonly CoverageCheck[]): Monitor => ({
+  finish() {
+    for (const { id, problem } of listChecks()) diagnostics.require(id, problem)
+  },
+})
+
+/** Fails a controller's hot loop and warns of its unfinished syncs. Also warns of user code that was never called. */
+export function monitorUserCode(run: RunContext): Monitor {
+  const monitor = observeUserCode(run)
+  return {
+    finish() {
+      for (const { id, problem } of monitor.checkFunctions()) run.diagnostics.require(id, problem)
+      for (const warning of monitor.listUnfinishedSyncs()) run.warn(warning)
+    },
+  }
+}
+
+/** Fails a controller's hot loop and warns of its unfinished syncs, but accepts code that was never called. */
+export function monitorControllerProgress(run: RunContext): Monitor {
+  const monitor = observeUserCode(run)
+  return {
+    finish() {
+      for (const warning of monitor.listUnfinishedSyncs()) run.warn(warning)
+    },
+  }
+}
+
+/** Follows the steps of the user's controllers and webhooks, on the tested cluster and its forks, until the run ends. */
+function observeUserCode(run: RunContext): UserCodeMonitor {
+  const monitor = new UserCodeMonitor(run.cluster.options)
+  run.names.forEachCluster(({ system }) => {
+    const sink = monitor.createSink(system)
+    if (sink !== undefined) run.onFinish(system.observers.trace.subscribe(run.guard(sink)))
+  })
+  return monitor
+}
+
+/** Requires each object and actor that the test asks for to have existed. "`wbe` has no restarts" proves nothing. */
+export function monitorQueriedNames(run: RunContext): Monitor | undefined {
+  if (run.options.names === false) return undefined
+  return requireAtEnd(run, () => run.names.checkQueries())
+}
+
+/** Requires each of the test's faults, webhook functions, stubs and container profiles to have matched something. */
+export const monitorDeclarations = (run: RunContext): Monitor => requireAtEnd(run, () => run.names.checkDeclarations())
+
+/** Requires the test's traffic to have had a running sender, and the test to have read its results. */
+export const monitorTraffic = (run: RunContext): Monitor =>
+  requireAtEnd(run, () => listTrafficRequirements(run.cluster, { mustReadCounters: true }))
+
+/** Requires the test's traffic to have had a running sender, whether or not its results were read. */
+export const monitorTrafficSenders = (run: RunContext): Monitor =>
+  requireAtEnd(run, () => listTrafficRequirements(run.cluster, { mustReadCounters: false }))
+
+export const monitorCommandWarnings = (run: RunContext): Monitor => ({ finish: () => reportCommandWarnings(run) })
+
+/** Reports the warnings of kubectl and Helm that no test on this cluster has reported yet. */
+export function reportCommandWarnings({ cluster, diagnostics }: Pick<RunContext, 'cluster' | 'diagnostics'>): void {
+  const { warnings } = cluster.kubectl.runner
+  for (const [warning, { program, verb, objects }] of warnings) {
+    const message = `${program} ${verb} printed a warning${formatWarnedObjects(objects)}: ${warning}`
+    diagnostics.warn({ id: `kubectl:${verb}`, kind: 'command', property: warning, message })
+  }
+  warnings.clear()
+}
+
+const MAX_WARNED_OBJECTS = 5
+
+function formatWarnedObjects(objects: readonly string[]): string {
+  if (objects.length === 0) return ''
+  const omittedCount = objects.length - MAX_WARNED_OBJECTS
+  return ` for ${objects.slice(0, MAX_WARNED_OBJECTS).join(', ')}${omittedCount > 0 ? ` and ${omittedCount} more` : ''}`
+}
+
+/** With the option `etcdLinearizable`, records the operations on etcd, and judges their history at the end. */
+export function monitorEtcdHistory(run: RunContext): Monitor | undefined {
+  const { cluster, options, diagnostics } = run
+  if (!options.etcdLinearizable) return undefined
+  if (cluster.real !== undefined) {
+    run.end(createRefusal('the option etcdLinearizable'))
+    return undefined
+  }
+  const { histories, stop } = recordEtcdHistories(cluster)
+  run.onFinish(stop)
+  return {
+    finish() {
+      diagnostics.countCheck('etcdLinearizable')
+      for (const history of histories)
+        for (const [outcome, diagnostic] of judgeEtcdHistory(history)) diagnostics.report(outcome, diagnostic)
+    },
+  }
+}
+
+/** Checks the invariants of the built-in components. A violation ends the run at once, so nothing is left for its end. */
+export function monitorInvariants(run: RunContext): undefined {
+  if (run.options.invariants === false || run.cluster.real !== undefined) return
+  const { system, profile, options } = run.cluster
+  const monitor = new InvariantMonitor(system, profile, options)
+  run.onFinish(system.observers.trace.subscribe(monitor.sink))
+  run.monitor(() => {
+    for (const bug of monitor.upstreamBugs.splice(0)) run.warn({ id: 'upstream-bug', kind: 'invariant', ...bug })
+    const { violation } = monitor
+    if (violation === undefined) return
+    const message = formatInvariantViolation(violation)
+    throw new RunEndedError('failed', { kind: 'invariant', property: violation.description, message })
+  })
+}
