@@ -44,10 +44,61 @@ export {
 } from './shared/client/errors.ts'
 export type { Status } from './shared/protocol/api.ts'
 export type { CloudInstance, CloudProvider } from './shared/protocol/cloud.ts'
-export type * from './shared/protocol/extender.ts'
+export type {
+  PermitAllowed,
+  PermitPluginInput,
+  PermitRejected,
+  PermitRequest,
+  PermitResponse,
+} from './shared/protocol/extender.ts'
 export type { KubectlFailure } from './shared/protocol/kubectl.ts'
-export type * from './shared/protocol/metrics.ts'
-export type * from './shared/protocol/objects.ts'
+export type {
+  ApiObject,
+  admission,
+  apps,
+  autoscaling,
+  batch,
+  ConfigMap,
+  CronJob,
+  CsiDriver,
+  certificates,
+  coordination,
+  core,
+  DaemonSet,
+  Deployment,
+  discovery,
+  EndpointSlice,
+  Endpoints,
+  Event,
+  flowcontrol,
+  HorizontalPodAutoscaler,
+  Job,
+  Lease,
+  meta,
+  Namespace,
+  Node,
+  networking,
+  ObjectMeta,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Pod,
+  PodDisruptionBudget,
+  policy,
+  ReplicaSet,
+  ResourceName,
+  rbac,
+  resource,
+  runtimes,
+  Secret,
+  Service,
+  ServiceAccount,
+  StatefulSet,
+  StorageClass,
+  scheduling,
+  storage,
+  storagemigration,
+  VolumeAttachment,
+} from './shared/protocol/objects.ts'
 export type { AdmissionRequest, AdmissionResponse, WebhookFunctions } from './shared/protocol/webhook.ts'
 export type { ImageBehaviour } from './shared/protocol/workload.ts'
 export type { Cluster } from './simulator/cluster/cluster.ts'
@@ -85,7 +136,6 @@ export { UnmodelledFeatureError } from './simulator/cluster-core/queries/assumpt
 export type { EtcdMemberStatus } from './simulator/cluster-core/queries/etcd-status.ts'
 export type { PodSchedulingAttempt } from './simulator/cluster-core/queries/explain-scheduling.ts'
 export type { LogEntry, LogQuery } from './simulator/cluster-core/queries/logs.ts'
-export { StorageUnavailableError } from './simulator/cluster-core/queries/object-reader.ts'
 export type { ProgramActorSnapshot } from './simulator/cluster-core/queries/programs.ts'
 export type { ReleaseView } from './simulator/cluster-core/queries/release-view.ts'
 export type * from './simulator/cluster-core/queries/resource-types.ts'
@@ -104,7 +154,7 @@ export type { FaultHandle } from './simulator/faults/schedule.ts'
 export type { Explanation, ExplanationLine } from './simulator/inspection/changes/types.ts'
 export { formatExplanation } from './simulator/inspection/explanations/format.ts'
 export type { FaultFact, FaultPeriod } from './simulator/inspection/trace/trace.ts'
-export type { Assert } from './simulator/testing/engine/assertions.ts'
-export { passes } from './simulator/testing/engine/passes.ts'
+export { passes } from './simulator/testing/engine/evaluation/passes.ts'
+export type { Assert } from './simulator/testing/engine/script/assertions.ts'
 export type { ScenarioContext } from './simulator/testing/scenario/context.ts'
 export { type Scenario, type ScenarioBody, scenario } from './simulator/testing/scenario/scenario.ts'

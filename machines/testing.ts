@@ -6,7 +6,20 @@
 
 export { type CheckManifestsOptions, checkManifests } from '#check/check-manifests'
 export type { FindingCause } from '#check/rules/index'
-export type * from '#check/types'
+export type {
+  BaseSummary,
+  CheckStatus,
+  ExperimentJob,
+  Finding,
+  HarmKind,
+  ManifestCheckReport,
+  ManifestCoverage,
+  Measurement,
+  ObjectChange,
+  SuggestedPatch,
+  UntestedObject,
+  Violation,
+} from '#check/types'
 export type {
   BuiltInExperimentName,
   CheckSettings,
@@ -17,7 +30,7 @@ export type {
 export type { WarningId, WarningLevel, WarningLevels } from '#cluster/options/warnings'
 export type { FaultProfile } from '#faults/random'
 export type { StateFunction } from '#inspection/lifecycle/states'
-export type { AlwaysHandle, ClusterPredicate } from '#testing/engine/properties'
+export type { AlwaysHandle, ClusterPredicate } from '#testing/engine/evaluation/condition'
 export {
   type Coverage,
   type Diagnostic,

@@ -37,11 +37,8 @@ const countSchema = v.union(
 
 export const POD_FIELDS = {
   pods: selectorSchema,
-  /** The namespace of `pods`. Default `'default'`. */
   namespace: v.optional(nameSchema),
-  /** A number, a percentage, which is rounded up, or `'all'`, which also covers later pods. Default 1. */
   count: describedField(countSchema, 'how many of the selected pods: a number, a percentage or "all" (default: 1)'),
-  /** Set in reports: the pods that the fault chose in that run. It does not affect the choice. */
   chosen: v.optional(v.pipe(v.array(v.string()), v.readonly())),
 }
 
@@ -111,7 +108,7 @@ export const listLivePods = (target: PodTarget, cluster: ClusterHosts): readonly
 /** Returns false while the API cannot be read. */
 export function hasPodEnded({ metadata }: Pod, { system, options }: ClusterHosts): boolean {
   const reader = new ObjectReader(system, options)
-  if (!reader.isServing || !reader.isReadable) return false
+  if (!reader.isServing) return false
   const pod = reader.find('pods', metadata.name, metadata.namespace) as Pod | undefined
   return pod === undefined || pod.metadata.uid !== metadata.uid || isPodTerminal(pod)
 }

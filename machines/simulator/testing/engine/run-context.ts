@@ -1,23 +1,33 @@
 import type { WarningId } from '#cluster/options/warnings'
-import type { Diagnostics } from './diagnostics.ts'
-import type { GeneratedFaults } from './generated-faults.ts'
-import type { GoalContext } from './goal.ts'
-import type { NameTracker } from './names.ts'
+import type { NameTracker } from './coverage/names.ts'
+import type { Diagnostics } from './diagnostics/diagnostics.ts'
+import type { GeneratedFaults } from './faults/generated-faults.ts'
 import type { RunOptions } from './run-options.ts'
+import type { EventuallyContext } from './waiting/eventually.ts'
 
 /** The members of `TestRun` that its conditions and monitors use. */
-export interface RunContext extends GoalContext {
+export interface RunContext extends EventuallyContext {
   readonly options: RunOptions
   readonly diagnostics: Diagnostics
   readonly names: NameTracker
   readonly generatedFaults: GeneratedFaults
   readonly assertionCount: number
   readonly isLookingAhead: boolean
+  /** Whether the option `warnings` leaves a warning on. */
   isWarningOn(id: WarningId): boolean
+  /** Calls `step` unless the run has ended. An exception ends the run, and is not rethrown. */
+  execute(step: () => void): void
+  /** Ends the run because of an exception. Later calls are ignored. */
   end(error: unknown): void
+  /** Like `end`, but withdraws an earlier failure. */
+  replaceEnding(error: unknown): void
+  /** Wraps `verify` so that its exceptions end the run, even if the test script catches them. */
   guard<A extends unknown[]>(verify: (...args: A) => void): (...args: A) => void
+  /** Calls `verify` now and whenever the cluster's observers run, until the returned function is called. */
   monitor(verify: () => void, isDue?: () => boolean): () => void
+  /** Calls each function that `monitor` has registered. */
   verify(): void
+  /** Calls `cleanup` when the run has ended, before its result is collected. */
   onFinish(cleanup: () => void): void
 }
 

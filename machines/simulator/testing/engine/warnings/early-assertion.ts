@@ -10,12 +10,12 @@ import type { TrafficContext } from '#node/workload/network/traffic'
 import type { ApiObject } from '#protocol/objects'
 import type { Address } from '#runtime/actor/contract'
 import { formatVirtualTime } from '#runtime/base/options/duration'
-import { canLookAhead } from '../look-ahead.ts'
-import { awaitDecision } from '../open-goals.ts'
-import { StabilityWindow } from '../properties.ts'
+import { withoutConsoleOutput } from '../diagnostics/silence.ts'
+import { canLookAhead } from '../look-ahead/look-ahead.ts'
 import type { RunContext } from '../run-context.ts'
-import { readAgain, type ScriptRead, type StateBeforeAction } from '../script-reads.ts'
-import { withoutConsoleOutput } from '../silence.ts'
+import { readAgain, type ScriptRead, type StateBeforeAction } from '../script/script-reads.ts'
+import { awaitDecision } from '../waiting/pending-conditions.ts'
+import { StabilityWindow } from '../waiting/stability-window.ts'
 
 /** A scalar or the length of a list that has not changed since the last action. */
 interface UnchangedValue {
@@ -61,6 +61,7 @@ function findUnchangedValue(fork: Cluster, action: StateBeforeAction, entry: Scr
   return undefined
 }
 
+/** Returns a traffic's counter if it is the same as before the action, with a way to read it again in the fork. */
 function findUnchangedCounter(
   { system }: Cluster,
   action: StateBeforeAction,
@@ -76,6 +77,7 @@ function findUnchangedCounter(
   return { label, value: count(traffic), read: () => count(readTraffic()) }
 }
 
+/** Returns a value of an object if no write since the action has changed it, with a way to read it again in the fork. */
 function findUnchangedField(fork: Cluster, action: StateBeforeAction, read: ObjectRead): UnchangedValue | undefined {
   // A test picks a few Events from a list that grows whenever anything happens.
   if (read.resource === 'events') return undefined
@@ -92,7 +94,10 @@ function findUnchangedField(fork: Cluster, action: StateBeforeAction, read: Obje
   }
 }
 
-/** The assertion may be about any field of a plain object, so each write to one counts as a change that it has seen. */
+/**
+ * Returns a scalar as it is, and the resourceVersions of objects. The assertion may be about any field of a plain
+ * object, so each write to one counts as a change.
+ */
 function toVersion(value: unknown): unknown {
   if (typeof value !== 'object') return value
   return [value as ApiObject | ApiObject[]]

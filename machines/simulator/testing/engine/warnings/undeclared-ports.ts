@@ -7,16 +7,15 @@ import { ASSUMED_PORT_TOPIC, type AssumedPortNote } from '#node/workload/assumpt
 import type { Monitor, RunContext } from '../run-context.ts'
 import type { WarningInput } from '../verdict.ts'
 
-/** The manifest check has a finding for such a port, and the test around a matcher has this monitor. */
 export function monitorUndeclaredPorts(run: RunContext): Monitor | undefined {
-  const { cluster, options, diagnostics } = run
-  if (options.isBuiltIn || options.scope === 'matcher' || !run.isWarningOn('undeclared-port')) return undefined
-  const { system, reader } = cluster
+  const { cluster, diagnostics } = run
+  if (!run.isWarningOn('undeclared-port')) return undefined
+  const { system } = cluster
   const warnings = new Map<string, WarningInput>()
   let examined: unknown
   const examine = (): void => {
     examined = system.notes.get(ASSUMED_PORT_TOPIC)
-    if (examined === undefined || !reader.isReadable) return
+    if (examined === undefined) return
     for (const warning of listWarnings(cluster))
       if (!warnings.has(warning.message)) warnings.set(warning.message, warning)
   }
@@ -32,6 +31,7 @@ export function monitorUndeclaredPorts(run: RunContext): Monitor | undefined {
   }
 }
 
+/** Returns a warning for each port that a connection has used, and that its workload does not declare. */
 function listWarnings({ system, reader, clock, options }: Cluster): WarningInput[] {
   const used = (system.notes.get(ASSUMED_PORT_TOPIC)?.values() ?? []) as readonly AssumedPortNote[]
   const source = { reader, assumptions: listSimulatorAssumptions(system) }

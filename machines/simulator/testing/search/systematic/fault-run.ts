@@ -17,6 +17,7 @@ import {
   RECOVERY_MS,
   reportUncomparedState,
 } from './observed-run.ts'
+import { awaitRequeues } from './requeues.ts'
 import type { SystemRun } from './system-under-test.ts'
 import type { WriteObserver } from './writes.ts'
 
@@ -24,7 +25,7 @@ export function* runWithFaults<R extends SystemRun>(
   reference: Reference<R>,
   faults: readonly Fault[],
 ): Task<ObservedRun<R> & { readonly found: WriteFindings }> {
-  const { options, transientGoals } = reference
+  const { options, transientConditions } = reference
   const concurrentWrite = faults.find((fault) => fault.kind === 'concurrent-write')
   const finished = yield* observeRun(reference, faults, {
     before: concurrentWrite && (yield* createConcurrentWriteOracle(reference, concurrentWrite)),
@@ -33,12 +34,12 @@ export function* runWithFaults<R extends SystemRun>(
       awaitRecovery(reference, run)
       if (options.compareFinalState && reference.hasFinalState) {
         // The reference run counts from the end of its script too. A later requeue would look like a difference.
-        run.awaitRequeues(scriptEndMs)
+        awaitRequeues(run, scriptEndMs)
         compareWithReference(reference, run, observer)
       }
       // The fault may have fired after an `eventually` had passed, so conditions that are false now must recover.
       run.conditions.awaitAgain(
-        run.conditions.listRegressedGoals().filter(({ condition }) => !transientGoals.includes(condition.name)),
+        run.conditions.listRegressed().filter(({ condition }) => !transientConditions.includes(condition.name)),
       )
     },
   })

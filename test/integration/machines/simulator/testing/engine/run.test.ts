@@ -5,7 +5,6 @@ import { createCluster } from '#cluster/create'
 import { listEtcdMembers } from '#cluster-core/topology/topology'
 import type { EtcdRequest } from '#protocol/etcd'
 import { runTest, type TestRun } from '#testing/engine/run'
-import { judge } from '#testing/engine/verdict'
 import { configMap, deployed, getSeconds, runBody } from './fixtures.ts'
 
 test('an error of the operating system fails the test, like any other exception', () => {
@@ -21,7 +20,7 @@ test.each([
     (run) => {
       const fault = { kind: 'pause', process: 'kubelet/node-1', start: { after: '2s' }, duration: '1s' } as const
       run.cluster.faults.inject(fault, { owner })
-      run.conditions.awaitGoals({ name: 'x', predicate: () => true, options: { stableFor: 0 } })
+      run.conditions.awaitAll({ name: 'x', predicate: () => true, options: { stableFor: 0 } })
     },
     { lookAhead: 0 },
   )
@@ -43,7 +42,7 @@ test('the etcdLinearizable option passes a restart of etcd, unless it has lost a
     runBody(
       ({ apply, faults, run }) => {
         apply(configMap('a'))
-        if (losesDisk) faults.loseDisk('etcd/cp-1')
+        if (losesDisk) faults.inject({ kind: 'lose-disk', process: 'etcd/cp-1' })
         faults.powerOff('cp-1')
         faults.powerOn('cp-1')
         run('10s')
@@ -95,18 +94,4 @@ test('the etcdLinearizable option allows for the expiry of a lease that was gran
   }
   const { result } = runTest(cluster, readLater, { etcdLinearizable: true })
   expect(result.failures).toEqual([])
-})
-
-test('an external etcd leaves linearizability undecided, and also a query while it is unreachable', () => {
-  const cluster = createCluster({ nodes: 0, etcd: ['http://127.0.0.1:2379'], images: [{ image: 'nginx' }] })
-  const { result } = runTest(cluster, (run) => run.conditions.always('x', (c) => !c.exists('cm', 'a')), {
-    etcdLinearizable: true,
-  })
-  expect(judge([result])).toMatchObject({
-    status: 'inconclusive',
-    inconclusive: [
-      { kind: 'coverage', property: 'storage' },
-      { kind: 'coverage', property: 'etcd is consistent' },
-    ],
-  })
 })

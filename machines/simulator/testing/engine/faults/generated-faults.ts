@@ -1,0 +1,241 @@
+/**
+ * Injects the faults of a search, and tracks whether any was active while a condition was being checked.
+ * A fault belongs to the script's nth action, at an offset. It is never moved: if the next action comes first, or an
+ * `eventually` is open at its time, it is left out.
+ */
+import type { Cluster } from '#cluster/cluster'
+import { addLabel } from '#cluster-core/queries/read-log'
+import { type Fault, getTrigger } from '#faults/kinds'
+import { getClusterObservers } from '#faults/observers'
+import { type FaultHandle, type FaultState, getStartMs, hasTakenEffect, nameChosenPods } from '#faults/schedule'
+import { formatVirtualTime } from '#runtime/base/options/duration'
+
+/** An action of the script, for which faults are generated. Times are virtual milliseconds since power-on. */
+interface ScriptAction {
+  /** Counts from 1. The start of the script is 0. */
+  readonly nth: number
+  /** When the first fault may start: now, or at the end of the fault that is active. */
+  readonly earliestMs: number
+  /** The time from which the option `until` counts. */
+  readonly originMs: number
+}
+
+/** Generates the faults of an action that is about to run. */
+export type FaultGenerator = (cluster: Cluster, action: ScriptAction) => readonly Fault[]
+
+/** A span of virtual time in which a fault can affect the result of an `always` or `eventually` condition. */
+export interface TestedPeriod {
+  readonly fromMs: number
+  toMs: number
+}
+
+/** For how long after a fault a failure mentions that the cluster may not have recovered. */
+const RECENT_MS = 60_000
+
+type TimedFault = Fault & { readonly start: number }
+
+export class GeneratedFaults {
+  private readonly cluster: Cluster
+  private readonly handles: FaultHandle[] = []
+  private readonly periods: TestedPeriod[] = []
+  /** The periods in which an `eventually` was open. Only a request can start a fault in them. */
+  private readonly waits: TestedPeriod[] = []
+  private source: readonly Fault[] | FaultGenerator = []
+  private action = 0
+  private actionStartMs = 0
+  private originMs = 0
+  /** The timed faults that have not started, earliest first. */
+  private queue: TimedFault[] = []
+  /** The head of the queue. It alone is on the cluster's schedule, which would otherwise fill up with cancelled faults. */
+  private next: { readonly handle: FaultHandle; readonly unsubscribe: () => void } | undefined
+
+  constructor(cluster: Cluster) {
+    this.cluster = cluster
+  }
+
+  get fired(): readonly FaultHandle[] {
+    return this.handles.filter(({ injected }) => injected > 0)
+  }
+
+  /** Whether a fault has started, or may start before the next action. */
+  get mayHaveFired(): boolean {
+    return this.handles.some(({ status, startedAtMs }) => status === 'pending' || startedAtMs !== undefined)
+  }
+
+  /** When the next timed fault starts. */
+  get nextStartMs(): number | undefined {
+    return this.next?.handle.startsAtMs
+  }
+
+  /** When the active faults that have a duration end. Undefined if there are none. */
+  get activeUntilMs(): number | undefined {
+    const endsMs = this.handles.filter(({ status }) => status === 'active').flatMap(({ endsAtMs }) => endsAtMs ?? [])
+    return endsMs.length === 0 ? undefined : Math.max(...endsMs)
+  }
+
+  /** Whether a fault was active during a `TestedPeriod`. If the run has no such period, any fault that fired counts. */
+  get hasTestedCondition(): boolean {
+    const { periods, waits } = this
+    const isTested = (state: FaultState): boolean => {
+      const relevant = getTrigger(state.fault) === undefined ? periods : [...periods, ...waits]
+      return relevant.some((period) => overlaps(state, period))
+    }
+    return this.fired.some((fault) => periods.length === 0 || isTested(fault))
+  }
+
+  /**
+   * Lists the faults needed to repeat the run: those that fired, and those that only selected their target pods,
+   * because the selection can change the run's timing.
+   */
+  listFired(): readonly Fault[] {
+    return this.handles.filter(hasTakenEffect).map(nameChosenPods)
+  }
+
+  /** Explains a failed assertion or command that has left the cluster no time to recover from a fault. */
+  describeRecentFault(): string[] {
+    const { now } = this.cluster
+    const sinceMs = Math.max(this.actionStartMs, now - RECENT_MS)
+    const recent = this.handles.findLast((handle) => hasTakenEffect(handle) && getEndMs(handle) >= sinceMs)
+    if (recent === undefined) return []
+    const agoMs = now - getEndMs(recent)
+    const timing = agoMs < 0 ? 'was still active' : `acted until ${formatVirtualTime(agoMs)} before this failure`
+    return addLabel('Timing', [
+      `A generated ${recent.fault.kind} fault ${timing}. Neither run() nor a timeout of your own waits for recovery. If the result may come later, use eventually.`,
+    ])
+  }
+
+  /** Takes the faults of a script that starts now. Those without an `anchor` keep their own `start`. */
+  inject(source: readonly Fault[] | FaultGenerator): void {
+    const isGenerator = typeof source === 'function'
+    if (isGenerator || source.length > 0) getClusterObservers(this.cluster.system).expectsGeneratedFaults = true
+    this.source = source
+    this.action = 0
+    this.originMs = this.cluster.now
+    const unanchored = isGenerator ? [] : source.filter(({ anchor }) => anchor === undefined)
+    this.add([...unanchored, ...this.listFaultsOfAction()])
+  }
+
+  /**
+   * Replaces the faults that have not started by those of the script's next action.
+   *
+   * @param options.isOrigin Whether the option `until` counts from this action.
+   */
+  beginAction({ isOrigin = false } = {}): void {
+    this.action++
+    this.actionStartMs = this.cluster.now
+    if (isOrigin) this.originMs = this.cluster.now
+    this.queue = this.queue.filter(({ anchor }) => anchor === undefined)
+    this.add(this.listFaultsOfAction())
+  }
+
+  /** Notes whether an `eventually` is open. Active faults continue in any case. */
+  setWaiting(isWaiting: boolean): void {
+    const { now } = this.cluster
+    if (isWaiting === this.isWaiting) return
+    if (isWaiting) this.waits.push({ fromMs: now, toMs: Infinity })
+    else for (const wait of this.waits) wait.toMs = Math.min(wait.toMs, now)
+    this.scheduleNext()
+  }
+
+  /**
+   * Records a period in which faults can affect a condition.
+   *
+   * @param toMs Infinity if the end is not known yet. The caller later sets `toMs` on the returned period.
+   */
+  addTestedPeriod(fromMs: number, toMs: number): TestedPeriod {
+    const period = { fromMs, toMs }
+    this.periods.push(period)
+    return period
+  }
+
+  /** Cancels the timed faults that have not started. Later actions get none. */
+  stop(): void {
+    this.source = []
+    this.queue = []
+    this.scheduleNext()
+  }
+
+  /** Stops observing the cluster, without changing it. */
+  detach(): void {
+    this.next?.unsubscribe()
+  }
+
+  private get isWaiting(): boolean {
+    return this.waits.at(-1)?.toMs === Infinity
+  }
+
+  /**
+   * Returns the faults that belong to the script's present action. A listed fault gets its start from its anchor, and a
+   * generated one gets its anchor from its start, so that a replay can repeat it.
+   */
+  private listFaultsOfAction(): Fault[] {
+    const { cluster, source, action, originMs } = this
+    const nowMs = Math.ceil(cluster.now)
+    if (typeof source !== 'function') {
+      const own = source.filter(({ anchor }) => anchor?.action === action)
+      return own.map((fault) => ({ ...fault, start: getTrigger(fault) ?? nowMs + (fault.anchor?.offsetMs ?? 0) }))
+    }
+    const earliestMs = Math.ceil(this.activeUntilMs ?? nowMs)
+    return source(cluster, { nth: action, earliestMs, originMs }).map((fault) => {
+      const startMs = getStartMs(fault, nowMs) ?? nowMs
+      return { ...fault, anchor: { action, offsetMs: startMs - nowMs } }
+    })
+  }
+
+  /**
+   * Queues the faults that have a start time. Those that a request triggers, or that are due already, are injected now.
+   */
+  private add(faults: readonly Fault[]): void {
+    const { now } = this.cluster
+    for (const fault of faults) {
+      const start = getStartMs(fault, now)
+      if (start === undefined || (start <= now && fault.anchor === undefined)) this.schedule(fault)
+      else this.queue.push({ ...fault, start })
+    }
+    this.queue.sort((a, b) => a.start - b.start)
+    this.scheduleNext()
+  }
+
+  /**
+   * Puts the earliest queued fault on the cluster's schedule, in place of one that has not started. Faults whose time
+   * has passed are dropped, and none is scheduled while an `eventually` is open.
+   */
+  private scheduleNext(): void {
+    const { system, now } = this.cluster
+    this.detach()
+    if (this.next?.handle.status === 'pending') this.cancel(this.next.handle)
+    this.next = undefined
+    this.queue = this.queue.filter(({ start }) => start >= now)
+    const [first] = this.queue
+    if (first === undefined || this.isWaiting) return
+    const handle = this.schedule(first)
+    const proceedOnceStarted = (): void => {
+      if (system.now < first.start || handle.status === 'pending') return
+      this.queue.shift()
+      this.scheduleNext()
+    }
+    this.next = { handle, unsubscribe: system.observers.afterStep.subscribe(proceedOnceStarted) }
+    proceedOnceStarted()
+  }
+
+  private cancel(handle: FaultHandle): void {
+    handle.end()
+    this.handles.splice(this.handles.indexOf(handle), 1)
+  }
+
+  private schedule(fault: Fault): FaultHandle {
+    const handle = this.cluster.faults.inject(fault, { owner: 'generated' })
+    this.handles.push(handle)
+    return handle
+  }
+}
+
+/**
+ * Returns when a fault ends or has ended. An instant fault ends when it starts, and one without a duration never does.
+ */
+function getEndMs({ status, startedAtMs = -Infinity, endsAtMs }: FaultState): number {
+  return endsAtMs ?? (status === 'active' ? Infinity : startedAtMs)
+}
+
+const overlaps = ({ startedAtMs = Infinity, endsAtMs = Infinity }: FaultState, period: TestedPeriod): boolean =>
+  startedAtMs <= period.toMs && endsAtMs >= period.fromMs
