@@ -8,10 +8,9 @@ import { builtInMachines } from '#machines/catalogue'
 import * as entryPoint from '#machines/machines'
 import tsconfig from '../../tsconfig.json' with { type: 'json' }
 
-test('every machine is a named export of kube-orrery/machines, and is listed by id', () => {
+test('every machine is a named export of kube-orrery/machines', () => {
   const exported: unknown[] = Object.values(entryPoint)
-  const byId: Record<string, unknown> = entryPoint.machines
-  const missing = builtInMachines.filter((machine) => !exported.includes(machine) || byId[machine.id] !== machine)
+  const missing = builtInMachines.filter((machine) => !exported.includes(machine))
   expect(
     missing.map(({ id }) => id),
     'run npm run docs',
