@@ -1,5 +1,6 @@
 /** Reads every object that a run has had from etcd's history, so that nothing needs to be recorded during the run. */
 import { type ApiProfile, findResourceByName } from '#api/schema/schema'
+import { memoize } from '#base/collections/memoize'
 import type { MvccStore } from '#control-plane/etcd/mvcc/store'
 import {
   forEachKeyVersion,
@@ -58,14 +59,6 @@ function getKeyPrefix(profile: ApiProfile, resource: string): string {
 /** A client of etcd can store anything under the key of an object. */
 const isApiObject = (value: unknown): value is ApiObject => (value as ApiObject | undefined)?.metadata !== undefined
 
-function memoizeByResource<T>(read: (resource: string) => T): (resource: string) => T {
-  const results = new Map<string, T>()
-  return (resource) => {
-    if (!results.has(resource)) results.set(resource, read(resource))
-    return results.get(resource) as T
-  }
-}
-
 /**
  * Returns the history in some stores. A resource is read when it is first asked for.
  *
@@ -73,7 +66,7 @@ function memoizeByResource<T>(read: (resource: string) => T): (resource: string)
  */
 export function createObjectHistory(stores: readonly MvccStore[], profile: ApiProfile): ObjectHistory {
   const lifetimes = new Map<ApiObject, { readonly firstRevision: number; readonly lastRevision: number }>()
-  const indexLastVersions = memoizeByResource((resource) => {
+  const indexLastVersions = memoize((resource: string) => {
     const objects = new Map<string, ApiObject>()
     forEachKey(stores, getKeyPrefix(profile, resource), (history, store) => {
       const latest = getLatestKeyVersion(history)
@@ -88,10 +81,10 @@ export function createObjectHistory(stores: readonly MvccStore[], profile: ApiPr
   const beginsBeforeEnd = (a: ApiObject, b: ApiObject): boolean =>
     Number(lifetimes.get(a)?.firstRevision) <= Number(lifetimes.get(b)?.lastRevision)
   return {
-    list: memoizeByResource((resource) => [...indexLastVersions(resource).values()]),
+    list: memoize((resource: string) => [...indexLastVersions(resource).values()]),
     find: (resource, name, namespace) =>
       indexLastVersions(resource).get(getKeyPrefix(profile, resource) + toNamespacedKey(namespace, name)),
-    listVersions: memoizeByResource((resource) =>
+    listVersions: memoize((resource: string) =>
       listStoredVersions(stores, getKeyPrefix(profile, resource)).filter(isApiObject),
     ),
     haveCoexisted: (a, b) => beginsBeforeEnd(a, b) && beginsBeforeEnd(b, a),

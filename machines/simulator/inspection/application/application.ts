@@ -8,7 +8,7 @@ import { findServiceByHost } from '#cluster-core/queries/dependencies'
 import { getId, getTemplatePod, selectsPod } from '#cluster-core/queries/pod-templates'
 import { isLoopback } from '#node/workload/network/resolver'
 import type { ApiObject, Pod, Service } from '#protocol/objects'
-import { groupBy } from '#runtime/base/collections'
+import { groupBy, groupToMap } from '#runtime/base/collections'
 import { isAddon } from '../trace/addons.ts'
 import { findKeyOfObjectId } from '../trace/object-reference.ts'
 import type { ClusterTrace, TracedContainer, TracedTrafficResult } from '../trace/trace.ts'
@@ -101,8 +101,7 @@ class ApplicationBuilder {
   }
 
   private addWorkloads(workloads: readonly KeyedObject[]): void {
-    const groups = groupBy(this.pods, ({ key }) => this.getWorkload(key))
-    const podsByWorkload = new Map(groups.map((pods) => [this.getWorkload(pods[0].key), pods]))
+    const podsByWorkload = groupToMap(this.pods, ({ key }) => this.getWorkload(key))
     for (const { key, object } of workloads) {
       if (isAddon(object)) continue
       const pods = podsByWorkload.get(key)?.map((pod) => pod.object) ?? []

@@ -6,7 +6,7 @@ import { compareStrings } from '#base/collections/compare'
 import { describePodState, type PodSeverity } from '#cluster-core/queries/pod-state'
 import { isReady } from '#cluster-core/queries/views'
 import type { ApiObject, Deployment, Pod } from '#protocol/objects'
-import { groupBy } from '#runtime/base/collections'
+import { groupBy, groupToMap } from '#runtime/base/collections'
 import { parseRevision } from '../trace/objects.ts'
 import { type ClusterTrace, findAtStep, type ObjectRevision } from '../trace/trace.ts'
 import { findPodVersion } from './pod-versions.ts'
@@ -47,7 +47,7 @@ export function buildOwnershipTree(trace: ClusterTrace, step: number): Ownership
     const owner = ownerReferences.find(({ controller }) => controller) ?? ownerReferences[0]
     return owner && byUid.get(owner.uid)
   }
-  const dependents = new Map(groupBy(revisions, findOwner).map((group) => [findOwner(group[0]), group]))
+  const dependents = groupToMap(revisions, findOwner)
   const placed = new Set<ObjectRevision>()
   const toNodes = (revision: ObjectRevision): OwnershipNode[] => {
     if (placed.has(revision)) return []

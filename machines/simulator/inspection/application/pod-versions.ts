@@ -3,7 +3,7 @@ import { compareStrings } from '#base/collections/compare'
 import { deepEqual } from '#base/collections/equality'
 import { getController } from '#cluster-core/queries/workloads'
 import type { ApiObject, ReplicaSet } from '#protocol/objects'
-import { groupBy } from '#runtime/base/collections'
+import { groupBy, groupToMap } from '#runtime/base/collections'
 import { formatVersion } from '#runtime/diagrams/versions'
 import { parseRevision } from '../trace/objects.ts'
 import { type ClusterTrace, findAtStep, type ObjectRevision } from '../trace/trace.ts'
@@ -67,7 +67,7 @@ function assignVersions(trace: ClusterTrace, known?: Map<string, TracedPod[]>): 
     if (templates.length === 1) continue
     for (const pod of siblings) pod.version = formatVersion(findIndex(pod))
   }
-  return new Map(groupBy(pods, ({ key }) => key).map((namesakes) => [namesakes[0].key, namesakes]))
+  return groupToMap(pods, ({ key }) => key)
 }
 
 /** A restore of etcd can replace a pod by an earlier one of its name, without a deletion. */

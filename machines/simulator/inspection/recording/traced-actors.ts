@@ -1,7 +1,7 @@
 /** What a trace says about an actor besides its steps. */
 import { isPlumbing } from '#machines/components'
 import type { ActorSystem, ExternalOperation } from '#runtime/actor-system/actor-system'
-import { groupBy } from '#runtime/base/collections'
+import { groupToMap } from '#runtime/base/collections'
 import type { TracedActor } from '../trace/trace.ts'
 import { formatMessageLabel } from './labels.ts'
 
@@ -13,8 +13,7 @@ export function endsActor(operation: ExternalOperation, { process, host }: Trace
 }
 
 export function addOpenStreams(actors: readonly TracedActor[], { streams: openStreams }: ActorSystem): TracedActor[] {
-  const groups = groupBy([...openStreams.values()], ({ client }) => client)
-  const streamsByClient = new Map(groups.map((group) => [String(group[0].client), group]))
+  const streamsByClient = groupToMap([...openStreams.values()], ({ client }) => String(client))
   return actors.map((actor) => {
     const streams = streamsByClient
       .get(actor.address)

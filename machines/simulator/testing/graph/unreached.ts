@@ -83,5 +83,5 @@ function mayPrecede(other: TransitionInfo, transition: TransitionInfo, all: read
   return ancestor === source || ancestor.type === 'parallel'
 }
 
-const isWithin = (state: AnyStateNode | undefined, ancestor: AnyStateNode): boolean =>
+export const isWithin = (state: AnyStateNode | undefined, ancestor: AnyStateNode): boolean =>
   state !== undefined && (state === ancestor || isWithin(state.parent, ancestor))

@@ -4,6 +4,7 @@ import { classifyDelivery } from '#node/workload/network/delivery'
 import type { HistoryEntry } from '#node/workload/network/history'
 import { UsageError } from '#runtime/base/options/usage-error'
 import type { LinearizabilityHistoryOperation, SequentialModel } from '#runtime/simulation/explore/linearizable'
+import { listAllStateNodes } from '#runtime/statechart/nodes'
 import { fingerprintValue } from '../graph/identity.ts'
 import { type ModelNode, matchesEventType, stepMachine } from '../graph/step.ts'
 
@@ -30,19 +31,14 @@ export class TooManyStatesError extends Error {
 
 const MAX_STATES = 50_000
 
-const listStateNodes = (node: AnyStateNode): AnyStateNode[] => [
-  node,
-  ...Object.values(node.states).flatMap(listStateNodes),
-]
-
 const listTransitions = (machine: AnyStateMachine, type: string) =>
-  listStateNodes(machine.root)
+  listAllStateNodes(machine.root)
     .flatMap((node) => [...node.transitions])
     .flatMap(([descriptor, transitions]) => (matchesEventType(descriptor, type) ? transitions : []))
 
 /** @throws {UsageError} When the machine lacks one of the events, or can change without an event. */
 export function validateModel(machine: AnyStateMachine, types: readonly string[]): void {
-  const active = listStateNodes(machine.root).find(({ after, invoke }) => after.length + invoke.length > 0)
+  const active = listAllStateNodes(machine.root).find(({ after, invoke }) => after.length + invoke.length > 0)
   if (active !== undefined)
     throw new UsageError(
       `linearizable: the state ${active.id} has after or invoke, but only operations can change a model; remove it`,
@@ -56,7 +52,7 @@ export function validateModel(machine: AnyStateMachine, types: readonly string[]
 
 export function isReadOnlyEvent(machine: AnyStateMachine, { type }: EventObject): boolean {
   // The guard of an eventless transition sees every event.
-  if (listStateNodes(machine.root).some(({ always }) => always?.length)) return false
+  if (listAllStateNodes(machine.root).some(({ always }) => always?.length)) return false
   return listTransitions(machine, type).every(({ target, actions }) => !target?.length && actions.length === 0)
 }
 

@@ -16,6 +16,7 @@ import {
   matchesSelectionPredicate,
   type SelectionPredicate,
 } from '#control-plane/kube-apiserver/watch-cache/selection-predicate'
+import { findLastAtMost } from '#inspection/trace/trace'
 import type { KeyValue } from '#protocol/etcd'
 import type { ApiObject, ResourceName } from '#protocol/objects'
 
@@ -85,7 +86,8 @@ export class EtcdCommitHistory {
   ): readonly CommittedObjectChange[] {
     const changes = this.changesByResource.get(resource) ?? []
     const committed: CommittedObjectChange[] = []
-    for (let i = findFirstIndexAfter(changes, after); i < changes.length; i++) {
+    const first = findLastAtMost(changes, after, ({ revision }) => revision) + 1
+    for (let i = first; i < changes.length; i++) {
       const change = changes[i] as ObjectChange
       if (change.revision > upTo) break
       const type = getWatchEventType(change, selection)
@@ -109,17 +111,6 @@ function getWatchEventType(
   const matchedBefore = previous !== undefined && matchesSelectionPredicate(selection, previous)
   if (matches) return matchedBefore ? 'MODIFIED' : 'ADDED'
   return matchedBefore ? 'DELETED' : undefined
-}
-
-/** Binary search for the first change after `revision`. */
-function findFirstIndexAfter(changes: readonly ObjectChange[], revision: number): number {
-  let [low, high] = [0, changes.length]
-  while (low < high) {
-    const middle = (low + high) >> 1
-    if ((changes[middle] as ObjectChange).revision > revision) high = middle
-    else low = middle + 1
-  }
-  return low
 }
 
 /** A stored object has no resourceVersion, which no selector reads. */

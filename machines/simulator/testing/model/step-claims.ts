@@ -6,6 +6,7 @@ import { getActiveStates } from '#runtime/statechart/xstate-internals'
 import { fingerprintValue } from '../graph/identity.ts'
 import { startMachine } from '../graph/machine-model.ts'
 import { type ModelEvent, stepMachine } from '../graph/step.ts'
+import { isWithin } from '../graph/unreached.ts'
 import { getStateKey, type PlannedStep } from './path.ts'
 import type { ParsedModelTest } from './test-options.ts'
 
@@ -75,9 +76,6 @@ function staysIn(state: AnyStateNode, { source, target = [], reenter }: AnyTrans
 export const hasAnswer = ({ meta }: AnyTransitionDefinition): boolean => meta?.answer !== undefined
 
 const lacksTarget = ({ target = [] }: AnyTransitionDefinition): boolean => target.length === 0
-
-const isWithin = (state: AnyStateNode | undefined, ancestor: AnyStateNode): boolean =>
-  state !== undefined && (state === ancestor || isWithin(state.parent, ancestor))
 
 /**
  * Lists the keys of the conditions that should last when a path ends in `snapshot`. A state with an `after` or a
