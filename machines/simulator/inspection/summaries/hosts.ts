@@ -1,14 +1,16 @@
 /** Summarizes the hosts of a trace for the inspector's map. */
 
+import { getTableColumns } from '#api/printers/columns'
+import { buildTableRow } from '#api/printers/rows'
 import { compareStrings } from '#base/collections/compare'
 import { describePodState, type PodState } from '#cluster-core/queries/pod-state'
-import type { Pod } from '#protocol/objects'
+import { type Node, type Pod } from '#protocol/objects'
 import { isSystemKey } from '../application/ownership.ts'
 import { findPodVersion } from '../application/pod-versions.ts'
 import { memoizeByTrace, memoizeByTraceItem } from '../trace/memoize.ts'
-import { getObjectTable, parseRevision } from '../trace/objects.ts'
+import { parseRevision } from '../trace/objects.ts'
 import { type ClusterTrace, findAtStep, type ObjectRevision } from '../trace/trace.ts'
-import { type ComponentStatus, getComponentStatus, listUnreachableHosts } from './component-status.ts'
+import { type ComponentStatus, getComponentStatus } from './component-status.ts'
 import { listProcesses, skipOpeningSteps } from './processes.ts'
 
 interface ProcessSummary extends ComponentStatus {
@@ -28,7 +30,6 @@ export interface HostSummary {
   readonly placement: string | undefined
   /** The STATUS column of `kubectl get nodes`; undefined if the host is not a Node. */
   readonly nodeStatus: string | undefined
-  readonly partitionedFrom: readonly string[]
   readonly processes: ProcessSummary[]
   readonly pods: PodSummary[]
 }
@@ -55,7 +56,7 @@ export function summarizeHosts(trace: ClusterTrace, step: number): readonly Host
 
 function readHosts(trace: ClusterTrace, step: number): HostSummary[] {
   const { hosts = [] } = findAtStep(trace.topologies, step) ?? {}
-  const nodes = new Map(getObjectTable(trace, 'nodes', step).rows.map(({ cells }) => [cells.Name ?? '', cells.Status]))
+  const nodes = readNodeStatuses(trace, step)
   const departed = new Set(hosts.filter(({ hasLeft }) => hasLeft).map(({ name }) => name))
   const summaries = new Map<string, HostSummary>()
   for (const name of new Set([...hosts.map((host) => host.name), ...nodes.keys(), ''])) {
@@ -66,7 +67,6 @@ function readHosts(trace: ClusterTrace, step: number): HostSummary[] {
       isUp,
       placement,
       nodeStatus: nodes.get(name),
-      partitionedFrom: listUnreachableHosts(trace, name, step),
       processes: [],
       pods: [],
     })
@@ -87,4 +87,18 @@ function readHosts(trace: ClusterTrace, step: number): HostSummary[] {
   return [...summaries.values()].filter(
     (host) => host.nodeStatus !== undefined || host.processes.length + host.pods.length > 0,
   )
+}
+
+/** Returns the STATUS column of `kubectl get nodes` by the name of the node, in the order of the names. */
+function readNodeStatuses(trace: ClusterTrace, step: number): Map<string, string> {
+  const resource = trace.resources.get('nodes')
+  if (resource === undefined) return new Map()
+  const column = getTableColumns(resource).findIndex(({ name }) => name === 'Status')
+  const statuses = new Map<string, string>()
+  for (const revision of trace.listObjects('nodes', step).sort((a, b) => compareStrings(a.key, b.key))) {
+    const node = parseRevision(revision) as Node
+    const { cells } = buildTableRow(resource, node, trace.epochMs + trace.getTimeMs(step))
+    statuses.set(node.metadata.name, String(cells[column]))
+  }
+  return statuses
 }

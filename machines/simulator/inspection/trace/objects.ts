@@ -1,9 +1,6 @@
 /** Reads the API objects of a trace. */
 
-import { getTableColumns } from '#api/printers/columns'
-import { buildTableRow } from '#api/printers/rows'
 import { getPodClaims } from '#api/storage/pod-claims'
-import { compareStrings } from '#base/collections/compare'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { ApiObject, PersistentVolume, PersistentVolumeClaim, Pod } from '#protocol/objects'
 import type { ClusterTrace, ObjectRevision } from './trace.ts'
@@ -37,37 +34,6 @@ export function listLives(trace: ClusterTrace, resource: string): ObjectLife[] {
     const last = revisions.findLast(({ json }) => json !== undefined) as ObjectRevision
     return { key: last.key, revisions, lastObject: parseRevision(last) as ApiObject, lastStep: last.step }
   })
-}
-
-export interface ObjectTableRow {
-  readonly key: string
-  readonly namespace: string
-  /** By column name, including the columns of `-o wide`. */
-  readonly cells: Readonly<Record<string, string>>
-}
-
-/** Returns the table that `kubectl get` would print at a step. */
-export function getObjectTable(
-  trace: ClusterTrace,
-  resource: string,
-  step: number,
-): { columns: string[]; rows: ObjectTableRow[] } {
-  const resourceInfo = trace.resources.get(resource)
-  if (resourceInfo === undefined) return { columns: [], rows: [] }
-  const columns = getTableColumns(resourceInfo)
-  const rows = trace.listObjects(resource, step).map((revision) => {
-    const object = parseRevision(revision) as ApiObject
-    const { cells } = buildTableRow(resourceInfo, object, trace.epochMs + trace.getTimeMs(step))
-    return {
-      key: revision.key,
-      namespace: object.metadata.namespace ?? '',
-      cells: Object.fromEntries(columns.map(({ name }, i) => [name, String(cells[i] ?? '')])),
-    }
-  })
-  return {
-    columns: columns.filter(({ priority, name }) => priority === 0 || name === 'Node').map(({ name }) => name),
-    rows: rows.sort((a, b) => compareStrings(a.key, b.key)),
-  }
 }
 
 /** Finds the resources that a name such as `deploy`, `deployments` or `deployment.apps` stands for. */
