@@ -4,15 +4,10 @@ import { getCauseKey } from '#check/change/compare-with-base'
 import { ManifestCheck } from '#check/check-manifests'
 import { buildManifestReport, judgeFinding } from '#check/report'
 import { FINDING_CAUSES } from '#check/rules/index'
+import type { ExperimentResult } from '#check/types'
 import { EXPERIMENT_NAMES, resolveCheckSettings } from '#cluster/options/check-settings'
 import type { Cluster, Manifest } from '#machines/index'
-import {
-  type CheckManifestsOptions,
-  checkManifests,
-  type ExperimentJob,
-  type ExperimentName,
-  type ExperimentResult,
-} from '#machines/testing'
+import { type CheckManifestsOptions, checkManifests, type ExperimentJob, type ExperimentName } from '#machines/testing'
 import {
   annotatePods,
   budget,
