@@ -2,7 +2,8 @@
  * The read-only view of a cluster that Helm plans against. It has the API server's HTTP layer, but reads the last
  * committed objects as `cluster.get` does, so it takes no virtual time and needs no running control plane.
  */
-import type { HelmCluster } from '#cluster/helm/program'
+
+import type { ReadableCluster } from '#cluster-core/queries/object-reader'
 import {
   type HttpResponse,
   type RoutedApiRequest,
@@ -27,7 +28,7 @@ import type { ViewRequest } from './protocol.ts'
 /** Helm accepts JSON too, in which a plan's key can tell the fields apart. */
 const PROTOBUF_PREFERENCE = /^application\/vnd\.kubernetes\.protobuf, ?/
 
-export function answerViewRequest({ reader, options }: HelmCluster, { path, accept }: ViewRequest): HttpResponse {
+export function answerViewRequest({ reader, options }: ReadableCluster, { path, accept }: ViewRequest): HttpResponse {
   const now = options.epochMs + reader.nowMs
   const request = { method: 'GET', path, headers: { accept: accept.replace(PROTOBUF_PREFERENCE, '') } }
   const route = routeHttpRequest({ profile: reader.profile, cache: EMPTY_WATCH_CACHE, now }, request, ADMIN_USER)
@@ -39,7 +40,7 @@ export function answerViewRequest({ reader, options }: HelmCluster, { path, acce
 const isStored = ({ request, resourceInfo }: RoutedApiRequest): boolean =>
   request.subresource === undefined && resourceInfo.servedBy === undefined
 
-function readObjects(reader: HelmCluster['reader'], { request, resourceInfo }: RoutedApiRequest): ApiResponse {
+function readObjects(reader: ReadableCluster['reader'], { request, resourceInfo }: RoutedApiRequest): ApiResponse {
   const { resource, name, namespace } = request
   if (name !== undefined) {
     const object = reader.find(resource, name, namespace ?? '')

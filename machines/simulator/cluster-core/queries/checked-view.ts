@@ -4,15 +4,11 @@ import type { ApiObject } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { createSystemResolver, getEvaluation } from '#runtime/handles/reads'
-import type { ResolvedClusterOptions } from '../options/options.ts'
-import type { ObjectReader } from './object-reader.ts'
+import type { ReadableCluster } from './object-reader.ts'
 import { getObjectCondition } from './views.ts'
 
 /** The part of `Cluster` that views need. */
-export interface ViewSource {
-  readonly system: ActorSystem
-  readonly options: ResolvedClusterOptions
-  readonly reader: ObjectReader
+export interface ViewSource extends ReadableCluster {
   readonly queries: { find(resource: string, name: string, namespace: string): ApiObject | undefined }
 }
 

@@ -4,21 +4,13 @@ import type { ContainerdContext } from '#node/container-runtime/containerd/conte
 import { listLastLines } from '#node/workload/node-process/observation'
 import { getRuntimeAddress } from '#protocol/container-runtimes'
 import { type ApiObject, objectKey, type Pod } from '#protocol/objects'
-import type { ActorSystem } from '#runtime/actor-system/actor-system'
-import type { ResolvedClusterOptions } from '../options/options.ts'
 import { readContext } from './actor-context.ts'
-import type { ObjectReader } from './object-reader.ts'
+import type { ReadableCluster } from './object-reader.ts'
 import { findProgramCrash, toContainerAddress } from './programs.ts'
 import { getContainerStatuses, getController } from './workloads.ts'
 
-interface LogSource {
-  readonly system: ActorSystem
-  readonly reader: ObjectReader
-  readonly options: ResolvedClusterOptions
-}
-
 /** Returns a line for each container of a Pod, or of a Job's newest pod, that has output and has not succeeded. */
-export function describeLastLogs(source: LogSource, object: ApiObject): string[] {
+export function describeLastLogs(source: ReadableCluster, object: ApiObject): string[] {
   const { uid, namespace } = object.metadata
   const pod = (source.reader.list('pods', namespace) as Pod[])
     .filter((each) => each.metadata.uid === uid || getController(each)?.uid === uid)
@@ -33,7 +25,7 @@ export function describeLastLogs(source: LogSource, object: ApiObject): string[]
   })
 }
 
-function readLastLines({ system, options }: LogSource, pod: Pod, containerId: string): string[] {
+function readLastLines({ system, options }: ReadableCluster, pod: Pod, containerId: string): string[] {
   const address = toContainerAddress(pod, containerId)
   // The diagnosis of a program's crash already has these lines.
   if (findProgramCrash(system, address) !== undefined) return []

@@ -2,13 +2,14 @@
 
 import { isUnavailable } from '#client/errors'
 import { PreconditionError } from '#cluster-core/precondition'
+import type { ReadableCluster } from '#cluster-core/queries/object-reader'
 import { listCurrentControlPlanes } from '#cluster-core/topology/control-planes'
 import { describeFault, type Fault } from '#faults/kinds'
 import { getClusterObservers } from '#faults/observers'
 import { type FaultState, listScheduledFaults } from '#faults/schedule'
 import { PodsNotRunningError } from '#faults/targets'
 import { getRedactor } from '#inspection/redaction/cluster-redactor'
-import { describeFacts, type ReportedCluster } from '#inspection/summaries/facts'
+import { describeFacts } from '#inspection/summaries/facts'
 import { ADMIN_USER } from '#protocol/kubectl'
 import { pauseScriptReads } from '#runtime/handles/reads'
 import { Deadline, isObserving, listFiredGeneratedFaults, RECOVERY_MS } from '../waits/default-limits.ts'
@@ -92,7 +93,7 @@ export class CommandRetrier {
  * Adds the facts about the cluster to the error of a command that got no answer, or has waited in vain. A refusal, such
  * as NotFound, says all by itself.
  */
-export function addFacts<E extends KubectlError>(cluster: ReportedCluster, error: E): E {
+export function addFacts<E extends KubectlError>(cluster: ReadableCluster, error: E): E {
   const hasWaited = error.blocker !== undefined || error.reason === 'WaitTimeout'
   if (!hasWaited && !isOutage(error)) return error
   const facts = describeFacts(cluster, error.message)

@@ -1,12 +1,12 @@
 /** Finds the generated fault that has hit one run of a hook. See docs/reference/helm.md#in-a-test. */
 import { readContext } from '#cluster-core/queries/actor-context'
+import type { ReadableCluster } from '#cluster-core/queries/object-reader'
 import { toContainerAddress } from '#cluster-core/queries/programs'
 import { getContainerStatuses, getController } from '#cluster-core/queries/workloads'
 import type { FaultState } from '#faults/schedule'
 import type { ManifestObject } from '#protocol/kubectl'
 import { objectKey, type Pod } from '#protocol/objects'
 import { listFiredGeneratedFaults } from '../waits/default-limits.ts'
-import type { HelmCluster } from './program.ts'
 
 /** What a fault can have acted on. */
 export interface HookPod {
@@ -49,7 +49,7 @@ export function hasHitPod({ id, fault, pods }: Pick<FaultState, 'id' | 'fault' |
  * Returns a function that finds the first generated fault to hit a hook that is created now. Call it after every step,
  * because a pod that is deleted, or a container that exits, takes the evidence with it.
  */
-export function watchHookFaults(cluster: HelmCluster, hook: ManifestObject): () => FaultState | undefined {
+export function watchHookFaults(cluster: ReadableCluster, hook: ManifestObject): () => FaultState | undefined {
   const { system, reader } = cluster
   const ended = listFiredGeneratedFaults(system).filter(({ status }) => status === 'ended')
   let hit: FaultState | undefined
@@ -66,7 +66,7 @@ export function watchHookFaults(cluster: HelmCluster, hook: ManifestObject): () 
 }
 
 /** Lists the pods of a Job, or the hook itself if it is a Pod, unless they have ended. */
-export function listHookPods({ reader }: HelmCluster, { resource, object }: ManifestObject): Pod[] {
+export function listHookPods({ reader }: ReadableCluster, { resource, object }: ManifestObject): Pod[] {
   if (resource !== 'pods' && resource !== 'jobs.batch') return []
   const { name, namespace } = object.metadata
   const uid = reader.find(resource, name, namespace)?.metadata.uid
@@ -75,7 +75,7 @@ export function listHookPods({ reader }: HelmCluster, { resource, object }: Mani
     .filter(({ status }) => status?.phase !== 'Succeeded' && status?.phase !== 'Failed')
 }
 
-function toHookPod({ system, reader }: HelmCluster, pod: Pod): HookPod {
+function toHookPod({ system, reader }: ReadableCluster, pod: Pod): HookPod {
   const node = pod.spec.nodeName
   const zone = node && reader.find('nodes', node, '')?.metadata.labels?.['topology.kubernetes.io/zone']
   const failedConnections = getContainerStatuses(pod).flatMap(({ containerID }) => {

@@ -8,9 +8,8 @@ import type { SimulationGapOccurrence } from '#api/assumptions/assumption'
 import { CRD_RESOURCE, type CustomResourceDefinition } from '#api/crd/crd'
 import { type ApiProfile, findResourceByKind, findResourceByName } from '#api/schema/schema'
 import type { JsonObject } from '#base/collections/records'
-import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { hasControllerForCrd } from '#cluster-core/queries/assumptions'
-import type { ObjectReader } from '#cluster-core/queries/object-reader'
+import type { ReadableCluster } from '#cluster-core/queries/object-reader'
 import { RELEASE_NAME_ANNOTATION } from '#cluster-core/queries/release-view'
 import { getObjectCondition, hasTrueCondition } from '#cluster-core/queries/views'
 import { OPERATOR_ADDRESS } from '#faults/senders'
@@ -30,7 +29,6 @@ import type { LocatedManifest } from '#manifests/problems'
 import { formatObjectProblem, formatRejection, getManifestId } from '#manifests/source-position'
 import type { KubectlCommand, KubectlFailure, ManifestObject } from '#protocol/kubectl'
 import type { ApiObject, ConfigMap, PersistentVolume, Pod } from '#protocol/objects'
-import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { groupBy } from '#runtime/base/collections'
 import { type Duration, toMilliseconds } from '#runtime/base/options/duration'
 import type { Kubectl } from '../commands/kubectl.ts'
@@ -120,13 +118,10 @@ const listRejections = ({ failures = [] }: KubectlResult, manifests: readonly Lo
   })
 
 /** The part of `Cluster` that an installation needs. */
-export interface InstallTarget {
+export interface InstallTarget extends ReadableCluster {
   readonly now: number
   readonly profile: ApiProfile
   readonly kubectl: Kubectl
-  readonly reader: ObjectReader
-  readonly options: ResolvedClusterOptions
-  readonly system: ActorSystem
   readonly assumedWrites: { noteHookSuccess(hook: ManifestObject): void }
 }
 /** Asks for virtual time to advance until a condition holds or a limit has passed. */

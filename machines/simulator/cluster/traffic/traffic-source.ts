@@ -15,10 +15,9 @@ import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByName } from '#api/schema/schema'
 import { parseIpv4 } from '#base/net/ipv4'
 import type { ParsedUrl } from '#base/net/url'
-import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { PreconditionError } from '#cluster-core/precondition'
 import { readContext } from '#cluster-core/queries/actor-context'
-import type { ObjectReader } from '#cluster-core/queries/object-reader'
+import type { ObjectReader, ReadableCluster } from '#cluster-core/queries/object-reader'
 import { isReady } from '#cluster-core/queries/views'
 import { listHostsWithNetwork, listTrafficSources } from '#cluster-core/topology/node-membership'
 import { getControlPlaneEndpoint } from '#cluster-core/topology/topology'
@@ -43,10 +42,7 @@ import { withoutReportingReads } from '#runtime/handles/reads'
 import { noteAwaitedAddresses } from '../waits/awaited-addresses.ts'
 
 /** The part of a `Cluster` that traffic needs. */
-export interface TrafficCluster {
-  readonly system: ActorSystem
-  readonly options: ResolvedClusterOptions
-  readonly reader: ObjectReader
+export interface TrafficCluster extends ReadableCluster {
   get(resource: string, namespace?: string): readonly ApiObject[]
 }
 type Destination = Pick<ParsedUrl, 'host' | 'port'>

@@ -10,10 +10,11 @@ import {
 } from '#cluster-core/condition'
 import { PreconditionError } from '#cluster-core/precondition'
 import { isUnmodelledBehaviour, UnmodelledFeatureError } from '#cluster-core/queries/assumptions'
+import type { ReadableCluster } from '#cluster-core/queries/object-reader'
 import { type ConditionReads, ReadLog } from '#cluster-core/queries/read-log'
 import { listUnrunWorkloads } from '#cluster-core/queries/unrun-workloads'
 import { getRedactor } from '#inspection/redaction/cluster-redactor'
-import { describeFacts, type ReportedCluster } from '#inspection/summaries/facts'
+import { describeFacts } from '#inspection/summaries/facts'
 import { formatVirtualTime } from '#runtime/base/options/duration'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { rejectWaitInCondition } from '#runtime/handles/reads'
@@ -67,7 +68,7 @@ export class WaitTimeoutError extends Error {
   }
 }
 
-const isCluster = (source: object): source is ReportedCluster => 'reader' in source && 'options' in source
+const isCluster = (source: object): source is ReadableCluster => 'reader' in source && 'options' in source
 
 /** Throws if the option `unmodelled` is `'error'` and the run has used a feature that is not modelled. */
 export function rejectUnmodelled(cluster: WaitTarget): void {

@@ -1,7 +1,7 @@
 /** What a report says about a live cluster, whatever its test has checked. These facts need not be causes. */
 
 import { describeProgramExits } from '#cluster-core/diagnosis/program-exits'
-import type { ObjectReader } from '#cluster-core/queries/object-reader'
+import type { ReadableCluster } from '#cluster-core/queries/object-reader'
 import { describeProgramCrash, formatCrashCause, listProgramCrashes } from '#cluster-core/queries/programs'
 import { addLabel } from '#cluster-core/queries/read-log'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
@@ -9,10 +9,6 @@ import { PROGRAM_EXIT_TOPIC, type ProgramExitNote } from '#node/workload/node-pr
 import type { Event } from '#protocol/objects'
 import { snapshotControlPlane } from '../recording/control-plane-snapshot.ts'
 import { describeOutages } from './control-plane-outages.ts'
-
-export interface ReportedCluster extends ClusterHosts {
-  readonly reader: ObjectReader
-}
 
 const MAX_LISTED_CRASHES = 3
 
@@ -22,7 +18,7 @@ const MAX_LISTED_CRASHES = 3
  *
  * @param shown The text of the report so far, whose facts are not repeated.
  */
-export function describeFacts(cluster: ReportedCluster, shown = ''): string[] {
+export function describeFacts(cluster: ReadableCluster, shown = ''): string[] {
   if (cluster.reader.mirror !== undefined) return []
   const isNew = (line: string): boolean => !shown.includes(line)
   const trace = snapshotControlPlane(cluster)
@@ -33,7 +29,7 @@ export function describeFacts(cluster: ReportedCluster, shown = ''): string[] {
   ]
 }
 
-function describeExits({ system, options, reader }: ReportedCluster): string[] {
+function describeExits({ system, options, reader }: ReadableCluster): string[] {
   const notes = (system.notes.get(PROGRAM_EXIT_TOPIC)?.values() ?? []) as ProgramExitNote[]
   if (notes.length === 0) return []
   const events = reader.list('events') as Event[]
