@@ -1,23 +1,19 @@
 /** Reconstructs an actor's context and timers from the patches in a trace. */
-import type { ActorContextPatch, ClusterTrace } from './trace.ts'
 
-export interface ActorContextChange {
-  readonly path: string
-  readonly before: unknown
-  readonly after: unknown
-}
+import type { FieldChange } from '#base/collections/field-changes'
+import type { ActorContextPatch, ClusterTrace } from './trace.ts'
 
 export interface TracedActorState {
   readonly context: unknown
   /** What the actor's latest step changed. */
-  readonly changes: readonly ActorContextChange[]
+  readonly changes: readonly FieldChange[]
   readonly timers: readonly { readonly key: string; readonly dueMs: number }[]
 }
 
 export function getActorState(trace: ClusterTrace, actor: number, step: number): TracedActorState {
   const root: Record<string, unknown> = {}
   const timers = new Map<string, number>()
-  let changes: ActorContextChange[] = []
+  let changes: FieldChange[] = []
   for (const id of trace.actors[actor]?.steps ?? []) {
     if (id > step) break
     const details = trace.getDetails(id)
@@ -33,7 +29,7 @@ export function getActorState(trace: ClusterTrace, actor: number, step: number):
   }
 }
 
-function applyPatch(root: Record<string, unknown>, [path, after]: ActorContextPatch): ActorContextChange {
+function applyPatch(root: Record<string, unknown>, [path, after]: ActorContextPatch): FieldChange {
   let parent = root
   let key = 'context'
   for (const next of path) {
