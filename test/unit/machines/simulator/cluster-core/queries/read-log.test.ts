@@ -8,7 +8,7 @@ const system = {}
 
 /** Returns the lines about the items of a list, after a condition that has called `read` for each item. */
 function describeItems<T extends object>(items: readonly T[], read: (item: T) => unknown): string[] {
-  const log = new ReadLog({ nowMs: 0, readRevision: 0 } as ObjectReader)
+  const log = new ReadLog({ nowMs: 0, readRevision: 0, list: () => [] } as unknown as ObjectReader)
   log.record(() => {
     reportOtherRead(system, 'list', () => 'a list')
     for (const item of toQueryResult(items)) read(item)
