@@ -1,17 +1,17 @@
 /** What a matcher asks of the test engine. Its run is only one line of a test, which goes on afterwards. */
-import type { FrontEnd } from '#testing/engine/front-end'
+import { type FrontEnd, USER_TEST } from '#testing/engine/front-end'
 import {
   monitorCommandWarnings,
   monitorControllerProgress,
   monitorTrafficSenders,
 } from '#testing/engine/monitors/monitors'
+import { endOnEarlierRefusal } from '#testing/engine/real-cluster'
 import type { Monitor, RunContext } from '#testing/engine/run-context'
 import { monitorDroppedCalls } from '#testing/engine/warnings/dropped-calls'
 import { monitorGuessedPeers } from '#testing/engine/warnings/guessed-peers'
-import { SCENARIO } from '#testing/scenario/front-end'
 
 export const MATCHER: FrontEnd = {
-  ...SCENARIO,
+  ...USER_TEST,
   // Unused faults, webhooks and traffic are not reported, because the rest of the test may still use them.
   monitors: [
     monitorControllerProgress,
@@ -20,10 +20,13 @@ export const MATCHER: FrontEnd = {
     monitorCommandWarnings,
     monitorDroppedCalls,
     monitorGuessedPeers,
+    endOnEarlierRefusal,
   ],
+  lateFailureRemedy: 'set "lookAhead" in the options of toAlwaysSatisfy',
   // A matcher's condition must see the same `Date` as the test around it, with whose times it is compared.
   createScope: () => (code) => code(),
-  // The test around the matcher looks for late crashes, ends its traffic, and confirms the connection to a real cluster.
+  // The test around the matcher ends its traffic, looks for late crashes, and confirms the connection to a real cluster.
+  afterSettling: undefined,
   beforeLookAhead: undefined,
   beforeFinish: undefined,
 }

@@ -15,7 +15,7 @@ import {
   monitorTraffic,
   monitorUserCode,
 } from './monitors/monitors.ts'
-import { finishOnRealCluster } from './real-cluster.ts'
+import { confirmConnection, endOnEarlierRefusal, finishRealTraffic } from './real-cluster.ts'
 import type { Monitor, RunContext } from './run-context.ts'
 import { createScriptScope } from './script/script-scope.ts'
 import { monitorReferences } from './warnings/broken-references.ts'
@@ -41,6 +41,8 @@ export interface FrontEnd {
   readonly suggestCauses: (cluster: Cluster) => string[]
   /** Completes "If the condition need not hold that long, …" for an `always` that fails in the look-ahead. */
   readonly lateFailureRemedy: string
+  /** Is called at the end of the settle period, unless an exception has interrupted it. */
+  readonly afterSettling?: ((run: RunContext) => void) | undefined
   /** Is called just before the look-ahead advances time. */
   readonly beforeLookAhead?: ((run: RunContext, plan: LookAheadPlan) => void) | undefined
   /** Is called when the run is over, even after a failure, while it still observes the cluster. */
@@ -64,12 +66,14 @@ export const USER_TEST: FrontEnd = {
     monitorWrittenObjects,
     monitorEtcdHistory,
     monitorInvariants,
+    endOnEarlierRefusal,
   ],
   createScope: createScriptScope,
   anchorsFaultsToScript: true,
   isTestOutcome: (error) => !isAuthoringError(error),
   suggestCauses: describeMissingOperators,
   lateFailureRemedy: 'set "lookAhead"',
+  afterSettling: finishRealTraffic,
   beforeLookAhead: (run, { extent }) => watchForLateCrash(run, { continuesInFork: extent === 'minimum' }),
-  beforeFinish: finishOnRealCluster,
+  beforeFinish: confirmConnection,
 }

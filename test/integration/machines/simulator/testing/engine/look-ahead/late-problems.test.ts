@@ -212,6 +212,13 @@ describe('toAlwaysSatisfy', () => {
       pass: false,
       warnings: 0,
     }))
+
+  test('names its own option in the advice on a late failure', () => {
+    const cluster = deployed.fork()
+    cluster.apply(pod('exitAfter: 30m; exitCode: 1'))
+    const { message } = matchers.toAlwaysSatisfy.call({} as never, cluster, hasNoRestart)
+    expect(message()).toContain('need not hold that long, set "lookAhead" in the options of toAlwaysSatisfy.')
+  })
 })
 
 describe('orrery run', () => {
