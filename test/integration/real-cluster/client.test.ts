@@ -5,6 +5,7 @@ import { createRealCluster } from '#cluster/real/real-cluster'
 import type { TrafficOptions } from '#cluster/traffic/traffic'
 import type { core } from '#protocol/objects'
 import { ScriptedConnection } from '#test/support/scripted-connection'
+import type { TestRun } from '#testing/engine/run'
 import type { ScenarioContext } from '#testing/scenario/context'
 import { runScenario, scenario } from '#testing/scenario/scenario'
 
@@ -107,6 +108,22 @@ test('traffic has the ordinary statistics', () => {
   expect(() => traffic.servers).toThrow('"servers" of traffic')
   expect(() => traffic.outages[0]?.hop).toThrow('"hop" of an outage')
   expect(() => traffic.lastResult?.failure?.policies).toThrow('"policies"')
+})
+
+test('a run that ends while it settles still waits for the requests in flight', () => {
+  print(...SUCCESS, 900, 'sent 1 100000', 500, 'stopped', 500, 'ended 1 1000000 138')
+  const traffic = cluster.traffic('web')
+  let isSettling = false
+  const after = (run: TestRun): void => {
+    // The run ends without an exception, as it does when a condition catches a refusal.
+    run.monitor(() => isSettling && run.end(new Error('refused')))
+    isSettling = true
+  }
+  runScenario(
+    scenario('test', {}, ({ run }) => void run('1s')),
+    { cluster, after },
+  )
+  expect([traffic.sent, traffic.failed]).toEqual([2, 1])
 })
 
 test.for<[string, (string | number)[], RegExp]>([
