@@ -135,9 +135,11 @@ export function runExperiment(input: DeployedApplication, job: ExperimentJob) {
       if (plan.skipReason !== undefined) throw new CannotActError(plan.skipReason)
       observation = disruptAndObserve(experiment, run)
       test.diagnostics.countCheck(job.experiment)
-      // The check has run each CronJob once, so it assumes nothing about those that the look-ahead has not reached.
-      if (run.late !== undefined)
-        test.diagnostics.reportLateFailures({ ...run.late, lookAhead: { ...run.late.lookAhead, assumptions: [] } })
+      if (run.late !== undefined) {
+        // The check has run each CronJob once, so it assumes nothing about those that the look-ahead has not reached.
+        test.diagnostics.lookAhead = { ...run.late.lookAhead, assumptions: [] }
+        for (const warning of run.late.warnings) test.warn(warning)
+      }
     } catch (error) {
       const reason = findSkipReason(error, run.description)
       if (reason === undefined) throw error

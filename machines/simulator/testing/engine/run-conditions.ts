@@ -53,7 +53,7 @@ export class RunConditions {
   constructor(run: RunContext, anchorsFaults: boolean) {
     const { cluster } = run
     this.run = run
-    this.actions = new ActionLog(run, anchorsFaults, () => this.count)
+    this.actions = new ActionLog(run, anchorsFaults)
     this.pending = new PendingConditions(cluster, run.generatedFaults, {
       onError: (error) => run.end(error),
       onHeld: (eventually) => this.warnOfUnnoticedFailures(eventually),
@@ -306,7 +306,7 @@ export class RunConditions {
     // A generated fault delays the first attempt, so the condition may have needed that time.
     const actionMs = this.run.generatedFaults.fired.length === 0 ? this.actions.lastActionMs : undefined
     this.run.cluster.clock.catchUp()
-    const eventually = new EventuallyCondition(this.run, this.run.names, { ...definition, wait, actionMs })
+    const eventually = new EventuallyCondition(this.run, { ...definition, wait, actionMs })
     this.conditions.push(eventually.condition)
     return eventually
   }

@@ -1,5 +1,4 @@
 import type { WarningId } from '#cluster/options/warnings'
-import type { NameTracker } from './coverage/names.ts'
 import type { Diagnostics } from './diagnostics/diagnostics.ts'
 import type { GeneratedFaults } from './faults/generated-faults.ts'
 import type { RunOptions } from './run-options.ts'
@@ -9,9 +8,11 @@ import type { EventuallyContext } from './waiting/eventually.ts'
 export interface RunContext extends EventuallyContext {
   readonly options: RunOptions
   readonly diagnostics: Diagnostics
-  readonly names: NameTracker
   readonly generatedFaults: GeneratedFaults
-  readonly assertionCount: number
+  /** The script's conditions, and how many it has declared so far. See `RunConditions`. */
+  readonly conditions: { readonly count: number; readonly hasActiveAlways: boolean; settle(): void }
+  /** The number of calls so far of the script's `assert` and of vitest's `expect`, whether or not they held. */
+  readonly assertions: { readonly count: number }
   readonly isLookingAhead: boolean
   /** Whether the option `warnings` leaves a warning on. */
   isWarningOn(id: WarningId): boolean

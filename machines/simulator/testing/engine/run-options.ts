@@ -33,8 +33,6 @@ export interface CommonRunOptions extends WaitOptions {
 export interface RunOptions extends CommonRunOptions {
   /** Checks the components' invariants after each step. Default true. */
   readonly invariants?: boolean | undefined
-  /** Checks the names in queries, and the references between objects, for misspellings. Default true. */
-  readonly names?: boolean | undefined
 }
 
 /** It has no defaults, so that a run can tell which options the user has set. */

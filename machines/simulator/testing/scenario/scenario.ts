@@ -7,6 +7,7 @@ import type { Cluster } from '#cluster/cluster'
 import type { KubectlResult } from '#cluster/commands/kubectl-result'
 import { createCluster } from '#cluster/create'
 import { mergeWarningLevels } from '#cluster/options/warnings'
+import { listTrafficWithOperations } from '#cluster/traffic/traffic'
 import { DEFAULT_WITHIN } from '#cluster/waits/waiting'
 import { assertSynchronousResult } from '#cluster-core/condition'
 import type { ClusterOptions } from '#cluster-core/options/options'
@@ -14,7 +15,6 @@ import { type Fault, getTrigger } from '#faults/kinds'
 import type { FaultProfile } from '#faults/random'
 import { isAssertionError } from '#runtime/base/assertion'
 import { UsageError } from '#runtime/base/options/usage-error'
-import { stopOperations } from '../engine/coverage/traffic.ts'
 import { explainVerdict } from '../engine/diagnostics/explain.ts'
 import type { AlwaysHandle } from '../engine/evaluation/condition.ts'
 import type { FaultGenerator } from '../engine/faults/generated-faults.ts'
@@ -177,7 +177,11 @@ function playScenario({ body, setup }: Scenario, run: TestRun, options: RunScena
       'the scenario returned false, which is not a check. Use always(), eventually() or an assertion.',
     )
   if (run.hasEnded) return
-  stopOperations(cluster, () => run.conditions.completeWindows())
+  // Traffic that keeps a history ends with the body. This is no action of the script, so regressions are still reported.
+  for (const address of listTrafficWithOperations(cluster.system)) {
+    run.conditions.completeWindows()
+    cluster.system.send(address, { type: 'traffic.stop' })
+  }
   const { checksInForks = typeof faults !== 'function' && faults.length === 0 } = options
   if (checksInForks) {
     warnOfEarlyAssertion(run, reads.lastAction, reads.listForFinalAssertion())

@@ -19,14 +19,6 @@ export const listTrafficGenerators = (system: ActorSystem): readonly Address[] =
   ...getClusterObservers(system).realTraffic.keys(),
 ]
 
-/** Stops the traffic that keeps a history. This is no action of the script, so regressions are still reported. */
-export function stopOperations({ system }: Cluster, completeWindows: () => void): void {
-  for (const address of listTrafficWithOperations(system)) {
-    completeWindows()
-    system.send(address, { type: 'traffic.stop' })
-  }
-}
-
 /** Lets the test's traffic go on through a look-ahead, or stops it. Traffic that keeps a history of operations always stops. */
 export function prepareTrafficForLookAhead({ system }: Cluster, keepsTraffic: boolean): void {
   const withOperations = listTrafficWithOperations(system)

@@ -62,16 +62,6 @@ export class Diagnostics {
     this.warnings.push(createWarning({ ...this.origin, ...warning }))
   }
 
-  /**
-   * Records the warnings and the extent of a look-ahead on a fork. The caller judges its failures.
-   *
-   * @internal
-   */
-  reportLateFailures(found: { readonly warnings: readonly WarningInput[]; readonly lookAhead: LookAheadResult }): void {
-    this.lookAhead = found.lookAhead
-    for (const warning of found.warnings) this.warn(warning)
-  }
-
   /** Records a check that is neither a condition nor a wait, such as `assertions`. */
   countCheck(name: string): void {
     this.checks.add(name)

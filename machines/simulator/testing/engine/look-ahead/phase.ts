@@ -7,21 +7,14 @@ import type { BudgetUsage } from './budget.ts'
 import { canLookAhead, type LookAheadOptions, lookAhead } from './look-ahead.ts'
 import { type LookAheadPlan, planLookAhead } from './plan.ts'
 
-interface LookAheadContext extends RunContext {
-  readonly conditions: { readonly hasActiveAlways: boolean; settle(): void }
-}
-
 export class LookAheadPhase {
   /** The virtual time at which the phase began to advance time. Undefined before that, and if it advances none. */
   startMs: number | undefined
-  private readonly run: LookAheadContext
-  private readonly onStart: (plan: LookAheadPlan) => void
+  private readonly run: RunContext
   private earlierUsage: BudgetUsage | undefined
 
-  /** @param onStart Is called just before time advances. */
-  constructor(run: LookAheadContext, onStart: (plan: LookAheadPlan) => void) {
+  constructor(run: RunContext) {
     this.run = run
-    this.onStart = onStart
   }
 
   /** Follows some timers before the phase begins. The time and the steps count towards the budget of the phase. */
@@ -38,8 +31,9 @@ export class LookAheadPhase {
    * Advances time as far as `planLookAhead` says, while the run's conditions and monitors are still checked.
    *
    * @param minMs How far to go even without an `always`, unless the option `lookAhead` is shorter.
+   * @param onStart Is called just before time advances.
    */
-  complete(minMs: number): void {
+  complete(minMs: number, onStart?: (run: RunContext, plan: LookAheadPlan) => void): void {
     const { cluster, options, conditions, diagnostics, generatedFaults } = this.run
     const limit = options.lookAhead
     const plan = planLookAhead({
@@ -50,7 +44,11 @@ export class LookAheadPhase {
       minMs,
     })
     if (plan.extent === 'none') return
-    if (plan.extent !== 'report-only') this.start(plan)
+    if (plan.extent !== 'report-only') {
+      prepareTrafficForLookAhead(cluster, plan.keepsTraffic)
+      this.startMs = cluster.now
+      onStart?.(this.run, plan)
+    }
     const earlierFaultCount = countStartedFaults(cluster)
     const endMs = plan.extent === 'minimum' ? cluster.now + minMs : Infinity
     const result = lookAhead(cluster, {
@@ -64,12 +62,5 @@ export class LookAheadPhase {
     if (countStartedFaults(cluster) > earlierFaultCount) conditions.settle()
     this.run.verify()
     diagnostics.lookAhead = result
-  }
-
-  private start(plan: LookAheadPlan): void {
-    const { cluster } = this.run
-    prepareTrafficForLookAhead(cluster, plan.keepsTraffic)
-    this.startMs = cluster.now
-    this.onStart(plan)
   }
 }

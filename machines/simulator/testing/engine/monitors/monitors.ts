@@ -47,10 +47,7 @@ function observeUserCode(run: RunContext): UserCodeMonitor {
 }
 
 /** Requires each object and actor that the test asks for to have existed. "`wbe` has no restarts" proves nothing. */
-export function monitorQueriedNames(run: RunContext): Monitor | undefined {
-  if (run.options.names === false) return undefined
-  return requireAtEnd(run, () => run.names.checkQueries())
-}
+export const monitorQueriedNames = (run: RunContext): Monitor => requireAtEnd(run, () => run.names.checkQueries())
 
 /** Requires each of the test's faults, webhook functions, stubs and container profiles to have matched something. */
 export const monitorDeclarations = (run: RunContext): Monitor => requireAtEnd(run, () => run.names.checkDeclarations())

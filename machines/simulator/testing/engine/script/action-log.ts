@@ -11,16 +11,14 @@ export class ActionLog {
   waitsBeforeLastAction = 0
   private readonly run: RunContext
   private readonly anchorsFaults: boolean
-  private readonly countConditions: () => number
   private readonly waitsBeforeRun: number
   /** The last action, until a condition that was declared before it has been evaluated in a way that checks it. */
   private lastAction: Action | undefined
 
   /** @param anchorsFaults Whether generated faults are timed from these actions. */
-  constructor(run: RunContext, anchorsFaults: boolean, countConditions: () => number) {
+  constructor(run: RunContext, anchorsFaults: boolean) {
     this.run = run
     this.anchorsFaults = anchorsFaults
-    this.countConditions = countConditions
     this.waitsBeforeRun = run.cluster.clock.checkedWaits
   }
 
@@ -68,6 +66,6 @@ export class ActionLog {
   }
 
   private countChecks(): number {
-    return this.countConditions() + this.countWaits() + this.run.assertionCount
+    return this.run.conditions.count + this.countWaits() + this.run.assertions.count
   }
 }

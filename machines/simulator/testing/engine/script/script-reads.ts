@@ -52,7 +52,6 @@ export class ScriptReads implements ObjectReadListener {
   /** Ends the logging. */
   readonly stop: () => void
   private readonly run: RunContext
-  private readonly countConditions: () => number
   /** The latest read of each value, oldest first. */
   private readonly reads = new Map<string, ScriptRead>()
   /** The requests that were read for the latest assertion. */
@@ -64,10 +63,9 @@ export class ScriptReads implements ObjectReadListener {
   /** The number of assertions before the first of `reads`. */
   private firstAssertionCount = 0
 
-  constructor(run: RunContext, countConditions: () => number) {
+  constructor(run: RunContext) {
     const { system, reader } = run.cluster
     this.run = run
-    this.countConditions = countConditions
     this.stop = addScriptListener(system, this)
     const stopObserving = observeActions(run.cluster, () => {
       const traffic = listTrafficGenerators(system).map((each) => [each, readTrafficContext(system, each)] as const)
@@ -123,8 +121,8 @@ export class ScriptReads implements ObjectReadListener {
 
   /** Lists the reads for the last assertion, unless a wait or a condition has followed it. */
   listForFinalAssertion(): ScriptRead[] {
-    const { assertionCount } = this.run
-    const conditionCount = this.countConditions()
+    const assertionCount = this.run.assertions.count
+    const conditionCount = this.run.conditions.count
     // `expect` is counted before its matcher runs, and the matcher may read further values.
     const reads = this.list().filter(
       (read) => read.conditionCount === conditionCount && read.assertionCount >= assertionCount - 1,
@@ -184,7 +182,8 @@ export class ScriptReads implements ObjectReadListener {
 
   /** Logs a read as the latest. If time has advanced since the previous read, the older ones are forgotten. */
   private add(key: string, content: Content): void {
-    const { cluster, assertionCount } = this.run
+    const { cluster } = this.run
+    const assertionCount = this.run.assertions.count
     const isForSameAssertion = this.readAtMs === cluster.clock.now && this.lastAssertionCount === assertionCount
     if (!isForSameAssertion) this.requestReads.clear()
     this.requestReads.noteOtherRead()
@@ -198,7 +197,7 @@ export class ScriptReads implements ObjectReadListener {
     this.reads.set(key, {
       ...content,
       assertionCount,
-      conditionCount: this.countConditions(),
+      conditionCount: this.run.conditions.count,
       lastAction: this.lastAction,
     })
   }

@@ -40,6 +40,7 @@ export interface EventuallyDefinition {
 /** The parts of `TestRun` that an `EventuallyCondition` uses. */
 export interface EventuallyContext extends InterpreterContext {
   readonly cluster: Cluster
+  readonly names: NameTracker
   warn(warning: WarningInput): void
 }
 
@@ -68,7 +69,6 @@ export class EventuallyCondition {
   wasTrueAtFirst = false
   readonly timer: PollTimer
   private readonly run: EventuallyContext
-  private readonly names: NameTracker
   private readonly definition: EventuallyDefinition
   private readonly interpreter: ConditionInterpreter
   private readonly startedFaults = new Set<number>()
@@ -88,9 +88,8 @@ export class EventuallyCondition {
   /** The workload whose restart has ended the last stability window, although the condition stayed true. */
   private restartedWorkload: Workload | undefined
 
-  constructor(run: EventuallyContext, names: NameTracker, definition: EventuallyDefinition) {
+  constructor(run: EventuallyContext, definition: EventuallyDefinition) {
     this.run = run
-    this.names = names
     this.definition = definition
     this.timer = new PollTimer(run.cluster.clock)
     const { name } = definition
@@ -202,7 +201,7 @@ export class EventuallyCondition {
   holds(): boolean {
     let holds = false
     this.condition.skipHistory()
-    this.condition.evaluate(this.run.cluster, this.names, (result) => {
+    this.condition.evaluate(this.run.cluster, this.run.names, (result) => {
       holds = result === true
     })
     return holds
@@ -270,7 +269,7 @@ export class EventuallyCondition {
     // Evaluating this condition causes new revisions, so evaluating it for each revision would never finish.
     if (this.advancesTime) this.condition.skipHistory()
     let hasBeenTrue = false
-    this.condition.evaluate(cluster, this.names, (result) => {
+    this.condition.evaluate(cluster, this.run.names, (result) => {
       const holds = result === true && !this.isStale(freshness)
       const isInTime = !this.timer.isLate(deadlineMs) && (this.advancesTime || cluster.now <= deadlineMs)
       const { readyWorkloads } = this.condition

@@ -41,10 +41,8 @@ test('an unknown host is an error', () => {
   expect(runQuery((c) => c.system.isUp('node1')).failures[0]?.message).toContain('there is no host "node1"')
 })
 
-test('exists, and a run that does not track names, assert absence', () => {
+test('exists asserts absence', () => {
   expect(runQuickly((s) => s.always('x', (c) => !c.exists('Secret', 'leak'))).status).toBe('passed')
-  const body: ScenarioBody = (s) => s.runUntil((c) => !c.pod('a').ready && c.state('a/b') === undefined)
-  expect(runBody(body, { names: false }).status).toBe('passed')
 })
 
 test('a failure outranks a misspelled name, which is still shown', () => {

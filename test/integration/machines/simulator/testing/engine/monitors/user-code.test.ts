@@ -59,14 +59,10 @@ for (const cluster of [strict, lenient]) {
 }
 
 function runScript(script: (cluster: Cluster) => void, base = strict) {
-  const { result, error, cluster } = runTest(
-    base.fork(),
-    (run) => {
-      run.diagnostics.countCheck('assertions')
-      script(run.cluster)
-    },
-    { names: false },
-  )
+  const { result, error, cluster } = runTest(base.fork(), (run) => {
+    run.diagnostics.countCheck('assertions')
+    script(run.cluster)
+  })
   const verdict = judge([result])
   // Most tests leave the shared cluster's webhook without rules.
   const warnings = verdict.warnings.filter(

@@ -9,7 +9,6 @@ import { createCluster } from '#cluster/create'
 import { runModel } from '#machines/testing'
 import type { FrontEnd } from '#testing/engine/front-end'
 import { runTest } from '#testing/engine/run'
-import type { RunOptions } from '#testing/engine/run-options'
 import { runTaskSync } from '#testing/engine/task'
 import { addWarnings, judge, type Verdict } from '#testing/engine/verdict'
 import { SCENARIO } from '#testing/scenario/front-end'
@@ -107,13 +106,13 @@ test('the option warnings selects it by its object', () => {
   expect(play([ROUTE], { warnings: { [WARNING]: 'off' } }).warnings).toEqual([])
 })
 
-test.each<[string, FrontEnd, RunOptions, string[]]>([
-  ['orrery run', READINESS_TEST, {}, [WARNING]],
-  ['a scenario without the check of names', SCENARIO, { names: false }, []],
-  ['the manifest check', MANIFEST_CHECK, {}, []],
-  ['a matcher', MATCHER, {}, []],
-])('the warnings of %s', (_, frontEnd, options, expected) => {
-  const { result } = runTest(deployed.fork(), ({ cluster }) => void cluster.kubectl(ROUTE), options, frontEnd)
+test.each<[string, FrontEnd, string[]]>([
+  ['orrery run', READINESS_TEST, [WARNING]],
+  ['a scenario', SCENARIO, [WARNING]],
+  ['the manifest check', MANIFEST_CHECK, []],
+  ['a matcher', MATCHER, []],
+])('the warnings of %s', (_, frontEnd, expected) => {
+  const { result } = runTest(deployed.fork(), ({ cluster }) => void cluster.kubectl(ROUTE), {}, frontEnd)
   expect(listIds(judge([result]))).toEqual(expected)
 })
 
