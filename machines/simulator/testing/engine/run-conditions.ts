@@ -1,4 +1,10 @@
-/** The `always`, `sometimes` and `eventually` conditions of one run. See docs/reference/verdicts.md. */
+/**
+ * The `always`, `sometimes` and `eventually` conditions of one run. See docs/reference/verdicts.md.
+ *
+ * An action is a command or a fault of the script. A stability window is the time for which an `eventually` must stay
+ * true. Generated faults are those that a search injects, and a tested period is a time in which a condition could
+ * notice one. `clock.catchUp` observes what a real cluster has done while the script computed.
+ */
 
 import { isObserving } from '#cluster/waits/default-limits'
 import { resolveWait, type WaitOptions } from '#cluster/waits/waiting'
@@ -120,7 +126,8 @@ export class RunConditions {
   }
 
   /**
-   * Calls `check` when the run ends, unless it has failed. It judges all that happens from the time `sinceMs`.
+   * Calls `check` when the run ends, unless it has failed. It is for a check of a whole history, such as
+   * `linearizable`, which covers all that happens from the virtual time `sinceMs`.
    *
    * @internal
    */
@@ -175,7 +182,7 @@ export class RunConditions {
 
   /**
    * Waits until the scheduled faults have ended, and then until the conditions have held together, each for its
-   * stability window. A slow condition does not extend the timeout of another.
+   * stability window. A model waits so for its active states. A slow condition does not extend the timeout of another.
    */
   awaitAll(...requests: readonly EventuallyRequest[]): void {
     const conditions = requests.map((request) => this.createEventually(request))
@@ -196,7 +203,8 @@ export class RunConditions {
   }
 
   /**
-   * Waits for the conditions again, each with a new timeout and stability window.
+   * Waits for the conditions again, each with a new timeout and stability window. A systematic search does that if its
+   * fault has made a condition false after it had passed.
    *
    * @internal
    */
@@ -293,6 +301,7 @@ export class RunConditions {
       throw new UsageError(`${kind}: ${name}: registered after the scenario ended. Remove timers and callbacks.`)
   }
 
+  /** Wraps a predicate, so that its reads are recorded and a failed assertion in it counts as false. */
   private createCondition(kind: 'always' | 'sometimes', name: string, predicate: ClusterPredicate): Condition {
     const interpreter = new ConditionInterpreter(this.run, kind, name)
     return new Condition(this.run.cluster, kind, name, (cluster) => interpreter.attempt(() => predicate(cluster)))
@@ -318,7 +327,10 @@ export class RunConditions {
     for (const warning of warnings) if (warning !== undefined) this.run.warn(warning)
   }
 
-  /** Completes the open stability windows, and warns if the call that has to wait for them comes too late. */
+  /**
+   * Completes the open stability windows before a call of the script, and warns if the call has missed something by
+   * waiting. For example, a Job that the script wants to interrupt may have finished meanwhile.
+   */
   private completeWindowsBefore(call: DelayedCall): void {
     if (this.pending.isEmpty) return this.pending.complete()
     const delay = new WindowDelay(this.run, call, {

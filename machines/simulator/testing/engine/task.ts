@@ -45,8 +45,11 @@ export function* inspectTask<T>(task: Task<T>, inspect: (value: unknown) => void
   return next.value
 }
 
-/** Runs each synchronous stretch of a task, from one `yield` to the next, inside a call of `wrap`. */
-export function* wrapTask<T>(task: Task<T>, wrap: <R>(stretch: () => R) => R): Task<T> {
+/**
+ * Runs each synchronous part of a task, from one `yield` to the next, inside a call of `wrap`. `wrap` can thus replace
+ * a global such as `console` for the task, without affecting other code that runs while the task waits.
+ */
+export function* wrapTask<T>(task: Task<T>, wrap: <R>(part: () => R) => R): Task<T> {
   const iterator: Iterator<unknown, T, unknown> = {
     next: (value) => wrap(() => task.next(value)),
     throw: (error) => wrap(() => task.throw(error)),

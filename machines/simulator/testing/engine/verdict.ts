@@ -185,6 +185,8 @@ export const createWarning = (input: WarningInput): Warning => ({
 export type RequirementProblem = (DiagnosticInput | WarningInput) & { readonly mayBeUnreached?: boolean }
 
 /**
+ * Records whether one run has met a requirement, such as "the Deployment `web` has existed".
+ *
  * @param problem What to report if no run meets the requirement, or undefined if this run has met it. It is a warning if
  * it has an ID, and otherwise has the given `outcome`.
  * @param origin The seed and the time of the run.
@@ -205,9 +207,12 @@ export function createRequirement(
 
 const isWarningInput = (input: DiagnosticInput | WarningInput): input is WarningInput => input.id !== undefined
 
-/** Completes the result of a run. The defaults are those of a run that had no simulated cluster. */
+/**
+ * Completes the result of a run, and applies what its assumptions mean for the verdict. Missing fields are empty, as
+ * for a run that had no simulated cluster.
+ */
 export const createRunResult = (fields: Partial<RunResult>): RunResult =>
-  addGuessesToFailures(applyUnsupportedCalls(addProgramWarnings({ ...EMPTY_RUN_RESULT, ...fields })))
+  addPolicyGuessesToFailures(applyUnsupportedCalls(addProgramWarnings({ ...EMPTY_RUN_RESULT, ...fields })))
 
 const EMPTY_RUN_RESULT: RunResult = {
   seed: 0,
@@ -222,7 +227,10 @@ const EMPTY_RUN_RESULT: RunResult = {
   assumptions: [],
 }
 
-/** These warnings name no pod, so that a test shows each once, however many pods and runs have it. */
+/**
+ * Turns what the user's programs have warned of, which the simulator records as assumptions, into warnings. They name
+ * no pod, so that a test shows each once, however many pods and runs have it.
+ */
 function addProgramWarnings(result: RunResult): RunResult {
   const warnings = result.assumptions
     .filter(({ feature }) => feature === 'program-warning' || feature === 'stand-in-limit')
@@ -237,13 +245,16 @@ function addProgramWarnings(result: RunResult): RunResult {
   return { ...result, warnings: [...result.warnings, ...warnings] }
 }
 
-const addGuessesToFailures = (result: RunResult): RunResult => ({
+const addPolicyGuessesToFailures = (result: RunResult): RunResult => ({
   ...result,
-  failures: result.failures.map((failure) => addGuesses(failure, result.assumptions)),
+  failures: result.failures.map((failure) => addPolicyGuesses(failure, result.assumptions)),
 })
 
-/** Names the rules of NetworkPolicies that have admitted a connection only by a guess. They need not be the cause. */
-function addGuesses(failure: Diagnostic, assumptions: readonly SimulatorAssumption[]): Diagnostic {
+/**
+ * Adds to a failure the rules of NetworkPolicies that have admitted a connection only by a guess of the simulator, as
+ * when an `ipBlock` may or may not contain the pods. They need not be the cause.
+ */
+function addPolicyGuesses(failure: Diagnostic, assumptions: readonly SimulatorAssumption[]): Diagnostic {
   const guesses = assumptions.filter(({ feature }) => feature === 'policy-peer')
   if (guesses.length === 0 || failure.kind === 'internal') return failure
   const lines = guesses.map(
@@ -255,14 +266,17 @@ function addGuesses(failure: Diagnostic, assumptions: readonly SimulatorAssumpti
   return { ...failure, details: [...failure.details, ...lines.filter((line) => !text.includes(line))] }
 }
 
+/** Lists what the user's programs have done that the simulator cannot run, or cannot repeat from a seed. */
 export const listUnsupportedCalls = ({ assumptions }: Pick<RunResult, 'assumptions'>): SimulatorAssumption[] =>
   assumptions.filter(({ feature }) => feature === 'unsupported-call' || feature === 'unrepeatable-program')
 
 /**
- * Makes a run inconclusive if a program did something that is not simulated. The program then took a path that it
- * would not take in Node.js, so a failure proves nothing either, and is only mentioned. A skipped command, such as a
- * migration, discounts only a run that has gone wrong, and comes first because it is the likely cause. The limit of a
- * stand-in discounts only such a run too.
+ * Makes a run inconclusive if a program of the user did something that is not simulated. The program then took a path
+ * that it would not take in Node.js, so a failure proves nothing either, and is only mentioned.
+ *
+ * Two other reasons count only if the run has failed or has such a call: a skipped command, such as a migration, which
+ * comes first because it is the likely cause, and a limit of a stand-in, which is a fake of a server such as a
+ * database.
  */
 function applyUnsupportedCalls(result: RunResult): RunResult {
   const calls = listUnsupportedCalls(result)
@@ -283,11 +297,14 @@ function applyUnsupportedCalls(result: RunResult): RunResult {
     })
   })
   if (reasons.length === 0) return result
-  return discountFailures(result, reasons)
+  return makeInconclusive(result, reasons)
 }
 
-/** Makes a run inconclusive for reasons that may have caused its failures. */
-export function discountFailures(result: RunResult, reasons: readonly Diagnostic[]): RunResult {
+/**
+ * Makes a run inconclusive for reasons that may have caused its failures, which become details of those reasons. An
+ * `internal` failure is a bug of the simulator, and remains.
+ */
+export function makeInconclusive(result: RunResult, reasons: readonly Diagnostic[]): RunResult {
   const failures = result.failures.filter(({ kind }) => kind === 'internal')
   const doubtful = result.failures.filter((failure) => !failures.includes(failure))
   const details = doubtful.map(({ message }) => `This may have caused a failure: ${message}`)
@@ -315,7 +332,10 @@ interface JudgeOptions extends TestDiagnostics {
   readonly isExcerpt?: boolean
 }
 
-/** Judges the runs of one test. A test without runs, or whose runs checked nothing, is inconclusive. */
+/**
+ * Combines the runs of one test into its verdict. A failed run fails the test, and otherwise an inconclusive run makes
+ * it inconclusive. A requirement needs to be met by only one run. A test whose runs checked nothing is inconclusive.
+ */
 export function judge(
   results: readonly RunResult[],
   { isSample = false, isExcerpt = false, ...test }: JudgeOptions = {},
@@ -327,23 +347,24 @@ export function judge(
   const endedEarly = endings.length > 0
   const assumptions = mergeSimulatorAssumptions(results.flatMap((result) => result.assumptions))
   const unmet: Warning[] = []
-  let unreached = 0
+  let unreachedSometimesCount = 0
   for (const requirement of listUnmetRequirements(results)) {
     // A run that ended early cannot meet all requirements.
     if (endedEarly && !mayExplain(requirement, endings)) continue
     const { outcome, diagnostic } = requirement.unmet
     if (outcome === 'warning') unmet.push(diagnostic)
     else if (outcome === 'inconclusive') inconclusive.push(diagnostic)
-    else if (!isSample) failures.push(addGuesses(diagnostic, assumptions))
+    else if (!isSample) failures.push(addPolicyGuesses(diagnostic, assumptions))
     else {
       unmet.push({ ...diagnostic, id: `unreached-sometimes:${diagnostic.property}` })
-      unreached++
+      unreachedSometimesCount++
     }
   }
   if (!isExcerpt) warnings.push(...unmet)
   warnings.push(...warnOfShortLookAhead(results))
   const coverage = measureCoverage(results, failures.length > 0)
-  if (!endedEarly && coverage.conditions + coverage.checks.length === unreached)
+  // A `sometimes` that is only a warning has checked nothing.
+  if (!endedEarly && coverage.conditions + coverage.checks.length === unreachedSometimesCount)
     inconclusive.push(NOTHING_CHECKED_DIAGNOSTIC)
   const verdict = {
     ...decideStatus(failures, inconclusive),
@@ -390,6 +411,7 @@ export function addWarnings<V extends Verdict>(
   return { ...verdict, ...decideStatus(failures, verdict.inconclusive), failures, warnings }
 }
 
+/** Merges the runs' summaries of their real cluster into one. Returns no field for a simulation. */
 function summarizeRealCluster(results: readonly RunResult[]): Pick<Verdict, 'realCluster'> {
   const summaries = results.flatMap(({ realCluster }) => realCluster ?? [])
   const summary = summaries.find(({ version }) => version !== null) ?? summaries[0]
@@ -467,8 +489,9 @@ function listUnmetRequirements(results: readonly RunResult[]): UnmetRequirement[
 }
 
 /**
- * Whether an unmet requirement is about a name that may be the reason why runs have failed or were inconclusive. That
- * is so if the name looks misspelled, or if one of these `endings` concerns its object.
+ * Whether an unmet requirement is worth reporting although runs have ended early, with the failures or inconclusive
+ * reasons in `endings`. That is so for a name that looks misspelled, or whose object one of them concerns:
+ * `deployment('wbe')` explains why an `eventually` has timed out.
  */
 function mayExplain({ unmet, mayBeUnreached }: UnmetRequirement, endings: readonly Diagnostic[]): boolean {
   const { kind, object } = unmet.diagnostic

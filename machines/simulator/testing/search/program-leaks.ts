@@ -4,7 +4,7 @@ import { UNREPEATABLE_PROGRAM_ADVICE } from '#api/assumptions/features'
 import { InputLog } from '#node/workload/node-process/input-log'
 import type { FinishedRun } from '../engine/run.ts'
 import type { Task } from '../engine/task.ts'
-import { createDiagnostic, discountFailures } from '../engine/verdict.ts'
+import { createDiagnostic, makeInconclusive } from '../engine/verdict.ts'
 
 /** The hashes of the programs that each search has rebuilt on this thread. */
 const rebuiltPrograms = new WeakMap<object, Set<string>>()
@@ -41,5 +41,5 @@ export function* runWithLeakCheck<Run extends FinishedRun>(search: object, task:
       message,
     })
   })
-  return reasons.length === 0 ? run : { ...run, result: discountFailures(run.result, reasons) }
+  return reasons.length === 0 ? run : { ...run, result: makeInconclusive(run.result, reasons) }
 }

@@ -1,4 +1,7 @@
-/** Compares the profiles of the option `images` with the containers of pods and pod templates. */
+/**
+ * Compares the profiles of the option `images` with the containers of pods and pod templates, to find and explain a
+ * profile that matches none. A profile describes how the containers with a certain image and command behave.
+ */
 
 import { parseImageName } from '#api/meta/image-name'
 import type { ApiProfile } from '#api/schema/schema'
@@ -97,6 +100,7 @@ function findSimilarImage(profile: ImageBehaviour, images: readonly string[]): s
 /** A common registry or tag would make unrelated images look alike. */
 const getBaseName = (image: string): string => parseImageName(image).path.replace(/.*\//, '')
 
+/** Says why the user's program in a profile has never run, although the profile matches this container. */
 export function explainUnstartedProgram({ object, command }: ImageUse): string {
   if (object.kind !== 'Pod') return `${getId(object)} names its image, but had no such pod. Wait until one runs.`
   return `the container of ${getId(object)} did not reach it${command && ` with the command "${command}"`}. Start it with node or npm start, and wait until the pod runs.`

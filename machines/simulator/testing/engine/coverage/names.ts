@@ -1,4 +1,10 @@
-/** Detects misspelled names in a test. A condition about an object that never existed often passes by accident. */
+/**
+ * Detects misspelled names in a test. A condition about an object that never existed often passes by accident:
+ * `deployment('wbe').replicas < 3` is always true.
+ *
+ * A problem has `mayBeUnreached` if its name shows no sign of a typo, so that a longer run might have used it. Such a
+ * problem is not reported beside an unrelated failure. A fork is a copy of the cluster that the test has made.
+ */
 
 import type { ResourceInfo } from '#api/schema/schema'
 import { findNearestName } from '#base/collections/nearest'
@@ -153,17 +159,21 @@ export class NameTracker implements QueryListener<Cluster> {
     return id
   }
 
+  /**
+   * Notes that the test has asked for the actor at an address, and whether it has ever been running at such a query.
+   */
   onActorQuery(address: Address, isRunning: boolean): void {
     if (this.outer !== undefined) return this.outer.onActorQuery(address, isRunning)
     this.addresses.set(address, isRunning || this.addresses.get(address) === true)
   }
 
+  /** Notes a fault of the script. `problem` says why its target, such as a node, was not found, if it was not. */
   onFaultNames(fault: Fault, problem: string | undefined): void {
     if (this.outer !== undefined) return this.outer.onFaultNames(fault, problem)
     this.recordFaultTarget(describeFault(fault), problem)
   }
 
-  /** Returns the names as plain data, so that the clusters can be garbage-collected. */
+  /** Returns the names as plain data, so that a model can combine those of its paths without keeping their clusters. */
   summarize(): RunNames {
     const objectKeys = new Set<string>()
     for (const { keys } of this.stores) for (const key of keys.keys()) objectKeys.add(key)
@@ -175,6 +185,7 @@ export class NameTracker implements QueryListener<Cluster> {
     }
   }
 
+  /** Stops tracking the queries and the history of the clusters. */
   stop(): void {
     for (const cleanup of this.cleanups.splice(0)) cleanup()
   }
@@ -197,6 +208,7 @@ export class NameTracker implements QueryListener<Cluster> {
     return [...new Set(this.listVersions(resource).flatMap(({ metadata }) => metadata.namespace ?? []))]
   }
 
+  /** Whether etcd's history shows that the object has been deleted. */
   private wasRemoved({ reader }: Cluster, { resource, namespace, name }: NamedObject): boolean {
     const path = toNamespacedKey(namespace, name)
     return [reader.store, ...this.earlierStores].some((store) => findRemovedObject(store, resource, path) !== undefined)
@@ -211,6 +223,7 @@ export class NameTracker implements QueryListener<Cluster> {
     if (problem === undefined || !this.faultNames.has(description)) this.faultNames.set(description, problem)
   }
 
+  /** Checks a queried object. If no query has found it, it may still have existed at another time of the run. */
   private checkObject(id: string, missing: NamedObject | undefined): CoverageCheck {
     if (missing === undefined) return createNameCheck(id)
     const { resource, namespace } = missing
@@ -220,6 +233,7 @@ export class NameTracker implements QueryListener<Cluster> {
     return checkObjectExisted(id, ids)
   }
 
+  /** Checks that an actor has run at a queried address, or has finished there. */
   private checkAddress(address: Address, wasRunning: boolean): CoverageCheck {
     const id = formatActorId(address)
     if (wasRunning || this.clusters.some(({ system }) => system.peekFinal(address))) return createNameCheck(id)
@@ -288,7 +302,10 @@ export class NameTracker implements QueryListener<Cluster> {
     ]
   }
 
-  /** Checks that each actor stub marked `dynamic` was used. `spawn` has already validated the other stubs' names. */
+  /**
+   * Checks that each stub marked `dynamic` was used. A stub replaces a promise or callback that a user's machine
+   * invokes. `spawn` has already validated the other stubs' names.
+   */
   private checkStubs(): CoverageCheck[] {
     const systems = this.clusters.map(({ system }) => system)
     const stubs = systems
@@ -302,8 +319,8 @@ export class NameTracker implements QueryListener<Cluster> {
   }
 
   /**
-   * Checks that each container profile has matched a container, and that its program has started. An unused profile
-   * without a program is only a warning.
+   * Checks that each profile of the option `images`, which describes how a container behaves, has matched a container,
+   * and that its program has started. An unused profile without a program is only a warning.
    */
   private checkImageProfiles(): CoverageCheck[] {
     const { images: profiles } = this.cluster.options

@@ -1,4 +1,10 @@
-/** Records what a condition reads, to detect results that do not rest on the present state of the cluster under test. */
+/**
+ * Records what a condition reads, to detect results that do not rest on the present state of the cluster under test.
+ *
+ * A view is a summary of an object, such as `cluster.deployment('web')`. The view of a missing object has `isKnown:
+ * false` and counts of 0, so `replicas < 3` is "vacuously" true after a deletion. A condition's blind spots are the
+ * actors and states that it asks for but cannot see.
+ */
 import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
@@ -91,6 +97,7 @@ export class Reads extends ReadLog {
     return workloads
   }
 
+  /** Notes a query of the object `id`, or of a list if `id` is undefined. An existence test is a call of `exists`. */
   onQuery(resource: ResourceInfo, id: string | undefined, isExistenceTest: boolean): void {
     this.readsObjects = true
     this.readsControlledStatus ||= isUpdatedByControllerManager(resource)
@@ -119,11 +126,16 @@ export class Reads extends ReadLog {
     if (info !== undefined) this.emptyLists.set(`${resource}/${namespace}`, { resource: info, namespace })
   }
 
+  /**
+   * Notes a read of something that is no object, such as a traffic's counter. A cumulative value is a total of all
+   * requests since `cumulativeSinceMs`.
+   */
   override onOtherRead(id: string, describe: () => string, cumulativeSinceMs = Infinity): void {
     super.onOtherRead(id, describe)
     this.cumulativeSinceMs = Math.max(this.cumulativeSinceMs ?? 0, cumulativeSinceMs)
   }
 
+  /** Notes a read of a view's field, such as `replicas`. */
   override onFieldRead(read: FieldRead): void {
     super.onFieldRead(read)
     this.fields.push(read)
@@ -205,6 +217,7 @@ export class Reads extends ReadLog {
     return undefined
   }
 
+  /** Returns a diagnostic about the condition, with a message such as `always: web is ready (remark)`. */
   describe(remark: string): DiagnosticInput {
     const { kind, name, object } = this
     return { kind, property: name, object, message: `${kind === 'wait' ? 'runUntil' : kind}: ${name} (${remark})` }

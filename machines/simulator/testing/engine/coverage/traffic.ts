@@ -1,4 +1,7 @@
-/** Checks that test traffic was really sent and examined. Otherwise "no request failed" would prove nothing. */
+/**
+ * Checks that test traffic was really sent and examined. Otherwise "no request failed" would prove nothing. A traffic
+ * generator sends the requests of one call of `cluster.traffic`, and counts their results.
+ */
 
 import { formatObjectId } from '#api/assumptions/assumption'
 import type { Cluster } from '#cluster/cluster'
@@ -19,7 +22,10 @@ export const listTrafficGenerators = (system: ActorSystem): readonly Address[] =
   ...getClusterObservers(system).realTraffic.keys(),
 ]
 
-/** Lets the test's traffic go on through a look-ahead, or stops it. Traffic that keeps a history of operations always stops. */
+/**
+ * Lets the test's traffic go on while time advances after the script, or stops it. Traffic that keeps a history of
+ * operations for `linearizable` always stops, because that history would grow for hours.
+ */
 export function prepareTrafficForLookAhead({ system }: Cluster, keepsTraffic: boolean): void {
   const withOperations = listTrafficWithOperations(system)
   for (const address of listTrafficGenerators(system)) {

@@ -1,4 +1,7 @@
-/** Collects what one run has checked and found. */
+/**
+ * Collects what one run has checked and found. The "facts" in a report are the outages of the control plane and the
+ * crashes of the user's programs.
+ */
 
 import type { Cluster } from '#cluster/cluster'
 import { describeFacts } from '#inspection/summaries/facts'
@@ -104,6 +107,7 @@ export class Diagnostics {
     }
   }
 
+  /** When and in which run a diagnostic arises. */
   private get origin(): Pick<Diagnostic, 'atMs' | 'seed'> {
     return { atMs: this.cluster.now, seed: this.cluster.system.seed }
   }

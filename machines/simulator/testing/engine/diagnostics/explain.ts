@@ -30,7 +30,10 @@ export function explainFailure<F extends Diagnostic>(cluster: Cluster, failure: 
   return { ...explained, ...getRedactor(cluster).redactData({ ...text, ...findRecentFaults(cluster, failure) }) }
 }
 
-/** This needs no replay, so a failure without an explanation has its faults too. */
+/**
+ * Returns the faults in effect at the failure, and the last that had ended. Unlike an explanation, that needs no
+ * replay.
+ */
 function findRecentFaults({ system }: Cluster, { atMs }: Pick<Diagnostic, 'atMs'>): Pick<Diagnostic, 'recentFaults'> {
   const periods = listScheduledFaults(system).flatMap((entry) => toFaultPeriod(entry) ?? [])
   const recentFaults = selectFaults(periods, atMs)
@@ -43,6 +46,10 @@ export function describeRecentFaults(cluster: Cluster): string[] {
   return formatFaults(recentFaults).map((line) => getRedactor(cluster).redactText(line))
 }
 
+/**
+ * Replays the run with tracing, and adds what the failure still lacks: how its object reached its state, what the
+ * user's programs were doing, and the outages of the control plane since the first fault.
+ */
 function addExplanation<F extends Diagnostic>(cluster: Cluster, failure: F): F {
   const needsExplanation = !('explanation' in failure) && isExplainable(failure)
   const needsActivity = hasPrograms(cluster) && failure.programActivity === undefined && failure.kind !== 'internal'
@@ -62,6 +69,7 @@ function addExplanation<F extends Diagnostic>(cluster: Cluster, failure: F): F {
   }
 }
 
+/** Whether some container runs a program of the user, and not only a description of its behaviour. */
 export const hasPrograms = ({ options }: Cluster): boolean =>
   options.images.some(({ program }) => program !== undefined)
 

@@ -1,4 +1,7 @@
-/** What a test reports about whether its faults have reached the user's programs, controllers and actors. */
+/**
+ * What a test reports about whether its faults have reached the user's programs, controllers and actors. A generated
+ * fault is one that a search has injected, and its `hits` are the parts of the user's code that it has affected.
+ */
 import type { Cluster } from '#cluster/cluster'
 import { addLabel } from '#cluster-core/queries/read-log'
 import { canHit, isKilling } from '#faults/aim'
@@ -48,7 +51,10 @@ function canReach(kind: RandomFaultKind, code: UserCode): boolean {
   return canHit(kind, code) || (isProgram && CALL_FAULT_KINDS.includes(kind))
 }
 
-/** Adds the requirement that a generated fault hits the user's code in some run, if one of `kinds` can. */
+/**
+ * Adds the requirement that a generated fault hits the user's code in some run, if one of `kinds` can. Otherwise a
+ * search whose faults all hit other components would seem to have tested that code.
+ */
 export function requireFaultOnUserCode(
   cluster: Cluster,
   result: RunResult,

@@ -8,7 +8,10 @@ interface Stream {
 /** A browser has no `process`. */
 const host = globalThis as { console?: object | undefined; process?: { stdout?: Stream; stderr?: Stream } }
 
-/** The methods are ordinary properties, so that a test can still replace them, as `vi.spyOn` does. */
+/**
+ * Returns a console that prints nothing. Its methods are ordinary properties, so that `vi.spyOn` can still replace
+ * them.
+ */
 function createSilentConsole(console: object | undefined): object {
   const silent = Object.create(console ?? null)
   for (const name in silent)
@@ -16,6 +19,7 @@ function createSilentConsole(console: object | undefined): object {
   return silent
 }
 
+/** Stands in for a stream's `write`. It calls the callback, if there is one, so that no writer waits for ever. */
 function discardWrite(...args: unknown[]): boolean {
   const onWritten = args.at(-1)
   if (typeof onWritten === 'function') onWritten()
@@ -48,5 +52,5 @@ export function withoutConsoleOutput<T>(action: () => T): T {
   }
 }
 
-/** Like `withoutConsoleOutput`, for each stretch of a task from one `yield` to the next. */
+/** Like `withoutConsoleOutput`, for each synchronous part of a task from one `yield` to the next. */
 export const silenceTask = <T>(task: Task<T>): Task<T> => wrapTask(task, withoutConsoleOutput)

@@ -1,4 +1,8 @@
-/** Evaluates one condition of any kind on each state of the cluster, and decides whether a result violates an `always`. */
+/**
+ * Evaluates one condition of any kind on each state of the cluster, and decides whether a result violates an `always`.
+ * A state is a revision of etcd. Only a real cluster has a `mirror`: a local copy of its objects, which watches keep
+ * current.
+ */
 
 import type { Cluster } from '#cluster/cluster'
 import type { StatusFreshness } from '#cluster/waits/waiting'
@@ -39,7 +43,10 @@ export class Condition extends Reads {
     return this.lastAttempt.error instanceof NoDataError
   }
 
-  /** Evaluates the predicate on each state since the previous call, oldest first. */
+  /**
+   * Evaluates the predicate on each state since the previous call, oldest first, so that a state that lasted for only
+   * one write is seen too. `names` records what the predicate reads.
+   */
   evaluate(cluster: Cluster, names: NameTracker, onResult: (result: boolean | undefined) => void): void {
     if (names.reads === this)
       throw new UsageError(
@@ -58,18 +65,26 @@ export class Condition extends Reads {
     cluster.reader.readEachRevisionAfter(this.readsObjects ? revision : Infinity, evaluateOnce)
   }
 
-  /** Whether a result violates an `always`. */
+  /**
+   * Whether a result violates an `always`. Undefined means that the object is missing, which is fine until it has
+   * existed.
+   */
   isViolatedBy(result: boolean | undefined): boolean {
     return result === false || (result === undefined && this.wasTrue)
   }
 
-  /** @throws {RealClusterError} When the watch of a resource that the condition reads may have missed writes. */
+  /**
+   * Ensures that the condition has seen every write since it was declared. In a simulation, it always has.
+   *
+   * @throws {RealClusterError} When the watch of a resource that the condition reads may have missed writes.
+   */
   requireEveryWrite(cluster: Cluster): void {
     cluster.reader.mirror?.requireEveryWrite(`${this.kind}: ${this.name}`, this.sinceMs, this.mirroredResources)
   }
 
   /**
-   * The watches of a real cluster are not ordered, so several resources together can show a state that never existed.
+   * Checks a violation on a real cluster against fresh lists. The watches of two resources are not ordered, so together
+   * they can show a state that never existed, such as a new Deployment status beside the old pods.
    *
    * @throws {RunEndedError} When `result` is a violation that rests on several resources, and fresh lists show none.
    */
@@ -85,8 +100,9 @@ export class Condition extends Reads {
   }
 
   /**
-   * Whether the condition is false even when it reads only one resource of a real cluster. The others were then read
-   * only because a failed assertion has printed a view with its pods.
+   * Whether the condition is false even when it reads only one resource of a real cluster, so that the order of the
+   * watches cannot matter. A failed assertion on a view such as `deployment('web')` reads the pods only to print them,
+   * so they are hidden for this evaluation.
    */
   private isViolatedByOneResource(cluster: Cluster, mirror: ObjectMirror): boolean {
     mirror.hidesViewPods = true
@@ -116,6 +132,8 @@ export const NEVER_TRUE_REMARK =
   'never true, so nothing was checked; return a boolean, or wrap a block of assertions in passes(…)'
 
 /**
+ * Fails the run if `result` violates an `always`, with a report of what the condition has read.
+ *
  * @param failedAssertion The exception that made the result false, if any. It becomes the error's `cause`.
  * @throws {RunEndedError} When `result` violates an `always` condition.
  */

@@ -24,6 +24,8 @@ export class ConditionInterpreter {
   }
 
   /**
+   * Calls a condition once, and returns its value, with the exception if one has counted as false.
+   *
    * @throws {UsageError} When the result is not a truth value. An exception of the condition that does not count as
    *   false is thrown as it is.
    */
@@ -44,6 +46,7 @@ export class ConditionInterpreter {
     }
   }
 
+  /** Accepts a boolean or undefined, and throws for any other result, such as a promise. */
   private interpretResult(result: unknown): Attempt {
     return { value: evaluateClusterPredicate(() => result, undefined, this.label) }
   }

@@ -1,4 +1,8 @@
-/** Evaluates a condition where it is not required, as a warning does. */
+/**
+ * Evaluates a condition only to give advice, as when a warning watches an `eventually` that has already passed.
+ *
+ * The clock skips idle time, including its heartbeats. Leases therefore look expired for a moment after such a skip.
+ */
 
 import type { Cluster } from '#cluster/cluster'
 import { NoDataError } from '#cluster-core/condition'
@@ -62,7 +66,10 @@ export class ConditionObserver {
     }
   }
 
-  /** Call it at each observation that does not call `observe`, or else an old skip of idle time counts as recent. */
+  /**
+   * Notes when the heartbeats will be current again, if the clock has skipped idle time since the last call. Call it
+   * also at the observations that do not call `observe`, or else an old skip counts as recent.
+   */
   noteSkippedTime(): void {
     const { clock, system } = this.run.cluster
     if (system.idle.skippedMs === this.seenSkippedMs) return

@@ -1,7 +1,10 @@
 /**
- * Injects the faults of a search, and tracks whether any was active while a condition was being checked.
- * A fault belongs to the script's nth action, at an offset. It is never moved: if the next action comes first, or an
- * `eventually` is open at its time, it is left out.
+ * Injects the faults that a search has generated, and tracks whether any was active while a condition was being
+ * checked.
+ *
+ * A fault's `anchor` ties it to the script's nth action (a command or a scripted fault), at an offset. It is never
+ * moved: if the next action comes first, or an `eventually` is open at its time, it is left out. A fault with a trigger
+ * has no start time, and starts at a certain request. A fault has fired once it has affected something.
  */
 import type { Cluster } from '#cluster/cluster'
 import { addLabel } from '#cluster-core/queries/read-log'
@@ -73,7 +76,10 @@ export class GeneratedFaults {
     return endsMs.length === 0 ? undefined : Math.max(...endsMs)
   }
 
-  /** Whether a fault was active during a `TestedPeriod`. If the run has no such period, any fault that fired counts. */
+  /**
+   * Whether a fault was active during a `TestedPeriod`. If not, the conditions have passed without facing a fault. If
+   * the run has no such period, any fault that fired counts.
+   */
   get hasTestedCondition(): boolean {
     const { periods, waits } = this
     const isTested = (state: FaultState): boolean => {
@@ -128,7 +134,10 @@ export class GeneratedFaults {
     this.add(this.listFaultsOfAction())
   }
 
-  /** Notes whether an `eventually` is open. Active faults continue in any case. */
+  /**
+   * Notes whether an `eventually` is open. No timed fault starts meanwhile, so that the cluster can recover. Active
+   * faults continue in any case.
+   */
   setWaiting(isWaiting: boolean): void {
     const { now } = this.cluster
     if (isWaiting === this.isWaiting) return
@@ -218,11 +227,13 @@ export class GeneratedFaults {
     proceedOnceStarted()
   }
 
+  /** Withdraws a fault that has not started, and forgets it. */
   private cancel(handle: FaultHandle): void {
     handle.end()
     this.handles.splice(this.handles.indexOf(handle), 1)
   }
 
+  /** Hands a fault to the cluster, which starts it at its time or trigger. */
   private schedule(fault: Fault): FaultHandle {
     const handle = this.cluster.faults.inject(fault, { owner: 'generated' })
     this.handles.push(handle)

@@ -47,6 +47,7 @@ export function* shrinkStepwise<T>(original: readonly T[], simplify: Simplify<T>
     const { length } = items
     for (let start = Math.floor((length - 1) / size) * size; start >= 0; start -= size)
       yield* tryFirst([items.toSpliced(start, size)])
+    // Single items are tried again after a removal, because that may have made another item unnecessary.
     const mayShrinkFurther = items.length < length && items.length > 0
     size = size > 1 ? Math.min(items.length, Math.ceil(size / 2)) : Number(mayShrinkFurther)
   }

@@ -1,4 +1,7 @@
-/** Decides how many steps a look-ahead may take, and whether running out of them deserves a warning. */
+/**
+ * Decides how many steps a look-ahead may take, and whether running out of them deserves a warning. A look-ahead
+ * advances time through the pending timers after a test's script, and a step is one event handled by one actor.
+ */
 import type { Duration } from '#runtime/base/options/duration'
 
 const FIRST_PERIOD = { durationMs: 600_000, maxSteps: 100_000 }
@@ -25,6 +28,7 @@ export interface BudgetOptions {
 
 /** Returns the total number of steps that a look-ahead may have taken when it has covered `elapsedMs` of virtual time. */
 export function getMaxSteps(elapsedMs: number, { limit, hasGeneratedFaults, maxSteps }: BudgetOptions): number {
+  // The search for a late crash can only warn, and would slow down every passing test with the full budget.
   if (maxSteps !== undefined) return maxSteps
   // With `lookAhead: '24h'`, a busy cluster would stop after an hour, and miss the disk that is full after twenty.
   if (limit !== undefined) return Infinity

@@ -125,6 +125,7 @@ function isSleepingServer({ spec }: Pod, name: string): boolean {
   return (initContainer ?? spec).restartPolicy === 'Always' && /\bsleep +\d/.test([...command, ...args].join(' '))
 }
 
+/** Lists the evictions, crashes and failed Jobs that the cluster's objects show now, each with its workload. */
 function listAllWorkloadFailures(cluster: Cluster) {
   const events = cluster.get('events').filter(({ reason }) => reason === 'Evicted' || reason === 'Killing')
   return listWorkloads(cluster).flatMap((workload) =>

@@ -1,6 +1,7 @@
 /**
  * The look-ahead: after the test script ends, time advances through the pending timers, such as a CronJob's next run,
- * to expose delayed failures. See docs/decisions/0030-tests-look-ahead.md.
+ * to expose delayed failures. Routine timers, such as heartbeats, do not count as pending. A budget of steps keeps a
+ * busy cluster from running for ever. See docs/decisions/0030-tests-look-ahead.md.
  */
 
 import { formatObjectId, type SimulatorAssumption } from '#api/assumptions/assumption'
@@ -35,8 +36,8 @@ export interface LookAheadOptions extends BudgetOptions {
 export const canLookAhead = ({ clock }: Cluster): boolean => clock.peer === undefined
 
 /**
- * Advances time until no ordinary timer or deadline is left and the effects of the last one have shown, or until the
- * limit. The cluster's observers keep checking their conditions meanwhile.
+ * Advances time until no pending timer is left and the effects of the last one have shown, or until the limit. The
+ * cluster's observers keep checking their conditions meanwhile. Returns how far it got, and which timers are left.
  */
 export function lookAhead(cluster: Cluster, options: LookAheadOptions = {}): LookAheadResult {
   const limitMs = toMilliseconds(options.limit ?? DEFAULT_LIMIT)
@@ -123,8 +124,9 @@ function advanceThroughTimers(cluster: Cluster, limitMs: number, options: LookAh
 }
 
 /**
- * Whether the effects of the last timer have had time to show. A poll may notice them only later, so that takes until
- * the cluster is idle, or else a stability window.
+ * Whether the effects of the last timer have had time to show. A periodic check, such as a probe, may notice them only
+ * later. That takes until the cluster is idle, or else a default stability window and at least one round of those
+ * checks.
  */
 function haveEffectsShown(cluster: Cluster, sinceTimerMs: number): boolean {
   const { system } = cluster
@@ -135,6 +137,7 @@ function haveEffectsShown(cluster: Cluster, sinceTimerMs: number): boolean {
 
 /** Whether a timer is only the timeout of an in-flight request, which is not worth reporting as pending. */
 function isRequestTimeout({ system, clock }: Cluster, { to, due, upTo: delayMs }: EventQueueItem): boolean {
+  // The timer was set at `due - delayMs`. A request that has been waiting for longer than a poll may really time out.
   const hasOpenCall = system.internals.actors.get(to)?.channels.all.some(({ kind }) => kind === 'call') === true
   return hasOpenCall && due - delayMs > clock.now - POLL_INTERVAL_MS
 }

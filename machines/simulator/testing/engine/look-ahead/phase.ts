@@ -1,4 +1,6 @@
-/** The look-ahead of one run: makes its plan, carries it out, and records how far it got. */
+/**
+ * The look-ahead of one run, in which time advances through the pending timers after the script to find late failures.
+ */
 import { toMilliseconds } from '#runtime/base/options/duration'
 import { prepareTrafficForLookAhead } from '../coverage/traffic.ts'
 import type { RunContext } from '../run-context.ts'
@@ -17,7 +19,10 @@ export class LookAheadPhase {
     this.run = run
   }
 
-  /** Follows some timers before the phase begins. The time and the steps count towards the budget of the phase. */
+  /**
+   * Follows some timers before the phase begins, as a systematic search does with requeues before it compares final
+   * states. The time and the steps count towards the budget of the phase.
+   */
   advanceEarly(options: LookAheadOptions): void {
     const { cluster } = this.run
     const { internals } = cluster.system

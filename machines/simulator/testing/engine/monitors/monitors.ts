@@ -1,4 +1,7 @@
-/** The checks that a run makes besides its conditions. A front end lists those that it wants; see ../front-end.ts. */
+/**
+ * The checks that a run makes besides its conditions. A front end lists those that it wants; see ../front-end.ts. Each
+ * function starts a monitor at the beginning of a run, and the monitor's `finish` reports its findings at the end.
+ */
 import { createRefusal } from '#cluster/real-connection/support'
 import { judgeEtcdHistory, recordEtcdHistories } from '../../etcd/consistency.ts'
 import { formatInvariantViolation, InvariantMonitor } from '../../invariants/invariants.ts'
@@ -15,7 +18,10 @@ const requireAtEnd = ({ diagnostics }: RunContext, listChecks: () => readonly Co
   },
 })
 
-/** Fails a controller's hot loop and warns of its unfinished syncs. Also warns of user code that was never called. */
+/**
+ * Fails a controller that keeps triggering itself, and warns of syncs that never finish. Also warns of controllers and
+ * webhook functions that were never called.
+ */
 export function monitorUserCode(run: RunContext): Monitor {
   const monitor = observeUserCode(run)
   return {
@@ -26,7 +32,7 @@ export function monitorUserCode(run: RunContext): Monitor {
   }
 }
 
-/** Fails a controller's hot loop and warns of its unfinished syncs, but accepts code that was never called. */
+/** Like `monitorUserCode`, but accepts code that was never called, because a matcher's run is only a part of a test. */
 export function monitorControllerProgress(run: RunContext): Monitor {
   const monitor = observeUserCode(run)
   return {

@@ -1,4 +1,8 @@
-/** Monitors the user's controllers, webhook functions and external systems, without changing the run. */
+/**
+ * Monitors the user's controllers, webhook functions and external systems, without changing the run. It reads the
+ * trace, which has one record for each step: the `event` that the actor `to` has handled, and the `effects` that
+ * followed.
+ */
 
 import { formatObjectId } from '#api/assumptions/assumption'
 import type { ControllerContext, ControllerDefinition } from '#client/controller/definition'
@@ -51,6 +55,9 @@ class HotLoopMonitor {
     this.controllers = new Map(controllers.map((controller) => [`${controller.name}-controller`, controller]))
   }
 
+  /**
+   * Passes a step on by its actor: an API request that etcd has answered, a reconcile, or a controller's work queue.
+   */
   observe(record: TraceRecord, { before, after }: ActorStepSnapshots): void {
     const { machine, event, to } = record
     if (after === undefined) return
@@ -100,7 +107,10 @@ class HotLoopMonitor {
     }
   }
 
-  /** Records the start of a reconcile, and returns whether `MAX_SELF_TRIGGERED_RECONCILES` is reached. */
+  /**
+   * Records the start of a reconcile, and returns whether it completes a hot loop: a chain of
+   * `MAX_SELF_TRIGGERED_RECONCILES` reconciles, each triggered only by the controller's own writes.
+   */
   private startReconcile(history: ReconcileHistory): boolean {
     const { controller, triggers, hadConflict } = history
     history.triggers = []
@@ -117,6 +127,7 @@ class HotLoopMonitor {
     return Math.min(history.selfTriggers, history.depth) >= MAX_SELF_TRIGGERED_RECONCILES
   }
 
+  /** Returns the history of the object that the actor at `address` reconciles, and creates it at the first call. */
   private getHistory(controller: ControllerDefinition, address: Address): ReconcileHistory {
     const history = this.objects.get(address) ?? {
       controller,

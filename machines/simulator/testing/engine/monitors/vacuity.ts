@@ -5,7 +5,11 @@ import { type Condition, NEVER_TRUE_REMARK } from '../evaluation/condition.ts'
 import type { RunContext } from '../run-context.ts'
 import type { DiagnosticInput } from '../verdict.ts'
 
-/** @param noDataSinceMs For each `always` that has had no data since some action of the script, the time of that action. */
+/**
+ * Applies each rule below. A requirement is reported only if no run of the test meets it.
+ *
+ * @param noDataSinceMs For each `always` that has had no data since some action of the script, the time of that action.
+ */
 export function reportVacuousConditions(
   run: RunContext,
   conditions: readonly Condition[],
@@ -20,7 +24,10 @@ export function reportVacuousConditions(
   warnOfUnseenActorStates(run, conditions)
 }
 
-/** Otherwise `always('paused', (c) => c.object('deploy', 'web')?.spec.paused)` would pass by staying undefined. */
+/**
+ * Requires each `always` and `sometimes` to have been true. Otherwise `always('paused', (c) => c.object('deploy',
+ * 'web')?.spec.paused)` would pass by staying undefined.
+ */
 function requireEachToBeTrueOnce({ diagnostics }: RunContext, conditions: readonly Condition[]): void {
   const counts = new Map<string, number>()
   for (const condition of conditions.filter(({ kind }) => kind !== 'eventually')) {

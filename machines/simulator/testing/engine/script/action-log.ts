@@ -33,7 +33,8 @@ export class ActionLog {
   }
 
   /**
-   * Makes the present point of the script the anchor from which the next generated faults are timed.
+   * Makes the present point of the script the anchor from which a search times its next faults. A fault that is "two
+   * seconds after the third command" keeps its meaning when other faults are removed.
    *
    * @param options.isOrigin Whether the option `until` of the faults counts from here.
    */

@@ -91,6 +91,10 @@ function isCommandRequest({ verb, subresource, helmCommand }: ApiRequest): boole
   return !isRead
 }
 
+/**
+ * Whether a command starts or ends a fault that a search has generated, as opposed to one of the script. IDs count from
+ * 1.
+ */
 function isGeneratedFault(command: FaultCommand, system: ActorSystem): boolean {
   if (command.type === 'inject') return command.owner === 'generated'
   return command.type === 'end' && listScheduledFaults(system)[command.id - 1]?.owner === 'generated'

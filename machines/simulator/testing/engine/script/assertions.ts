@@ -56,6 +56,7 @@ export function withoutSoftAssertions<T>(action: () => T): T {
   }
 }
 
+/** Creates the `assert` of a scenario, which calls `onCall` for each assertion, whether or not it holds. */
 function createAssert(onCall: () => void): Assert {
   const compare = <Expected>(relation: string, holds: (actual: unknown, expected: Expected) => boolean) =>
     function assertion(actual: unknown, expected: Expected, message?: string): void {

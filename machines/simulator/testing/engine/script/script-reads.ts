@@ -1,4 +1,7 @@
-/** Logs what a test's script has read since time last advanced, to give a failed assertion a cause. */
+/**
+ * Logs what a test's script has read since time last advanced, to give a failed assertion a cause: "expected 2 to be 3"
+ * is followed by "The test last read: Deployment default/web …". The cluster's queries call the `on…` methods.
+ */
 
 import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByName } from '#api/schema/schema'
@@ -88,6 +91,9 @@ export class ScriptReads implements ObjectReadListener {
     this.add(id, { type: 'text', describe })
   }
 
+  /**
+   * Logs a read of a traffic's counter, such as `failed`. If its last request has failed, the Service is logged too.
+   */
   onCounterRead(address: string, counter: TrafficCounter): void {
     const last = readTrafficContext(this.run.cluster.system, address as Address)?.last
     if (last?.failure !== undefined) this.addService(last.ip)
@@ -130,7 +136,10 @@ export class ScriptReads implements ObjectReadListener {
     return this.firstAssertionCount < assertionCount ? reads : []
   }
 
-  /** Describes the reads and what holds up their objects, for the failure that ends the run. */
+  /**
+   * Stops logging, and describes the reads for the failure that ends the run: their values, what keeps their objects
+   * from being ready, and the write that set the last value.
+   */
   describe(): Pick<DiagnosticInput, 'details' | 'reads'> | undefined {
     const { cluster } = this.run
     const entries = this.list()
@@ -151,8 +160,8 @@ export class ScriptReads implements ObjectReadListener {
   }
 
   /**
-   * Logs the Service with a cluster IP as read. A failed request knows only that it has no endpoints, and its diagnosis
-   * says why.
+   * Logs the Service with this cluster IP as read, so that the report says why it has no endpoints. A failed request
+   * does not know that.
    */
   private addService(ip: string): void {
     const { reader } = this.run.cluster

@@ -4,8 +4,9 @@ import { withRefusalListener } from '#runtime/engines/reentry'
 import { withScriptDate } from '#runtime/engines/xstate/virtual-globals'
 
 /**
- * Returns a function that calls a part of a test. Meanwhile `Date` is the cluster's virtual clock, unless the cluster is
- * real or has an external operator, and a refusal ends the run even if it is caught.
+ * Returns a function that calls a part of a test. Meanwhile `Date` is the cluster's virtual clock, unless the cluster
+ * is real or has an external operator. A call that the simulator refuses meanwhile ends the run, even if the test
+ * catches the exception.
  */
 export function createScriptScope({ system, clock }: Cluster): <T>(code: () => T) => T {
   // Conditions also run on forks, whose time they must see, as they do through a handle.

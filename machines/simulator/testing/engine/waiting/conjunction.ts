@@ -1,4 +1,7 @@
-/** A wait for conditions that must hold together, such as those of a model's active states. */
+/**
+ * A wait for `eventually` conditions that must hold together, such as those of a model's active states. A condition's
+ * window is its stability window: the time for which it must stay true.
+ */
 import type { StatusFreshness } from '#cluster/waits/waiting'
 import { RunEndedError } from '../errors.ts'
 import type { EventuallyCondition } from './eventually.ts'
@@ -31,6 +34,7 @@ export class Conjunction {
   /**
    * Evaluates the conditions, and returns whether the wait is over.
    *
+   * @param freshness Tells whether the control plane can still update the statuses that the conditions read.
    * @param isNested Whether a condition of this or another wait is in the middle of a call that takes time.
    * @param isDue Selects the conditions to evaluate. Default: all.
    * @throws {RunEndedError} When a condition has failed.
@@ -41,7 +45,7 @@ export class Conjunction {
     isDue: (member: EventuallyCondition) => boolean = () => true,
   ): boolean {
     const evaluate = (member: EventuallyCondition): boolean =>
-      this.members.has(member) && this.decide(member, () => member.update(freshness, isNested))
+      this.members.has(member) && this.checkOrDrop(member, () => member.update(freshness, isNested))
     const wasUpdating = this.isUpdating
     this.isUpdating = true
     try {
@@ -72,7 +76,7 @@ export class Conjunction {
       for (const member of this.unfinished) member.restartWindow()
       this.sinceMs = this.unfinished[0]?.trueSinceMs
     }
-    const held = evaluated.filter((member) => this.decide(member, () => member.hasHeld(freshness)))
+    const held = evaluated.filter((member) => this.checkOrDrop(member, () => member.hasHeld(freshness)))
     this.unfinished = this.unfinished.filter((member) => !held.includes(member))
     return this.unfinished.length === 0
   }
@@ -86,7 +90,7 @@ export class Conjunction {
   }
 
   /** Returns the result of `check`, or drops the condition and returns false if it is inconclusive. */
-  private decide(member: EventuallyCondition, check: () => boolean): boolean {
+  private checkOrDrop(member: EventuallyCondition, check: () => boolean): boolean {
     try {
       return check()
     } catch (error) {

@@ -1,4 +1,14 @@
-/** Decides whether one `eventually` condition passes. */
+/**
+ * Decides whether one `eventually` condition passes: it must become true before its timeout, and then stay true for its
+ * stability window.
+ *
+ * - The cluster's observers call `update` after each change. `clock.scheduleObservation` asks for such a call at a
+ *   given time, because the clock would otherwise skip that time if the cluster is idle.
+ * - A condition "takes time" if it advances the virtual clock, as one that sends a request does. It is polled.
+ * - `StatusFreshness` tells whether the control plane can still update statuses. While etcd is down, a Deployment stays
+ *   "available" whatever happens to its pods.
+ * - A generated fault is one that a search has injected. Only a real cluster has a `mirror` of its objects.
+ */
 
 import type { Cluster } from '#cluster/cluster'
 import { POLL_ALLOWANCE_MS, PollTimer } from '#cluster/waits/poll-timer'
@@ -107,7 +117,7 @@ export class EventuallyCondition {
     this.condition.skipHistory()
   }
 
-  /** Withdraws the observation at the timeout, which would interrupt the idle time of a later wait. */
+  /** Cancels the observation that is scheduled for the timeout. Otherwise a later wait could not skip that time. */
   release(): void {
     this.cancelDeadline?.()
     this.cancelDeadline = undefined
@@ -141,7 +151,7 @@ export class EventuallyCondition {
   /**
    * Evaluates the condition, unless a generated fault is active, or the condition is polled and not due.
    *
-   * @param isNested Whether another condition's condition is in the middle of a call that takes time.
+   * @param isNested Whether another condition is in the middle of a call that takes time.
    * @returns Whether the condition was evaluated.
    * @throws {RunEndedError} When the timeout has expired.
    */
@@ -194,7 +204,7 @@ export class EventuallyCondition {
     if (this.advancesTime && cluster.now > this.timer.endMs + POLL_ALLOWANCE_MS) return false
     if (wait.stableForMs === 0 || cluster.now >= stableUntilMs) return true
     if (listScheduledFaults(cluster.system).some(isScheduledByScript) || !this.window.hasEnded(freshness)) return false
-    return this.isStatusConfirmed(freshness, this.startMs)
+    return this.isStatusUpToDate(freshness, this.startMs)
   }
 
   /** Evaluates the condition on the present state only. */
@@ -261,7 +271,8 @@ export class EventuallyCondition {
 
   /**
    * Evaluates the condition on each state since the last call. A true result before the deadline starts the window. A
-   * false result, or the restart of a workload that the condition has called ready, discards it.
+   * false result discards it. So does the restart of a workload that the condition has called ready, because a
+   * crash-looping pod can be ready at every evaluation.
    */
   private updateStabilityWindow(freshness: StatusFreshness, deadlineMs: number): void {
     const { cluster } = this.run
@@ -299,8 +310,13 @@ export class EventuallyCondition {
     return observer.observe() === true ? undefined : restarted
   }
 
-  /** Whether the object statuses that the condition read during its stability window are known to be up to date. */
-  private isStatusConfirmed(freshness: StatusFreshness, startMs: number): boolean {
+  /**
+   * Whether the statuses that the condition has read are known to be up to date, which a write since `startMs` proves.
+   * If not, this schedules the next check.
+   *
+   * @throws {RunEndedError} When they are known to be out of date, which makes the run inconclusive.
+   */
+  private isStatusUpToDate(freshness: StatusFreshness, startMs: number): boolean {
     const { condition } = this
     const { clock, now } = this.run.cluster
     if (!condition.readsObjects) return true
@@ -336,7 +352,10 @@ export class EventuallyCondition {
     }
   }
 
-  /** Warns if the condition was true at once only because of requests from before the action that it should check. */
+  /**
+   * Warns if the condition was true at once only because of requests from before the action that it should check. For
+   * example, `traffic.succeeded > 0` says nothing about the time after a fault.
+   */
   private warnOfCumulativeReads(): void {
     const warning = this.condition.findCumulativeReads(this.definition.actionMs ?? -Infinity)
     if (warning !== undefined) withoutReportingReads(() => this.run.warn(warning))
@@ -347,6 +366,7 @@ export class EventuallyCondition {
     return this.condition.readsObjects && freshness.isStale
   }
 
+  /** Creates the error that makes the run inconclusive because the condition has read statuses that are out of date. */
   private createStaleError(freshness: StatusFreshness): RunEndedError {
     const { system, options, reader } = this.run.cluster
     return new RunEndedError('inconclusive', {

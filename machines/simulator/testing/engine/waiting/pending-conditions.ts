@@ -1,4 +1,8 @@
-/** Tracks the `eventually` conditions that have not yet stayed true for their whole stability window. */
+/**
+ * Tracks the `eventually` conditions that have not yet stayed true for their whole stability window. They are grouped
+ * in conjunctions, whose members must hold together. `isNested` is true while a condition is in the middle of a call
+ * that advances time, such as a request.
+ */
 import type { Cluster } from '#cluster/cluster'
 import { StatusFreshness } from '#cluster/waits/waiting'
 import { RunEndedError } from '../errors.ts'
@@ -44,7 +48,7 @@ export class PendingConditions {
     return false
   }
 
-  /** Starts a wait for each list of conditions that must hold together. No random fault starts until all conditions are decided. */
+  /** Starts a wait for each list of conditions that must hold together. No timed fault of a search starts meanwhile. */
   add(...lists: readonly (readonly EventuallyCondition[])[]): void {
     const { cluster } = this
     this.faults.setWaiting(true)
@@ -156,8 +160,10 @@ export class PendingConditions {
 }
 
 /**
- * Advances time until `isDecided` returns true. Idle time is skipped, so each deadline needs a scheduled observation.
+ * Advances time until `isDecided` returns true, without a limit. The clock skips idle time, so a caller with a deadline
+ * must announce it with `clock.scheduleObservation`.
  *
+ * @param every Whether to ask after each step of an actor, or only when the cluster's observers run.
  * @throws {RunEndedError} When the simulation runs out of events first.
  */
 export function awaitDecision(

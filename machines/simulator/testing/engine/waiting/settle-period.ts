@@ -1,4 +1,7 @@
-/** The settle period follows the test script. It waits for faults to end and for the cluster to stabilize. */
+/**
+ * The settle period follows the test script. It waits for faults to end and for the cluster to stabilize. A timed fault
+ * is one with a scheduled start or a duration. A stability window is the time for which a condition must stay true.
+ */
 
 import type { Cluster } from '#cluster/cluster'
 import { rejectUnrunWorkloads, WaitTimeoutError } from '#cluster/waits/checked-waits'

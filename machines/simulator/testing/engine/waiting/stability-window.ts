@@ -1,4 +1,9 @@
-/** The stability window of a wait: how long it lasts, and when it has ended. */
+/**
+ * The stability window of a wait: how long it lasts, and when it has ended.
+ *
+ * Without `stableFor`, it lasts from one to ten minutes, depending on the pods that run: a slow liveness probe, for
+ * example, needs longer to show a failure. The clock skips idle time, but never skips a scheduled observation.
+ */
 import type { Cluster } from '#cluster/cluster'
 import { computeDefaultWindowMs } from '#cluster/waits/readiness'
 import { MAX_WINDOW_MS, MIN_WINDOW_MS, type StatusFreshness } from '#cluster/waits/waiting'
@@ -52,13 +57,15 @@ export class StabilityWindow {
   }
 
   /**
-   * The pods that run after the shortest window decide the default. It is also estimated before, because an observation
-   * after one minute would interrupt the idle time of a longer window.
+   * Whether to compute the default length again. The pods that run after the shortest window decide it. It is also
+   * estimated before, because an observation after one minute would keep the clock from skipping through a longer
+   * window.
    */
   private isReviewDue(): boolean {
     const { now, clock } = this.cluster
     const decisionMs = this.sinceMs + MIN_WINDOW_MS
     if (this.reviewedAtMs >= decisionMs) return false
+    // A peer, such as an external operator, runs in real time.
     const maySkipIdleTime = clock.peer === undefined
     return now >= decisionMs || (maySkipIdleTime && now >= this.reviewedAtMs + WINDOW_REVIEW_INTERVAL_MS)
   }

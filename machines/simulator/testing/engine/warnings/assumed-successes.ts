@@ -1,4 +1,8 @@
-/** Recognizes the steps in which a container succeeds only because its program is assumed to need nothing. */
+/**
+ * Recognizes the steps in which a container succeeds only because its program is assumed to need nothing. The simulator
+ * does not run images, so a container calls other Services only if its profile lists them under `dependsOn`. Such a
+ * container is a "dependent".
+ */
 import { readContext } from '#cluster-core/queries/actor-context'
 import { isRunningUnsimulatedProgram } from '#node/shell/unknown'
 import type { ContainerContext } from '#node/workload/container-context'
@@ -11,7 +15,11 @@ import type { ActorSystem } from '#runtime/actor-system/actor-system'
 
 export type AssumedSuccess = 'answered a request' | 'completed'
 
-/** @param container The context before the step that has had `effects`. */
+/**
+ * Says whether, in one step, a container whose calls are unknown has answered a request of the test or has completed.
+ *
+ * @param container The context before the step that has had `effects`.
+ */
 export function findAssumedSuccess(
   system: ActorSystem,
   container: ContainerContext,
@@ -55,9 +63,11 @@ export function isTestRequest(system: ActorSystem, { payload, client }: Packet):
   const sender = system.machineId(owner) === 'container' ? readContext<'container'>(system, owner as string) : undefined
   if (sender === undefined || isTask(sender)) return true
   if (isFromDependent) {
+    // The dependent makes this call in order to answer another request, whose origin decides.
     const request = sender.dependencies?.sequences.get(client)?.waiting?.incoming.request
     return request?.type === 'packet' ? isTestRequest(system, request) : request?.type === 'http.request'
   }
+  // The request comes from a shell in a container, where only a command that the test has run counts.
   const process = sender.shell.processes.find(
     ({ blocked }) => blocked?.on === 'network' && getClientAddress(sender, blocked.id) === client,
   )

@@ -95,6 +95,7 @@ export function findPolicyDenial(client: PolicyClient, dependency: NamedAddress)
   return denials.includes(undefined) ? undefined : denials[0]
 }
 
+/** Returns why the client's egress rules deny a connection to a host outside the cluster, if they do. */
 function findExternalDenial(client: PolicyClient, { scheme = '', address }: NamedAddress): string | undefined {
   const flow = createFlow(client, { ip: EXTERNAL_HOST_IP, port: Number(address.split(':')[1]) })
   if (flow.source === undefined) return undefined
@@ -112,7 +113,10 @@ function findLookupDenial(client: PolicyClient): string | undefined {
   return evaluatePolicies(table, { ...query, protocol: 'UDP', destination: CLUSTER_DNS_POD }, 'egress').denial?.reason
 }
 
-/** Returns undefined if neither the settings nor the scheme give the port, so that the program may use any. */
+/**
+ * Returns the port of an address, or undefined if neither the settings nor the scheme give it, so that the program may
+ * use any.
+ */
 function findStatedPort({ texts }: PolicyClient, { scheme = '', address }: NamedAddress): number | undefined {
   const port = Number(address.split(':')[1])
   const mentions = texts.flatMap(({ text }) => listPortMentions(text))
@@ -129,6 +133,7 @@ function listTargets(reader: ObjectReader, host: string, service: Service, port:
   return isPublicName(externalName) && port !== undefined ? [{ ip: EXTERNAL_HOST_IP, port }] : []
 }
 
+/** Lists the pods' ports to which a Service forwards `port`, or all its TCP ports if `port` is undefined. */
 function listTargetPorts({ spec }: Service, slice: EndpointSlice, port: number | undefined): number[] {
   // Without a cluster IP, a client connects directly to the ports of the server.
   if (spec.clusterIP === 'None' && port !== undefined) return [port]
@@ -138,6 +143,7 @@ function listTargetPorts({ spec }: Service, slice: EndpointSlice, port: number |
   return (slice.ports ?? []).filter(({ name = '' }) => names.includes(name)).flatMap((each) => each.port ?? [])
 }
 
+/** Lists the ready endpoints of a Service. A host such as `db-0.db` selects the endpoint of that one pod. */
 function listEndpoints(reader: ObjectReader, host: string, service: Service, port: number | undefined): Target[] {
   const { name, namespace } = service.metadata
   const hostname = findPodHostname(host, service)
@@ -166,15 +172,15 @@ function findConnectionDenial(client: PolicyClient, target: Target): string | un
 }
 
 /** Policies neither select nor recognize a pod on the host network. */
-const identify = (pod: Pod | undefined): Pod | undefined => (pod?.spec.hostNetwork ? undefined : pod)
+const toPolicyPeer = (pod: Pod | undefined): Pod | undefined => (pod?.spec.hostNetwork ? undefined : pod)
 
 const createFlow = (client: PolicyClient, target: Target): PolicyFlow => ({
   protocol: 'TCP',
   sourceIp: client.ip,
   destinationIp: target.ip,
   port: target.port,
-  source: identify(client.pod),
-  destination: identify(target.pod),
+  source: toPolicyPeer(client.pod),
+  destination: toPolicyPeer(target.pod),
   standIn: undefined,
   clusterCIDR: POD_CIDR,
 })

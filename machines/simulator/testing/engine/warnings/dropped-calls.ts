@@ -1,4 +1,7 @@
-/** Warns of a call that `dependsOn` declares, and that is not made because of its format. */
+/**
+ * Warns of a call that a container's profile declares under `dependsOn`, and that is not made because of its format.
+ * The simulated container leaves a note of each such call, which is collected here from the cluster and its forks.
+ */
 import { DROPPED_CALL_TOPIC, type DroppedCallNote } from '#node/workload/assumptions'
 import type { Monitor, RunContext } from '../run-context.ts'
 

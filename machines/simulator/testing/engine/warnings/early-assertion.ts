@@ -1,4 +1,8 @@
-/** Warns of a test that ends with an assertion before its last command or fault has taken effect. */
+/**
+ * Warns of a test that ends with an assertion before its last command or fault has taken effect. For example,
+ * `powerOff('node-1')` followed at once by an assertion that web is available always passes. A fork, which is a copy of
+ * the cluster, runs on to see whether the value would have changed.
+ */
 
 import type { Cluster } from '#cluster/cluster'
 import { resolveWait, StatusFreshness } from '#cluster/waits/waiting'
@@ -55,6 +59,7 @@ export function warnOfEarlyAssertion(
   })
 }
 
+/** Returns what the script has read, if it is a counter or a field that is still as it was before the action. */
 function findUnchangedValue(fork: Cluster, action: StateBeforeAction, entry: ScriptRead): UnchangedValue | undefined {
   if (entry.type === 'counter') return findUnchangedCounter(fork, action, entry.address, entry.counter)
   if (entry.type === 'value') return findUnchangedField(fork, action, entry.read)

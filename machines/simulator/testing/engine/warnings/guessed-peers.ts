@@ -1,4 +1,7 @@
-/** Warns of a NetworkPolicy that has admitted a connection only by a guess that often hides a mistake. */
+/**
+ * Warns of a NetworkPolicy that has admitted a connection only by a guess that often hides a mistake. The simulator
+ * does not know the real addresses of your pods and DNS server, and leaves a note whenever a rule depends on them.
+ */
 import type { SimulationGapOccurrence } from '#api/assumptions/assumption'
 import { DOUBTFUL_GUESS_TOPIC } from '#api/selectors/network-policy'
 import type { PlatformPeer } from '#api/selectors/network-policy-assumptions'

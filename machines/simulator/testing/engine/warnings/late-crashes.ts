@@ -1,4 +1,8 @@
-/** Warns of crashes that no condition may notice: the first one in the look-ahead, and kills in a stability window. */
+/**
+ * Warns of crashes that no condition may notice: the first one in the look-ahead, in which time advances through the
+ * pending timers after the script, and kills in the stability window of an `eventually`. A fork is a copy of the
+ * cluster, so advancing it does not change the run.
+ */
 import { formatObjectId } from '#api/assumptions/assumption'
 import type { Cluster } from '#cluster/cluster'
 import { RECOVERY_MS } from '#cluster/waits/default-limits'
@@ -154,9 +158,9 @@ export function listLivenessKills({ cluster }: RunContext, eventually: Eventuall
 }
 
 /**
- * Watches the look-ahead that the run is about to begin.
+ * Watches the look-ahead that the run is about to begin, and warns of its first crash if the run passes.
  *
- * @param options.continuesInFork Set if that look-ahead leaves timers pending by design, as the hold of a model's state does.
+ * @param options.continuesInFork Set if that look-ahead leaves timers pending by design, as that of a model's path does.
  */
 export function watchForLateCrash(run: RunContext, { continuesInFork = false }): void {
   if (!run.isWarningOn('late-crash')) return

@@ -68,6 +68,7 @@ export class RegressionMonitor {
   }
 }
 
+/** Describes a change in etcd, as in `Pod/default/web-0 was deleted`. */
 function describeWrite({ kv, prev }: MvccKeyChange): string {
   const isDeleted = !isLiveKeyVersion(kv)
   const object = (isDeleted ? prev : kv)?.value as Partial<ApiObject> | undefined

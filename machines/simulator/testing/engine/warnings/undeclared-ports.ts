@@ -1,4 +1,7 @@
-/** Warns of a request or a probe that has succeeded only because its port is assumed to be open. */
+/**
+ * Warns of a request or a probe that has succeeded only because its port is assumed to be open. The simulator does not
+ * run images, so a Service with a wrong `targetPort` can work. A container leaves a note whenever such a port is used.
+ */
 import type { Cluster } from '#cluster/cluster'
 import { listSimulatorAssumptions } from '#cluster-core/queries/assumptions'
 import { listUndeclaredPorts } from '#cluster-core/queries/undeclared-ports'

@@ -1,4 +1,7 @@
-/** Finds the syncs that a user's object machine began and did not end with `finishSync`. */
+/**
+ * Finds the syncs that a hand-written controller began and did not end with `finishSync`. Its work queue sends
+ * `sync.requested` to one actor for each object, and a sync that never ends occupies a worker for ever.
+ */
 import type { ControllerContext } from '#client/controller/definition'
 import type { ControllerRegistration } from '#client/controller/registration'
 import type { Address } from '#runtime/actor/contract'
@@ -30,6 +33,7 @@ export class UnfinishedSyncMonitor {
     this.names = new Map(handWritten.map(({ descriptor: { name } }) => [`${name}-controller`, name]))
   }
 
+  /** Notes the start of each sync that a work queue has requested in this step. */
   observe({ machine, to: controllerAddress, effects }: TraceRecord): void {
     const controllerName = this.names.get(machine)
     if (controllerName === undefined) return
@@ -46,7 +50,7 @@ export class UnfinishedSyncMonitor {
       .map(([, sync]) => toWarning(sync))
   }
 
-  /** Even a correct machine cannot finish while it is paused or is waiting for a response. */
+  /** Whether the actor is paused or is waiting for a response, so that even a correct one could not finish. */
   private isBlocked(address: Address): boolean {
     const { actors, paused } = this.system.internals
     const actor = actors.get(address)
@@ -54,6 +58,7 @@ export class UnfinishedSyncMonitor {
     return paused.has(actor.incarnation.process) || actor.channels.all.some(({ kind }) => kind === 'call')
   }
 
+  /** Whether the work queue still counts the key as being processed, long after the sync began. */
   private isOverdue({ controllerAddress, key, startMs }: Sync): boolean {
     const context = this.system.peek(controllerAddress)?.context as ControllerContext | undefined
     const state = context?.queue.keyStates.get(key)

@@ -1,4 +1,8 @@
-/** Warns of `paths` in `dependsOn` that seem to be meant for a request or a probe, but do not apply to it. */
+/**
+ * Warns of `paths` in `dependsOn` that seem to be meant for a request or a probe, but do not apply to it. `dependsOn`
+ * lists the servers that a simulated container calls, and `paths` limits a call to the incoming requests with those
+ * paths.
+ */
 import type { Cluster } from '#cluster/cluster'
 import { listContainers as listContainerSpecs } from '#cluster-core/queries/pod-templates'
 import { listContainers } from '#cluster-core/queries/programs'

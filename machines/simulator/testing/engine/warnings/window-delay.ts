@@ -1,4 +1,8 @@
-/** Warns of what a call of the script misses while it waits for the stability window of an `eventually`. */
+/**
+ * Warns of what a call of the script misses while it waits for the stability window of an `eventually`, which is the
+ * time for which that condition must stay true. For example, a script waits until a Job runs and then kills its pod,
+ * but the Job finishes during the window.
+ */
 import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByKind } from '#api/schema/schema'
 import { readTrafficContext } from '#cluster/traffic/traffic'
@@ -148,6 +152,7 @@ export class WindowDelay {
     }
   }
 
+  /** Returns the present version of an object, or undefined if it is gone. */
   private findPresent({ apiVersion, kind, metadata }: ApiObject): ApiObject | undefined {
     const { reader } = this.run.cluster
     const resource = findResourceByKind(reader.profile, apiVersion, kind)
@@ -172,6 +177,7 @@ export class WindowDelay {
     return [...this.windowStarts].every(([eventually, startMs]) => eventually.trueSinceMs === startMs)
   }
 
+  /** Returns a warning for the first watched workload that has progressed or was removed during the delay. */
   private findChangedWorkload({ condition: { name } }: EventuallyCondition): WarningInput | undefined {
     for (const [object, workload] of this.workloads) {
       const change = this.describeChange(workload)

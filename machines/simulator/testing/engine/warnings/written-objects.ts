@@ -1,6 +1,7 @@
 /**
- * Warns of a placeholder whose assumed writer may not write it. A workload that is no hook may only read the object, and
- * a hook may have the name for something else, such as a database.
+ * Warns of a placeholder whose assumed writer may not write it. If a Secret or ConfigMap is missing, and a container is
+ * given its name, the simulator assumes that the container creates it, and supplies a placeholder. But a workload that
+ * is no Helm hook may only read the object, and a hook may have the name for something else, such as a database.
  */
 import { getKeys } from '#manifests/placeholders'
 import { getManifestId } from '#manifests/source-position'
@@ -23,6 +24,7 @@ export function monitorWrittenObjects({ cluster, diagnostics }: RunContext): Mon
   }
 }
 
+/** Advises how to declare that `writer`, given as `Kind/namespace/name`, creates the object. */
 function suggestProfile(object: ApiObject, writer: string): string {
   const advice = 'list the object under `creates` in its profile'
   // The annotation cannot name another namespace.
