@@ -221,7 +221,7 @@ class ConvergenceStrategy implements SearchStrategy<ConvergenceCoverage> {
 
   private converge(run: TestRun, script: ConvergenceScript, faults: readonly Fault[]): void {
     const { cluster } = run
-    run.inject(faults)
+    run.generatedFaults.inject(faults)
     const endsMs = faults.map((fault) => getStartMs(fault) + toMilliseconds(fault.duration ?? 0))
     cluster.run(Math.max(cluster.now, ...endsMs) + SETTLE_MS - cluster.now)
     const findDifferences = () => [
@@ -241,7 +241,7 @@ class ConvergenceStrategy implements SearchStrategy<ConvergenceCoverage> {
       for (const effect of this.isControllerMachine(machine) ? effects : [])
         if (effect.do === 'call' && isWrite(effect.event)) writes.push(effect.event)
     })
-    run.inject(faults)
+    run.generatedFaults.inject(faults)
     cluster.run(2 * IDLE_MS)
     run.diagnostics.countCheck('no unnecessary writes')
     if (writes[0] === undefined) return

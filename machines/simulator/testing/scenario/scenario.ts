@@ -159,10 +159,12 @@ function playScenario({ body, setup }: Scenario, run: TestRun, options: RunScena
   const { faults = [], before, after } = options
   const { cluster } = run
   before?.(run)
-  if (typeof faults !== 'function') run.inject(faults.filter(countsRequestsOfSetup))
+  if (typeof faults !== 'function') run.generatedFaults.inject(faults.filter(countsRequestsOfSetup))
   setup?.(cluster)
   options.beforeScript?.(run)
-  run.inject(typeof faults === 'function' ? faults : faults.filter((fault) => !countsRequestsOfSetup(fault)))
+  run.generatedFaults.inject(
+    typeof faults === 'function' ? faults : faults.filter((fault) => !countsRequestsOfSetup(fault)),
+  )
   const reads = run.logScriptReads()
   let result: unknown
   try {
@@ -177,7 +179,7 @@ function playScenario({ body, setup }: Scenario, run: TestRun, options: RunScena
       'the scenario returned false, which is not a check. Use always(), eventually() or an assertion.',
     )
   if (run.hasEnded) return
-  // Traffic that keeps a history ends with the body. This is no action of the script, so regressions are still reported.
+  // Traffic that keeps a history ends with the body. This counts as no action, so regressions are still reported.
   for (const address of listTrafficWithOperations(cluster.system)) {
     run.conditions.completeWindows()
     cluster.system.send(address, { type: 'traffic.stop' })

@@ -110,7 +110,10 @@ export class GeneratedFaults {
     ])
   }
 
-  /** Takes the faults of a script that starts now. Those without an `anchor` keep their own `start`. */
+  /**
+   * Takes the faults of a script that starts now, as a list or a generator. A generator is called now, and before each
+   * action. Listed faults without an `anchor` keep their own `start`.
+   */
   inject(source: readonly Fault[] | FaultGenerator): void {
     const isGenerator = typeof source === 'function'
     if (isGenerator || source.length > 0) getClusterObservers(this.cluster.system).expectsGeneratedFaults = true

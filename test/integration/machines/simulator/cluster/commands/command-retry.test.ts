@@ -181,7 +181,7 @@ test('a write that timed out, and is committed when etcd resumes, is not repeate
 test("a stability window that is completed before a command does not use up the command's limit", () => {
   const cluster = base.fork()
   const { result } = runTest(cluster, (run) => {
-    run.inject([
+    run.generatedFaults.inject([
       {
         kind: 'lose-response',
         user: 'kubernetes-admin',
