@@ -11,16 +11,14 @@ export class ActionLog {
   waitsBeforeLastAction = 0
   private readonly run: RunContext
   private readonly anchorsFaults: boolean
-  private readonly countConditions: () => number
   private readonly waitsBeforeRun: number
   /** The last action, until a condition that was declared before it has been evaluated in a way that checks it. */
   private lastAction: Action | undefined
 
   /** @param anchorsFaults Whether generated faults are timed from these actions. */
-  constructor(run: RunContext, anchorsFaults: boolean, countConditions: () => number) {
+  constructor(run: RunContext, anchorsFaults: boolean) {
     this.run = run
     this.anchorsFaults = anchorsFaults
-    this.countConditions = countConditions
     this.waitsBeforeRun = run.cluster.clock.checkedWaits
   }
 
@@ -35,7 +33,8 @@ export class ActionLog {
   }
 
   /**
-   * Makes the present point of the script the anchor from which the next generated faults are timed.
+   * Makes the present point of the script the anchor from which a search times its next faults. A fault that is "two
+   * seconds after the third command" keeps its meaning when other faults are removed.
    *
    * @param options.isOrigin Whether the option `until` of the faults counts from here.
    */
@@ -68,6 +67,6 @@ export class ActionLog {
   }
 
   private countChecks(): number {
-    return this.countConditions() + this.countWaits() + this.run.assertionCount
+    return this.run.conditions.count + this.countWaits() + this.run.assertions.count
   }
 }

@@ -1,4 +1,7 @@
-/** Logs what a test's script has read since time last advanced, to give a failed assertion a cause. */
+/**
+ * Logs what a test's script has read since time last advanced, to give a failed assertion a cause: "expected 2 to be 3"
+ * is followed by "The test last read: Deployment default/web …". The cluster's queries call the `on…` methods.
+ */
 
 import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByName } from '#api/schema/schema'
@@ -52,7 +55,6 @@ export class ScriptReads implements ObjectReadListener {
   /** Ends the logging. */
   readonly stop: () => void
   private readonly run: RunContext
-  private readonly countConditions: () => number
   /** The latest read of each value, oldest first. */
   private readonly reads = new Map<string, ScriptRead>()
   /** The requests that were read for the latest assertion. */
@@ -64,10 +66,9 @@ export class ScriptReads implements ObjectReadListener {
   /** The number of assertions before the first of `reads`. */
   private firstAssertionCount = 0
 
-  constructor(run: RunContext, countConditions: () => number) {
+  constructor(run: RunContext) {
     const { system, reader } = run.cluster
     this.run = run
-    this.countConditions = countConditions
     this.stop = addScriptListener(system, this)
     const stopObserving = observeActions(run.cluster, () => {
       const traffic = listTrafficGenerators(system).map((each) => [each, readTrafficContext(system, each)] as const)
@@ -90,6 +91,9 @@ export class ScriptReads implements ObjectReadListener {
     this.add(id, { type: 'text', describe })
   }
 
+  /**
+   * Logs a read of a traffic's counter, such as `failed`. If its last request has failed, the Service is logged too.
+   */
   onCounterRead(address: string, counter: TrafficCounter): void {
     const last = readTrafficContext(this.run.cluster.system, address as Address)?.last
     if (last?.failure !== undefined) this.addService(last.ip)
@@ -123,8 +127,8 @@ export class ScriptReads implements ObjectReadListener {
 
   /** Lists the reads for the last assertion, unless a wait or a condition has followed it. */
   listForFinalAssertion(): ScriptRead[] {
-    const { assertionCount } = this.run
-    const conditionCount = this.countConditions()
+    const assertionCount = this.run.assertions.count
+    const conditionCount = this.run.conditions.count
     // `expect` is counted before its matcher runs, and the matcher may read further values.
     const reads = this.list().filter(
       (read) => read.conditionCount === conditionCount && read.assertionCount >= assertionCount - 1,
@@ -132,7 +136,10 @@ export class ScriptReads implements ObjectReadListener {
     return this.firstAssertionCount < assertionCount ? reads : []
   }
 
-  /** Describes the reads and what holds up their objects, for the failure that ends the run. */
+  /**
+   * Stops logging, and describes the reads for the failure that ends the run: their values, what keeps their objects
+   * from being ready, and the write that set the last value.
+   */
   describe(): Pick<DiagnosticInput, 'details' | 'reads'> | undefined {
     const { cluster } = this.run
     const entries = this.list()
@@ -153,8 +160,8 @@ export class ScriptReads implements ObjectReadListener {
   }
 
   /**
-   * Logs the Service with a cluster IP as read. A failed request knows only that it has no endpoints, and its diagnosis
-   * says why.
+   * Logs the Service with this cluster IP as read, so that the report says why it has no endpoints. A failed request
+   * does not know that.
    */
   private addService(ip: string): void {
     const { reader } = this.run.cluster
@@ -184,7 +191,8 @@ export class ScriptReads implements ObjectReadListener {
 
   /** Logs a read as the latest. If time has advanced since the previous read, the older ones are forgotten. */
   private add(key: string, content: Content): void {
-    const { cluster, assertionCount } = this.run
+    const { cluster } = this.run
+    const assertionCount = this.run.assertions.count
     const isForSameAssertion = this.readAtMs === cluster.clock.now && this.lastAssertionCount === assertionCount
     if (!isForSameAssertion) this.requestReads.clear()
     this.requestReads.noteOtherRead()
@@ -198,7 +206,7 @@ export class ScriptReads implements ObjectReadListener {
     this.reads.set(key, {
       ...content,
       assertionCount,
-      conditionCount: this.countConditions(),
+      conditionCount: this.run.conditions.count,
       lastAction: this.lastAction,
     })
   }
