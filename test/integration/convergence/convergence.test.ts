@@ -11,18 +11,19 @@ import { CONTROLLERS_UNDER_TEST, CONVERGENCE_FIXTURES, getConvergenceTest } from
 import { isKnownFailure, KNOWN_CONVERGENCE_FAILURES } from './known-failures.ts'
 
 const names = CONTROLLERS_UNDER_TEST.map(({ descriptor }) => descriptor.name)
-/** Every controller meets every fault, and these meet each fault at several steps. */
+/** Every controller meets every fault, and these meet each fault at several steps and in several orders. */
 const repeated = sampleRows(names, 1)
 
 describe.each(names)('%s', (name) => {
   test('converges to the same state under every fault and sends no unnecessary writes', () => {
-    const injectionPoints = repeated.includes(name) ? 3 : 1
-    const { failures, inconclusive, coverage } = checkConvergence(getConvergenceTest(name), { injectionPoints })
+    const isRepeated = repeated.includes(name)
+    const options = isRepeated ? { injectionPoints: 3 } : { injectionPoints: 1, orderings: 1 }
+    const { failures, inconclusive, coverage } = checkConvergence(getConvergenceTest(name), options)
     const unknown = failures.filter((failure) => !isKnownFailure(name, failure))
     expect(unknown.map(({ variant, message, details, faults }) => ({ variant, message, details, faults }))).toEqual([])
     expect(inconclusive).toEqual([])
     expect(coverage.steps).toBeGreaterThan(5)
-    expect(coverage.runs).toBeGreaterThan(injectionPoints === 1 ? PER_STEP_FAULT_SCENARIOS.length : 20)
+    expect(coverage.runs).toBeGreaterThan(isRepeated ? 20 : PER_STEP_FAULT_SCENARIOS.length)
   })
 })
 

@@ -110,9 +110,9 @@ describe("the inspector's command line", () => {
   })
 
   test.each([
-    [600, 'exceeded its progress deadline'],
-    [9_000, 'timed out after 1h10m'],
-  ])('waits for a progress deadline of %d s, within a limit', (progressDeadlineSeconds, message) => {
+    [600, '60s', 'exceeded its progress deadline'],
+    [9_000, '3600s', 'timed out after 1h10m'],
+  ] as const)('waits for a progress deadline of %d s, within a limit', (progressDeadlineSeconds, rest, message) => {
     const advance = start(
       'create deployment web --image=registry.invalid/web',
       `patch deployment web -p '${JSON.stringify({ spec: { progressDeadlineSeconds } })}'`,
@@ -121,7 +121,7 @@ describe("the inspector's command line", () => {
     )
     for (const duration of ['1s', '1s', '60s'] as const) advance(duration)
     expect(advance('550s', -2)).not.toHaveProperty('exitCode')
-    expect(advance('3600s', -2)?.stderr).toContain(message)
+    expect(advance(rest, -2)?.stderr).toContain(message)
   })
 
   test('redacts Secret values', () => {

@@ -353,6 +353,7 @@ test('the check only warns of the requests that npm cuts off, and names the shel
     experiments: ['rollout'],
     verify: false,
     timeout: '30s',
+    lookAhead: '30s',
   })
   expect(findings).toMatchObject([
     { cause: 'dropped-requests', severity: 'warning', assumption: expect.stringContaining('passes signals to dash') },

@@ -43,6 +43,8 @@ import type { ConvergenceTest } from './types.ts'
 export interface ConvergenceOptions {
   /** The number of evenly spaced controller steps to inject each fault after. Default: all; simultaneous ones are one. */
   readonly injectionPoints?: number | undefined
+  /** The most seeds with which each kind of reordering of watch events is tried. Default: all. */
+  readonly orderings?: number | undefined
   /** Selects the message ordering. Default 42. */
   readonly seed?: number | undefined
   /** The limit for converging after the faults. Default `'30m'`, which outlasts the longest retry backoff. */
@@ -57,6 +59,7 @@ export interface ConvergenceCoverage extends Coverage {
 
 const optionsSchema = closedObject({
   injectionPoints: v.optional(wholeNumberSchema(1)),
+  orderings: v.optional(wholeNumberSchema(1)),
   seed: v.optional(v.pipe(v.number(), v.integer()), DEFAULT_SEED),
   within: v.optional(durationSchema, CONVERGENCE_TIMEOUT),
   progress: v.optional(v.function()),
@@ -126,7 +129,7 @@ class ConvergenceStrategy implements SearchStrategy<ConvergenceCoverage> {
     this.options = parseOptions(optionsSchema, options)
     this.initial = ConvergenceScript.create(test, this.options.seed)
     this.referenceRun = this.runWithoutFaults('primary')
-    this.continuous = createContinuousFaultScenarios(test)
+    this.continuous = createContinuousFaultScenarios(test, this.options.orderings)
   }
 
   planJobs(results: readonly SearchJobResult[]): readonly SearchJob[] {

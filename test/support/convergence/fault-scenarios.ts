@@ -52,8 +52,15 @@ export const PER_STEP_FAULT_SCENARIOS: readonly ConvergenceFaultScenario[] = [
 
 const RESYNC_TIMES_MS = [3_000, 6_000, 10_000, 15_000, 25_000, 40_000]
 
-/** Creates the scenarios that start together with the controller: duplicated, delayed and reordered watch events. */
-export function createContinuousFaultScenarios(test: ConvergenceTest): readonly ConvergenceFaultScenario[] {
+/**
+ * Creates the scenarios that start together with the controller: duplicated, delayed and reordered watch events.
+ *
+ * @param orderings The most seeds with which each kind of reordering is tried. Default: all.
+ */
+export function createContinuousFaultScenarios(
+  test: ConvergenceTest,
+  orderings?: number,
+): readonly ConvergenceFaultScenario[] {
   const reflectors = listReflectorAddresses(test)
   const address = `${test.controller.descriptor.name}-controller/manager`
   const resyncs = RESYNC_TIMES_MS.map((start): TimedFault => ({ kind: 'resync', address, start }))
@@ -66,11 +73,11 @@ export function createContinuousFaultScenarios(test: ConvergenceTest): readonly 
       name: `${reflector.split('/').at(-1)} watch events are delayed`,
       faults: [hold(reflector, 3_000, 15_000)],
     })),
-    ...[1, 2, 3].map((seed) => ({
+    ...[1, 2, 3].slice(0, orderings).map((seed) => ({
       name: `resources are reordered (${seed})`,
       faults: reflectors.flatMap((reflector) => delayWatchesRandomly(seed, reflector)),
     })),
-    ...[1, 2].map((seed) => ({
+    ...[1, 2].slice(0, orderings).map((seed) => ({
       name: `two API servers are reordered (${seed})`,
       reads: 'both' as const,
       faults: [...delayWatchesRandomly(seed, SECONDARY), ...delayWatchesRandomly(seed + 7, PRIMARY)],

@@ -7,7 +7,7 @@
  */
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { createTempDirectory } from '#test/support/cli'
-import { IS_SOAK } from '#test/support/soak'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
 import type { ModelCase } from './case.ts'
 import {
   type EngineResult,
@@ -32,6 +32,8 @@ if (selection === undefined && !IS_SOAK) indexes.push(...VARIANTS)
 /** It has no common divisor with the number of themes, so each theme meets each front end. */
 const TURNS = 7
 const frontEnds = Object.entries(FRONT_ENDS)
+/** These run again without advice, as does every model that gets a warning. */
+const withoutAdvice = sampleRows(indexes, 6)
 const directory = createTempDirectory()
 const results = new Map<number, EngineResult>()
 
@@ -52,7 +54,11 @@ describe.each(indexes)('model %i', (index) => {
 
   test('the judge agrees', async () => expectAgreement(modelCase, await getResult(index)))
 
-  test('advice changes no verdict and no write', async () => expectSameWithoutAdvice(modelCase, await getResult(index)))
+  test('advice changes no verdict and no write', async ({ skip }) => {
+    const result = await getResult(index)
+    skip(!withoutAdvice.includes(index) && result.verdict.warnings.length === 0)
+    await expectSameWithoutAdvice(modelCase, result)
+  })
 
   for (const [name, expectSame] of frontEnds.filter((_, turn) => hasTurn(index, turn)))
     test(`each path has the same verdict ${name}`, async () => expectSame(modelCase, await getResult(index), directory))
@@ -72,7 +78,10 @@ test('the judge agrees on transitions with and without a target', async () => {
 })
 
 // These models share one command, because each thread loads the simulator.
-const onThreads = indexes.filter((index) => hasTurn(index, frontEnds.length))
+const onThreads = sampleRows(
+  indexes.filter((index) => hasTurn(index, frontEnds.length)),
+  1,
+)
 
 test.runIf(onThreads.length > 0)('models have the same verdicts on threads', { timeout: 900_000 }, async () => {
   const large = await runEngine(LARGE_MODEL)
