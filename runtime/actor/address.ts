@@ -1,4 +1,7 @@
-/** Actor addresses, which identify an actor by role and host. */
+/**
+ * Actor addresses, which identify an actor by role and host. The runtime needs the host even if no actor has the
+ * address, because a host that is up refuses the request, and one that is off does not respond.
+ */
 
 /**
  * The name of an actor, stable across restarts: `role/host`, or `role/host/path` for nested actors. Examples:
