@@ -16,7 +16,7 @@ import {
 } from '#machines/testing'
 import { assertBuiltInModel } from '#test/support/built-in-model'
 import { runCliCommand } from '#test/support/cli'
-import { IS_SOAK, sampleRows } from '#test/support/soak'
+import { sampleRows } from '#test/support/soak'
 import {
   COVERAGE_SNAPSHOT,
   describeCoverageFalls,
@@ -51,17 +51,14 @@ describe('models of built-in machines', { timeout: 120_000 }, () => {
   // `npm run soak -- --only machine-models` checks all machines.
   it.each(MAIN_MACHINES)('%s reaches all its states on paths that replay', (id) => assertBuiltInModel(getModel(id)))
 
-  it('the coverage has not fallen, and matches its snapshot', { timeout: 1_800_000 }, async () => {
+  // A change to one component shifts the events of the sample runs, and so can lower the coverage of any machine.
+  it('the coverage has not fallen, and matches its snapshot', { timeout: 600_000 }, async () => {
     const recorded = parseCoverageSnapshot(readFileSync(COVERAGE_SNAPSHOT, 'utf8'))
-    const ids = builtInMachines.map(({ id }) => id)
-    // A new or deleted controller shifts the events of the sample runs, and so can lower the coverage of any machine.
-    const hasSameMachines = ids.length === recorded.size && ids.every((id) => recorded.has(id))
-    const measuresAll = IS_SOAK || !hasSameMachines
-    const rows = new Map<string, string>(measuresAll ? [] : recorded)
-    for (const id of measuresAll ? ids : MAIN_MACHINES) {
+    const rows = new Map<string, string>()
+    for (const machine of builtInMachines) {
       // Keeping the models of all machines would hold every recorded snapshot in memory.
-      const model = models.get(id) ?? createMachineModel(getMachine(id))
-      rows.set(id, renderCoverageRow(model))
+      const model = models.get(machine.id) ?? createMachineModel(machine)
+      rows.set(machine.id, renderCoverageRow(model))
     }
     // This comes first, so that `-u` cannot write a fall into the snapshot.
     const falls = describeCoverageFalls(recorded, rows)
