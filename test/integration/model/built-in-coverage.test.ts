@@ -14,9 +14,9 @@ test.each([
     ['The model coverage of job fell from 8/9 to 7/9 transitions.'],
   ],
   [
-    'a new state that is not reached is a fall',
-    '| `job` | 4/5 | 8/9 | `paused`: No event led there. |',
-    ['The model coverage of job fell from 4/4 to 4/5 states.'],
+    'a new transition that is not reached is a fall',
+    '| `job` | 4/4 | 8/10 |  |',
+    ['The model coverage of job fell from 8/9 to 8/10 transitions.'],
   ],
 ])('%s', (_, row, falls) => {
   expect(describeCoverageFalls(recorded, parseCoverageSnapshot(row))).toEqual(falls)

@@ -30,29 +30,27 @@ export function parseCoverageSnapshot(snapshot: string): CoverageRows {
 }
 
 /**
- * Describes each machine that has more unreached states or transitions than the snapshot records. Comparing the reached
- * ones instead would report the deletion of a transition as a fall.
+ * Describes each machine that has more unreached transitions than the snapshot records. Comparing the reached ones
+ * instead would report the deletion of a transition as a fall.
  */
 export function describeCoverageFalls(recorded: CoverageRows, measured: CoverageRows): string[] {
   const falls: string[] = []
   for (const [id, row] of measured) {
     const recordedRow = recorded.get(id)
     if (recordedRow === undefined) continue
-    for (const part of ['states', 'transitions'] as const) {
-      const before = parseCounts(recordedRow)[part]
-      const after = parseCounts(row)[part]
-      if (countUnreached(after) > countUnreached(before))
-        falls.push(`The model coverage of ${id} fell from ${before} to ${after} ${part}.`)
-    }
+    const before = parseTransitionCounts(recordedRow)
+    const after = parseTransitionCounts(row)
+    if (countUnreached(after) > countUnreached(before))
+      falls.push(`The model coverage of ${id} fell from ${before} to ${after} transitions.`)
   }
   return falls
 }
 
-/** Returns the cells of a row that have counts, such as `8/9`. */
-function parseCounts(row: string): { states: string; transitions: string } {
-  const [, states, transitions] = /^\| `[^`]+` \| (\d+\/\d+) \| (\d+\/\d+) \|/.exec(row) ?? []
-  if (states === undefined || transitions === undefined) throw new Error(`${COVERAGE_SNAPSHOT}: invalid row: ${row}`)
-  return { states, transitions }
+/** Returns the cell of a row that counts the transitions, such as `8/9`. */
+function parseTransitionCounts(row: string): string {
+  const counts = /^\| `[^`]+` \| \d+\/\d+ \| (\d+\/\d+) \|/.exec(row)?.[1]
+  if (counts === undefined) throw new Error(`${COVERAGE_SNAPSHOT}: invalid row: ${row}`)
+  return counts
 }
 
 function countUnreached(counts: string): number {

@@ -14,7 +14,7 @@ import {
   runModel,
   type SampleRun,
 } from '#machines/testing'
-import { assertBuiltInModel } from '#test/support/built-in-model'
+import { assertBuiltInModel, assertStatesReached } from '#test/support/built-in-model'
 import { runCliCommand } from '#test/support/cli'
 import { sampleRows } from '#test/support/soak'
 import {
@@ -48,7 +48,7 @@ function getModel(id: string): MachineModel<AnyStateMachine> {
 }
 
 describe('models of built-in machines', { timeout: 120_000 }, () => {
-  // `npm run soak -- --only machine-models` checks all machines.
+  // `npm run soak -- --only machine-models` replays the paths of all machines.
   it.each(MAIN_MACHINES)('%s reaches all its states on paths that replay', (id) => assertBuiltInModel(getModel(id)))
 
   // A change to one component shifts the events of the sample runs, and so can lower the coverage of any machine.
@@ -58,6 +58,7 @@ describe('models of built-in machines', { timeout: 120_000 }, () => {
     for (const machine of builtInMachines) {
       // Keeping the models of all machines would hold every recorded snapshot in memory.
       const model = models.get(machine.id) ?? createMachineModel(machine)
+      assertStatesReached(model)
       rows.set(machine.id, renderCoverageRow(model))
     }
     // This comes first, so that `-u` cannot write a fall into the snapshot.
