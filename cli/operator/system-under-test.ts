@@ -324,7 +324,7 @@ function findPrerequisites({ name, options, body }: Scenario, booted: Cluster, n
   try {
     executeScenario(
       { name, options, body },
-      { cluster, invariants: false, lookAhead: 0, before: (run) => run.monitor(endEarly) },
+      { cluster, invariants: false, lookAhead: 0, before: (run) => run.verifyContinuously(endEarly) },
     )
   } catch {
     // Errors in the scenario are ignored in this dry run, because the real runs report them.

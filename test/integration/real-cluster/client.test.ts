@@ -116,7 +116,7 @@ test('a run that ends while it settles still waits for the requests in flight', 
   let isSettling = false
   const after = (run: TestRun): void => {
     // The run ends without an exception, as it does when a condition catches a refusal.
-    run.monitor(() => isSettling && run.end(new Error('refused')))
+    run.verifyContinuously(() => isSettling && run.end(new Error('refused')))
     isSettling = true
   }
   runScenario(

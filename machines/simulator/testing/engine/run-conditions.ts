@@ -112,7 +112,7 @@ export class RunConditions {
     this.conditions.push(condition)
     this.activeAlways.add(condition)
     this.settledAtMs = undefined
-    const stop = this.run.monitor(verify, () => condition.actorReads.hasChanged)
+    const stop = this.run.verifyContinuously(verify, () => condition.actorReads.hasChanged)
     const end = (): void => {
       if (this.isFinished || !this.activeAlways.delete(condition)) return
       cluster.clock.catchUp()
@@ -159,7 +159,7 @@ export class RunConditions {
       condition.evaluate(this.run.cluster, this.run.names, () => undefined)
       if (!condition.wasTrue) condition.requireEveryWrite(this.run.cluster)
     }
-    this.run.monitor(evaluate, () => !condition.wasTrue && condition.actorReads.hasChanged)
+    this.run.verifyContinuously(evaluate, () => !condition.wasTrue && condition.actorReads.hasChanged)
   }
 
   /**

@@ -25,8 +25,8 @@ export interface RunContext extends EventuallyContext {
   /** Wraps `verify` so that its exceptions end the run, even if the test script catches them. */
   guard<A extends unknown[]>(verify: (...args: A) => void): (...args: A) => void
   /** Calls `verify` now and whenever the cluster's observers run, until the returned function is called. */
-  monitor(verify: () => void, isDue?: () => boolean): () => void
-  /** Calls each function that `monitor` has registered. */
+  verifyContinuously(verify: () => void, isDue?: () => boolean): () => void
+  /** Calls each function that `verifyContinuously` has registered. */
   verify(): void
   /** Calls `cleanup` when the run has ended, before its result is collected. */
   onFinish(cleanup: () => void): void

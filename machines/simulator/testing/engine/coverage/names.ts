@@ -203,7 +203,10 @@ export class NameTracker implements QueryListener<Cluster> {
     return [...this.checkFaults(), ...this.checkWebhooks(), ...this.checkStubs(), ...this.checkImageProfiles()]
   }
 
-  /** Lists the namespaces that have ever had an object of a resource. */
+  /**
+   * Lists the namespaces that have ever had an object of a resource. If a condition has only seen an empty list, its
+   * warning names them, because the condition may list the wrong namespace.
+   */
   listNamespacesWith(resource: ResourceInfo): string[] {
     return [...new Set(this.listVersions(resource).flatMap(({ metadata }) => metadata.namespace ?? []))]
   }

@@ -19,7 +19,7 @@ import {
   type WarningInput,
 } from '../verdict.ts'
 import { describeRecentFaults } from './explain.ts'
-import { suggestStandIn } from './fault-targets.ts'
+import { suggestStandInForKilledProgram } from './fault-targets.ts'
 
 type Outcome = 'failed' | 'inconclusive'
 
@@ -55,8 +55,8 @@ export class Diagnostics {
     const { cluster } = this
     const { message, details: own = [] } = diagnostic
     const details = [...own, ...describeFacts(cluster, [message, ...own].join('\n'))]
+    if (outcome === 'failed') details.push(...suggestStandInForKilledProgram(cluster))
     // A failure gets its faults later, together with its explanation.
-    if (outcome === 'failed') details.push(...suggestStandIn(cluster))
     else details.push(...describeRecentFaults(cluster))
     this.lists[outcome].push(createDiagnostic({ ...this.origin, ...diagnostic, details }))
   }

@@ -76,7 +76,7 @@ export function requireFaultOnUserCode(
 }
 
 /** Mentions `standIn` if a generated fault has killed a program, which may be a fake that keeps its data in memory. */
-export function suggestStandIn(cluster: Cluster): string[] {
+export function suggestStandInForKilledProgram(cluster: Cluster): string[] {
   const killed = listFiredFaults(cluster)
     .filter(({ fault }) => isKilling(fault.kind))
     .flatMap(({ hits = [] }) => hits.filter(({ type }) => type === 'program'))

@@ -111,7 +111,7 @@ export function monitorInvariants(run: RunContext): undefined {
   const { system, profile, options } = run.cluster
   const monitor = new InvariantMonitor(system, profile, options)
   run.onFinish(system.observers.trace.subscribe(monitor.sink))
-  run.monitor(() => {
+  run.verifyContinuously(() => {
     for (const bug of monitor.upstreamBugs.splice(0)) run.warn({ id: 'upstream-bug', kind: 'invariant', ...bug })
     const { violation } = monitor
     if (violation === undefined) return

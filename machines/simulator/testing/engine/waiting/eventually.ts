@@ -217,7 +217,10 @@ export class EventuallyCondition {
     return holds
   }
 
-  /** Evaluates the condition on the present state only. A condition that has no data is neither true nor false. */
+  /**
+   * Whether the condition is false now. A systematic search asks this of each `eventually` that has passed. A condition
+   * without data, such as an error rate before the first response, is neither true nor false.
+   */
   isFalse(): boolean {
     return !this.holds() && !this.condition.lacksData
   }

@@ -51,13 +51,14 @@ const isTask = ({ config: { origin }, graceMs }: ContainerContext): boolean =>
 
 /**
  * Whether a request comes from the test, directly or through a dependent. Probes, health checks and the background
- * requests of scripts in the cluster do not.
+ * requests of scripts in the cluster do not. Those of a Job do, because a test runs a Job for its result.
  */
 export function isTestRequest(system: ActorSystem, { payload, client }: Packet): boolean {
   // A mere connection would not make the container call its dependencies, unless it comes from a dependent.
   const isFromDependent = 'callChain' in payload
   if (payload.kind === 'http' ? payload.isProbe : !isFromDependent) return false
   const machine = system.machineId(client)
+  // A sender outside any container is the test's own traffic, unless it is a load balancer's health check.
   if (machine !== 'network-client') return machine !== undefined && machine !== 'cloud-load-balancer'
   const { owner } = system.peek(client)?.context as NetworkClientContext
   const sender = system.machineId(owner) === 'container' ? readContext<'container'>(system, owner as string) : undefined

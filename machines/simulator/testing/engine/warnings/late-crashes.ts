@@ -165,7 +165,7 @@ export function listLivenessKills({ cluster }: RunContext, eventually: Eventuall
 export function watchForLateCrash(run: RunContext, { continuesInFork = false }): void {
   if (!run.isWarningOn('late-crash')) return
   const monitor = new LateCrashMonitor(run.cluster)
-  run.monitor(() => monitor.update())
+  run.verifyContinuously(() => monitor.update())
   run.onFinish(() => {
     if (run.hasEnded) return
     if (monitor.warning !== undefined) run.warn(monitor.warning)

@@ -23,7 +23,7 @@ export function monitorUndeclaredPorts(run: RunContext): Monitor | undefined {
       if (!warnings.has(warning.message)) warnings.set(warning.message, warning)
   }
   // The script may correct or delete the objects later, so they are also examined when a port is first used.
-  run.monitor(() => {
+  run.verifyContinuously(() => {
     if (system.notes.get(ASSUMED_PORT_TOPIC) !== examined) examine()
   })
   return {

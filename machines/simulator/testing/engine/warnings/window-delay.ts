@@ -73,7 +73,10 @@ function listReadWorkloads(reads: Reads): ApiObject[] {
   return [...reads.listObjects('object'), ...listed].filter((object) => Object.keys(countProgress(object)).length > 0)
 }
 
-/** Returns the listed pod that was written last, which has probably ended the wait, unless it was written after that. */
+/**
+ * Guesses which of the pods that the condition lists has made it true: the one that was written last. Returns undefined
+ * if that write came after the condition became true.
+ */
 function findAwaitedPod({ condition, trueSinceRevision = 0 }: EventuallyCondition): ApiObject | undefined {
   const pods = condition.listObjects('items').filter(({ kind }) => kind === 'Pod')
   const lastWritten = pods.toSorted((a, b) => getRevision(a) - getRevision(b)).at(-1)
