@@ -38,7 +38,7 @@ function afterCall(instance, name, listener) {
 // The cluster of interest is the last one that has booted or installed manifests.
 afterCall(sample.history, 'start', ({ cluster }) => clustersByClock.set(cluster.clock, (latest = cluster)))
 afterCall(sample.history, 'branch', (_, copy) => clustersByClock.set(copy.clock, copy))
-afterCall(sample.clock, 'runSteps', (clock) => (latest = clustersByClock.get(clock) ?? latest))
+afterCall(sample.assumedWrites, 'expect', ({ cluster }) => (latest = clustersByClock.get(cluster.clock) ?? latest))
 process.on('SIGTERM', () => process.exit())
 process.on('exit', () => {
   const cluster = latest.fork()

@@ -1,7 +1,4 @@
-/**
- * Installs an application with a sequence of kubectl commands. The steps yield what they wait for, and the caller
- * advances time.
- */
+/** Installs an application with a sequence of kubectl commands, and advances virtual time until they have ended. */
 
 import { isAnnotationWarning } from '#api/assumptions/annotations'
 import type { SimulationGapOccurrence } from '#api/assumptions/assumption'
@@ -36,6 +33,7 @@ import { type Duration, toMilliseconds } from '#runtime/base/options/duration'
 import type { Kubectl } from '../commands/kubectl.ts'
 import { createCommandLine, toDeleteCommand } from '../commands/kubectl-line.ts'
 import { formatCommandFailure, KubectlError, type KubectlResult, toFailedResult } from '../commands/kubectl-result.ts'
+import type { ClusterClock } from '../time/clock.ts'
 import { DEFAULT_WITHIN } from '../waits/waiting.ts'
 import { describeLateObjects } from './late-objects.ts'
 
@@ -123,18 +121,20 @@ const listRejections = ({ failures = [] }: KubectlResult, manifests: readonly Lo
 export interface InstallTarget {
   readonly now: number
   readonly profile: ApiProfile
+  readonly clock: ClusterClock
   readonly kubectl: Kubectl
   readonly reader: ObjectReader
   readonly options: ResolvedClusterOptions
   readonly system: ActorSystem
   readonly assumedWrites: { noteHookSuccess(hook: ManifestObject): void }
 }
-/** Asks for virtual time to advance until a condition holds or a limit has passed. */
-export interface InstallStep {
-  readonly until: () => boolean
-  readonly withinMs: number
+
+/** Advances virtual time until a condition holds or a limit has passed. */
+export type WaitUntil = (condition: () => boolean, withinMs: number) => void
+
+function waitUntil({ clock }: InstallTarget, condition: () => boolean, withinMs: number): void {
+  clock.advance(condition, { withinMs, every: 'step' })
 }
-export type InstallSteps<T = void> = Generator<InstallStep, T>
 
 const PREREQUISITE_TIMEOUT_MS = 10_000
 /** The default of Helm's `--timeout`. */
@@ -231,12 +231,12 @@ function requireMirroredNamespace({ reader }: InstallTarget, manifests: readonly
  *
  * @param selects Applies only a part of the input. Placeholders are still those of the whole.
  */
-export function* planInstall(
+export function installManifests(
   cluster: InstallTarget,
   input: readonly LocatedManifest[],
   { assumeMissing, within, upgradesByStage = new Map() }: InstallOptions,
   selects: (manifest: LocatedManifest) => boolean = () => true,
-): InstallSteps {
+): void {
   const manifests = input.filter(selects)
   requireMirroredNamespace(cluster, manifests)
   const assumed =
@@ -252,7 +252,7 @@ export function* planInstall(
   ])
   const rest = objects.filter((each) => !first.has(each))
   if (!manifests.some(isHook) && !objects.some(({ resource }) => [CRD_RESOURCE, 'pods'].includes(resource)))
-    return yield* applyObjects(cluster, [...first, ...rest], input, within)
+    return applyObjects(cluster, [...first, ...rest], input, within)
   const withHooks = new Set(manifests.filter(isHook).map(({ source }) => source?.application))
   const getStage = ({ source }: LocatedManifest) =>
     withHooks.has(source?.application) ? source?.application : undefined
@@ -263,12 +263,12 @@ export function* planInstall(
     upgradesByStage.set(stage, isUpgrade)
     return { own, isUpgrade, hooks: manifests.filter((each) => getStage(each) === stage) }
   })
-  yield* applyObjects(cluster, [...first], manifests, within)
-  yield* awaitUsable(cluster, [...first])
+  applyObjects(cluster, [...first], manifests, within)
+  awaitUsable(cluster, [...first])
   for (const { own, isUpgrade, hooks } of stages) {
-    yield* planHooks(cluster, hooks, isUpgrade ? 'pre-upgrade' : 'pre-install', within)
-    yield* applyObjects(cluster, own, input, within)
-    yield* planHooks(cluster, hooks, isUpgrade ? 'post-upgrade' : 'post-install', within)
+    executeHooks(cluster, hooks, isUpgrade ? 'pre-upgrade' : 'pre-install', within)
+    applyObjects(cluster, own, input, within)
+    executeHooks(cluster, hooks, isUpgrade ? 'post-upgrade' : 'post-install', within)
   }
 }
 
@@ -325,51 +325,49 @@ export function listUnusedManifests(
 }
 
 /** Deletes objects without waiting for them. As in Helm, a deletion that fails does not stop the upgrade. */
-export function* planPrune(cluster: InstallTarget, manifests: readonly LocatedManifest[]): InstallSteps {
-  for (const { resource, object } of manifests)
-    yield* runCommand(cluster, toDeleteCommand(resource, object, '--wait=false'))
+export function pruneObjects(cluster: InstallTarget, manifests: readonly LocatedManifest[]): void {
+  for (const { resource, object } of manifests) runCommand(cluster, toDeleteCommand(resource, object, '--wait=false'))
 }
 
 /** A timeout is not an error here: the objects that depend on these are then rejected with the reason. */
-export function* awaitUsable(cluster: InstallTarget, manifests: readonly ManifestObject[]): InstallSteps {
+export function awaitUsable(
+  cluster: InstallTarget,
+  manifests: readonly ManifestObject[],
+  wait: WaitUntil = (condition, withinMs) => waitUntil(cluster, condition, withinMs),
+): void {
   const deadlineMs = cluster.now + PREREQUISITE_TIMEOUT_MS
   for (const manifest of manifests) {
     const { name } = manifest.object.metadata
     const withinMs = deadlineMs - cluster.now
     // Admission rejects Pods until their ServiceAccount exists.
     if (manifest.resource === 'namespaces')
-      yield { until: () => cluster.reader.find('serviceaccounts', 'default', name) !== undefined, withinMs }
-    if (manifest.resource === CRD_RESOURCE)
-      yield {
-        until: () =>
-          findResourceByName(cluster.profile, name) !== undefined &&
-          (!isPlaceholder(manifest) || servesEveryVersion(cluster, manifest.object as CustomResourceDefinition)) &&
-          hasTrueCondition(findLive(cluster, manifest), 'Established'),
-        withinMs,
-      }
+      wait(() => cluster.reader.find('serviceaccounts', 'default', name) !== undefined, withinMs)
+    const isServed = (): boolean =>
+      findResourceByName(cluster.profile, name) !== undefined &&
+      (!isPlaceholder(manifest) || servesEveryVersion(cluster, manifest.object as CustomResourceDefinition)) &&
+      hasTrueCondition(findLive(cluster, manifest), 'Established')
+    if (manifest.resource === CRD_RESOURCE) wait(isServed, withinMs)
   }
 }
 
-function* runCommand(
-  { kubectl }: InstallTarget,
-  command: KubectlCommand,
-  within: Duration = DEFAULT_WITHIN,
-): InstallSteps<KubectlResult> {
+function runCommand(cluster: InstallTarget, command: KubectlCommand, within: Duration = DEFAULT_WITHIN): KubectlResult {
   const withinMs = toMilliseconds(within)
-  const id = kubectl.runner.start(command)
-  yield { until: () => kubectl.runner.getResult(id) !== undefined, withinMs }
-  return kubectl.runner.getResult(id) ?? kubectl.runner.interrupt(id, withinMs)
+  const { runner } = cluster.kubectl
+  const id = runner.start(command)
+  waitUntil(cluster, () => runner.getResult(id) !== undefined, withinMs)
+  return runner.getResult(id) ?? runner.interrupt(id, withinMs)
 }
 
 /** Retries the objects that fail only because a webhook of the same input has not started yet. */
-function* applyObjects(
+function applyObjects(
   cluster: InstallTarget,
   manifests: readonly LocatedManifest[],
   input: readonly ManifestObject[],
   within: Duration | undefined,
-): InstallSteps {
+): void {
   let deadlineMs: number | undefined
-  for (let pending = manifests; pending.length > 0; yield { until: () => false, withinMs: WEBHOOK_RETRY_MS }) {
+  let pending = manifests
+  while (pending.length > 0) {
     const objects = pending.map(({ resource, object }) => ({
       resource,
       object,
@@ -377,11 +375,11 @@ function* applyObjects(
     }))
     const secretValues = [...new Set(pending.flatMap(({ source }) => source?.secretValues ?? []))]
     const command = { command: 'apply', objects, ...(secretValues.length > 0 && { secretValues }) } as const
-    const result = yield* runCommand(cluster, command, within)
+    const result = runCommand(cluster, command, within)
     // The result of a test already lists the simulator's own remarks, as assumptions.
     const warnings = result.warnings.filter((warning) => !isAnnotationWarning(warning))
     cluster.kubectl.runner.recordWarnings('kubectl', 'apply', warnings, result.warnedObjects)
-    if (result.exitCode === 0) return yield* reportGeneratedSecrets(cluster, manifests)
+    if (result.exitCode === 0) return reportGeneratedSecrets(cluster, manifests)
     // A test may have completed a stability window before the first attempt was sent.
     deadlineMs ??= cluster.now + WEBHOOK_TIMEOUT_MS
     const rejections = listRejections(result, pending)
@@ -391,6 +389,7 @@ function* applyObjects(
       rejections.every(({ failure }) => failure.status?.unavailableBackend === 'webhook')
     if (!canRetry) throw new ManifestRejectedError(cluster, result, pending)
     pending = rejections.map(({ manifest }) => manifest)
+    waitUntil(cluster, () => false, WEBHOOK_RETRY_MS)
   }
 }
 
@@ -407,13 +406,13 @@ export function findStandInStatus(cluster: InstallTarget, manifest: ManifestObje
   return { status: { conditions: [{ ...secret.condition, status: 'True' }] } }
 }
 
-function* reportGeneratedSecrets(cluster: InstallTarget, manifests: readonly ManifestObject[]): InstallSteps {
+function reportGeneratedSecrets(cluster: InstallTarget, manifests: readonly ManifestObject[]): void {
   for (const manifest of manifests) {
     const patch = findStandInStatus(cluster, manifest)
     if (patch === undefined) continue
     const { name, namespace = 'default' } = manifest.object.metadata
     const flags = ['-n', namespace, '--subresource=status', '--type=merge', '-p', JSON.stringify(patch)]
-    const result = yield* runCommand(cluster, createCommandLine(['patch', `${manifest.resource}/${name}`, ...flags]))
+    const result = runCommand(cluster, createCommandLine(['patch', `${manifest.resource}/${name}`, ...flags]))
     // A CRD of the input may lack the subresource.
     if (result.exitCode !== 0 && result.reason !== 'NotFound')
       throw new ManifestRejectedError(cluster, result, [manifest])
@@ -424,9 +423,10 @@ function* reportGeneratedSecrets(cluster: InstallTarget, manifests: readonly Man
 export interface HookRunner {
   /** Whether the delete policies also apply after a hook has failed. Otherwise the hooks are kept for diagnosis. */
   readonly cleansUpAfterFailure: boolean
-  create(hook: LocatedManifest): Iterable<InstallStep>
+  readonly waitUntil: WaitUntil
+  create(hook: LocatedManifest): void
   /** Does nothing if the hook does not exist. */
-  delete(hook: LocatedManifest): Iterable<InstallStep>
+  delete(hook: LocatedManifest): void
   describeLateObjects(hook: LocatedManifest): string[]
   /** Is called when a hook has ended, before it is deleted. Returns whether to run it again. */
   onEnd?(hook: LocatedManifest, failure: HookFailure | undefined): boolean
@@ -441,16 +441,16 @@ const createKubectlHookRunner = (
   within: Duration,
 ): HookRunner => ({
   cleansUpAfterFailure: false,
-  *create(hook) {
+  waitUntil: (condition, withinMs) => waitUntil(cluster, condition, withinMs),
+  create(hook) {
     try {
-      yield* applyObjects(cluster, [hook], manifests, within)
+      applyObjects(cluster, [hook], manifests, within)
     } catch (error) {
       // Admission rejects a Pod whose ServiceAccount is missing.
       if (error instanceof ManifestRejectedError && error.reason === 'Forbidden')
         error.message = [error.message, ...this.describeLateObjects(hook)].join('\n  ')
       throw error
     }
-    yield* awaitUsable(cluster, [hook])
   },
   delete: (hook) => deleteHook(cluster, hook, within),
   describeLateObjects: (hook) => describeLateObjects(cluster, hook, event, manifests),
@@ -461,56 +461,57 @@ const createKubectlHookRunner = (
  *
  * @throws {HookFailedError} When a hook fails or takes longer than `within`.
  */
-export function* planHooks(
+export function executeHooks(
   cluster: InstallTarget,
   manifests: readonly LocatedManifest[],
   event: HookEvent,
   within = HELM_TIMEOUT,
   runner = createKubectlHookRunner(cluster, manifests, event, within),
-): InstallSteps {
+): void {
   const hooks = listHooks(manifests, event).map((hook, i) => {
     const { generateName, name = `${generateName}${Math.floor(cluster.now + i).toString(36)}` } = hook.object.metadata
     return { ...hook, object: { ...hook.object, metadata: { ...hook.object.metadata, name } } }
   })
-  function* deleteSucceeded(succeeded: readonly LocatedManifest[]): InstallSteps {
-    for (const hook of succeeded) if (hasDeletePolicy(hook, 'hook-succeeded')) yield* runner.delete(hook)
+  function deleteSucceeded(succeeded: readonly LocatedManifest[]): void {
+    for (const hook of succeeded) if (hasDeletePolicy(hook, 'hook-succeeded')) runner.delete(hook)
   }
   for (const [index, hook] of hooks.entries()) {
-    if (hasDeletePolicy(hook, 'before-hook-creation')) yield* runner.delete(hook)
-    const failure = yield* runHook(cluster, hook, event, within, runner)
+    if (hasDeletePolicy(hook, 'before-hook-creation')) runner.delete(hook)
+    const failure = runHook(cluster, hook, event, within, runner)
     if (failure === undefined) continue
     runner.beforeCleanup?.()
     if (runner.cleansUpAfterFailure) {
-      if (hasDeletePolicy(hook, 'hook-failed')) yield* runner.delete(hook)
-      yield* deleteSucceeded(hooks.slice(0, index))
+      if (hasDeletePolicy(hook, 'hook-failed')) runner.delete(hook)
+      deleteSucceeded(hooks.slice(0, index))
     }
     throw new HookFailedError(cluster, hook, failure)
   }
   runner.beforeCleanup?.()
-  yield* deleteSucceeded([...hooks].reverse())
+  deleteSucceeded([...hooks].reverse())
 }
 
-function* runHook(
+function runHook(
   cluster: InstallTarget,
   hook: LocatedManifest,
   event: HookEvent,
   within: Duration,
   runner: HookRunner,
-): InstallSteps<HookFailure | undefined> {
+): HookFailure | undefined {
   for (;;) {
-    yield* runner.create(hook)
-    const failure = runsToCompletion(hook) ? yield* awaitHook(cluster, hook, event, within, runner) : undefined
+    runner.create(hook)
+    awaitUsable(cluster, [hook], runner.waitUntil)
+    const failure = runsToCompletion(hook) ? awaitHook(cluster, hook, event, within, runner) : undefined
     if (!runner.onEnd?.(hook, failure)) return failure
   }
 }
 
-function* awaitHook(
+function awaitHook(
   cluster: InstallTarget,
   hook: LocatedManifest,
   event: HookEvent,
   within: Duration,
   runner: HookRunner,
-): InstallSteps<HookFailure | undefined> {
+): HookFailure | undefined {
   const hasEnded = (condition: string, phase: string): boolean => {
     const live = findLive(cluster, hook)
     return hasTrueCondition(live, condition) || (live as Pod | undefined)?.status?.phase === phase
@@ -530,7 +531,7 @@ function* awaitHook(
     if (hasTrueCondition(findLive(cluster, hook), 'FailureTarget')) lateObjects ??= runner.describeLateObjects(hook)
     return hasSucceeded() || hasFailed()
   }
-  yield { until, withinMs: toMilliseconds(within) }
+  runner.waitUntil(until, toMilliseconds(within))
   if (hasSucceeded()) {
     cluster.assumedWrites.noteHookSuccess(hook)
     return undefined
@@ -543,9 +544,9 @@ function* awaitHook(
   return { reason: 'HookFailed', message: `the ${event} hook failed: ${explanation}`, lateObjects }
 }
 
-function* deleteHook(cluster: InstallTarget, hook: LocatedManifest, within: Duration): InstallSteps {
+function deleteHook(cluster: InstallTarget, hook: LocatedManifest, within: Duration): void {
   if (findLive(cluster, hook) === undefined) return
-  const { failures } = yield* runCommand(cluster, toDeleteCommand(hook.resource, hook.object), within)
+  const { failures } = runCommand(cluster, toDeleteCommand(hook.resource, hook.object), within)
   if (findLive(cluster, hook) === undefined) return
   // A hook that is still terminating is held by a finalizer or its node, which a retry does not change.
   const isTerminating = findLive(cluster, hook)?.metadata.deletionTimestamp !== undefined
