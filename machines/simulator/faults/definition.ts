@@ -139,6 +139,8 @@ export interface FaultBehaviour<F, Request = ApiRequest> {
   findSkipReason?(cluster: ClusterHosts): string | undefined
   /** @throws {UsageError} When the fault names something that the cluster does not have. */
   check?(fault: F, cluster: ClusterHosts): void
+  /** Returns the process without which the fault would do nothing. It must be running if a script starts the fault now. */
+  getRequiredProcess?(fault: F): Address
   /** Returns what the fault does if it starts now. Without effects and an interceptor, it does not fire. */
   plan?(fault: F, context: FaultContext): readonly FaultEffect[]
   /** Called when a container has been created, with the pods of the present effects. Effects on new targets are added. */

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
+import type { Fault } from '#faults/kinds'
 import type { ExternalOperation } from '#runtime/actor-system/actor-system'
 
 const base = createCluster({ nodes: 1, controlPlanes: 1 })
@@ -119,4 +120,30 @@ test('held watches can be released after their actor has crashed', () => {
   faults.crash('kube-scheduler/cp-1')
   hold.end()
   expect(system.internals.heldStreams.size).toBe(0)
+})
+
+test.each(['consume-memory', 'consume-disk'] as const)(
+  '%s rejects a host that is off, unless it starts later',
+  (kind) => {
+    const { faults } = base.fork()
+    const fault = { kind, host: 'node-1', quantity: '1Gi' }
+    faults.powerOff('node-1')
+    expect(() => faults.inject(fault)).toThrow('the host "node-1" is powered off')
+    expect(faults.inject({ ...fault, start: { after: '1m' } }).status).toBe('pending')
+  },
+)
+
+test.each<[Fault, string]>([
+  [{ kind: 'stop-instance', node: 'node-1' }, 'cloud-api/cloud'],
+  [{ kind: 'delete-instance', node: 'node-1' }, 'cloud-api/cloud'],
+  [{ kind: 'interrupt-spot', node: 'node-1' }, 'cloud-api/cloud'],
+  [{ kind: 'throttle-cloud-api' }, 'cloud-api/cloud'],
+  [
+    { kind: 'stale-restart', process: 'kubelet/node-1', apiserver: 'kube-apiserver/cp-3', duration: '1m' },
+    'kube-apiserver/cp-3',
+  ],
+])('%o is rejected while %s is not running', (fault, process) => {
+  const { faults } = createCluster({ nodes: 1, controlPlanes: 3, cloud: 'aws', ready: false })
+  expect(() => faults.inject(fault)).toThrow(`${fault.kind} needs ${process}, which is not running`)
+  expect(faults.list()).toEqual([])
 })
