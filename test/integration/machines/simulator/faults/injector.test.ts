@@ -122,16 +122,15 @@ test('held watches can be released after their actor has crashed', () => {
   expect(system.internals.heldStreams.size).toBe(0)
 })
 
-test.each(['consume-memory', 'consume-disk'] as const)(
-  '%s rejects a host that is off, unless it starts later',
-  (kind) => {
-    const { faults } = base.fork()
-    const fault = { kind, host: 'node-1', quantity: '1Gi' }
-    faults.powerOff('node-1')
-    expect(() => faults.inject(fault)).toThrow('the host "node-1" is powered off')
-    expect(faults.inject({ ...fault, start: { after: '1m' } }).status).toBe('pending')
-  },
-)
+test.each<Fault>([
+  { kind: 'consume-memory', host: 'node-1', quantity: '1Gi' },
+  { kind: 'consume-disk', host: 'node-1', quantity: '1Gi' },
+])('$kind rejects a host that is off, unless it starts later', (fault) => {
+  const { faults } = base.fork()
+  faults.powerOff('node-1')
+  expect(() => faults.inject(fault)).toThrow('the host "node-1" is powered off')
+  expect(faults.inject({ ...fault, start: { after: '1m' } }).status).toBe('pending')
+})
 
 test.each<[Fault, string]>([
   [{ kind: 'stop-instance', node: 'node-1' }, 'cloud-api/cloud'],
