@@ -5,21 +5,7 @@
  */
 
 export { type CheckManifestsOptions, checkManifests } from '#check/check-manifests'
-export type { FindingCause } from '#check/rules/index'
-export type {
-  BaseSummary,
-  CheckStatus,
-  ExperimentJob,
-  Finding,
-  HarmKind,
-  ManifestCheckReport,
-  ManifestCoverage,
-  Measurement,
-  ObjectChange,
-  SuggestedPatch,
-  UntestedObject,
-  Violation,
-} from '#check/types'
+export type { CheckStatus, ExperimentJob, Finding, ManifestCheckReport, SuggestedPatch, Violation } from '#check/types'
 export type {
   BuiltInExperimentName,
   CheckSettings,
@@ -37,13 +23,11 @@ export {
   type DiagnosticKind,
   formatDiagnostics,
   type Harm,
-  type RealClusterSummary,
-  type UnreachedTimer,
   type Verdict,
   type VerdictStatus,
   type Warning,
 } from '#testing/engine/verdict'
-export type { ModelCoverage, ModelCoverageCount } from '#testing/graph/coverage'
+export type { ModelCoverage } from '#testing/graph/coverage'
 export { type CoverageRecorder, createCoverageRecorder } from '#testing/graph/coverage-recorder'
 export {
   createMachineModel,
@@ -55,24 +39,17 @@ export {
 export type { SampleRun } from '#testing/graph/record'
 export type { GraphOptions } from '#testing/graph/search'
 export type { ModelEvent } from '#testing/graph/step'
-export {
-  type Lifecycle,
-  type LifecycleOptions,
-  type ObservedTransition,
-  observeLifecycle,
-} from '#testing/lifecycle/observe'
+export { type Lifecycle, type LifecycleOptions, observeLifecycle } from '#testing/lifecycle/observe'
 export type { ModelClock } from '#testing/model/external-run'
 export type { PayloadArbitrary } from '#testing/model/payloads'
-export { type ModelFailure, type ModelTestCoverage, type ModelVerdict, runModel } from '#testing/model/run-model'
-export type { ModelFailureStep } from '#testing/model/run-path'
+export { type ModelFailure, type ModelVerdict, runModel } from '#testing/model/run-model'
 export { type RegisterTest, type TestModelOptions, testModel } from '#testing/model/test-model'
 export type { ModelCondition, ModelTest, TraversalOptions } from '#testing/model/test-options'
 export { type RunScenarioOptions, runScenario, type ScenarioResult } from '#testing/scenario/scenario'
 export type { Counterexample, SearchJob, SearchVerdict } from '#testing/search/search'
 export { type CheckScenarioOptions, checkScenario } from '#testing/search/seeds'
-export type { AcceptedFinding, AcceptedFindingUse } from '#testing/search/systematic/accepted'
-export { type FaultCount, type FaultCoverage, formatFaultCoverage } from '#testing/search/systematic/coverage'
+export type { AcceptedFinding } from '#testing/search/systematic/accepted'
+export { type FaultCoverage, formatFaultCoverage } from '#testing/search/systematic/coverage'
 export { type ExploreFaultsOptions, exploreFaults } from '#testing/search/systematic/explore-faults'
 export type { SystematicFaultKind } from '#testing/search/systematic/writes'
-export type { ConflictingOperation } from './simulator/inspection/trace/trace.ts'
 export type { OperationResponse, ResponseChecks } from './simulator/testing/history/linearizable.ts'

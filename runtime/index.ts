@@ -51,7 +51,6 @@ export type { SpawnOptions, WithHandles } from './handles/spawn-options.ts'
 export { exploreStateSpace } from './simulation/explore/search.ts'
 export type {
   Counterexample,
-  ExplorationCoverage,
   ExplorationOptions,
   ExplorationProperties,
   ExplorationResult,

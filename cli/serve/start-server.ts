@@ -25,10 +25,6 @@ export interface StartServerOptions extends ClusterOptions {
   readonly speed?: ServerSpeed
   /** The port on 127.0.0.1. Default: any free port. */
   readonly port?: number
-  /** With `speed: 'lockstep'`, how far virtual time may run ahead of the wall clock. Default: no limit. */
-  readonly maxLead?: Duration
-  /** With `speed: 'lockstep'`, starts the clock at the current time instead of 2026-01-01. Default false. */
-  readonly wallClock?: boolean
   /** A directory that keeps the cluster and its credentials across restarts. Needs the optional package `lmdb`. */
   readonly dataDir?: string
   /** Hosts whose webhook and scheduler extender URLs may be called, in addition to loopback addresses. */
@@ -82,19 +78,11 @@ export async function startServer({ dataDir, ...options }: StartServerOptions = 
 }
 
 async function bootAndServe(
-  {
-    speed = 'real',
-    port = 0,
-    maxLead = Number.POSITIVE_INFINITY,
-    wallClock,
-    allowedWebhookHosts,
-    ...options
-  }: StartServerOptions,
+  { speed = 'real', port = 0, allowedWebhookHosts, ...options }: StartServerOptions,
   dataDirectory: DataDirectory | undefined,
 ): Promise<RunningServer> {
   const pace = parseSimulationPace(speed)
-  const maxLeadMs = toMilliseconds(maxLead)
-  const clusterOptions = toLiveClusterOptions(options, wallClock ? 'real' : pace)
+  const clusterOptions = toLiveClusterOptions(options, pace)
   const cluster = dataDirectory?.boot(clusterOptions) ?? createCluster(clusterOptions)
   const directory = mkdtempSync(join(tmpdir(), 'orrery-'))
   const kubeconfig = join(directory, 'kubeconfig')
@@ -110,7 +98,6 @@ async function bootAndServe(
   }
   const server = await serveCluster(cluster, {
     speed: pace,
-    maxLeadMs,
     dataDirectory,
     allowedWebhookHosts,
     port,

@@ -12,7 +12,6 @@ export type {
   PatchType,
   RequestOptions,
   Status,
-  StatusDetails,
   Subresource,
   UserInfo,
 } from '#protocol/api'

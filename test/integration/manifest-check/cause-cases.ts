@@ -1,7 +1,9 @@
 /** For each cause, an input in which it appears and a similar one in which it does not. */
+
 import { readFileSync } from 'node:fs'
+import type { FindingCause } from '#check/rules/index'
 import type { Manifest } from '#machines/index'
-import type { CheckManifestsOptions, ExperimentName, FindingCause } from '#machines/testing'
+import type { CheckManifestsOptions, ExperimentName } from '#machines/testing'
 import {
   abrupt,
   access,
