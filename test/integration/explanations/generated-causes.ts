@@ -120,7 +120,11 @@ const EFFECTS: readonly Effect[] = [
   {
     name: 'lost endpoints',
     controlPlanes: 1,
-    listCauses: () => [...listNodeFaults(), { kind: 'consume-memory', host: 'node-1', quantity: '500Gi' }],
+    listCauses: () => [
+      ...listNodeFaults(),
+      // Without a start, `inject` would reject this as a second cause after the node has lost power.
+      { kind: 'consume-memory', host: 'node-1', quantity: '500Gi', start: { after: 0 } },
+    ],
     durationMs: 60_000,
     getTarget: () => 'service/web',
     hasOccurred: (cluster) => !cluster.get('pods', 'default').some(isReady),
