@@ -2,7 +2,14 @@
 
 import { findResourceClaimProblem, hasResourceClaims, RESOURCE_CLAIMS } from '#api/scheduling/resource-claims'
 import type { CacheDelta, InformerCacheChanged } from '#protocol/cache'
-import { type Namespace, type Node, objectKey, type Pod, type Service } from '#protocol/objects'
+import {
+  type Namespace,
+  type Node,
+  objectKey,
+  type Pod,
+  type PodDisruptionBudget,
+  type Service,
+} from '#protocol/objects'
 import { SortedMap } from '#runtime/base/sorted-map'
 import {
   forgetAssumedPod,
@@ -16,7 +23,6 @@ import { toPodInfo } from './cache/pod-info.ts'
 import { applyStorageChange } from './cache/storage.ts'
 import type { SchedulerProfile } from './framework/profile.ts'
 import { schedulingGatesPlugin } from './plugins/scheduling-gates.ts'
-import type { PodDisruptionBudget } from './preemption/disruption-budgets.ts'
 import {
   classifyAssignedPodUpdate,
   classifyNodeUpdate,

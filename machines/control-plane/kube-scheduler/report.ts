@@ -6,7 +6,7 @@ import { formatRfc3339 } from '#base/time/time'
 import { buildPatchRequest, toObjectRequestTarget } from '#client/requests'
 import type { ApiRequest, UserInfo } from '#protocol/api'
 import type { RecordEventMessage } from '#protocol/cache'
-import { objectKey, type Pod, toObjectReference } from '#protocol/objects'
+import { type core, objectKey, type Pod, toObjectReference } from '#protocol/objects'
 import { truncateEventNote } from './framework/diagnosis.ts'
 import { getNominatedNodeName } from './queue/nominations.ts'
 
@@ -101,21 +101,14 @@ const createDisruptionCondition = ({ spec }: Pod) => ({
   message: `${spec.schedulerName ?? 'default-scheduler'}: preempting to accommodate a higher priority pod`,
 })
 
-interface Condition {
-  readonly type: string
-  readonly status: string
-  readonly reason?: string
-  readonly message?: string
-  readonly lastTransitionTime?: string
-}
 /** Checks whether the pod has the condition with the same status, reason and message (`podutil.UpdatePodCondition`). */
-function hasIdenticalCondition({ status }: Pod, { type, status: value, reason, message }: Condition): boolean {
+function hasIdenticalCondition({ status }: Pod, { type, status: value, reason, message }: core.PodCondition): boolean {
   const previous = getConditions(status).find((condition) => condition.type === type)
   return previous?.status === value && previous.reason === reason && previous.message === message
 }
-function withTransitionTime(pod: Pod, condition: Condition, at: number, features: Features) {
+function withTransitionTime(pod: Pod, condition: core.PodCondition, at: number, features: Features) {
   const previous = getConditions(pod.status).find(({ type }) => type === condition.type)
   const lastTransitionTime = previous?.status === condition.status ? previous.lastTransitionTime : formatRfc3339(at)
   return shallowMerge(condition, { ...observePodGeneration(pod, features), lastProbeTime: null, lastTransitionTime })
 }
-const getConditions = (status: Pod['status']): readonly Condition[] => status?.conditions ?? []
+const getConditions = (status: Pod['status']): readonly core.PodCondition[] => status?.conditions ?? []

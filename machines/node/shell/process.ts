@@ -14,6 +14,7 @@ import {
 import type { NetworkRequest, RequestResult } from '#node/workload/network/types'
 import type { PackageScriptsFrame } from '#node/workload/start/package-scripts'
 import type { ProgramCommand, ProgramReference } from '#protocol/program'
+import type { LogLine } from '#protocol/workload'
 import { SortedMap } from '#runtime/base/sorted-map'
 import { BrokenPipeError } from './errors.ts'
 import { CHARACTERS_PER_SHELL_INTERPRETER_STEP, checkShellLimit, consumeShellStepBudgetForText } from './limits.ts'
@@ -85,7 +86,7 @@ export interface FileWrite {
 
 /** What the user's program has done to its container. */
 export interface NodeProcessOutput {
-  readonly output: readonly Omit<ShellLogEntry, 'at'>[]
+  readonly output: readonly Omit<LogLine, 'at'>[]
   readonly writes: readonly FileWrite[]
   /** The signals that it has sent, with names such as `SIGTERM`. */
   readonly kills: readonly { readonly pid: number; readonly name: string }[]
@@ -356,11 +357,6 @@ export interface ShellState {
 
 export const getWallClockTime = ({ now, skewMs }: ShellState): number => now + skewMs
 
-export interface ShellLogEntry {
-  readonly at: number
-  readonly stream: 'stdout' | 'stderr'
-  readonly text: string
-}
 /** The result of an exec that has exited. */
 export interface FinishedExec {
   readonly pid: number
@@ -376,7 +372,7 @@ type ExecAwaitingInput = Omit<FinishedExec, 'exitCode'>
 export interface ShellRunOutput {
   readonly assumptions: readonly ContainerSimulationGap[]
   readonly prompted: readonly ExecAwaitingInput[]
-  readonly output: readonly ShellLogEntry[]
+  readonly output: readonly LogLine[]
   readonly changes: readonly VolumeFileChange[]
   readonly finished: readonly FinishedExec[]
   /** Whether a command has read the wall clock, so that the same commands may do something else later. */
@@ -388,7 +384,7 @@ export type Mutable<T> = { -readonly [K in keyof T]: T[K] }
 export interface ShellRunContext extends Mutable<Omit<ShellState, 'processes'>> {
   processes: Mutable<ShellProcess>[]
   assumptions: ContainerSimulationGap[]
-  output: ShellLogEntry[]
+  output: LogLine[]
   changes: VolumeFileChange[]
   finished: FinishedExec[]
   prompted: ExecAwaitingInput[]

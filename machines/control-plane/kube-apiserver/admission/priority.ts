@@ -4,7 +4,7 @@
 
 import { getOwnProperty } from '#base/collections/own-property'
 import { shallowMerge } from '#base/collections/shallow-merge'
-import type { ApiObject, Pod } from '#protocol/objects'
+import type { ApiObject, Pod, scheduling } from '#protocol/objects'
 import { getResourceCache, type WatchCache } from '../watch-cache/watch-cache.ts'
 import {
   isCreateRequestFor,
@@ -13,11 +13,7 @@ import {
   type ValidatingAdmissionPlugin,
 } from './plugin.ts'
 
-interface PriorityClass extends ApiObject {
-  readonly value: number
-  readonly globalDefault?: boolean
-  readonly preemptionPolicy?: string
-}
+type PriorityClass = ApiObject & scheduling.PriorityClass
 /** The system PriorityClasses resolve even before their objects are created. */
 const SYSTEM_PRIORITIES: Readonly<Record<string, number>> = {
   'system-cluster-critical': 2_000_000_000,

@@ -5,19 +5,13 @@
 import { areResourceListsEqual, type ResourceList } from '#api/quota/resource-list'
 import { getOwnProperty } from '#base/collections/own-property'
 import { shallowMerge } from '#base/collections/shallow-merge'
-import type { ApiObject, core, Pod } from '#protocol/objects'
+import type { ApiObject, Pod, runtimes } from '#protocol/objects'
 import type { RegistryWriteAttempt, WriteRejection } from '../registry/attempt.ts'
 import { getResourceCache } from '../watch-cache/watch-cache.ts'
 import { isCreateRequestFor, type MutatingAdmissionPlugin, rejectAdmission } from './plugin.ts'
 import { mergeTolerations } from './tolerations.ts'
 
-interface RuntimeClass extends ApiObject {
-  readonly overhead?: { readonly podFixed?: ResourceList }
-  readonly scheduling?: {
-    readonly nodeSelector?: Readonly<Record<string, string>>
-    readonly tolerations?: readonly core.Toleration[]
-  }
-}
+type RuntimeClass = ApiObject & runtimes.RuntimeClass
 
 export const runtimeClassPlugin: MutatingAdmissionPlugin = (attempt, object) => {
   if (!isCreateRequestFor(attempt, 'pods')) return object

@@ -2,21 +2,13 @@
  * Resolves the container for a log request (`LogLocation` in pkg/registry/core/pod/strategy.go and the kubelet's
  * `validateContainerLogStatus`).
  */
+import type { PodLogOptions } from '#api/printers/pod-log'
 import type { ApiRequest, Status } from '#protocol/api'
 import { getRuntimeAddress, type RuntimeAddress } from '#protocol/container-runtimes'
 import type { core, Node, Pod } from '#protocol/objects'
 import { newInvalidStatus, type StatusCauses } from '../registry/validation.ts'
 import { newBadRequest, newInternalError, newNotFound, withContainerDown, withUnavailableBackend } from '../statuses.ts'
 
-/** The fields of core/v1 PodLogOptions that select the log or need validation. */
-interface PodLogOptions {
-  readonly container?: string
-  readonly previous?: boolean
-  readonly sinceSeconds?: number
-  readonly sinceTime?: string
-  readonly tailLines?: number
-  readonly limitBytes?: number
-}
 /** A container's node and runtime ID. */
 export interface ContainerLocation {
   readonly node: string

@@ -10,7 +10,7 @@ import type { ErrorList } from '#api/validation/field-errors'
 import { deepFreeze } from '#base/collections/deep-freeze'
 import { isRecord } from '#base/collections/records'
 import type { ApiRequest } from '#protocol/api'
-import type { ApiObject } from '#protocol/objects'
+import type { ApiObject, admission } from '#protocol/objects'
 import type { WatchCache } from '../watch-cache/watch-cache.ts'
 import {
   buildReviewSchema,
@@ -22,7 +22,7 @@ import {
   STATUS_SCHEMA,
   selectReviewVersion,
 } from './review.ts'
-import type { Webhook, WebhookEndpointConfig, WebhookExchange, WebhookResult, WebhookReview } from './types.ts'
+import type { Webhook, WebhookExchange, WebhookResult, WebhookReview } from './types.ts'
 
 export interface ConversionWebhook extends Webhook {
   readonly conversionReviewVersions: readonly string[]
@@ -31,7 +31,7 @@ export interface ConversionWebhook extends Webhook {
 interface ConversionSpec {
   readonly conversion?: {
     readonly webhook?: {
-      readonly clientConfig: WebhookEndpointConfig
+      readonly clientConfig: admission.WebhookClientConfig
       readonly conversionReviewVersions: readonly string[]
     }
   }

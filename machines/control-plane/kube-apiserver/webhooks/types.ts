@@ -3,7 +3,7 @@
 import type { RuleWithOperations } from '#api/validation/admissionregistration/match-rules'
 import type { ApiRequest, ApiResponse, WatchEvents, WatchFailed } from '#protocol/api'
 import type { RuntimeAddress } from '#protocol/container-runtimes'
-import type { ApiObject, LabelSelector } from '#protocol/objects'
+import type { ApiObject, admission, LabelSelector } from '#protocol/objects'
 import type { AdmissionRequest } from '#protocol/webhook'
 import type { Address, CallId } from '#runtime/actor/contract'
 import type { ApiserverFlags } from '../flags.ts'
@@ -11,23 +11,12 @@ import type { LocalApiServerAddress } from '../messages.ts'
 import type { ServedApi } from '../served-resources.ts'
 import type { WatchCache } from '../watch-cache/watch-cache.ts'
 
-export interface WebhookEndpointConfig {
-  readonly url?: string
-  readonly service?: {
-    readonly namespace: string
-    readonly name: string
-    readonly port?: number
-    readonly path?: string
-  }
-  readonly caBundle?: string
-}
-
 export interface Webhook {
   /** The name of an admission webhook, or of the CRD for a conversion webhook. */
   readonly name: string
   /** Where the webhook is declared, for assumptions. */
   readonly source: { readonly object: string; readonly field: string }
-  readonly clientConfig: WebhookEndpointConfig
+  readonly clientConfig: admission.WebhookClientConfig
   readonly timeoutSeconds: number
 }
 

@@ -4,9 +4,16 @@
  */
 
 import type { Labels } from '#api/selectors/selector'
-import { type ApiObject, type Namespace, type Node, objectKey, type Pod, type Service } from '#protocol/objects'
+import {
+  type ApiObject,
+  type Namespace,
+  type Node,
+  objectKey,
+  type Pod,
+  type PodDisruptionBudget,
+  type Service,
+} from '#protocol/objects'
 import { MemoizedTreeFold, SortedMap } from '#runtime/base/sorted-map'
-import type { PodDisruptionBudget } from '../preemption/disruption-budgets.ts'
 import { deleteNominatedPod, NO_POD_NOMINATIONS, type PodNominations } from '../queue/nominations.ts'
 import { HOSTNAME_TOPOLOGY_KEY } from '../topology/tally.ts'
 import { type AffinityTermIndex, EMPTY_AFFINITY_TERM_INDEX, updateAffinityTermIndex } from './affinity-term-index.ts'

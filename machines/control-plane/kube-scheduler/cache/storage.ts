@@ -2,40 +2,24 @@
 
 import { BIND_COMPLETED_ANNOTATION, getStorageClassName, SELECTED_NODE_ANNOTATION } from '#api/storage/binding'
 import type { CacheDelta } from '#protocol/cache'
-import type { ApiObject, core, LabelSelector, PersistentVolume, PersistentVolumeClaim } from '#protocol/objects'
+import type {
+  ApiObject,
+  CsiDriver,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  StorageClass,
+  storage,
+  VolumeAttachment,
+} from '#protocol/objects'
 import { SortedMap } from '#runtime/base/sorted-map'
 import type { PodInfo } from './pod-info.ts'
 
 export type CachedPvc = PersistentVolumeClaim
 export type CachedPv = PersistentVolume
-export interface StorageClass extends ApiObject {
-  readonly provisioner: string
-  readonly volumeBindingMode?: string
-  readonly allowedTopologies?: readonly core.TopologySelectorTerm[]
-}
 export interface CsiNode extends ApiObject {
-  readonly spec: { readonly drivers?: readonly CsiNodeDriver[] | null }
+  readonly spec: { readonly drivers?: readonly storage.CSINodeDriver[] | null }
 }
-interface CsiNodeDriver {
-  readonly name: string
-  readonly allocatable?: { readonly count?: number }
-}
-export interface CsiDriver extends ApiObject {
-  readonly spec: { readonly storageCapacity?: boolean }
-}
-export interface CsiStorageCapacity extends ApiObject {
-  readonly storageClassName: string
-  readonly nodeTopology?: LabelSelector
-  readonly capacity?: string
-  readonly maximumVolumeSize?: string
-}
-export interface VolumeAttachment extends ApiObject {
-  readonly spec: {
-    readonly attacher?: string
-    readonly nodeName?: string
-    readonly source?: { readonly persistentVolumeName?: string }
-  }
-}
+export type CsiStorageCapacity = ApiObject & storage.CSIStorageCapacity
 
 export interface SchedulerStorageCache {
   readonly claims: SortedMap<CachedPvc>

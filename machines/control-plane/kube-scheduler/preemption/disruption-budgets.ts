@@ -2,17 +2,8 @@
 
 import { isEmptyLabelSelector, matchesLabelSelector } from '#api/selectors/selector'
 import { getOwnProperty } from '#base/collections/own-property'
-import type { ApiObject, LabelSelector } from '#protocol/objects'
+import type { PodDisruptionBudget } from '#protocol/objects'
 import type { PodInfo } from '../cache/pod-info.ts'
-
-export interface PodDisruptionBudget extends ApiObject {
-  readonly spec?: { readonly selector?: LabelSelector }
-  readonly status?: {
-    readonly disruptionsAllowed?: number
-    /** The pods whose eviction was already admitted, by name. */
-    readonly disruptedPods?: Readonly<Record<string, string>>
-  }
-}
 
 /**
  * Partitions pods by whether evicting them would violate a budget (`filterPodsWithPDBViolation`). Earlier pods consume

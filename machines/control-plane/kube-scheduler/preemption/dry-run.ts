@@ -5,7 +5,7 @@
 
 import { getOwnProperty } from '#base/collections/own-property'
 import { parseTime } from '#base/time/time'
-import type { core } from '#protocol/objects'
+import type { core, PodDisruptionBudget } from '#protocol/objects'
 import type { SchedulerSnapshot } from '../cache/cache.ts'
 import type { ExistingNodeInfo, NodeInfo } from '../cache/node-info.ts'
 import { listNodesInOrder } from '../cache/node-list.ts'
@@ -20,7 +20,7 @@ import { getActiveFilterPlugins, type NodeFilterResult, type PreFilterResult } f
 import { createPluginErrorStatus, createUnresolvableStatus, type SchedulerPlugin } from '../framework/plugin.ts'
 import type { DefaultPreemptionArgs, SchedulerProfile } from '../framework/profile.ts'
 import { getNominatedNodeName, getNominatedPodsForNode } from '../queue/nominations.ts'
-import { filterPodsWithPdbViolation, type PodDisruptionBudget } from './disruption-budgets.ts'
+import { filterPodsWithPdbViolation } from './disruption-budgets.ts'
 
 /** A node on which the pod would fit after evicting `victims`. */
 export interface PreemptionCandidate {

@@ -1,7 +1,7 @@
 /** Queueing hints by event type: whether a storage event may make a rejected pod schedulable. */
 import { getPodClaims } from '#api/storage/pod-claims'
-import type { ApiObject, Pod } from '#protocol/objects'
-import type { CachedPv, CsiDriver, CsiStorageCapacity, StorageClass } from '../cache/storage.ts'
+import type { ApiObject, CsiDriver, Pod, StorageClass } from '#protocol/objects'
+import type { CachedPv, CsiStorageCapacity } from '../cache/storage.ts'
 import { getPvTopologies } from '../plugins/volume-zone.ts'
 import { getMaxVolumeSize } from '../volumes/pod-volumes.ts'
 import type { SchedulingEventType } from './cluster-events.ts'

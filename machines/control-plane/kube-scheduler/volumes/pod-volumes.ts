@@ -13,7 +13,7 @@ import {
 } from '#api/storage/binding'
 import { getPodClaims } from '#api/storage/pod-claims'
 import { getOwnProperty } from '#base/collections/own-property'
-import { type core, objectKey, type Pod } from '#protocol/objects'
+import { type core, objectKey, type Pod, type StorageClass } from '#protocol/objects'
 import type { ExistingNodeInfo } from '../cache/node-info.ts'
 import {
   type CachedPv,
@@ -24,7 +24,6 @@ import {
   getPvcSelectedNode,
   isPvcFullyBound,
   type SchedulerStorageCache,
-  type StorageClass,
 } from '../cache/storage.ts'
 import { matchesNodeSelectorTerm } from '../framework/node-selector.ts'
 

@@ -1,15 +1,8 @@
 /** Converts HPA scaling behavior to and from its autoscaling/v1 annotation, which uses Go field names as JSON keys. */
+import type { autoscaling } from '#protocol/objects'
 
-interface ScalingRules {
-  readonly stabilizationWindowSeconds?: number
-  readonly selectPolicy?: string
-  readonly tolerance?: string
-  readonly policies?: readonly { readonly type: string; readonly value: number; readonly periodSeconds: number }[]
-}
-export interface HpaBehavior {
-  readonly scaleUp?: ScalingRules
-  readonly scaleDown?: ScalingRules
-}
+type ScalingRules = autoscaling.HPAScalingRules
+export type HpaBehavior = autoscaling.HorizontalPodAutoscalerBehavior
 interface AnnotationScalingRules {
   readonly StabilizationWindowSeconds: number | null
   readonly SelectPolicy: string | null

@@ -2,16 +2,12 @@
  * Converts HPA metrics between autoscaling/v2 and the format of autoscaling/v1 annotations. In v1, the values are
  * siblings of the metric name, prefixed with `target` in the spec and `current` in the status.
  */
+import type { autoscaling } from '#protocol/objects'
 
 /** Selects a metric's target value (spec) or current value (status). */
 type ValueField = 'target' | 'current'
 
-interface MetricValues {
-  readonly type?: string
-  readonly value?: string
-  readonly averageValue?: string
-  readonly averageUtilization?: number
-}
+type MetricValues = Partial<autoscaling.MetricTarget>
 interface MetricSource {
   readonly target?: MetricValues
   readonly current?: MetricValues

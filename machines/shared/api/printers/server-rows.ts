@@ -2,20 +2,11 @@
 
 import { compareStrings } from '#base/collections/compare'
 import type { ApiObject, flowcontrol, ResourceName } from '#protocol/objects'
+import type { RegisteredApiService } from '../meta/api-service.ts'
 import { formatAge } from './age.ts'
 import type { TableCell } from './table.ts'
 
-interface ApiService extends ApiObject {
-  readonly spec?: { readonly service?: { readonly name: string; readonly namespace: string } }
-  readonly status?: { readonly conditions?: readonly Condition[] }
-}
-interface Condition {
-  readonly type: string
-  readonly status: string
-  readonly reason?: string
-}
-
-export function printApiService({ metadata, spec, status }: ApiService, now: number): readonly TableCell[] {
+export function printApiService({ metadata, spec, status }: RegisteredApiService, now: number): readonly TableCell[] {
   const { service } = spec ?? {}
   const available = status?.conditions?.find(({ type }) => type === 'Available')
   const { status: availability = 'Unknown', reason = '' } = available ?? {}

@@ -1,16 +1,8 @@
 /** Matches pods against a ResourceQuota's `scopes` and `scopeSelector` (`podMatchesScopeFunc`). */
 import type { ApiObject, core, Pod } from '#protocol/objects'
 
-export interface QuotaSpec {
-  readonly hard?: Readonly<Record<string, string>>
-  readonly scopes?: readonly string[]
-  readonly scopeSelector?: { readonly matchExpressions?: readonly ScopeExpression[] }
-}
-interface ScopeExpression {
-  readonly scopeName: string
-  readonly operator: string
-  readonly values?: readonly string[]
-}
+export type QuotaSpec = core.ResourceQuotaSpec
+type ScopeExpression = core.ScopedResourceSelectorRequirement
 
 export const getQuotaScopeSelectors = ({ scopes, scopeSelector }: QuotaSpec): readonly ScopeExpression[] => [
   ...(scopes ?? []).map((scopeName) => ({ scopeName, operator: 'Exists' })),

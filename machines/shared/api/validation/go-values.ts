@@ -1,7 +1,7 @@
 /** Formats values like Go's `%#v`, because some API error messages include whole structs. */
 
 import { compareKeys } from '#base/collections/compare'
-import type { core, LabelSelector } from '#protocol/objects'
+import type { core, LabelSelector, OwnerReference } from '#protocol/objects'
 import { parseQuantity } from '../meta/quantity.ts'
 import { GoLiteral } from './field-errors.ts'
 
@@ -62,14 +62,6 @@ export function toGoQuantity(text: string, scaleStep: 1 | 3 = 3): GoLiteral {
 export const toGoTaint = ({ key, value = '', effect }: core.Taint): GoLiteral =>
   new GoLiteral(`core.Taint{Key:${quote(key)}, Value:${quote(value)}, Effect:${quote(effect)}, TimeAdded:<nil>}`)
 
-interface OwnerReference {
-  readonly apiVersion: string
-  readonly kind: string
-  readonly name: string
-  readonly uid: string
-  readonly controller?: boolean
-  readonly blockOwnerDeletion?: boolean
-}
 /** Go prints pointers as memory addresses, so a fixed placeholder is used. */
 const formatBoolPointer = (value: boolean | undefined): string =>
   value === undefined ? '(*bool)(nil)' : '(*bool)(0xc000000000)'

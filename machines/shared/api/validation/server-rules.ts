@@ -1,6 +1,7 @@
 /** The validators of resources that configure the API server, of CSI resources and of devices. */
 
 import type { storagemigration } from '#protocol/objects'
+import type { CrdNames } from '../crd/crd.ts'
 import { validateAdmissionPolicy, validateAdmissionPolicyBinding } from './admissionregistration/admission-policies.ts'
 import { validateMutatingPolicy, validateMutatingPolicyBinding } from './admissionregistration/mutating-policies.ts'
 import { validateWebhookConfiguration } from './admissionregistration/webhooks.ts'
@@ -12,7 +13,6 @@ import type { ObjectWithConditions } from './common/conditions.ts'
 import { validateStatusConditions } from './common/conditions.ts'
 import { validatePathSegmentName } from './common/formats.ts'
 import { validateCustomResourceDefinition, validateCustomResourceDefinitionUpdate } from './crd/index.ts'
-import type { CrdNames } from './crd/names.ts'
 import { validateCrdNames } from './crd/names.ts'
 import {
   type ErrorList,
@@ -96,7 +96,7 @@ export const API_SERVER_AND_CSI_VALIDATORS: Readonly<Record<string, ResourceVali
   'customresourcedefinitions.apiextensions.k8s.io': {
     create: validateCustomResourceDefinition,
     update: validateCustomResourceDefinitionUpdate,
-    status: (errors, { status }: { readonly status?: { readonly acceptedNames?: CrdNames } }) =>
+    status: (errors, { status }: { readonly status?: { readonly acceptedNames?: Partial<CrdNames> } }) =>
       validateCrdNames(errors, 'status.acceptedNames', status?.acceptedNames ?? {}),
   },
   'deviceclasses.resource.k8s.io': { create: validateDeviceClass },

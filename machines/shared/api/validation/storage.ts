@@ -1,6 +1,6 @@
 /** Rules for the storage fields that the scheduler reads (pkg/apis/core/validation, pkg/apis/storage/validation). */
 
-import type { core, LabelSelector } from '#protocol/objects'
+import type { core, storage } from '#protocol/objects'
 import type { Features } from '../versions/features.ts'
 import { validateDns1123Subdomain } from './common/formats.ts'
 import { validateLabelName, validateLabelSelector } from './common/labels.ts'
@@ -46,11 +46,7 @@ export function validateAllowedTopologies(errors: ErrorList, terms: readonly cor
   }
 }
 
-interface StorageCapacity {
-  readonly nodeTopology?: LabelSelector
-  readonly storageClassName: string
-  readonly capacity?: string
-}
+type StorageCapacity = storage.CSIStorageCapacity
 
 /** Ports `ValidateCSIStorageCapacity`. */
 export function validateCsiStorageCapacity(

@@ -1,6 +1,6 @@
 /** API server warnings for accepted writes (the registry strategies' `WarningsOnCreate` and `WarningsOnUpdate`). */
 
-import type { ApiObject, core, ResourceName } from '#protocol/objects'
+import type { ApiObject, batch, core, ResourceName } from '#protocol/objects'
 import { validateDns1123Label } from '../validation/common/formats.ts'
 import type { Features } from '../versions/features.ts'
 import { isEnabled } from '../versions/features.ts'
@@ -86,11 +86,7 @@ const NEGATIVE_HISTORY_WARNING =
 
 type ClaimTemplates = readonly { readonly spec?: PvcSpecResources }[]
 
-interface JobSpec {
-  readonly completionMode?: string
-  readonly completions?: number
-  readonly parallelism?: number
-}
+type JobSpec = Partial<batch.JobSpec>
 const getJobSpec = (spec: Spec): JobSpec =>
   ((spec['jobTemplate'] as { readonly spec?: JobSpec } | undefined)?.spec ?? spec) as JobSpec
 

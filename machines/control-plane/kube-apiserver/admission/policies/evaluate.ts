@@ -5,13 +5,14 @@
 
 import type { CelResult, CelVariables } from '#api/cel/engine'
 import { CEL_OUT_OF_BUDGET, type CelCostBudget, createCelCostBudget } from '#api/cel/runtime-cost'
+import type { admission } from '#protocol/objects'
 import {
   compileAdmissionPolicy,
   evaluatePolicyExpression,
   type PolicyCelExpression,
   withPolicyVariables,
 } from './expressions.ts'
-import type { AdmissionPolicy, AdmissionPolicyValidation } from './types.ts'
+import type { AdmissionPolicy } from './types.ts'
 
 /** A failed validation or an evaluation error of an admission policy. */
 export interface AdmissionPolicyViolation {
@@ -67,7 +68,7 @@ export function evaluateMatchConditions(
 
 const MAX_MESSAGE_LENGTH = 5 * 1_024
 function resolveMessage(
-  validation: AdmissionPolicyValidation & { readonly compiledMessage?: PolicyCelExpression },
+  validation: admission.Validation & { readonly compiledMessage?: PolicyCelExpression },
   variables: CelVariables,
   budget: CelCostBudget,
 ): string {

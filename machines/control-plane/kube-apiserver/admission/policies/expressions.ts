@@ -7,7 +7,8 @@ import { getAdmissionCelRuntimeEnvironment } from '#api/cel/admission'
 import type { CelCompileResult, CelResult, CelVariables } from '#api/cel/engine'
 import type { CelCostBudget } from '#api/cel/runtime-cost'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
-import type { AdmissionPolicy, AdmissionPolicyValidation } from './types.ts'
+import type { admission } from '#protocol/objects'
+import type { AdmissionPolicy } from './types.ts'
 
 export interface PolicyCelExpression {
   readonly text: string
@@ -16,7 +17,7 @@ export interface PolicyCelExpression {
 interface CompiledPolicy {
   readonly conditions: readonly PolicyCelExpression[]
   readonly variables: readonly (PolicyCelExpression & { readonly name: string })[]
-  readonly validations: readonly (AdmissionPolicyValidation & {
+  readonly validations: readonly (admission.Validation & {
     readonly check: PolicyCelExpression
     readonly compiledMessage?: PolicyCelExpression
   })[]

@@ -1,9 +1,9 @@
 /** Resolves the `paramRef` of an admission policy binding (upstream's `generic.CollectParams`). */
 import { matchesLabelSelector } from '#api/selectors/selector'
-import type { ApiObject } from '#protocol/objects'
+import type { ApiObject, admission } from '#protocol/objects'
 import { getResourceCache } from '../../watch-cache/watch-cache.ts'
 import type { AdmissionAttributes } from './attributes.ts'
-import type { PolicyParamKind, PolicyParamRef } from './types.ts'
+import type { PolicyParamKind } from './types.ts'
 
 /** The policy is evaluated once for each entry. An undefined entry is an evaluation without params. */
 export type AdmissionPolicyParams = readonly (ApiObject | undefined)[]
@@ -12,7 +12,7 @@ const NO_PARAMS: AdmissionPolicyParams = [undefined]
 /** Returns the param objects, or an error message if the binding is misconfigured. */
 export function collectPolicyParams(
   kind: PolicyParamKind | undefined,
-  ref: PolicyParamRef | undefined,
+  ref: admission.ParamRef | undefined,
   attributes: AdmissionAttributes,
 ): AdmissionPolicyParams | string {
   if (kind === undefined || ref === undefined) return NO_PARAMS
@@ -33,7 +33,7 @@ export function collectPolicyParams(
   return params
 }
 
-const matchesParamRef = ({ name = '', selector }: PolicyParamRef, metadata: ApiObject['metadata']): boolean =>
+const matchesParamRef = ({ name = '', selector }: admission.ParamRef, metadata: ApiObject['metadata']): boolean =>
   name === '' ? matchesLabelSelector(selector, metadata.labels) : metadata.name === name
 
 /** Returns an error message if the API server does not serve the policy's `paramKind`. */

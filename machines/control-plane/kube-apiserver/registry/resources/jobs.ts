@@ -1,15 +1,11 @@
 /** Generates a Job's selector from its UID (`generateSelector` in pkg/registry/batch/job). */
 
 import { deepEqual } from '#base/collections/equality'
-import type { ApiObject } from '#protocol/objects'
+import type { ApiObject, batch } from '#protocol/objects'
 import type { RegistryStrategy } from './registry-strategy.ts'
 
 interface Job extends ApiObject {
-  readonly spec?: {
-    readonly manualSelector?: boolean
-    readonly selector?: { readonly matchLabels?: Readonly<Record<string, string>> }
-    readonly template?: { readonly metadata?: { readonly labels?: Readonly<Record<string, string>> } }
-  }
+  readonly spec?: Partial<batch.JobSpec>
 }
 
 const UID_LABEL = 'batch.kubernetes.io/controller-uid'

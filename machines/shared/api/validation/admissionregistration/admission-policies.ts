@@ -3,7 +3,7 @@
  * (pkg/apis/admissionregistration/validation).
  */
 
-import type { ApiObject, LabelSelector } from '#protocol/objects'
+import type { ApiObject, admission } from '#protocol/objects'
 import type { Features } from '../../versions/features.ts'
 import {
   validateDns1035Label,
@@ -24,32 +24,13 @@ import {
 } from '../field-errors.ts'
 import { toGoTypedSlice } from '../go-values.ts'
 import { type AdmissionCelScope, compileAdmissionExpression, validateCelExpression } from './expressions.ts'
-import {
-  type MatchResources,
-  type NamedCelExpression,
-  validateMatchConditions,
-  validateMatchResources,
-} from './match-rules.ts'
+import { type NamedCelExpression, validateMatchConditions, validateMatchResources } from './match-rules.ts'
 import { ADMISSION_FAILURE_POLICIES } from './webhooks.ts'
 
-interface PolicyValidation {
-  readonly expression?: string
-  readonly message?: string
-  readonly messageExpression?: string
-  readonly reason?: string
-}
-export interface CommonPolicySpec {
-  readonly failurePolicy?: string
-  readonly paramKind?: { readonly apiVersion?: string; readonly kind?: string }
-  readonly matchConstraints?: MatchResources
-  readonly matchConditions?: readonly NamedCelExpression[]
-  readonly variables?: readonly NamedCelExpression[]
-}
+type PolicyValidation = Partial<admission.Validation>
+export type CommonPolicySpec = Omit<admission.ValidatingAdmissionPolicySpec, 'validations' | 'auditAnnotations'>
 interface AdmissionPolicy extends ApiObject {
-  readonly spec?: CommonPolicySpec & {
-    readonly validations?: readonly PolicyValidation[]
-    readonly auditAnnotations?: readonly { readonly key?: string; readonly valueExpression?: string }[]
-  }
+  readonly spec?: admission.ValidatingAdmissionPolicySpec
 }
 
 /** Ports `ValidateValidatingAdmissionPolicy`. The caller validates ObjectMeta first. */
@@ -88,7 +69,7 @@ export function validateCommonPolicyFields(
   errors: ErrorList,
   spec: CommonPolicySpec,
   features: Features,
-  validateOperations?: (errors: ErrorList, field: string, match: MatchResources) => void,
+  validateOperations?: (errors: ErrorList, field: string, match: admission.MatchResources) => void,
 ): AdmissionCelScope {
   const { paramKind, matchConstraints } = spec
   validateRequiredEnum(errors, 'spec.failurePolicy', spec.failurePolicy, ADMISSION_FAILURE_POLICIES)
@@ -189,18 +170,8 @@ function validatePolicyValidation(
     errors.push(fieldNotSupported(`${field}.reason`, reason, REASONS))
 }
 
-interface ParamRef {
-  readonly name?: string
-  readonly selector?: LabelSelector
-  readonly parameterNotFoundAction?: string
-}
 export interface AdmissionPolicyBinding extends ApiObject {
-  readonly spec?: {
-    readonly policyName?: string
-    readonly paramRef?: ParamRef
-    readonly matchResources?: MatchResources
-    readonly validationActions?: readonly string[]
-  }
+  readonly spec?: admission.ValidatingAdmissionPolicyBindingSpec
 }
 
 /** Ports `ValidateValidatingAdmissionPolicyBinding`. The caller validates ObjectMeta first. */
@@ -223,7 +194,7 @@ export function validateCommonBindingFields(
 function validateParamRef(
   errors: ErrorList,
   field: string,
-  { name = '', selector, parameterNotFoundAction }: ParamRef,
+  { name = '', selector, parameterNotFoundAction }: admission.ParamRef,
 ): void {
   const hasNameAndSelector = name !== '' && selector !== undefined
   const detail = 'name and selector are mutually exclusive'

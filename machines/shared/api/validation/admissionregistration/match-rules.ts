@@ -2,7 +2,7 @@
  * Validation of the rules that select requests for a webhook or admission policy
  * (pkg/apis/admissionregistration/validation).
  */
-import type { LabelSelector } from '#protocol/objects'
+import type { admission } from '#protocol/objects'
 import { validatePathSegmentName, validateQualifiedName } from '../common/formats.ts'
 import { validateLabelSelector } from '../common/labels.ts'
 import {
@@ -17,14 +17,7 @@ import {
 import { toGoStringSlice, toGoTypedSlice } from '../go-values.ts'
 import { type AdmissionCelScope, validateCelExpression } from './expressions.ts'
 
-export interface RuleWithOperations {
-  readonly operations?: readonly string[]
-  readonly apiGroups?: readonly string[]
-  readonly apiVersions?: readonly string[]
-  readonly resources?: readonly string[]
-  readonly resourceNames?: readonly string[]
-  readonly scope?: string
-}
+export type RuleWithOperations = admission.NamedRuleWithOperations
 
 const OPERATIONS = ['*', 'CONNECT', 'CREATE', 'DELETE', 'UPDATE']
 const SCOPES = ['*', 'Cluster', 'Namespaced']
@@ -78,16 +71,9 @@ function splitSubresource(resource: string): readonly string[] {
   return slash < 0 ? [resource] : [resource.slice(0, slash), resource.slice(slash + 1)]
 }
 
-export interface MatchResources {
-  readonly matchPolicy?: string
-  readonly namespaceSelector?: LabelSelector
-  readonly objectSelector?: LabelSelector
-  readonly resourceRules?: readonly RuleWithOperations[]
-  readonly excludeResourceRules?: readonly RuleWithOperations[]
-}
 export const ADMISSION_MATCH_POLICIES = ['Equivalent', 'Exact']
 
-export function validateMatchResources(errors: ErrorList, field: string, match: MatchResources): void {
+export function validateMatchResources(errors: ErrorList, field: string, match: admission.MatchResources): void {
   validateRequiredEnum(errors, `${field}.matchPolicy`, match.matchPolicy, ADMISSION_MATCH_POLICIES)
   for (const name of ['namespaceSelector', 'objectSelector'] as const) {
     if (match[name] === undefined) errors.push(fieldRequired(`${field}.${name}`))
@@ -106,10 +92,7 @@ function validateNamedRule(errors: ErrorList, field: string, rule: RuleWithOpera
   validateRuleWithOperations(errors, field, rule)
 }
 
-export interface NamedCelExpression {
-  readonly name?: string
-  readonly expression?: string
-}
+export type NamedCelExpression = Partial<admission.MatchCondition>
 const MAX_CONDITIONS = 64
 
 /** Validates the `matchConditions` of a webhook or admission policy. */

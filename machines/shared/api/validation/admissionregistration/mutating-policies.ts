@@ -1,5 +1,5 @@
 /** Validation of MutatingAdmissionPolicies and their bindings (pkg/apis/admissionregistration/validation). */
-import type { ApiObject } from '#protocol/objects'
+import type { ApiObject, admission } from '#protocol/objects'
 import type { Features } from '../../versions/features.ts'
 import {
   type ErrorList,
@@ -10,23 +10,14 @@ import {
 } from '../field-errors.ts'
 import {
   type AdmissionPolicyBinding,
-  type CommonPolicySpec,
   validateCommonBindingFields,
   validateCommonPolicyFields,
 } from './admission-policies.ts'
 import { type AdmissionCelScope, validateCelExpression } from './expressions.ts'
-import type { MatchResources } from './match-rules.ts'
 
-export interface PolicyMutation {
-  readonly patchType?: string
-  readonly applyConfiguration?: { readonly expression?: string }
-  readonly jsonPatch?: { readonly expression?: string }
-}
+export type PolicyMutation = Partial<admission.Mutation>
 interface MutatingPolicy extends ApiObject {
-  readonly spec?: CommonPolicySpec & {
-    readonly mutations?: readonly PolicyMutation[]
-    readonly reinvocationPolicy?: string
-  }
+  readonly spec?: admission.MutatingAdmissionPolicySpec
 }
 
 export function validateMutatingPolicy(errors: ErrorList, { spec = {} }: MutatingPolicy, features: Features): void {
@@ -45,7 +36,7 @@ export function validateMutatingPolicyBinding(errors: ErrorList, { spec = {} }: 
 
 const OPERATIONS = ['*', 'CONNECT', 'CREATE', 'UPDATE']
 
-function validateOperations(errors: ErrorList, field: string, { resourceRules = [] }: MatchResources): void {
+function validateOperations(errors: ErrorList, field: string, { resourceRules = [] }: admission.MatchResources): void {
   for (const operation of resourceRules.flatMap(({ operations = [] }) => operations))
     if (!OPERATIONS.includes(operation))
       errors.push(fieldNotSupported(`${field}.resourceRules.operations`, operation, OPERATIONS))

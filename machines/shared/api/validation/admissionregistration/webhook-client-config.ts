@@ -1,22 +1,13 @@
 /** Validation of a webhook's `clientConfig` (apiserver/pkg/util/webhook/validation.go). */
 
+import type { admission } from '#protocol/objects'
 import { validateDns1123Subdomain, validatePortNumber } from '../common/formats.ts'
 import { addInvalidFieldErrors, type ErrorList, fieldInvalid, fieldRequired } from '../field-errors.ts'
-
-export interface WebhookClientConfig {
-  readonly url?: string
-  readonly service?: {
-    readonly name?: string
-    readonly namespace?: string
-    readonly path?: string
-    readonly port?: number
-  }
-}
 
 export function validateWebhookClientConfig(
   errors: ErrorList,
   field: string,
-  { url, service }: WebhookClientConfig,
+  { url, service }: admission.WebhookClientConfig,
 ): void {
   if ((url === undefined) === (service === undefined))
     errors.push(fieldRequired(field, 'exactly one of url or service is required'))
@@ -41,7 +32,7 @@ function validateUrl(errors: ErrorList, field: string, url: string): void {
 function validateWebhookService(
   errors: ErrorList,
   field: string,
-  service: NonNullable<WebhookClientConfig['service']>,
+  service: NonNullable<admission.WebhookClientConfig['service']>,
 ): void {
   const { name, namespace, path = '', port = 443 } = service
   if (!namespace) errors.push(fieldRequired(`${field}.name`, 'service name is required'))

@@ -1,6 +1,6 @@
 /** Validation of admission webhook configurations (pkg/apis/admissionregistration/validation). */
 
-import type { ApiObject, LabelSelector } from '#protocol/objects'
+import type { ApiObject, admission } from '#protocol/objects'
 import type { Features } from '../../versions/features.ts'
 import { validateDns1035Label, validateDns1123Subdomain } from '../common/formats.ts'
 import { validateLabelSelector } from '../common/labels.ts'
@@ -13,29 +13,10 @@ import {
   fieldRequired,
 } from '../field-errors.ts'
 import { toGoStringSlice } from '../go-values.ts'
-import {
-  ADMISSION_MATCH_POLICIES,
-  type NamedCelExpression,
-  type RuleWithOperations,
-  validateMatchConditions,
-  validateRuleWithOperations,
-} from './match-rules.ts'
-import { validateWebhookClientConfig, type WebhookClientConfig } from './webhook-client-config.ts'
+import { ADMISSION_MATCH_POLICIES, validateMatchConditions, validateRuleWithOperations } from './match-rules.ts'
+import { validateWebhookClientConfig } from './webhook-client-config.ts'
 
-interface Webhook {
-  readonly name?: string
-  readonly clientConfig?: WebhookClientConfig
-  readonly rules?: readonly RuleWithOperations[]
-  readonly failurePolicy?: string
-  readonly matchPolicy?: string
-  readonly sideEffects?: string
-  readonly timeoutSeconds?: number
-  readonly reinvocationPolicy?: string
-  readonly namespaceSelector?: LabelSelector
-  readonly objectSelector?: LabelSelector
-  readonly matchConditions?: readonly NamedCelExpression[]
-  readonly admissionReviewVersions?: readonly string[]
-}
+type Webhook = Partial<admission.MutatingWebhook>
 
 /**
  * Ports `ValidateValidatingWebhookConfiguration` and `ValidateMutatingWebhookConfiguration`. The caller validates

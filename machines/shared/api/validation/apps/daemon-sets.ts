@@ -1,6 +1,6 @@
 /** Validation of DaemonSets (`ValidateDaemonSetSpec` in pkg/apis/apps/validation). */
 
-import type { ApiObject, core, LabelSelector } from '#protocol/objects'
+import type { ApiObject, apps, core } from '#protocol/objects'
 import { isEmptyLabelSelector, matchesLabelSelector } from '../../selectors/selector.ts'
 import type { Features } from '../../versions/features.ts'
 import { isValidLabelSelector, validateLabelSelector } from '../common/labels.ts'
@@ -23,16 +23,9 @@ import {
   type WorkloadWithStatus,
 } from './deployments.ts'
 
-interface Strategy {
-  readonly type?: string
-  readonly rollingUpdate?: { readonly maxUnavailable?: number | string; readonly maxSurge?: number | string }
-}
+type Strategy = apps.DaemonSetUpdateStrategy
 export interface DaemonSet extends ApiObject {
-  readonly spec?: {
-    readonly selector?: LabelSelector
-    readonly template?: core.PodTemplateSpec
-    readonly updateStrategy?: Strategy
-  }
+  readonly spec?: Partial<apps.DaemonSetSpec>
 }
 
 export function validateDaemonSet(errors: ErrorList, { spec = {} }: DaemonSet, features: Features): void {

@@ -3,7 +3,7 @@
  */
 
 import { deepEqual } from '#base/collections/equality'
-import type { ApiObject, core, LabelSelector } from '#protocol/objects'
+import type { ApiObject, apps, core, LabelSelector } from '#protocol/objects'
 import { omitFields } from '../../schema/omit-fields.ts'
 import { isEmptyLabelSelector, matchesLabelSelector } from '../../selectors/selector.ts'
 import type { Features } from '../../versions/features.ts'
@@ -29,10 +29,7 @@ import { validatePersistentVolumeClaim } from '../storage/persistent-volumes.ts'
 import { validateLongRunningPodTemplate } from './daemon-sets.ts'
 import { getIntOrPercentValue, validateCollisionCountUpdate, validatePositiveIntOrPercent } from './deployments.ts'
 
-interface RollingUpdate {
-  readonly partition?: number
-  readonly maxUnavailable?: number | string
-}
+type RollingUpdate = apps.RollingUpdateStatefulSetStrategy
 interface Spec {
   readonly serviceName?: string
   readonly volumeClaimTemplates?: readonly PersistentVolumeClaim[]

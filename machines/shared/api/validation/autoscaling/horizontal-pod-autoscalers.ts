@@ -4,7 +4,7 @@
  */
 
 import { getOwnProperty } from '#base/collections/own-property'
-import type { ApiObject } from '#protocol/objects'
+import type { ApiObject, autoscaling } from '#protocol/objects'
 import { parseMilliValue } from '../../meta/quantity.ts'
 import type { Features } from '../../versions/features.ts'
 import { isEnabled } from '../../versions/features.ts'
@@ -22,12 +22,7 @@ import {
 } from '../field-errors.ts'
 import { toGoQuantity } from '../go-values.ts'
 
-interface MetricTarget {
-  readonly type?: string
-  readonly value?: string
-  readonly averageValue?: string
-  readonly averageUtilization?: number
-}
+type MetricTarget = Partial<autoscaling.MetricTarget>
 interface ResourceMetricSource {
   readonly name?: string
   readonly target?: MetricTarget
@@ -36,11 +31,7 @@ interface CustomMetricSource {
   readonly metric?: { readonly name?: string }
   readonly target?: MetricTarget
 }
-interface ObjectReference {
-  readonly apiVersion?: string
-  readonly kind?: string
-  readonly name?: string
-}
+type ObjectReference = Partial<autoscaling.CrossVersionObjectReference>
 interface MetricSpec {
   readonly object?: CustomMetricSource & { readonly describedObject?: ObjectReference }
   readonly external?: CustomMetricSource
@@ -49,20 +40,9 @@ interface MetricSpec {
   readonly resource?: ResourceMetricSource
   readonly containerResource?: ResourceMetricSource & { readonly container?: string }
 }
-interface ScalingRules {
-  readonly stabilizationWindowSeconds?: number
-  readonly selectPolicy?: string
-  readonly tolerance?: string
-  readonly policies?: readonly { readonly type?: string; readonly value?: number; readonly periodSeconds?: number }[]
-}
+type ScalingRules = autoscaling.HPAScalingRules
 export interface HorizontalPodAutoscaler extends ApiObject {
-  readonly spec?: {
-    readonly minReplicas?: number
-    readonly maxReplicas?: number
-    readonly scaleTargetRef?: ObjectReference
-    readonly metrics?: readonly MetricSpec[]
-    readonly behavior?: { readonly scaleUp?: ScalingRules; readonly scaleDown?: ScalingRules }
-  }
+  readonly spec?: Partial<autoscaling.HorizontalPodAutoscalerSpec>
 }
 
 export function validateHorizontalPodAutoscaler(

@@ -2,7 +2,7 @@
 
 import { parseCron } from '#base/time/cron'
 import { isTimeZone } from '#base/time/time-zones'
-import type { ApiObject } from '#protocol/objects'
+import type { ApiObject, batch } from '#protocol/objects'
 import type { Features } from '../../versions/features.ts'
 import {
   type ErrorList,
@@ -15,12 +15,7 @@ import {
 import { toGoLabelSelector } from '../go-values.ts'
 import { type JobSpec, validateJobSpec } from './jobs.ts'
 
-interface CronJobSpec {
-  readonly schedule?: string
-  readonly timeZone?: string
-  readonly concurrencyPolicy?: string
-  readonly jobTemplate?: { readonly spec?: JobSpec }
-}
+type CronJobSpec = Partial<batch.CronJobSpec>
 
 /**
  * The controller appends a hyphen and up to ten digits to form the Job name, which must fit in a 63-character label.

@@ -1,7 +1,7 @@
 /** Validation of Jobs (pkg/apis/batch/validation). */
 
 import { deepEqual } from '#base/collections/equality'
-import type { ApiObject, batch, core, LabelSelector } from '#protocol/objects'
+import type { ApiObject, batch, core } from '#protocol/objects'
 import { matchesLabelSelector } from '../../selectors/selector.ts'
 import type { Features } from '../../versions/features.ts'
 import { isEnabled } from '../../versions/features.ts'
@@ -25,23 +25,9 @@ import {
 } from '../field-errors.ts'
 import { toGoLabelSelector, toGoStringMap } from '../go-values.ts'
 import { validateIndexes } from './indexes.ts'
-import { type PodFailurePolicy, validatePodFailurePolicy } from './pod-failure-policy.ts'
+import { validatePodFailurePolicy } from './pod-failure-policy.ts'
 
-export interface JobSpec {
-  readonly parallelism?: number
-  readonly completions?: number
-  readonly completionMode?: string
-  readonly backoffLimitPerIndex?: number
-  readonly maxFailedIndexes?: number
-  readonly manualSelector?: boolean
-  readonly selector?: LabelSelector
-  readonly template?: core.PodTemplateSpec
-  readonly podFailurePolicy?: PodFailurePolicy
-  readonly podReplacementPolicy?: string
-  readonly managedBy?: string
-  readonly successPolicy?: batch.SuccessPolicy
-  readonly suspend?: boolean
-}
+export type JobSpec = Partial<batch.JobSpec>
 export interface Job extends ApiObject {
   readonly spec?: JobSpec
   readonly status?: batch.JobStatus

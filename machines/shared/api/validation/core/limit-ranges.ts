@@ -1,7 +1,7 @@
 /** Validation of LimitRanges (`ValidateLimitRange` in pkg/apis/core/validation). */
 
 import { getOwnProperty } from '#base/collections/own-property'
-import type { ApiObject } from '#protocol/objects'
+import type { ApiObject, core } from '#protocol/objects'
 import { compareQuantities, formatQuantity, parseQuantity, type Quantity } from '../../meta/quantity.ts'
 import { validateQualifiedName } from '../common/formats.ts'
 import {
@@ -18,14 +18,7 @@ import { validateContainerResourceName, validateResourceName } from './resources
 
 type ResourceList = Readonly<Record<string, string>>
 /** The limits that a LimitRange sets for one type of object. */
-export interface LimitRangeItem {
-  readonly type?: string
-  readonly max?: ResourceList
-  readonly min?: ResourceList
-  readonly default?: ResourceList
-  readonly defaultRequest?: ResourceList
-  readonly maxLimitRequestRatio?: ResourceList
-}
+export type LimitRangeItem = Partial<core.LimitRangeItem>
 export interface LimitRange extends ApiObject {
   readonly spec?: { readonly limits?: readonly LimitRangeItem[] | null }
 }

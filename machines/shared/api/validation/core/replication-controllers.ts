@@ -9,10 +9,7 @@ import { toGoStringMap } from '../go-values.ts'
 import { validatePodTemplateSpec } from './pod/pod.ts'
 
 export interface ReplicationController extends ApiObject {
-  readonly spec?: {
-    readonly selector?: Readonly<Record<string, string>>
-    readonly template?: core.PodTemplateSpec
-  }
+  readonly spec?: Partial<core.ReplicationControllerSpec>
 }
 
 export function validateReplicationController(

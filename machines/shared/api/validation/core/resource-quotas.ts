@@ -1,7 +1,7 @@
 /** Validation of ResourceQuotas (`ValidateResourceQuota` in pkg/apis/core/validation). */
 
 import { deepEqual } from '#base/collections/equality'
-import type { ApiObject } from '#protocol/objects'
+import type { ApiObject, core } from '#protocol/objects'
 import type { Features } from '../../versions/features.ts'
 import { validateQualifiedName } from '../common/formats.ts'
 import {
@@ -18,15 +18,11 @@ import {
   toGoQuotaScopes,
 } from './quota-scopes.ts'
 import { STANDARD_RESOURCE_NAMES, validateResourceQuantityValue } from './resources.ts'
-import { type QuotaScopeSelector, validateQuotaScopeSelector } from './scope-selectors.ts'
+import { validateQuotaScopeSelector } from './scope-selectors.ts'
 
 type ResourceList = Readonly<Record<string, string>>
 export interface ResourceQuota extends ApiObject {
-  readonly spec?: {
-    readonly hard?: ResourceList
-    readonly scopes?: readonly string[]
-    readonly scopeSelector?: QuotaScopeSelector
-  }
+  readonly spec?: core.ResourceQuotaSpec
   readonly status?: { readonly hard?: ResourceList; readonly used?: ResourceList }
 }
 

@@ -1,4 +1,5 @@
 /** Validation of a ResourceQuota's scope selector (`validateScopedResourceSelectorRequirement`). */
+import type { core } from '#protocol/objects'
 import type { Features } from '../../versions/features.ts'
 import { type ErrorList, fieldInvalid, fieldRequired, GoLiteral } from '../field-errors.ts'
 import { toGoStringSlice } from '../go-values.ts'
@@ -9,14 +10,7 @@ import {
   toGoQuotaScopes,
 } from './quota-scopes.ts'
 
-interface Requirement {
-  readonly scopeName?: string
-  readonly operator?: string
-  readonly values?: readonly string[]
-}
-export interface QuotaScopeSelector {
-  readonly matchExpressions?: readonly Requirement[]
-}
+type Requirement = core.ScopedResourceSelectorRequirement
 
 /** Quota scopes that take no values, unlike `PriorityClass`. */
 const EXISTS_ONLY_SCOPES = ['Terminating', 'NotTerminating', 'BestEffort', 'NotBestEffort', 'CrossNamespacePodAffinity']
@@ -26,7 +20,7 @@ const EXISTS_ONLY_MESSAGE = `must be 'Exists' when scope is any of ${EXISTS_ONLY
 
 export function validateQuotaScopeSelector(
   errors: ErrorList,
-  { matchExpressions = [] }: QuotaScopeSelector,
+  { matchExpressions = [] }: core.ScopeSelector,
   scopes: readonly string[] | undefined,
   resources: readonly string[],
   features: Features,

@@ -1,16 +1,14 @@
 /** Validation of a CRD's `spec.conversion`. */
 
-import {
-  validateWebhookClientConfig,
-  type WebhookClientConfig,
-} from '../admissionregistration/webhook-client-config.ts'
+import type { admission } from '#protocol/objects'
+import { validateWebhookClientConfig } from '../admissionregistration/webhook-client-config.ts'
 import { validateWebhookReviewVersions } from '../admissionregistration/webhooks.ts'
 import { type ErrorList, fieldForbidden, fieldRequired, validateRequiredEnum } from '../field-errors.ts'
 
 export interface CustomResourceConversion {
   readonly strategy?: string
   readonly webhook?: {
-    readonly clientConfig?: WebhookClientConfig
+    readonly clientConfig?: admission.WebhookClientConfig
     readonly conversionReviewVersions?: readonly string[]
   }
 }

@@ -1,6 +1,7 @@
 /** Validation of CustomResourceDefinitions (apiextensions-apiserver pkg/apis/apiextensions/validation). */
 
 import type { ApiObject } from '#protocol/objects'
+import type { CrdNames } from '../../crd/crd.ts'
 import type { Features } from '../../versions/features.ts'
 import { validateDns1035Label, validateDns1123Subdomain } from '../common/formats.ts'
 import {
@@ -12,7 +13,7 @@ import {
 } from '../field-errors.ts'
 import { toGoStringSlice } from '../go-values.ts'
 import { type CustomResourceConversion, validateCustomResourceConversion } from './conversion.ts'
-import { type CrdNames, validateCrdNames } from './names.ts'
+import { validateCrdNames } from './names.ts'
 import { validateCrdVersionFields } from './version-fields.ts'
 import { type CrdVersion, hoistCommonCrdVersionFields, toGoCrdVersions } from './versions.ts'
 
@@ -20,13 +21,13 @@ interface Crd extends ApiObject {
   readonly spec?: {
     readonly group?: string
     readonly scope?: string
-    readonly names?: CrdNames
+    readonly names?: Partial<CrdNames>
     readonly versions?: readonly CrdVersion[]
     readonly conversion?: CustomResourceConversion
     readonly preserveUnknownFields?: boolean
   }
   readonly status?: {
-    readonly acceptedNames?: CrdNames
+    readonly acceptedNames?: Partial<CrdNames>
     readonly storedVersions?: readonly string[]
     readonly conditions?: readonly { readonly type: string; readonly status: string }[] | null
   }

@@ -1,13 +1,7 @@
 /** An OpenAPI schema as written in a CustomResourceDefinition (apiextensions `JSONSchemaProps`). */
+import type { CelValidationRule } from '../../schema/schema.ts'
 
-export interface CrdValidationRule {
-  readonly rule?: string
-  readonly message?: string
-  readonly messageExpression?: string
-  readonly reason?: string
-  readonly fieldPath?: string
-  readonly optionalOldSelf?: boolean
-}
+export type CrdValidationRule = Partial<CelValidationRule>
 
 export interface JsonSchemaProps {
   readonly type?: string

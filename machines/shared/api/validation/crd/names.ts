@@ -1,18 +1,10 @@
 /** Validation of a CRD's `spec.names` and `status.acceptedNames` (`ValidateCustomResourceDefinitionNames`). */
 
+import type { CrdNames } from '../../crd/crd.ts'
 import { validateDns1035Label } from '../common/formats.ts'
 import { type ErrorList, fieldInvalid } from '../field-errors.ts'
 
-export interface CrdNames {
-  readonly plural?: string
-  readonly singular?: string
-  readonly kind?: string
-  readonly listKind?: string
-  readonly shortNames?: readonly string[]
-  readonly categories?: readonly string[]
-}
-
-export function validateCrdNames(errors: ErrorList, field: string, names: CrdNames): void {
+export function validateCrdNames(errors: ErrorList, field: string, names: Partial<CrdNames>): void {
   const { kind = '', listKind = '', shortNames = [], categories = [] } = names
   const check = (fieldName: string, name: string, allowMixedCase = false): void => {
     const messages = validateDns1035Label(allowMixedCase ? name.toLowerCase() : name)

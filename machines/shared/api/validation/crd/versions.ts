@@ -1,14 +1,11 @@
 /** CRD versions in the API server's internal representation (apiextensions-apiserver pkg/apis/apiextensions). */
+
 import { deepEqual } from '#base/collections/equality'
+import type { PrinterColumn } from '../../schema/schema.ts'
 import { GoLiteral } from '../field-errors.ts'
 import type { JsonSchemaProps } from './json-schema-props.ts'
 
-export interface CrdPrinterColumn {
-  readonly name?: string
-  readonly type?: string
-  readonly format?: string
-  readonly jsonPath?: string
-}
+export type CrdPrinterColumn = Partial<PrinterColumn>
 export interface CrdSubresources {
   readonly status?: object
   readonly scale?: {

@@ -4,7 +4,7 @@
  */
 
 import { getOwnProperty } from '#base/collections/own-property'
-import type { ApiObject } from '#protocol/objects'
+import type { ApiObject, flowcontrol } from '#protocol/objects'
 import { validateDns1123Label, validateDns1123Subdomain } from '../common/formats.ts'
 import {
   addInvalidFieldErrors,
@@ -17,12 +17,7 @@ import {
 } from '../field-errors.ts'
 import { toGoStringSlice } from '../go-values.ts'
 
-interface Subject {
-  readonly kind?: string
-  readonly user?: { readonly name?: string }
-  readonly group?: { readonly name?: string }
-  readonly serviceAccount?: { readonly name?: string; readonly namespace?: string }
-}
+type Subject = Partial<flowcontrol.Subject>
 /** Go serializes an empty list without `omitempty` as null. */
 type NullableList<T> = readonly T[] | null | undefined
 type RuleLists = Readonly<Record<string, NullableList<string>>>

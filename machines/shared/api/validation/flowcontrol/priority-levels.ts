@@ -1,20 +1,10 @@
 /** Validation of PriorityLevelConfigurations (pkg/apis/flowcontrol/validation). */
-import type { ApiObject } from '#protocol/objects'
+import type { ApiObject, flowcontrol } from '#protocol/objects'
 import { type ErrorList, fieldForbidden, fieldInvalid, fieldNotSupported, fieldRequired } from '../field-errors.ts'
 
-interface Queuing {
-  readonly queues?: number
-  readonly handSize?: number
-  readonly queueLengthLimit?: number
-}
-interface Shares {
-  readonly nominalConcurrencyShares?: number
-  readonly lendablePercent?: number
-}
-interface Limited extends Shares {
-  readonly borrowingLimitPercent?: number
-  readonly limitResponse?: { readonly type?: string; readonly queuing?: Queuing }
-}
+type Queuing = flowcontrol.QueuingConfiguration
+type Shares = flowcontrol.ExemptPriorityLevelConfiguration
+type Limited = flowcontrol.LimitedPriorityLevelConfiguration
 interface PriorityLevel extends ApiObject {
   readonly spec?: { readonly type?: string; readonly exempt?: Shares; readonly limited?: Limited }
 }

@@ -1,7 +1,7 @@
 /** Validation of Ingresses and IngressClasses (pkg/apis/networking/validation). */
 
 import { parseIpSloppy } from '#base/net/ip-address'
-import type { ApiObject } from '#protocol/objects'
+import type { ApiObject, core, networking } from '#protocol/objects'
 import type { Features } from '../../versions/features.ts'
 import { validateIp } from '../common/addresses.ts'
 import {
@@ -26,34 +26,16 @@ import {
   GoLiteral,
 } from '../field-errors.ts'
 
-interface Reference {
-  readonly apiGroup?: string
-  readonly kind?: string
-  readonly name?: string
-}
-interface Backend {
-  readonly resource?: Reference
-  readonly service?: { readonly name?: string; readonly port?: { readonly name?: string; readonly number?: number } }
-}
-interface Path {
-  readonly path?: string
-  readonly pathType?: string
-  readonly backend?: Backend
-}
+type Reference = Partial<core.TypedLocalObjectReference>
+type Backend = networking.IngressBackend
+type Path = Partial<networking.HTTPIngressPath>
 interface Rule {
   readonly host?: string
   readonly http?: { readonly paths?: readonly Path[] | null }
 }
 export interface Ingress extends ApiObject {
-  readonly spec?: {
-    readonly ingressClassName?: string
-    readonly defaultBackend?: Backend
-    readonly rules?: readonly Rule[]
-    readonly tls?: readonly { readonly hosts?: readonly string[]; readonly secretName?: string }[]
-  }
-  readonly status?: {
-    readonly loadBalancer?: { readonly ingress?: readonly { readonly ip?: string; readonly hostname?: string }[] }
-  }
+  readonly spec?: networking.IngressSpec
+  readonly status?: networking.IngressStatus
 }
 
 const INGRESS_CLASS_ANNOTATION = 'kubernetes.io/ingress.class'
@@ -194,10 +176,7 @@ function validateReference(errors: ErrorList, field: string, { apiGroup, kind = 
 }
 
 export interface IngressClass extends ApiObject {
-  readonly spec?: {
-    readonly controller?: string
-    readonly parameters?: Reference & { readonly scope?: string; readonly namespace?: string }
-  }
+  readonly spec?: networking.IngressClassSpec
 }
 const MAX_CONTROLLER_LENGTH = 250
 

@@ -1,7 +1,7 @@
 /** Validation of NetworkPolicies (`ValidateNetworkPolicySpec` in pkg/apis/networking/validation). */
 
 import { getNetworkBaseAddress, isSameIpAddress, parseCidrSloppy } from '#base/net/ip-address'
-import type { ApiObject, LabelSelector } from '#protocol/objects'
+import type { ApiObject, networking } from '#protocol/objects'
 import type { Features } from '../../versions/features.ts'
 import { validateCidr } from '../common/addresses.ts'
 import { validatePortName, validatePortNumber } from '../common/formats.ts'
@@ -16,27 +16,11 @@ import {
   GoLiteral,
 } from '../field-errors.ts'
 
-interface Port {
-  readonly port?: number | string
-  readonly endPort?: number
-  readonly protocol?: string
-}
-interface IpBlock {
-  readonly cidr?: string
-  readonly except?: readonly string[]
-}
-interface Peer {
-  readonly podSelector?: LabelSelector
-  readonly namespaceSelector?: LabelSelector
-  readonly ipBlock?: IpBlock
-}
+type Port = networking.NetworkPolicyPort
+type IpBlock = Partial<networking.IPBlock>
+type Peer = networking.NetworkPolicyPeer
 export interface NetworkPolicy extends ApiObject {
-  readonly spec?: {
-    readonly podSelector?: LabelSelector
-    readonly policyTypes?: readonly string[]
-    readonly ingress?: readonly { readonly ports?: readonly Port[]; readonly from?: readonly Peer[] }[]
-    readonly egress?: readonly { readonly ports?: readonly Port[]; readonly to?: readonly Peer[] }[]
-  }
+  readonly spec?: Partial<networking.NetworkPolicySpec>
 }
 
 const POLICY_TYPES = ['Ingress', 'Egress']

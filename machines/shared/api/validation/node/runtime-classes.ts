@@ -1,6 +1,6 @@
 /** Validation of RuntimeClasses. */
 
-import type { core } from '#protocol/objects'
+import type { core, runtimes } from '#protocol/objects'
 import { validateDns1123Label } from '../common/formats.ts'
 import { validateLabels } from '../common/labels.ts'
 import { validateTolerations } from '../core/pod/affinity.ts'
@@ -14,14 +14,7 @@ import {
   GoLiteral,
 } from '../field-errors.ts'
 
-interface RuntimeClass {
-  readonly handler?: string
-  readonly scheduling?: {
-    readonly tolerations?: readonly core.Toleration[]
-    readonly nodeSelector?: Readonly<Record<string, string>>
-  }
-  readonly overhead?: { readonly podFixed?: Readonly<Record<string, string>> }
-}
+type RuntimeClass = Partial<runtimes.RuntimeClass>
 
 export function validateRuntimeClass(errors: ErrorList, { handler = '', overhead, scheduling }: RuntimeClass): void {
   addInvalidFieldErrors(errors, 'handler', handler, validateDns1123Label(handler))

@@ -1,6 +1,6 @@
 /** Validation of PodDisruptionBudgets (pkg/apis/policy/validation). */
 
-import type { ApiObject, LabelSelector } from '#protocol/objects'
+import type { ApiObject, policy } from '#protocol/objects'
 import { getIntOrPercentValue, validatePositiveIntOrPercent } from '../apps/deployments.ts'
 import { validateStatusConditions } from '../common/conditions.ts'
 import { validateLabelSelector } from '../common/labels.ts'
@@ -13,12 +13,7 @@ import {
 } from '../field-errors.ts'
 import { toGoIntOrString } from '../go-values.ts'
 
-interface Spec {
-  readonly minAvailable?: number | string
-  readonly maxUnavailable?: number | string
-  readonly selector?: LabelSelector
-  readonly unhealthyPodEvictionPolicy?: string
-}
+type Spec = policy.PodDisruptionBudgetSpec
 export interface PodDisruptionBudget extends ApiObject {
   readonly spec?: Spec
   readonly status?: Readonly<Record<string, unknown>>

@@ -1,7 +1,7 @@
 /** Validation of RBAC roles and bindings (pkg/apis/rbac/validation). */
 
 import { deepEqual } from '#base/collections/equality'
-import type { ApiObject, LabelSelector } from '#protocol/objects'
+import type { ApiObject, LabelSelector, rbac } from '#protocol/objects'
 import { validateDns1123Subdomain, validatePathSegmentName } from '../common/formats.ts'
 import { isValidLabelSelector, validateLabelSelector } from '../common/labels.ts'
 import {
@@ -22,17 +22,8 @@ interface PolicyRule {
   readonly resourceNames?: readonly string[]
   readonly nonResourceURLs?: readonly string[]
 }
-interface Subject {
-  readonly kind?: string
-  readonly apiGroup?: string
-  readonly name?: string
-  readonly namespace?: string
-}
-interface RoleRef {
-  readonly apiGroup?: string
-  readonly kind?: string
-  readonly name?: string
-}
+type Subject = Partial<rbac.Subject>
+type RoleRef = Partial<rbac.RoleRef>
 type Role = ApiObject & {
   readonly rules?: readonly PolicyRule[]
   readonly aggregationRule?: { readonly clusterRoleSelectors?: readonly LabelSelector[] }

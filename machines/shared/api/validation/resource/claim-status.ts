@@ -1,9 +1,8 @@
 /** Validation of a ResourceClaim's status (`ValidateResourceClaimStatusUpdate`). */
 
 import { formatIpNetwork, isIpv4Mapped, parseIpNetwork } from '#base/net/ip-address'
-import type { core } from '#protocol/objects'
+import type { resource } from '#protocol/objects'
 import type { Features } from '../../versions/features.ts'
-import type { Condition } from '../common/conditions.ts'
 import { validateConditions } from '../common/conditions.ts'
 import { checkNodeSelector } from '../core/pod/affinity.ts'
 import type { ErrorList } from '../field-errors.ts'
@@ -20,7 +19,6 @@ import { validateCsiDriverName } from '../storage/csi-drivers.ts'
 import type { ResourceClaimSpec } from './claims.ts'
 import { validateRequestReference, validateRequestReferences } from './claims.ts'
 import {
-  type DeviceConfiguration,
   validateBoundedList,
   validateDeviceConfiguration,
   validateLabelFormat,
@@ -33,32 +31,11 @@ interface DeviceId {
   readonly pool?: string
   readonly device?: string
 }
-interface Allocation {
-  readonly nodeSelector?: core.NodeSelector
-  readonly devices?: {
-    readonly results?: readonly (DeviceId & { readonly request?: string })[]
-    readonly config?: readonly (DeviceConfiguration & {
-      readonly source?: string
-      readonly requests?: readonly string[]
-    })[]
-  }
-}
-interface DeviceStatus extends DeviceId {
-  readonly conditions?: readonly Condition[] | null
-  readonly data?: unknown
-  readonly networkData?: {
-    readonly interfaceName?: string
-    readonly hardwareAddress?: string
-    readonly ips?: readonly string[]
-  }
-}
+type Allocation = resource.AllocationResult
+type DeviceStatus = resource.AllocatedDeviceStatus
 interface ResourceClaim {
   readonly spec?: ResourceClaimSpec
-  readonly status?: {
-    readonly allocation?: Allocation
-    readonly devices?: readonly DeviceStatus[]
-    readonly reservedFor?: readonly { readonly resource?: string; readonly name?: string; readonly uid?: string }[]
-  }
+  readonly status?: resource.ResourceClaimStatus
 }
 
 export function validateResourceClaimStatus(

@@ -1,6 +1,6 @@
 /** Validation of the specs of ResourceClaims and ResourceClaimTemplates (pkg/apis/resource/validation). */
 
-import type { core, ObjectMeta } from '#protocol/objects'
+import type { ObjectMeta, resource } from '#protocol/objects'
 import type { Features } from '../../versions/features.ts'
 import { validateDns1123Subdomain, validateLabelValue } from '../common/formats.ts'
 import { validateLabelName } from '../common/labels.ts'
@@ -16,8 +16,6 @@ import {
   validateRequiredEnum,
 } from '../field-errors.ts'
 import {
-  type DeviceConfiguration,
-  type DeviceSelector,
   validateAttributeName,
   validateBoundedList,
   validateDeviceConfiguration,
@@ -25,29 +23,10 @@ import {
   validateLabelFormat,
 } from './device-parts.ts'
 
-interface DeviceRequirements {
-  readonly deviceClassName?: string
-  readonly selectors?: readonly DeviceSelector[]
-  readonly allocationMode?: string
-  readonly count?: number
-  readonly adminAccess?: boolean
-  readonly tolerations?: readonly core.Toleration[]
-}
-interface DeviceRequest {
-  readonly name?: string
-  readonly exactly?: DeviceRequirements
-  readonly firstAvailable?: readonly (DeviceRequirements & { readonly name?: string })[]
-}
+type DeviceRequirements = Partial<resource.ExactDeviceRequest>
+type DeviceRequest = Partial<resource.DeviceRequest>
 export interface ResourceClaimSpec {
-  readonly devices?: {
-    readonly requests?: readonly DeviceRequest[] | null
-    readonly constraints?: readonly {
-      readonly requests?: readonly string[]
-      readonly matchAttribute?: string
-      readonly distinctAttribute?: string
-    }[]
-    readonly config?: readonly (DeviceConfiguration & { readonly requests?: readonly string[] })[]
-  }
+  readonly devices?: resource.DeviceClaim
 }
 interface ResourceClaim {
   readonly spec?: ResourceClaimSpec

@@ -1,5 +1,6 @@
 /** The parts that the kinds of resource.k8s.io share (pkg/apis/resource/validation). */
 
+import type { resource } from '#protocol/objects'
 import { getKubernetesCelEnvironment } from '../../cel/kubernetes.ts'
 import { getJsonKind } from '../../schema/unmarshal-error.ts'
 import { type Features, isEnabled } from '../../versions/features.ts'
@@ -15,12 +16,8 @@ import {
 } from '../field-errors.ts'
 import { validateCsiDriverName } from '../storage/csi-drivers.ts'
 
-export interface DeviceSelector {
-  readonly cel?: { readonly expression?: string }
-}
-export interface DeviceConfiguration {
-  readonly opaque?: { readonly driver?: string; readonly parameters?: unknown }
-}
+export type DeviceSelector = resource.DeviceSelector
+export type DeviceConfiguration = resource.DeviceClassConfiguration
 
 const MAX_ITEMS = 32
 

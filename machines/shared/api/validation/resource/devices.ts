@@ -1,6 +1,6 @@
 /** Validation of DeviceClasses, DeviceTaintRules and ResourceSlices (pkg/apis/resource/validation). */
 
-import type { core, resource } from '#protocol/objects'
+import type { resource } from '#protocol/objects'
 import type { Features } from '../../versions/features.ts'
 import { validateDns1123Subdomain, validateLabelValue } from '../common/formats.ts'
 import { validateLabelName } from '../common/labels.ts'
@@ -17,8 +17,6 @@ import {
 } from '../field-errors.ts'
 import { validateCsiDriverName } from '../storage/csi-drivers.ts'
 import {
-  type DeviceConfiguration,
-  type DeviceSelector,
   validateAttributeName,
   validateBoundedList,
   validateDeviceConfiguration,
@@ -27,9 +25,7 @@ import {
   validatePoolName,
 } from './device-parts.ts'
 
-interface DeviceClass {
-  readonly spec?: { readonly selectors?: readonly DeviceSelector[]; readonly config?: readonly DeviceConfiguration[] }
-}
+type DeviceClass = Partial<resource.DeviceClass>
 
 export function validateDeviceClass(errors: ErrorList, { spec = {} }: DeviceClass, features: Features): void {
   validateDeviceSelectors(errors, 'spec.selectors', spec.selectors, features)
@@ -49,21 +45,9 @@ export function validateDeviceTaintRule(errors: ErrorList, { spec }: resource.De
   validateRequiredEnum(errors, 'spec.taint.effect', effect, ['NoExecute', 'NoSchedule', 'None'])
 }
 
-interface Device {
-  readonly name?: string
-  readonly attributes?: Readonly<Record<string, { readonly string?: string; readonly version?: string }>>
-  readonly capacity?: Readonly<Record<string, unknown>>
-}
+type Device = Partial<resource.Device>
 interface ResourceSlice {
-  readonly spec?: {
-    readonly driver?: string
-    readonly pool?: { readonly name?: string; readonly generation?: number; readonly resourceSliceCount?: number }
-    readonly nodeName?: string
-    readonly nodeSelector?: core.NodeSelector
-    readonly allNodes?: boolean
-    readonly perDeviceNodeSelection?: boolean
-    readonly devices?: readonly Device[]
-  }
+  readonly spec?: Partial<resource.ResourceSliceSpec>
 }
 
 export function validateResourceSlice(errors: ErrorList, { spec = {} }: ResourceSlice, features: Features): void {

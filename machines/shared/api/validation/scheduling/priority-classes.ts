@@ -1,7 +1,7 @@
 /** Validation of PriorityClasses (pkg/apis/scheduling/validation). */
 
 import { getOwnProperty } from '#base/collections/own-property'
-import type { ApiObject } from '#protocol/objects'
+import type { ApiObject, scheduling } from '#protocol/objects'
 import {
   type ErrorList,
   FIELD_IMMUTABLE_MESSAGE,
@@ -10,10 +10,7 @@ import {
   fieldNotSupported,
 } from '../field-errors.ts'
 
-export interface PriorityClass extends ApiObject {
-  readonly value?: number
-  readonly preemptionPolicy?: string
-}
+export type PriorityClass = ApiObject & Partial<scheduling.PriorityClass>
 
 const HIGHEST_USER_PRIORITY = 1_000_000_000
 const SYSTEM_PRIORITIES: Readonly<Record<string, number>> = {

@@ -1,6 +1,6 @@
 /** Validation of CSIDrivers and CSINodes (pkg/apis/storage/validation). */
 
-import type { ApiObject } from '#protocol/objects'
+import type { ApiObject, storage } from '#protocol/objects'
 import type { Features } from '../../versions/features.ts'
 import { isEnabled } from '../../versions/features.ts'
 import { validateDns1123Subdomain, validateQualifiedName } from '../common/formats.ts'
@@ -28,12 +28,7 @@ export function validateCsiDriverName(errors: ErrorList, field: string, name: st
 const MAX_DRIVER_NAME_LENGTH = 63
 
 interface CSIDriver extends ApiObject {
-  readonly spec?: {
-    readonly attachRequired?: boolean
-    readonly fsGroupPolicy?: string
-    readonly volumeLifecycleModes?: readonly string[]
-    readonly tokenRequests?: readonly { readonly audience?: string; readonly expirationSeconds?: number }[]
-  }
+  readonly spec?: storage.CSIDriverSpec
 }
 const FS_GROUP_POLICIES = ['File', 'None', 'ReadWriteOnceWithFSType']
 const VOLUME_LIFECYCLE_MODES = ['Persistent', 'Ephemeral']
@@ -73,12 +68,7 @@ export function validateCsiDriverUpdate(errors: ErrorList, next: CSIDriver, prev
   )
 }
 
-interface NodeDriver {
-  readonly name?: string
-  readonly nodeID?: string
-  readonly topologyKeys?: readonly string[]
-  readonly allocatable?: { readonly count?: number }
-}
+type NodeDriver = Partial<storage.CSINodeDriver>
 export interface CSINode extends ApiObject {
   readonly spec?: { readonly drivers?: readonly NodeDriver[] }
 }

@@ -4,7 +4,7 @@
  */
 
 import { deepEqual } from '#base/collections/equality'
-import type { ApiObject, core, LabelSelector } from '#protocol/objects'
+import type { ApiObject, core, storage } from '#protocol/objects'
 import { compareQuantities, formatQuantity, parseQuantity, parseQuantityValue } from '../../meta/quantity.ts'
 import type { Features } from '../../versions/features.ts'
 import { isEnabled } from '../../versions/features.ts'
@@ -24,23 +24,11 @@ import {
   withChangedFields,
 } from '../field-errors.ts'
 import { validateAllowedTopologies, validateVolumeNodeAffinity } from '../storage.ts'
-import { type ClaimDataSources, validateDataSources } from './references.ts'
+import { validateDataSources } from './references.ts'
 import { PERSISTENT_VOLUME_SOURCES, validateVolumeSource } from './volume-sources.ts'
 
 type ResourceList = Readonly<Record<string, string>>
-export interface VolumeSpec {
-  readonly claimRef?: unknown
-  readonly volumeAttributesClassName?: string
-  readonly accessModes?: readonly string[]
-  readonly capacity?: ResourceList
-  readonly persistentVolumeReclaimPolicy?: string
-  readonly storageClassName?: string
-  readonly volumeMode?: string
-  readonly nodeAffinity?: core.VolumeNodeAffinity
-  readonly csi?: core.CSIPersistentVolumeSource
-  readonly local?: unknown
-  readonly hostPath?: { readonly path?: string }
-}
+export type VolumeSpec = core.PersistentVolumeSpec
 export interface PersistentVolume extends ApiObject {
   readonly spec?: VolumeSpec
 }
@@ -177,15 +165,7 @@ function validatePositive(errors: ErrorList, field: string, text: string): void 
     errors.push(fieldInvalid(field, formatQuantity(quantity), 'must be greater than zero'))
 }
 
-interface ClaimSpec extends ClaimDataSources {
-  readonly accessModes?: readonly string[]
-  readonly selector?: LabelSelector
-  readonly resources?: { readonly requests?: ResourceList }
-  readonly storageClassName?: string
-  readonly volumeMode?: string
-  readonly volumeName?: string
-  readonly volumeAttributesClassName?: string
-}
+type ClaimSpec = core.PersistentVolumeClaimSpec
 export interface PersistentVolumeClaim extends ApiObject {
   readonly spec?: ClaimSpec
   readonly status?: { readonly phase?: string; readonly capacity?: ResourceList }
@@ -294,13 +274,7 @@ function validateResize(errors: ErrorList, spec: ClaimSpec, previous: Persistent
   errors.push(fieldForbidden('spec.resources.requests.storage', 'field can not be less than status.capacity'))
 }
 
-export interface StorageClass extends ApiObject {
-  readonly provisioner?: string
-  readonly parameters?: Readonly<Record<string, string>>
-  readonly reclaimPolicy?: string
-  readonly volumeBindingMode?: string
-  readonly allowedTopologies?: readonly core.TopologySelectorTerm[]
-}
+export type StorageClass = ApiObject & Partial<storage.StorageClass>
 /** A StorageClass's parameters, provisioner, reclaim policy and binding mode are immutable. */
 export function validateStorageClassUpdate(errors: ErrorList, next: StorageClass, previous: StorageClass): void {
   validateStorageClass(errors, next)

@@ -1,6 +1,6 @@
 /** Validation of VolumeAttachments (pkg/apis/storage/validation). */
 
-import type { ApiObject } from '#protocol/objects'
+import type { ApiObject, storage } from '#protocol/objects'
 import { validateDns1123Subdomain } from '../common/formats.ts'
 import type { ErrorList } from '../field-errors.ts'
 import {
@@ -12,18 +12,11 @@ import {
   validateNonNegativeField,
 } from '../field-errors.ts'
 import { validateCsiDriverName } from './csi-drivers.ts'
-import type { VolumeSpec } from './persistent-volumes.ts'
 import { validateInlineVolumeSpec } from './persistent-volumes.ts'
 
 interface VolumeAttachment extends ApiObject {
-  readonly spec?: {
-    readonly attacher?: string
-    readonly nodeName?: string
-    readonly source?: { readonly persistentVolumeName?: string; readonly inlineVolumeSpec?: VolumeSpec }
-  }
-  readonly status?: Readonly<
-    Partial<Record<'attachError' | 'detachError', { readonly message?: string; readonly errorCode?: number }>>
-  >
+  readonly spec?: Partial<storage.VolumeAttachmentSpec>
+  readonly status?: Partial<storage.VolumeAttachmentStatus>
 }
 
 function validateSpec(errors: ErrorList, { spec = {} }: VolumeAttachment): void {

@@ -1,9 +1,7 @@
 import { expect, test } from 'vitest'
 import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
-import {
-  filterPodsWithPdbViolation,
-  type PodDisruptionBudget,
-} from '#control-plane/kube-scheduler/preemption/disruption-budgets'
+import { filterPodsWithPdbViolation } from '#control-plane/kube-scheduler/preemption/disruption-budgets'
+import type { PodDisruptionBudget } from '#protocol/objects'
 import { makePodWithRequests } from '#test/support/fixtures/scheduler'
 
 const budget = (selector: object | undefined, status: object | undefined, namespace = 'default') =>
