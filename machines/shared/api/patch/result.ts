@@ -16,12 +16,10 @@ export const createBadRequestPatchFailure = (message: string): PatchFailure => (
 })
 /** The API server reports an error that is not an API Status as a 500 without a reason. */
 export const createInternalPatchFailure = (message: string): PatchFailure => ({ code: 500, reason: '', message })
-export const createInvalidPatchFailure = (
-  message = 'the server rejected our request due to an error in our request',
-): PatchFailure => ({
+export const createInvalidPatchFailure = (): PatchFailure => ({
   code: 422,
   reason: 'Invalid',
-  message,
+  message: 'the server rejected our request due to an error in our request',
 })
 
 /** Aborts a patch. `catchPatchError` converts it to a PatchResult. */

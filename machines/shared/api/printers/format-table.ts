@@ -5,7 +5,6 @@ import type { TableCell, TableColumnDefinition } from './table.ts'
 
 export interface TablePrintOptions {
   readonly wide?: boolean
-  readonly noHeaders?: boolean
   /** The namespace of each row, for the first column of `-A`. */
   readonly namespaces?: readonly string[] | undefined
 }
@@ -16,15 +15,15 @@ const PADDING = 3
 export function listTableLines(
   columns: readonly TableColumnDefinition[],
   rows: readonly TableRow[],
-  { wide = false, noHeaders = false, namespaces }: TablePrintOptions = {},
+  { wide = false, namespaces }: TablePrintOptions = {},
 ): string[][] {
   if (rows.length === 0) return []
   const visibleColumns = columns.flatMap(({ priority }, i) => (wide || priority === 0 ? [i] : []))
   const headers = visibleColumns.map((i) => (columns[i] as TableColumnDefinition).name.toUpperCase())
   const lines = rows.map(({ cells }) => visibleColumns.map((i) => formatCell(cells[i])))
-  const allLines = noHeaders ? lines : [headers, ...lines]
+  const allLines = [headers, ...lines]
   if (namespaces === undefined) return allLines
-  return prependColumn(allLines, noHeaders ? namespaces : ['NAMESPACE', ...namespaces])
+  return prependColumn(allLines, ['NAMESPACE', ...namespaces])
 }
 
 const prependColumn = (lines: readonly (readonly string[])[], first: readonly string[]) =>

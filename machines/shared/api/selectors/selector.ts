@@ -87,6 +87,18 @@ function formatExpression(key: string, operator: string, values: readonly string
   return `${key} ${operator === 'In' ? 'in' : 'notin'} (${[...values].sort().join(',')})`
 }
 
+/** Formats a selector like Go's `%v`, which calls the generated `LabelSelector.String`. */
+export function formatSelectorAsGoStruct(selector: LabelSelector | undefined): string {
+  if (selector === undefined) return 'nil'
+  const labels = Object.entries(selector.matchLabels ?? {}).sort(compareKeys)
+  const expressions = (selector.matchExpressions ?? []).map(
+    ({ key, operator, values = [] }) =>
+      `LabelSelectorRequirement{Key:${key},Operator:${operator},Values:[${values.join(' ')}],},`,
+  )
+  const map = labels.map(([key, value]) => `${key}: ${value},`).join('')
+  return `&LabelSelector{MatchLabels:map[string]string{${map}},MatchExpressions:[]LabelSelectorRequirement{${expressions.join('')}},}`
+}
+
 export const NO_LABELS: Labels = {}
 
 /** Returns whether a selector has no requirements and therefore matches everything (`labels.Selector.Empty`). */

@@ -2,7 +2,7 @@
 
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { encodeUtf8 } from '#base/encoding/base64'
-import { sortKeysDeep } from '#base/encoding/go-format'
+import { marshalGoJson } from '#base/encoding/go-format'
 
 export function hashRevisionData(data: object, collisionCount: number): number {
   let hash = hashJson(data)
@@ -14,12 +14,3 @@ const hashJson = memoizeByIdentity((data: object): number =>
   encodeUtf8(marshalGoJson(data)).reduce(fnv1Step, 0x811c9dc5),
 )
 const fnv1Step = (hash: number, byte: number): number => Math.imul(hash, 0x01000193) ^ byte
-
-/** Serializes like Go's encoding/json, with sorted keys and HTML characters escaped. */
-export const marshalGoJson = (value: unknown): string =>
-  JSON.stringify(sortKeysDeep(value)).replace(
-    /[<>&\u2028\u2029]/g,
-    (character) => `\\u${hex4(character.charCodeAt(0))}`,
-  )
-
-const hex4 = (code: number): string => code.toString(16).padStart(4, '0')

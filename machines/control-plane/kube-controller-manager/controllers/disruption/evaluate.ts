@@ -13,6 +13,7 @@ import {
   updateDisruptionAllowedCondition,
   withPdbStatus,
 } from '#api/scheduling/disruption-budget'
+import { formatSelectorAsGoStruct } from '#api/selectors/selector'
 import { getOwnProperty } from '#base/collections/own-property'
 import { parseTime } from '#base/time/time'
 import { buildEvent } from '#client/controller/sync'
@@ -26,7 +27,6 @@ import {
   type PdbExpectedPodCount,
   type ScalableOwner,
 } from './scales.ts'
-import { formatSelectorAsGoStruct } from './selector-text.ts'
 
 /** How long an evicted pod may take to start terminating (`DeletionTimeout`). */
 const DELETION_TIMEOUT_MS = 120_000

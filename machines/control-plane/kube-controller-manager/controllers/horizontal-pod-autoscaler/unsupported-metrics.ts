@@ -1,7 +1,7 @@
 /** Errors for Pods, Object and External metrics. The simulator behaves like a cluster without a metrics adapter. */
 
-import { getOwnProperty } from '#base/collections/own-property'
-import type { autoscaling, LabelSelector } from '#protocol/objects'
+import { formatSelectorAsGoStruct } from '#api/selectors/selector'
+import type { autoscaling } from '#protocol/objects'
 import type { HpaMetricFailure } from './metric.ts'
 
 const NO_CUSTOM_API =
@@ -41,7 +41,7 @@ function getExternalMetricFailure(
 ): HpaMetricFailure {
   const { name, selector } = metric
   const reason = `the server could not find the requested resource (get ${name}.external.metrics.k8s.io)`
-  const metricPath = `${namespace}/${name}/${formatSelector(selector)}`
+  const metricPath = `${namespace}/${name}/${formatSelectorAsGoStruct(selector)}`
   const message = `unable to get external metric ${metricPath}: unable to fetch metrics from external metrics API: ${reason}`
   const metricLabel = target.averageValue === undefined ? `external metric ${name}` : `${name} external metric`
   return {
@@ -49,19 +49,4 @@ function getExternalMetricFailure(
     message,
     summary: `failed to get ${name} external metric value: failed to get ${metricLabel}: ${message}`,
   }
-}
-
-/** Formats a selector like Go's `LabelSelector.String`. */
-function formatSelector(selector: LabelSelector | undefined): string {
-  if (selector === undefined) return 'nil'
-  const { matchLabels = {}, matchExpressions = [] } = selector
-  const labels = Object.keys(matchLabels)
-    .sort()
-    .map((key) => `${key}: ${getOwnProperty(matchLabels, key)},`)
-  const expressions = matchExpressions.map(
-    ({ key, operator, values = [] }) =>
-      `LabelSelectorRequirement{Key:${key},Operator:${operator},Values:[${values.join(' ')}],},`,
-  )
-  const [exact, sets] = [labels.join(''), expressions.join('')]
-  return `&LabelSelector{MatchLabels:map[string]string{${exact}},MatchExpressions:[]LabelSelectorRequirement{${sets}},}`
 }

@@ -18,20 +18,17 @@ test('wide output includes wide columns', () => {
     'NAME   UP-TO-DATE   NODE\nweb    3            n1\n',
   )
 })
-test('prepends a namespace column and can omit headers', () => {
+test('prepends a namespace column', () => {
   const namespaces = ['default', 'kube-system']
   expect(formatKubectlTable(columns, rows, { namespaces })).toBe(
     'NAMESPACE     NAME          UP-TO-DATE\ndefault       web           3\nkube-system   a-long-name   \n',
-  )
-  expect(formatKubectlTable(columns, rows, { namespaces, noHeaders: true })).toBe(
-    'default       web           3\nkube-system   a-long-name   \n',
   )
 })
 test('a table without rows is the empty string', () => {
   expect(formatKubectlTable(columns, [])).toBe('')
 })
 test('truncates a cell at its first line break', () => {
-  expect(formatKubectlTable(columns, [{ cells: ['a\nb', 1, ''] }], { noHeaders: true })).toBe('a...   1\n')
+  expect(formatKubectlTable(columns, [{ cells: ['a\nb', 1, ''] }])).toBe('NAME   UP-TO-DATE\na...   1\n')
 })
 test('the minimum column width is six', () => {
   expect(alignTableColumns([['a', 'b']])).toBe('a     b\n')

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import {
   formatLabelSelector,
+  formatSelectorAsGoStruct,
   matchesLabelRequirements,
   matchesLabelSelector,
   matchesLabelSet,
@@ -66,4 +67,18 @@ test('formats a selector as kubectl does', () => {
   ]
   expect(formatLabelSelector({ matchLabels: { a: 'b' }, matchExpressions })).toBe('a=b,b,!c,d in (x),q notin (y,z)')
   expect(formatLabelSelector(undefined)).toBe('')
+})
+
+test('formats a selector like Go', () => {
+  expect(formatSelectorAsGoStruct(undefined)).toBe('nil')
+  expect(formatSelectorAsGoStruct({ matchLabels: { tier: 'a', app: 'x' } })).toBe(
+    '&LabelSelector{MatchLabels:map[string]string{app: x,tier: a,},MatchExpressions:[]LabelSelectorRequirement{},}',
+  )
+  const matchExpressions = [
+    { key: 'app', operator: 'In', values: ['x', 'y'] },
+    { key: 'old', operator: 'Exists' },
+  ]
+  expect(formatSelectorAsGoStruct({ matchExpressions })).toBe(
+    '&LabelSelector{MatchLabels:map[string]string{},MatchExpressions:[]LabelSelectorRequirement{LabelSelectorRequirement{Key:app,Operator:In,Values:[x y],},LabelSelectorRequirement{Key:old,Operator:Exists,Values:[],},},}',
+  )
 })
