@@ -1,5 +1,7 @@
 /** The decisions and requests of `kubectl drain` (kubectl/pkg/drain). */
+
 import { parseTime } from '#base/time/time'
+import { getControllerOf } from '#client/controller/owner-references'
 import type { DrainFlow, KubectlFailure } from '#protocol/kubectl'
 import type { Pod } from '#protocol/objects'
 import { MIRROR_POD_ANNOTATION } from '#protocol/static-pods'
@@ -7,13 +9,11 @@ import { groupBy } from '#runtime/base/collections'
 import { toCommandFailure } from './output.ts'
 import type { Request } from './session.ts'
 
-const findController = ({ metadata }: Pod) => metadata.ownerReferences?.find(({ controller }) => controller === true)
-
 /** The pods that need a flag, unless they have finished (filters.go). The first obstacle without its flag counts. */
 const OBSTACLES = [
   {
     flag: 'ignoreDaemonsets',
-    matches: (pod: Pod) => findController(pod)?.kind === 'DaemonSet',
+    matches: (pod: Pod) => getControllerOf(pod)?.kind === 'DaemonSet',
     error: 'cannot delete DaemonSet-managed Pods (use --ignore-daemonsets to ignore)',
     warning: 'ignoring DaemonSet-managed Pods',
   },
@@ -25,7 +25,7 @@ const OBSTACLES = [
   },
   {
     flag: 'force',
-    matches: (pod: Pod) => findController(pod) === undefined,
+    matches: (pod: Pod) => getControllerOf(pod) === undefined,
     error: 'cannot delete Pods that declare no controller (use --force to override)',
     warning: 'deleting Pods that declare no controller',
   },

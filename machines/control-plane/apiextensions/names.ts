@@ -1,12 +1,7 @@
 /** Decides which of a CRD's requested names are accepted (`NamingConditionController.calculateNamesAndConditions`). */
 
-import {
-  type CrdCondition,
-  type CrdNames,
-  type CustomResourceDefinition,
-  findCrdCondition,
-  withCrdCondition,
-} from '#api/crd/crd'
+import { type CrdCondition, type CrdNames, type CustomResourceDefinition, withCrdCondition } from '#api/crd/crd'
+import { findStatusCondition } from '#api/meta/conditions'
 import { semanticEqual } from '#base/collections/equality'
 
 interface UsedNames {
@@ -37,7 +32,7 @@ export function calculateCrdNamesAndConditions(
   if (semanticEqual(requested, accepted)) return undefined
   const { names, conflict } = resolveNames(requested, accepted, getUsedNamesInGroup(crd.spec.group, crds))
   const condition = createCondition('NamesAccepted', conflict ?? ACCEPTED)
-  const previous = findCrdCondition(crd, 'NamesAccepted')
+  const previous = findStatusCondition(crd.status, 'NamesAccepted')
   if (semanticEqual(names, accepted) && previous?.status === condition.status && previous.message === condition.message)
     return undefined
   const updated = { ...crd, status: { ...crd.status, acceptedNames: names } }
@@ -54,7 +49,7 @@ const ACCEPTED: ConditionFields = { status: 'True', reason: 'NoConflicts', messa
 
 /** An established CRD stays established, even if its new names conflict. */
 function computeEstablishedCondition(crd: CustomResourceDefinition, accepted: boolean): CrdCondition {
-  const previous = findCrdCondition(crd, 'Established')
+  const previous = findStatusCondition(crd.status, 'Established')
   if (previous?.status === 'True' || (previous !== undefined && !accepted)) return previous
   return createCondition(
     'Established',

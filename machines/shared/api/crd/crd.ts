@@ -2,6 +2,7 @@
 
 import { formatRfc3339 } from '#base/time/time'
 import type { ApiObject, ResourceName } from '#protocol/objects'
+import { findStatusCondition } from '../meta/conditions.ts'
 import type { PrinterColumn, ScaleSubresourcePaths, Schema } from '../schema/schema.ts'
 
 export const CRD_RESOURCE: ResourceName = 'customresourcedefinitions.apiextensions.k8s.io'
@@ -49,13 +50,8 @@ export interface CustomResourceDefinition extends ApiObject {
   }
 }
 
-export const findCrdCondition = (
-  { status }: CustomResourceDefinition,
-  type: CrdCondition['type'],
-): CrdCondition | undefined => status?.conditions?.find((condition) => condition.type === type)
-
 export const isCrdConditionTrue = (crd: CustomResourceDefinition, type: CrdCondition['type']): boolean =>
-  findCrdCondition(crd, type)?.status === 'True'
+  findStatusCondition(crd.status, type)?.status === 'True'
 
 /**
  * Sets a condition, updating `lastTransitionTime` only if its status changes (`SetCRDCondition`).
@@ -67,7 +63,7 @@ export function withCrdCondition(
   { type, status, reason, message }: CrdCondition,
   at: number,
 ): CustomResourceDefinition {
-  const previous = findCrdCondition(crd, type)
+  const previous = findStatusCondition(crd.status, type)
   const lastTransitionTime =
     previous?.status === status ? (previous.lastTransitionTime ?? formatRfc3339(at)) : formatRfc3339(at)
   const updated: CrdCondition = { type, status, lastTransitionTime, reason, message }

@@ -2,14 +2,9 @@
 
 import { parseTime } from '#base/time/time'
 import type { ApiObject } from '#protocol/objects'
+import { findStatusCondition } from '../meta/conditions.ts'
 import type { CustomResourceOptions } from '../schema/custom-resource.ts'
-import {
-  type CrdNames,
-  type CrdVersion,
-  type CustomResourceDefinition,
-  findCrdCondition,
-  isCrdConditionTrue,
-} from './crd.ts'
+import { type CrdNames, type CrdVersion, type CustomResourceDefinition, isCrdConditionTrue } from './crd.ts'
 
 /** Returns the resources of all established CRDs, in input order. */
 export const getEstablishedCrdResources = (crds: readonly ApiObject[]): readonly CustomResourceOptions[] =>
@@ -38,7 +33,7 @@ export function getServedCrdResources(crd: CustomResourceDefinition): readonly C
     namespaced: spec.scope === 'Namespaced',
     storageVersion: storage?.name ?? '',
     ...(storageSchema && { storageSchema }),
-    establishedAt: parseTime(findCrdCondition(crd, 'Established')?.lastTransitionTime ?? ''),
+    establishedAt: parseTime(findStatusCondition(crd.status, 'Established')?.lastTransitionTime ?? ''),
     ...(isCrdConditionTrue(crd, 'Terminating') ? { terminating: true as const } : {}),
   }
   const served = spec.versions

@@ -7,7 +7,7 @@ interface Condition {
   readonly status: string
 }
 interface Status<T extends Condition> {
-  readonly conditions?: readonly T[]
+  readonly conditions?: readonly T[] | null
 }
 
 export const findStatusCondition = <T extends Condition>(status: Status<T> | undefined, type: string): T | undefined =>

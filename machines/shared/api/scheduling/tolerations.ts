@@ -12,7 +12,7 @@ export const tolerationsTolerateTaint = (tolerations: readonly core.Toleration[]
 /**
  * An empty effect matches any effect, an empty key (with Exists) matches any key, and the operator defaults to Equal.
  */
-function toleratesTaint({ effect, key, operator, value }: core.Toleration, taint: Taint): boolean {
+export function toleratesTaint({ effect, key, operator, value }: core.Toleration, taint: Taint): boolean {
   if (isSet(effect) && effect !== taint.effect) return false
   if (isSet(key) && key !== taint.key) return false
   if (operator === 'Exists') return true

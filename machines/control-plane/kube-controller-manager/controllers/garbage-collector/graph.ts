@@ -5,6 +5,7 @@
  * Invariant: `b` is a dependent of `a` exactly when the node of `b` lists `a` as an owner.
  */
 
+import { isDeletionCandidate } from '#client/controller/protection'
 import type { ApiObject, OwnerReference, ResourceName } from '#protocol/objects'
 import { SortedMap } from '#runtime/base/sorted-map'
 
@@ -179,10 +180,6 @@ const findUnblockedOwners = (
     )
     .map(({ uid }) => uid)
 
-const isTerminatingWithFinalizer = ({ metadata }: ApiObject, finalizer: string): boolean =>
-  metadata.deletionTimestamp !== undefined && metadata.finalizers?.includes(finalizer) === true
-const waitsForDependents = (object: ApiObject): boolean =>
-  isTerminatingWithFinalizer(object, FOREGROUND_DELETION_FINALIZER)
+const waitsForDependents = (object: ApiObject): boolean => isDeletionCandidate(object, FOREGROUND_DELETION_FINALIZER)
 const deletionStartsWithFinalizer = (previous: ApiObject | undefined, current: ApiObject, finalizer: string): boolean =>
-  isTerminatingWithFinalizer(current, finalizer) &&
-  (previous === undefined || !isTerminatingWithFinalizer(previous, finalizer))
+  isDeletionCandidate(current, finalizer) && (previous === undefined || !isDeletionCandidate(previous, finalizer))

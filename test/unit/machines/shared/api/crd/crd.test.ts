@@ -1,16 +1,17 @@
 import { expect, test } from 'vitest'
-import { findCrdCondition, isCrdConditionTrue, withCrdCondition } from '#api/crd/crd'
+import { isCrdConditionTrue, withCrdCondition } from '#api/crd/crd'
+import { findStatusCondition } from '#api/meta/conditions'
 import { makeAcceptedCrdStatus, makeCrd, makeCrdCondition } from '#test/support/fixtures/crd'
 
 test('keeps lastTransitionTime while the condition status is unchanged', () => {
   const previous = makeCrd({}, makeAcceptedCrdStatus())
   const updated = withCrdCondition(previous, { ...makeCrdCondition('NamesAccepted', 'True'), message: 'again' }, 5_000)
-  expect(findCrdCondition(updated, 'NamesAccepted')).toMatchObject({
+  expect(findStatusCondition(updated.status, 'NamesAccepted')).toMatchObject({
     message: 'again',
     lastTransitionTime: '1970-01-01T00:00:00Z',
   })
   const other = withCrdCondition(previous, makeCrdCondition('NamesAccepted', 'False'), 5_000)
-  expect(findCrdCondition(other, 'NamesAccepted')?.lastTransitionTime).toBe('1970-01-01T00:00:05Z')
+  expect(findStatusCondition(other.status, 'NamesAccepted')?.lastTransitionTime).toBe('1970-01-01T00:00:05Z')
 })
 
 test('appends a new condition', () => {
