@@ -7,9 +7,8 @@ import { checkQuotaRequest, type QuotaRequest } from '#api/quota/check'
 import { areResourceListsEqual } from '#api/quota/resource-list'
 import type { ResourceQuota } from '#api/quota/usage'
 import type { ApiRequest, Status } from '#protocol/api'
-import type { ApiObject, ResourceName } from '#protocol/objects'
+import type { ResourceName } from '#protocol/objects'
 import type { Address, CallId } from '#runtime/actor/contract'
-import type { SortedMap } from '#runtime/base/sorted-map'
 import { isApplyRequest } from '../registry/field-managers.ts'
 import { newForbidden } from '../statuses.ts'
 import { getResourceCache, type WatchCache } from '../watch-cache/watch-cache.ts'
@@ -50,15 +49,7 @@ export function needsQuotaCheck(cache: WatchCache, request: ApiRequest): boolean
 
 export function listNamespaceQuotas(cache: WatchCache, namespace: string): readonly ResourceQuota[] {
   const { objects } = getResourceCache(cache, 'resourcequotas')
-  return objects.size === 0 ? [] : listInNamespace(objects, namespace)
-}
-function listInNamespace(objects: SortedMap<ApiObject>, namespace: string): readonly ResourceQuota[] {
-  const quotas: ResourceQuota[] = []
-  objects.range(`${namespace}/`, `${namespace}0`, (quota) => {
-    quotas.push(quota as ResourceQuota)
-    return true
-  })
-  return quotas
+  return objects.size === 0 ? [] : (objects.between(`${namespace}/`, `${namespace}0`).values() as ResourceQuota[])
 }
 
 /** Prefers the quotas that this server wrote if they are newer than the cached ones. */

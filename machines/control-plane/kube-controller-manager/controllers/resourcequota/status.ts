@@ -21,12 +21,13 @@ export function recomputeQuotaStatus(
   features: Features,
 ): ResourceQuota | undefined {
   const { spec = {}, status } = quota
+  const { namespace = '' } = quota.metadata
   const hard = spec.hard ?? {}
   let used = status?.used ?? {}
   // A custom resource has no cache until it is discovered. Its usage is then unknown, and admission refuses it.
   const counted = listCountedResources(quota).filter((resource) => getObjects(resource) !== undefined)
   for (const resource of new Set([...getResourcesLimitedByQuota(quota, features), ...counted])) {
-    const objects = listInNamespace(getObjects(resource), quota.metadata.namespace ?? '')
+    const objects = getObjects(resource)?.between(`${namespace}/`, `${namespace}0`).values() ?? []
     used = {
       ...used,
       ...computeTotalQuotaUsage(spec, resource, getMatchingQuotaResources(resource, Object.keys(hard)), objects, at),
@@ -43,12 +44,3 @@ export function recomputeQuotaStatus(
 
 const listCountedResources = ({ spec }: ResourceQuota): readonly ResourceName[] =>
   Object.keys(spec?.hard ?? {}).flatMap((name) => /^count\/(.+)/.exec(name)?.[1] ?? [])
-
-function listInNamespace(objects: SortedMap<ApiObject> | undefined, namespace: string): readonly ApiObject[] {
-  const matches: ApiObject[] = []
-  objects?.range(`${namespace}/`, `${namespace}0`, (object) => {
-    matches.push(object)
-    return true
-  })
-  return matches
-}
