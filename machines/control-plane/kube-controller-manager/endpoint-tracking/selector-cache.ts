@@ -4,6 +4,7 @@
  */
 
 import { type Labels, matchesLabelSet } from '#api/selectors/selector'
+import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ApiObject, Service } from '#protocol/objects'
 import { MemoizedTreeFold, type SortedMap } from '#runtime/base/sorted-map'
@@ -15,18 +16,14 @@ const concat = <T>(a: readonly T[], b: readonly T[]): readonly T[] => {
 }
 
 /** Caches one fold per selector object. A selector is an immutable part of its Service and has the same lifetime. */
-const folds = new WeakMap<Labels, MemoizedTreeFold<ApiObject, readonly ApiObject[]>>()
-function getSelectorFold(selector: Labels): MemoizedTreeFold<ApiObject, readonly ApiObject[]> {
-  const cached = folds.get(selector)
-  if (cached !== undefined) return cached
-  const fold = new MemoizedTreeFold<ApiObject, readonly ApiObject[]>(
-    NONE,
-    (object) => (matchesLabelSet(selector, object.metadata.labels) ? [object] : NONE),
-    concat,
-  )
-  folds.set(selector, fold)
-  return fold
-}
+const getSelectorFold = memoizeByIdentity(
+  (selector: Labels) =>
+    new MemoizedTreeFold<ApiObject, readonly ApiObject[]>(
+      NONE,
+      (object) => (matchesLabelSet(selector, object.metadata.labels) ? [object] : NONE),
+      concat,
+    ),
+)
 
 /**
  * Returns the objects that have all of the selector's labels, in key order. Results are memoized by selector identity,

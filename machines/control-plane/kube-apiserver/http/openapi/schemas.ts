@@ -1,6 +1,8 @@
 /** Converts the API schemas to OpenAPI v3 components, with `$ref`s and `x-kubernetes-group-version-kind`. */
+
 import type { ApiProfile, ResourceInfo, Schema } from '#api/schema/schema'
 import { compareKeys } from '#base/collections/compare'
+import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { JsonObject } from '#base/collections/records'
 
 export const META_V1_SCHEMA_PREFIX = 'io.k8s.apimachinery.pkg.apis.meta.v1.'
@@ -43,20 +45,16 @@ function* findRefs(schema: unknown): Generator<string> {
 }
 
 type SchemaBuilder = (profile: ApiProfile) => JsonObject
-const buildersByProfile = new WeakMap<ApiProfile, ReadonlyMap<string, SchemaBuilder>>()
 
 /** Returns a schema builder for each kind and list kind, keyed by schema name. */
-function getKindSchemaBuilders(profile: ApiProfile): ReadonlyMap<string, SchemaBuilder> {
-  const cached = buildersByProfile.get(profile)
-  if (cached !== undefined) return cached
+const getKindSchemaBuilders = memoizeByIdentity((profile: ApiProfile): ReadonlyMap<string, SchemaBuilder> => {
   const kinds = new Map<string, SchemaBuilder>()
   for (const resourceInfo of profile.resources) {
     kinds.set(getOpenApiSchemaName(resourceInfo), () => buildKindSchema(resourceInfo))
     kinds.set(getOpenApiListSchemaName(resourceInfo), () => buildListSchema(resourceInfo))
   }
-  buildersByProfile.set(profile, kinds)
   return kinds
-}
+})
 
 const buildGvkExtension = ({ group, version }: ResourceInfo, kind: string): JsonObject => ({
   'x-kubernetes-group-version-kind': [{ group, kind, version }],
