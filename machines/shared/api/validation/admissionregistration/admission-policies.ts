@@ -28,7 +28,7 @@ import { type NamedCelExpression, validateMatchConditions, validateMatchResource
 import { ADMISSION_FAILURE_POLICIES } from './webhooks.ts'
 
 type PolicyValidation = Partial<admission.Validation>
-export type CommonPolicySpec = Omit<admission.ValidatingAdmissionPolicySpec, 'validations' | 'auditAnnotations'>
+type CommonPolicySpec = Omit<admission.ValidatingAdmissionPolicySpec, 'validations' | 'auditAnnotations'>
 interface AdmissionPolicy extends ApiObject {
   readonly spec?: admission.ValidatingAdmissionPolicySpec
 }

@@ -16,8 +16,8 @@ import {
 } from '../field-errors.ts'
 import { validateCsiDriverName } from '../storage/csi-drivers.ts'
 
-export type DeviceSelector = resource.DeviceSelector
-export type DeviceConfiguration = resource.DeviceClassConfiguration
+type DeviceSelector = resource.DeviceSelector
+type DeviceConfiguration = resource.DeviceClassConfiguration
 
 const MAX_ITEMS = 32
 

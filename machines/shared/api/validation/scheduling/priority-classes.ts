@@ -10,7 +10,7 @@ import {
   fieldNotSupported,
 } from '../field-errors.ts'
 
-export type PriorityClass = ApiObject & Partial<scheduling.PriorityClass>
+type PriorityClass = ApiObject & Partial<scheduling.PriorityClass>
 
 const HIGHEST_USER_PRIORITY = 1_000_000_000
 const SYSTEM_PRIORITIES: Readonly<Record<string, number>> = {

@@ -28,7 +28,7 @@ import { validateDataSources } from './references.ts'
 import { PERSISTENT_VOLUME_SOURCES, validateVolumeSource } from './volume-sources.ts'
 
 type ResourceList = Readonly<Record<string, string>>
-export type VolumeSpec = core.PersistentVolumeSpec
+type VolumeSpec = core.PersistentVolumeSpec
 export interface PersistentVolume extends ApiObject {
   readonly spec?: VolumeSpec
 }
@@ -274,7 +274,7 @@ function validateResize(errors: ErrorList, spec: ClaimSpec, previous: Persistent
   errors.push(fieldForbidden('spec.resources.requests.storage', 'field can not be less than status.capacity'))
 }
 
-export type StorageClass = ApiObject & Partial<storage.StorageClass>
+type StorageClass = ApiObject & Partial<storage.StorageClass>
 /** A StorageClass's parameters, provisioner, reclaim policy and binding mode are immutable. */
 export function validateStorageClassUpdate(errors: ErrorList, next: StorageClass, previous: StorageClass): void {
   validateStorageClass(errors, next)

@@ -1,8 +1,11 @@
 import { expect, test } from 'vitest'
 import { validateQuotaScopeSelector } from '#api/validation/core/scope-selectors'
+import type { core } from '#protocol/objects'
 import { collectValidationErrors, FEATURES_1_32 } from '../collect-errors.ts'
 
-const validate = (resource: string, ...matchExpressions: object[]) =>
+type Requirement = core.ScopedResourceSelectorRequirement
+
+const validate = (resource: string, ...matchExpressions: Requirement[]) =>
   collectValidationErrors((errors) =>
     validateQuotaScopeSelector(errors, { matchExpressions }, undefined, [resource], FEATURES_1_32),
   )
@@ -21,7 +24,7 @@ test('the BestEffort scope allows only Exists and Pod counts, and conflicts with
   const [bestEffort, notBestEffort] = ['BestEffort', 'NotBestEffort'].map((scopeName) => ({
     scopeName,
     operator: 'Exists',
-  })) as [object, object]
+  })) as [Requirement, Requirement]
   expect(validate('pods', bestEffort, notBestEffort)).toEqual([
     `${FIELD_PATH}: Invalid value: []core.ResourceQuotaScope(nil): conflicting scopes`,
   ])
