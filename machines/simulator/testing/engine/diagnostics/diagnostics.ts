@@ -1,4 +1,7 @@
-/** Collects what one run has checked and found. */
+/**
+ * Collects what one run has checked and found. The "facts" in a report are the outages of the control plane and the
+ * crashes of the user's programs.
+ */
 
 import type { Cluster } from '#cluster/cluster'
 import { describeFacts } from '#inspection/summaries/facts'
@@ -16,7 +19,7 @@ import {
   type WarningInput,
 } from '../verdict.ts'
 import { describeRecentFaults } from './explain.ts'
-import { suggestStandIn } from './fault-targets.ts'
+import { suggestStandInForKilledProgram } from './fault-targets.ts'
 
 type Outcome = 'failed' | 'inconclusive'
 
@@ -52,24 +55,14 @@ export class Diagnostics {
     const { cluster } = this
     const { message, details: own = [] } = diagnostic
     const details = [...own, ...describeFacts(cluster, [message, ...own].join('\n'))]
+    if (outcome === 'failed') details.push(...suggestStandInForKilledProgram(cluster))
     // A failure gets its faults later, together with its explanation.
-    if (outcome === 'failed') details.push(...suggestStandIn(cluster))
     else details.push(...describeRecentFaults(cluster))
     this.lists[outcome].push(createDiagnostic({ ...this.origin, ...diagnostic, details }))
   }
 
   warn(warning: WarningInput): void {
     this.warnings.push(createWarning({ ...this.origin, ...warning }))
-  }
-
-  /**
-   * Records the warnings and the extent of a look-ahead on a fork. The caller judges its failures.
-   *
-   * @internal
-   */
-  reportLateFailures(found: { readonly warnings: readonly WarningInput[]; readonly lookAhead: LookAheadResult }): void {
-    this.lookAhead = found.lookAhead
-    for (const warning of found.warnings) this.warn(warning)
   }
 
   /** Records a check that is neither a condition nor a wait, such as `assertions`. */
@@ -114,6 +107,7 @@ export class Diagnostics {
     }
   }
 
+  /** When and in which run a diagnostic arises. */
   private get origin(): Pick<Diagnostic, 'atMs' | 'seed'> {
     return { atMs: this.cluster.now, seed: this.cluster.system.seed }
   }

@@ -1,4 +1,8 @@
-/** Warns of what a call of the script misses while it waits for the stability window of an `eventually`. */
+/**
+ * Warns of what a call of the script misses while it waits for the stability window of an `eventually`, which is the
+ * time for which that condition must stay true. For example, a script waits until a Job runs and then kills its pod,
+ * but the Job finishes during the window.
+ */
 import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByKind } from '#api/schema/schema'
 import { readTrafficContext } from '#cluster/traffic/traffic'
@@ -69,7 +73,10 @@ function listReadWorkloads(reads: Reads): ApiObject[] {
   return [...reads.listObjects('object'), ...listed].filter((object) => Object.keys(countProgress(object)).length > 0)
 }
 
-/** Returns the listed pod that was written last, which has probably ended the wait, unless it was written after that. */
+/**
+ * Guesses which of the pods that the condition lists has made it true: the one that was written last. Returns undefined
+ * if that write came after the condition became true.
+ */
 function findAwaitedPod({ condition, trueSinceRevision = 0 }: EventuallyCondition): ApiObject | undefined {
   const pods = condition.listObjects('items').filter(({ kind }) => kind === 'Pod')
   const lastWritten = pods.toSorted((a, b) => getRevision(a) - getRevision(b)).at(-1)
@@ -148,6 +155,7 @@ export class WindowDelay {
     }
   }
 
+  /** Returns the present version of an object, or undefined if it is gone. */
   private findPresent({ apiVersion, kind, metadata }: ApiObject): ApiObject | undefined {
     const { reader } = this.run.cluster
     const resource = findResourceByKind(reader.profile, apiVersion, kind)
@@ -172,6 +180,7 @@ export class WindowDelay {
     return [...this.windowStarts].every(([eventually, startMs]) => eventually.trueSinceMs === startMs)
   }
 
+  /** Returns a warning for the first watched workload that has progressed or was removed during the delay. */
   private findChangedWorkload({ condition: { name } }: EventuallyCondition): WarningInput | undefined {
     for (const [object, workload] of this.workloads) {
       const change = this.describeChange(workload)
