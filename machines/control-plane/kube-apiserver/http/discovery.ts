@@ -1,5 +1,6 @@
 /** API discovery: lists the served groups, versions and resources, in the aggregated (KEP-3352) and legacy formats. */
 
+import { compareKubeAwareVersions } from '#api/crd/served-resources'
 import { getEmptyObjectMeta } from '#api/schema/empty-metadata'
 import type { ApiProfile, ResourceInfo, SubresourceInfo } from '#api/schema/schema'
 import { compareStrings } from '#base/collections/compare'
@@ -107,20 +108,6 @@ function groupResources(allResources: readonly ResourceInfo[]): readonly ApiGrou
       })),
     }
   })
-}
-
-/**
- * Orders API versions as v2, v1, v1beta2, v1beta1, v1alpha1 (`CompareKubeAwareVersionStrings` in
- * apimachinery/pkg/version).
- */
-function compareKubeAwareVersions(a: string, b: string): number {
-  const [rankA, rankB] = [rankVersion(a), rankVersion(b)]
-  const i = rankA.findIndex((component, index) => component !== rankB[index])
-  return i < 0 ? 0 : (rankB[i] as number) - (rankA[i] as number)
-}
-function rankVersion(version: string): readonly number[] {
-  const [, major = 0, stage, minor = 0] = /^v(\d+)(?:(alpha|beta)(\d+))?$/.exec(version) ?? []
-  return [stage === undefined ? 3 : stage === 'beta' ? 2 : 1, Number(major), Number(minor)]
 }
 
 function toGroupDocument({ name, versions }: ApiGroup): object {

@@ -1,10 +1,11 @@
 /** Hard eviction thresholds, the eviction order, and admission under pressure (pkg/kubelet/eviction/helpers.go). */
 import { parseQuantityValue } from '#api/meta/quantity'
+import { toleratesTaint } from '#api/scheduling/tolerations'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { PodAdmissionRejection } from '#protocol/kubelet'
 import type { MemoryAndDiskUsage, NodePressureCondition } from '#protocol/node-pressure'
 import type { Pod } from '#protocol/objects'
-import { computePodResourceUsage, tolerates } from '../node/admission.ts'
+import { computePodResourceUsage } from '../node/admission.ts'
 import { isCriticalPod } from '../node/kill-pod.ts'
 import { getInitAndRegularContainers } from '../pod/runtime-state.ts'
 import { formatBytes, getPodUsageBytes, type MeasuredPod } from './stats.ts'
@@ -88,7 +89,7 @@ export function checkPressureAdmission(
   if (pressure.length === 0 || isCriticalPod(pod)) return undefined
   const toleratesMemoryPressure =
     pod.status?.qosClass !== 'BestEffort' ||
-    pod.spec.tolerations?.some((toleration) => tolerates(toleration, MEMORY_PRESSURE_TAINT))
+    pod.spec.tolerations?.some((toleration) => toleratesTaint(toleration, MEMORY_PRESSURE_TAINT))
   if (!pressure.includes('DiskPressure') && toleratesMemoryPressure) return undefined
   return { reason: 'Evicted', message: `The node had condition: [${pressure.join(' ')}]. ` }
 }

@@ -1,6 +1,7 @@
 /** Kubelet admission: checks that a pod bound to this node can run on it (pkg/kubelet/lifecycle/predicate.go). */
 
 import { parseMilliValue, parseQuantityValue } from '#api/meta/quantity'
+import { toleratesTaint } from '#api/scheduling/tolerations'
 import { matchesLabelSet, matchesNodeSelectorTerms } from '#api/selectors/selector'
 import { type Features, isEnabled } from '#api/versions/features'
 import { getOwnProperty } from '#base/collections/own-property'
@@ -209,13 +210,5 @@ const conflicts = (a: readonly string[], b: readonly string[]): boolean =>
 /** Kubelet admission considers only NoExecute taints. */
 const hasUntoleratedTaint = ({ tolerations = [] }: core.PodSpec, node: Node): boolean =>
   (node.spec?.taints ?? []).some(
-    (taint) => taint.effect === 'NoExecute' && !tolerations.some((toleration) => tolerates(toleration, taint)),
+    (taint) => taint.effect === 'NoExecute' && !tolerations.some((toleration) => toleratesTaint(toleration, taint)),
   )
-export function tolerates(
-  { key, operator = 'Equal', value = '', effect }: core.Toleration,
-  taint: core.Taint,
-): boolean {
-  if (effect !== undefined && effect !== '' && effect !== taint.effect) return false
-  if (key !== undefined && key !== '' && key !== taint.key) return false
-  return operator === 'Exists' || value === (taint.value ?? '')
-}

@@ -31,6 +31,11 @@ test('lists more stable and newer versions of a group first', () => {
   const { versions: servedVersions } = getDocument('/apis/example.com', '', withCustomResources(profile, versions))
   expect(servedVersions.map(({ version }: { version: string }) => version)).toEqual(['v2', 'v1', 'v2beta1', 'v1alpha1'])
 })
+test('lists a version whose name is not like those of Kubernetes last', () => {
+  const versions = ['foo', 'v1alpha1'].map((version) => ({ ...widgetResource, version }))
+  const { preferredVersion } = getDocument('/apis/example.com', '', withCustomResources(profile, versions))
+  expect(preferredVersion.version).toBe('v1alpha1')
+})
 test('returns undefined for paths without a discovery document', () => {
   for (const path of ['/apis/nope', '/api/v2', '/apis/apps/v1/x', '/foo']) expect(getDocument(path)).toBeUndefined()
 })
