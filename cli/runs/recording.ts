@@ -7,7 +7,6 @@ import type { ConditionReads } from '#cluster-core/queries/read-log'
 import { learnOperation } from '#inspection/redaction/cluster-redactor'
 import { isAssertionError } from '#runtime/actor/contract'
 import { type ActorSystem, MachineCrashedError } from '#runtime/actor-system/actor-system'
-import { timeOrderedDriver } from '#runtime/actor-system/drivers/time-ordered'
 import {
   RECORDING_VERSION,
   type Recording,
@@ -36,7 +35,7 @@ export function replayRecording(
   const driver = (): boolean => {
     beforeStep?.()
     try {
-      return system.now <= end.at && timeOrderedDriver(system)
+      return system.now <= end.at && system.step()
     } catch (error) {
       // The replay continues, as the scenario may have caught this error. A new error makes the replay diverge.
       if (mayBeRecordedFailure(error)) return true

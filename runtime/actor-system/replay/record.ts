@@ -5,7 +5,6 @@
 
 import type { Address } from '../../actor/contract.ts'
 import type { ActorSystem, RecordedExternalOperation } from '../actor-system.ts'
-import { type SimulationDriver, timeOrderedDriver } from '../drivers/time-ordered.ts'
 
 export const RECORDING_VERSION = 3
 
@@ -22,6 +21,9 @@ export interface Recording<Setting = unknown> {
 
 /** A moment of a run: the `end` that its recording had then, and the number of its operations. */
 export type RecordingPosition = Recording['end'] & { readonly operations: number }
+
+/** Chooses and performs the next step of an actor system. Returns false when no step is left. */
+export type SimulationDriver = (system: ActorSystem) => boolean
 
 /** A function to call when a replay reaches a position. */
 export interface ReplayBreakpoint {
@@ -59,7 +61,7 @@ export function replayRecording(
   system: ActorSystem,
   recording: Recording,
   until = recording.end.count,
-  driver: SimulationDriver = timeOrderedDriver,
+  driver: SimulationDriver = () => system.step(),
   breakpoints: readonly ReplayBreakpoint[] = [],
 ): void {
   const { operations, end } = recording

@@ -2,7 +2,6 @@
 
 import { isAssertionError } from '#runtime/actor/contract'
 import { MachineCrashedError } from '#runtime/actor-system/actor-system'
-import { timeOrderedDriver } from '#runtime/actor-system/drivers/time-ordered'
 import { type Recording, replayRecording } from '#runtime/actor-system/replay/record'
 import type { SecretRedactor } from '../redaction/redact.ts'
 import { ClusterTrace } from '../trace/trace.ts'
@@ -32,7 +31,7 @@ export function traceRecording(
     replayRecording(system, recording, undefined, () => {
       if (recorder === undefined && isNearEnd()) recorder = startRecorder()
       try {
-        return system.now <= recording.end.at && timeOrderedDriver(system)
+        return system.now <= recording.end.at && system.step()
       } catch (error) {
         // The script may have caught the error and gone on.
         if (isRecordedFailure(error)) return true

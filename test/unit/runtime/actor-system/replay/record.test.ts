@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
-import { type SimulationDriver, timeOrderedDriver } from '#runtime/actor-system/drivers/time-ordered'
 import { formatTraceRecord } from '#runtime/actor-system/inspect/log'
 import {
   createRecording,
@@ -8,9 +7,12 @@ import {
   type Recording,
   ReplayDivergedError,
   replayRecording,
+  type SimulationDriver,
 } from '#runtime/actor-system/replay/record'
 import { createCounterSystem, createLeaseSystem, createRequestSystem } from '#test/support/systems/sample-systems'
 import { createSeededDriver } from '#test/support/systems/seeded-driver'
+
+const timeOrderedDriver: SimulationDriver = (system) => system.step()
 
 function captureLog(system: ActorSystem): string[] {
   const lines: string[] = []
