@@ -3,7 +3,7 @@ import type { EventObject } from 'xstate'
 import type { Address, CallEffect, CloseChannelEffect, OpenStreamEffect } from '../actor/contract.ts'
 import type { OpenChannel } from './channel-table.ts'
 import { enqueueMessage, getProcessAddress, sendRuntimeEvent } from './scheduling.ts'
-import type { ActorRecord, ActorSystemState } from './state.ts'
+import type { ActorRecord, ActorSystemState, DisconnectNotice } from './state.ts'
 
 export function openChannel(
   state: ActorSystemState,
@@ -136,6 +136,35 @@ export function failExternalChannel(state: ActorSystemState, number: number, rea
   const open = state.externalChannels.get(number)
   if (open !== undefined) failChannel(state, open.from, open, reason)
 }
+
+/** Breaks the matching calls and streams and returns the notices for both sides. */
+export function breakChannels(
+  state: ActorSystemState,
+  isBroken: (client: Address, channel: OpenChannel) => boolean,
+): DisconnectNotice[] {
+  const notices: DisconnectNotice[] = []
+  const breakIfMatching = (client: Address, channel: OpenChannel): void => {
+    if (!isBroken(client, channel)) return
+    notices.push({
+      from: channel.to,
+      to: client,
+      event: createChannelLostEvent(channel, 'reset'),
+      number: channel.number,
+    })
+    if (state.streams.delete(channel.number)) notices.push(createStreamClosedNotice(client, channel))
+  }
+  for (const [client, { channels }] of state.actors)
+    for (const channel of channels.all) breakIfMatching(client, channel)
+  for (const channel of state.externalChannels.values()) breakIfMatching(channel.from, channel)
+  return notices
+}
+
+export const createStreamClosedNotice = (client: Address, { number, to }: OpenChannel): DisconnectNotice => ({
+  from: client,
+  to,
+  event: { type: 'stream.closed', stream: number } as EventObject,
+  number: 0,
+})
 
 /** Updates the number of open channels to an address. */
 export function adjustInboundChannelCount(state: ActorSystemState, to: Address, delta: 1 | -1): void {
