@@ -19,8 +19,7 @@ export function openChannel(
     connectMs === undefined ? { channel, number, to, kind } : { channel, number, to, kind, connectMs }
   actor.channels = actor.channels.with(open)
   adjustInboundChannelCount(state, to, 1)
-  if (kind === 'stream')
-    state.streams.set(number, { client: from, channel, server: to, openSeq: number, request: event })
+  if (kind === 'stream') state.streams.set(number, { client: from, channel, server: to, request: event })
 }
 
 export function applyCloseChannel(
@@ -118,8 +117,7 @@ export function openExternalChannel(
   enqueueMessage(state, from, { kind: 'message', from, to, event, number })
   state.externalChannels.set(number, { channel: '', number, to, kind, from })
   adjustInboundChannelCount(state, to, 1)
-  if (kind === 'stream')
-    state.streams.set(number, { client: from, channel: '', server: to, openSeq: number, request: event })
+  if (kind === 'stream') state.streams.set(number, { client: from, channel: '', server: to, request: event })
   return number
 }
 

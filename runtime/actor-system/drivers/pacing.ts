@@ -24,8 +24,6 @@ export interface SimulationPacingState {
   readonly elapsedMs: number
   /** The number of pending external requests for which virtual time may advance. */
   readonly inboundCalls: number
-  /** The number of pending calls from the simulation to external services, such as webhooks. */
-  readonly outboundCalls: number
   /**
    * The real time since the last external traffic in either direction, in ms. It is 0 until a client's first message.
    */
@@ -47,16 +45,10 @@ export function computeVirtualTimeLimit(
   const { nowMs, dueMs = nowMs, elapsedMs } = state
   if (pace === 'paused') return state.inboundCalls > 0 ? dueMs : nowMs
   if (pace === 'max') return Number.POSITIVE_INFINITY
-  if (pace === 'lockstep') return isClientActive(state, idleThresholdMs) ? nowMs : dueMs
+  // A client with a pending request is not necessarily idle, because it may be about to send another.
+  if (pace === 'lockstep') return state.idleMs < idleThresholdMs ? nowMs : dueMs
   return nowMs + elapsedMs * (pace === 'real' ? 1 : pace.times)
 }
-
-/**
- * Returns whether lockstep must wait for external clients. A client with a pending request is not necessarily idle,
- * because it may be about to send another.
- */
-const isClientActive = ({ outboundCalls, idleMs }: SimulationPacingState, idleThresholdMs: number): boolean =>
-  outboundCalls > 0 || idleMs < idleThresholdMs
 
 /**
  * Parses `real`, `max`, `paused`, `lockstep` or a speed such as `10x` or `0.5x`.

@@ -12,7 +12,6 @@ const IDLE_STATE: SimulationPacingState = {
   dueMs: 5_100,
   elapsedMs: 16,
   inboundCalls: 0,
-  outboundCalls: 0,
   idleMs: 10_000,
 }
 
@@ -31,15 +30,8 @@ describe('virtual time', () => {
       { idleMs: LOCKSTEP_CLIENT_IDLE_MS - 1 },
       5_000,
     ],
-    ['stops in lockstep while an outbound call is pending', 'lockstep', { outboundCalls: 1 }, 5_000],
     ['advances in lockstep while an idle client awaits a response', 'lockstep', { inboundCalls: 1 }, 5_100],
     ['stops in lockstep just after a client request', 'lockstep', { inboundCalls: 1, idleMs: 0 }, 5_000],
-    [
-      'stops in lockstep while both inbound and outbound calls are pending',
-      'lockstep',
-      { inboundCalls: 1, outboundCalls: 1 },
-      5_000,
-    ],
     ['stops in lockstep when nothing is due', 'lockstep', { dueMs: undefined }, 5_000],
   ])('%s', (_, pace, overrides, until) => {
     expect(computeVirtualTimeLimit(pace, { ...IDLE_STATE, ...overrides })).toBe(until)
