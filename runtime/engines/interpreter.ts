@@ -4,6 +4,7 @@
  */
 
 import type { AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate'
+import { NO_EFFECTS } from '../actor/action-results.ts'
 import type { Effect, EmittedEffects } from '../actor/contract.ts'
 import type { TakenMicrostep } from '../statechart/taken-microstep.ts'
 import { createActorScope, type ExecutableAction, type XStateMicrostep } from '../statechart/xstate-internals.ts'
@@ -72,7 +73,6 @@ export type TransitionListener = (machine: AnyStateMachine, transition: object, 
 /** The listener of the step in progress. Every step replaces it, like `pendingEffects`. */
 let transitionListener: TransitionListener | undefined
 let takenMicrosteps: TakenMicrostep[] | undefined
-const NO_EFFECTS: readonly Effect[] = []
 let pendingEffects: Effect[] = []
 let microstepCount = 0
 
