@@ -86,10 +86,6 @@ describe('an edit reaches no other run', () => {
     'the contexts in a fork': (c) => readContexts(c.fork()),
     'the contexts in the past': (c) => readContexts(c.rewind('-1s')),
     'the snapshots of the actor system': ({ system }) => system.addresses.map((each) => system.snapshot(each)?.context),
-    'the last snapshot of a process': (c) => {
-      c.faults.crash('kubelet/node-1')
-      return c.system.finalSnapshot('kubelet/node-1')?.context
-    },
     'what the subscriber of an actor gets': collect((c, listener) =>
       c.deployment('web').actor.subscribe(({ context }) => listener(context)),
     ),

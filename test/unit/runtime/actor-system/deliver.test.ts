@@ -139,12 +139,14 @@ describe('a choice', () => {
     expect(new Set(options)).toEqual(new Set(['rye', 'wheat']))
   })
 
-  test('can be resolved by a custom chooser, but only with an offered option', () => {
-    const harness = createHarness()
-    harness.system.chooser = ({ options }) => options[1] as string
-    expect(harness.perform('one/a', BREAD).wait(0).last('one/a', 'chosen').event).toMatchObject({ option: 'wheat' })
-    harness.system.chooser = () => 'cake'
-    expect(() => harness.perform('one/a', BREAD).wait(0)).toThrow('"cake" is not an option of one/a bread: rye, wheat')
+  test('can be resolved from outside, but only with an offered option', () => {
+    const harness = createHarness().perform('one/a', BREAD)
+    const { system } = harness
+    const resolve = (option: string) =>
+      system.internals.pendingChoices.map((each) => system.resolveChoice(each, option))
+    expect(() => resolve('cake')).toThrow('"cake" is not an option of one/a bread: rye, wheat')
+    resolve('wheat')
+    expect(harness.last('one/a', 'chosen').event).toMatchObject({ option: 'wheat' })
   })
 
   test('is not delivered to a later incarnation', () => {
