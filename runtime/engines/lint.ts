@@ -8,7 +8,7 @@ import { getOwnTransitions, listAllStateNodes } from '../statechart/nodes.ts'
 import { findReachableStates } from '../statechart/reachable.ts'
 import { formatStateLocation, NotCompilableError } from '../statechart/unsupported.ts'
 import { compileMachine } from './compile/compile.ts'
-import { isDelayTimerAction } from './compile/operations.ts'
+import { isDelayTimerAction, listActions } from './compile/operations.ts'
 
 /**
  * Checks a machine for mistakes, and for the conventions of compiled machines.
@@ -75,13 +75,8 @@ const getImplementations = (
   kind: ImplementationKind,
 ): Readonly<Record<string, unknown>> => implementations[kind] as Readonly<Record<string, unknown>>
 
-const listActions = (node: AnyStateNode): unknown[] =>
-  [
-    ...node.entry,
-    ...node.initial.actions,
-    ...getOwnTransitions(node).flatMap(({ actions }) => actions),
-    ...node.exit,
-  ].filter((action) => !isDelayTimerAction(action, node))
+const listWrittenActions = (node: AnyStateNode): unknown[] =>
+  listActions(node).filter((action) => !isDelayTimerAction(action, node))
 
 const listGuards = (node: AnyStateNode): unknown[] =>
   getOwnTransitions(node).flatMap(({ guard }) => (guard === undefined ? [] : [guard]))
@@ -101,13 +96,17 @@ function checkUndeclared(node: AnyStateNode): string[] {
         formatProblem(node, `the ${noun} "${name}" is not declared in setup(). Declare it, or correct the name.`),
       )
   const namedDelays = listDelays(node).filter((delay) => !isNumeric(delay))
-  return [...check('action', listActions(node)), ...check('guard', listGuards(node)), ...check('delay', namedDelays)]
+  return [
+    ...check('action', listWrittenActions(node)),
+    ...check('guard', listGuards(node)),
+    ...check('delay', namedDelays),
+  ]
 }
 
 function checkUnnamed(node: AnyStateNode): string[] {
   const numericDelays = listDelays(node).filter(isNumeric)
   return [
-    ...(listActions(node).some(isInline) ? ['inline action: declare it by name in setup().'] : []),
+    ...(listWrittenActions(node).some(isInline) ? ['inline action: declare it by name in setup().'] : []),
     ...(listGuards(node).some(isInline) ? ['inline guard: declare it by name in setup().'] : []),
     ...numericDelays.map((delay) => `the delay ${delay} has no name. Declare it among the delays of setup().`),
   ].map((message) => formatProblem(node, message))
@@ -157,7 +156,7 @@ function checkUnusedImplementations(machine: AnyStateMachine, nodes: readonly An
     return unusedNames.map((name) => `${machine.id}: "${name}" is declared in ${kind} but never used.`)
   }
   return [
-    ...findUnused('actions', nodes.flatMap(listActions).map(getActionOrGuardName)),
+    ...findUnused('actions', nodes.flatMap(listWrittenActions).map(getActionOrGuardName)),
     ...findUnused('guards', nodes.flatMap(listGuards).map(getActionOrGuardName)),
     ...findUnused('delays', nodes.flatMap(listDelays)),
   ]

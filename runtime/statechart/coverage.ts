@@ -1,10 +1,10 @@
 /** Lists and names the states and transitions of a machine, which are the units of its coverage. */
 import type { AnyStateMachine, AnyStateNode } from 'xstate'
+import { listAllStateNodes } from './nodes.ts'
 
 /** Lists a machine's state nodes, root first, excluding history pseudo-states. */
 export function listStateNodes(machine: AnyStateMachine): AnyStateNode[] {
-  const flatten = (node: AnyStateNode): AnyStateNode[] => [node, ...Object.values(node.states).flatMap(flatten)]
-  return flatten(machine.root as AnyStateNode).filter(({ type }) => type !== 'history')
+  return listAllStateNodes(machine.root as AnyStateNode).filter(({ type }) => type !== 'history')
 }
 
 export interface TransitionInfo {
@@ -14,7 +14,6 @@ export interface TransitionInfo {
   readonly event: string
   readonly guard: string | undefined
   readonly targets: readonly AnyStateNode[]
-  readonly actions: readonly string[]
   readonly text: string
 }
 
@@ -37,7 +36,6 @@ function toTransitionInfo(source: AnyStateNode, transition: Transition, i: numbe
     event: transition.eventType,
     guard,
     targets,
-    actions: transition.actions.map((action) => getActionOrGuardName(action) ?? ''),
     text: `${formatStatePath(source)}: ${cause}${guard === undefined ? '' : ` [${guard}]`} #${i}${targetText}`,
   }
 }

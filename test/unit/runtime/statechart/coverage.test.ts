@@ -38,16 +38,15 @@ test('lists states from the root, excluding history states', () => {
   ])
 })
 
-test('describes the event, guard and actions of each transition', () => {
+test('describes the event and guard of each transition', () => {
   const open = listStateNodes(sampleMachine).find((node) => formatStatePath(node) === 'open') as AnyStateNode
   expect(listTransitions(open)).toMatchObject([
     {
       event: 'evening.came',
       guard: 'it is late',
-      actions: ['creak'],
       text: 'open: on evening.came [it is late] #0 → shut',
     },
-    { guard: undefined, actions: [], text: 'open: on evening.came #1 → open.ajar' },
+    { guard: undefined, text: 'open: on evening.came #1 → open.ajar' },
   ])
 })
 
