@@ -1,16 +1,8 @@
-import { distance } from 'fastest-levenshtein'
+import { closest, distance } from 'fastest-levenshtein'
 
 /** Returns the candidate with the smallest edit distance to `name`, the first of equals, or undefined if there is none. */
 export function findNearestName(name: string, candidates: Iterable<string>): string | undefined {
-  let nearest: string | undefined
-  let smallest = Number.POSITIVE_INFINITY
-  for (const candidate of candidates) {
-    const edits = distance(name, candidate)
-    if (edits >= smallest) continue
-    nearest = candidate
-    smallest = edits
-  }
-  return nearest
+  return closest(name, [...candidates])
 }
 
 /** Returns the nearest candidate, if `name` may have been meant as that. */

@@ -1,4 +1,6 @@
 /** Draws a tree of actors as one picture: the flow of its main machine, and a box for each other machine. */
+
+import { groupToMap } from '../base/collections.ts'
 import { type Figure, getSlideScale, MAX_FIGURE_SIZE } from './slides.ts'
 import { layoutFlow } from './statechart/flow.ts'
 import type { StatechartLayout } from './statechart/layout.ts'
@@ -113,11 +115,6 @@ export function toComponentFigure(picture: ComponentPicture): Figure {
   return figures.reduce((best, figure) => (getScale(figure) > getScale(best) ? figure : best))
 }
 
-function groupBoxes(boxes: readonly ComponentBox[]): [heading: string, members: ComponentBox[]][] {
-  const headings = new Set(boxes.map(({ group = '' }) => group))
-  return [...headings].map((heading) => [heading, boxes.filter(({ group = '' }) => group === heading)])
-}
-
 function renderBody({ main, boxes }: ComponentPicture, grid: Grid): Block {
   const groups = renderGroups(boxes, grid)
   if (main === undefined) return groups
@@ -134,7 +131,7 @@ function renderBody({ main, boxes }: ComponentPicture, grid: Grid): Block {
 /** Each group stays in one column, unless it is the only group, whose boxes then share all columns. */
 function renderGroups(boxes: readonly ComponentBox[], grid: Grid): Block {
   const { spacingPx } = grid
-  const groups = groupBoxes(boxes)
+  const groups = [...groupToMap(boxes, ({ group = '' }) => group)]
   const items = groups.length === 1 ? boxes.length : groups.length
   const rows = Math.ceil(items / grid.columns)
   const columns = Math.ceil(items / rows)

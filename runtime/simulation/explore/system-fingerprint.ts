@@ -11,6 +11,7 @@ import { isLostToConnectionReset } from '../../actor-system/network.ts'
 import type { EventQueueItem } from '../../actor-system/queue-item.ts'
 import type { ActorSystemState } from '../../actor-system/state.ts'
 import { startsChild } from '../../actor-system/tree-effects.ts'
+import { groupToMap } from '../../base/collections.ts'
 import { MachineData } from '../../base/fingerprint.ts'
 import type { CallFrame } from '../../engines/call-stack.ts'
 import type { CompiledSnapshot } from '../../engines/compile/compile.ts'
@@ -97,16 +98,10 @@ function normalizeEventQueue(system: ActorSystem): readonly unknown[] {
   const { internals: state } = system
   const liveItems = state.eventQueue.items.filter((item) => !isStaleQueueItem(system, item))
   const ordered = liveItems.sort((a, b) => a.due - b.due || a.seq - b.seq)
-  return [...groupByLink(state, ordered)].sort(([a], [b]) => (a < b ? -1 : 1))
-}
-
-function groupByLink(state: ActorSystemState, items: readonly EventQueueItem[]): Map<string, readonly unknown[]> {
-  const groups = new Map<string, readonly unknown[]>()
-  for (const item of items) {
-    const key = item.link === '' ? `${item.kind} ${item.to} ${item.key}` : item.link
-    groups.set(key, [...(groups.get(key) ?? []), createItemNormalizer(state)(item)])
-  }
-  return groups
+  const byLink = groupToMap(ordered, ({ link, kind, to, key }) => (link === '' ? `${kind} ${to} ${key}` : link))
+  return [...byLink]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([link, items]) => [link, items.map((item) => createItemNormalizer(state)(item))])
 }
 
 /** Strips run-specific data from an item: its sequence number, incarnation ID and due time. */
