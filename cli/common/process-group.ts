@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { tryCall } from '#runtime/base/try-call'
 
 /** A line for the platform's shell, or a program with its arguments, which no shell interprets. */
 type Command = string | readonly string[]
@@ -132,26 +133,17 @@ function readLines(stream: Readable, onLines: (lines: readonly string[]) => void
   stream.on('end', () => partial === '' || onLines([partial]))
 }
 
+/** A read throws when a thread exits while its /proc files are being read. */
 function hasRunnableThread(pid: string): boolean {
-  return falseOnError(() =>
+  const isFound = tryCall(() =>
     readdirSync(`/proc/${pid}/task`).some((thread) => {
       const read = (file: string): string => readFileSync(`/proc/${pid}/task/${thread}/${file}`, 'utf8')
       // In /proc's stat file, the state follows the command name, which is in parentheses and may itself contain some.
       const isRunnable = () => /\) [RD] [^)]*$/.test(read('stat'))
-      return (
-        falseOnError(isRunnable) || falseOnError(() => (read('children').match(/\d+/g) ?? []).some(hasRunnableThread))
-      )
+      return tryCall(isRunnable) || tryCall(() => (read('children').match(/\d+/g) ?? []).some(hasRunnableThread))
     }),
   )
-}
-
-/** Returns false if `test` throws, as it does when a thread exits while its /proc files are being read. */
-function falseOnError(test: () => boolean): boolean {
-  try {
-    return test()
-  } catch {
-    return false
-  }
+  return isFound === true
 }
 
 const REMOVE_DIRECTORY_SCRIPT = `

@@ -6,6 +6,7 @@ import { parseSignalName } from '#node/shell/commands/system'
 import { DEFAULT_PATH } from '#node/shell/variables'
 import type { ImageConfig } from '#protocol/program-image'
 import { getErrorMessage } from '#runtime/base/error-message'
+import { tryCall } from '#runtime/base/try-call'
 import { InvalidInputError } from '../common/errors.ts'
 
 type Variables = Record<string, string>
@@ -44,12 +45,8 @@ function expand(text: string, variables: Variables, syntax = UNQUOTED_SYNTAX): s
 
 /** As in Docker, whatever is not a JSON array of strings is in the shell form. */
 function parseExecForm(text: string): string[] | undefined {
-  try {
-    const words: unknown = JSON.parse(text)
-    return Array.isArray(words) && words.every((word) => typeof word === 'string') ? words : undefined
-  } catch {
-    return undefined
-  }
+  const words = tryCall<unknown>(() => JSON.parse(text))
+  return Array.isArray(words) && words.every((word) => typeof word === 'string') ? words : undefined
 }
 
 /** @param defaults The values for names without one. */

@@ -5,6 +5,7 @@ import { basename, dirname, join, posix, sep } from 'node:path'
 import { createPathsMatcher } from 'get-tsconfig'
 import type { ProgramSource } from '#protocol/program'
 import type { ProgramImage } from '#protocol/program-image'
+import { tryCall } from '#runtime/base/try-call'
 import { findProject } from '../common/tsconfig.ts'
 import { isHiddenFromImage } from './hidden-files.ts'
 import { listSourceCandidates } from './messages.ts'
@@ -57,7 +58,8 @@ export function listFiles(root: string, entry: string, leftOut = LEFT_OUT): stri
   const folders = ['']
   for (const folder of folders) {
     if (files.length + folders.length > MAX_ENTRIES) break
-    const children = readIfAllowed(() => readdirSync(join(root, folder), { withFileTypes: true })) ?? []
+    // What is gone or forbidden cannot affect the program, which has the same rights.
+    const children = tryCall(() => readdirSync(join(root, folder), { withFileTypes: true })) ?? []
     for (const child of children.sort((a, b) => (a.name < b.name ? -1 : 1))) {
       const path = posix.join(folder, child.name)
       const isLeftOut = leftOut.test(path) || isHiddenFromImage(path)
@@ -113,7 +115,7 @@ function findLockFiles(folder: string): string[] {
 const digestFile = (file: string): string | undefined => summarizeFile(file)?.hash
 
 function summarizeFile(file: string): FileSummary | undefined {
-  const stats = readIfAllowed(() => statSync(file))
+  const stats = tryCall(() => statSync(file))
   if (!stats?.isFile()) return undefined
   if (stats.size > MAX_FILE_BYTES) return { hash: `${stats.size} bytes`, imports: [] }
   const version = `${file} ${stats.size} ${stats.ctimeMs}`
@@ -123,18 +125,9 @@ function summarizeFile(file: string): FileSummary | undefined {
 }
 
 function readSummary(file: string): FileSummary {
-  const content = readIfAllowed(() => readFileSync(file)) ?? ''
+  const content = tryCall(() => readFileSync(file)) ?? ''
   const isScript = /\.[cm]?[jt]sx?$|^[^.]+$/.test(basename(file))
   const matches = isScript ? [...String(content).matchAll(IMPORT)] : []
   // Without a copy, V8 would keep the file's whole text for the sake of its substrings.
   return { hash: digest(content), imports: structuredClone(matches.map(([, specifier = '']) => specifier)) }
-}
-
-/** What is gone or forbidden cannot affect the program, which has the same rights. */
-export function readIfAllowed<T>(read: () => T): T | undefined {
-  try {
-    return read()
-  } catch {
-    return undefined
-  }
 }

@@ -6,12 +6,13 @@ import * as v from 'valibot'
 import type { ProgramSource } from '#protocol/program'
 import type { ProgramImage } from '#protocol/program-image'
 import { getErrorMessage } from '#runtime/base/error-message'
+import { tryCall } from '#runtime/base/try-call'
 import { isFile } from '../common/confine.ts'
 import { InvalidInputError } from '../common/errors.ts'
 import { findProject } from '../common/tsconfig.ts'
 import type { DockerfileStage } from './dockerfile.ts'
 import { leadsToEntry } from './leads-to-entry.ts'
-import { listFiles, readIfAllowed } from './package-hash.ts'
+import { listFiles } from './package-hash.ts'
 
 const INSTALLED = /(?:^|\/)node_modules$/
 const NODE_SHEBANG = /^#!.*\bnode\b/
@@ -82,9 +83,9 @@ function listDeclaredCommands(modules: string, dependency: string): InstalledCom
 
 function listLinkedCommands(modules: string): InstalledCommand[] {
   const folder = join(modules, '.bin')
-  const names = readIfAllowed(() => readdirSync(folder)) ?? []
+  const names = tryCall(() => readdirSync(folder)) ?? []
   return names.map((name) => {
-    const target = readIfAllowed(() => readlinkSync(join(folder, name))) ?? name
+    const target = tryCall(() => readlinkSync(join(folder, name))) ?? name
     return [name, toRelativePath(modules, resolve(folder, target))]
   })
 }
@@ -94,13 +95,13 @@ function isNodeScript(file: string): boolean {
   if (!isFile(file)) return false
   if (MODULE_FILE.test(file)) return true
   if (statSync(file).size > MAX_SCRIPT_BYTES) return false
-  return NODE_SHEBANG.test(readIfAllowed(() => readFileSync(file, 'utf8')) ?? '')
+  return NODE_SHEBANG.test(tryCall(() => readFileSync(file, 'utf8')) ?? '')
 }
 
 export const toRelativePath = (from: string, to: string): string => relative(from, to).replaceAll(sep, '/')
 
 function readScript(root: string, path: string): string | undefined {
-  return readIfAllowed(() => {
+  return tryCall(() => {
     const file = realpathSync(join(root, path))
     // A link must not reveal a hidden file, or one outside the package, whose relative path also starts with a dot.
     const target = toRelativePath(root, file)

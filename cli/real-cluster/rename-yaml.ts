@@ -1,6 +1,7 @@
 /** Renames the namespace in YAML or JSON text. */
 import { type Document, isAlias, isMap, isScalar, isSeq, parseAllDocuments } from 'yaml'
 import { isRecord } from '#base/collections/records'
+import { tryCall } from '#runtime/base/try-call'
 import { requireOwnNamespace } from './refusals.ts'
 import { renameInValue } from './rename.ts'
 
@@ -34,12 +35,8 @@ export function renameInYaml(text: string, namespace: string): string {
 /** Returns undefined for a malformed document. */
 export function readDocument(document: Document): unknown {
   if (document.errors.length > 0) return undefined
-  try {
-    return JSON.parse(JSON.stringify(document.toJS({ maxAliasCount: 10_000 })))
-  } catch {
-    // An alias is unknown or circular.
-    return undefined
-  }
+  // This throws if an alias is unknown or circular.
+  return tryCall(() => JSON.parse(JSON.stringify(document.toJS({ maxAliasCount: 10_000 }))))
 }
 
 /** The server would refuse such an object too, but only after kubectl has applied the others. */

@@ -14,6 +14,7 @@ import type { ClusterOptions, ResolvedClusterOptions } from '#cluster-core/optio
 import { findProgram } from '#protocol/program-registry'
 import type { Recording } from '#runtime/actor-system/replay/record'
 import { getErrorMessage } from '#runtime/base/error-message'
+import { tryCall } from '#runtime/base/try-call'
 import { withoutConsoleOutput } from '#testing/engine/diagnostics/silence'
 import type { CommonRunOptions } from '#testing/engine/run-options'
 import type { Diagnostic } from '#testing/engine/verdict'
@@ -215,11 +216,7 @@ export function hasSpawnedMachines({ setting, operations }: Recording<ResolvedCl
 }
 
 function isPlainData(value: unknown): boolean {
-  try {
-    return isDeepStrictEqual(JSON.parse(JSON.stringify(value)), value)
-  } catch {
-    return false
-  }
+  return tryCall(() => isDeepStrictEqual(JSON.parse(JSON.stringify(value)), value)) ?? false
 }
 
 /**

@@ -3,6 +3,7 @@ import { type AnyStateMachine, createMachine } from 'xstate'
 import type { ApiProfile } from '#api/schema/schema'
 import { findBuiltInMachine } from '#cluster/statecharts/machine-name'
 import { getErrorMessage } from '#runtime/base/error-message'
+import { tryCall } from '#runtime/base/try-call'
 import { listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
 import { isMachine } from '#runtime/engines/xstate/actor-kind'
 import { InvalidInputError } from '../common/errors.ts'
@@ -120,10 +121,6 @@ function tryConfiguration(value: unknown): AnyStateMachine | undefined {
   const config = Object(value)
   const hasStart = typeof config.initial === 'string' || config.type === 'parallel'
   if (!hasStart || typeof config.states !== 'object' || 'transition' in config) return undefined
-  try {
-    return createMachine(config)
-  } catch {
-    // A part of a larger configuration can have targets outside itself.
-    return undefined
-  }
+  // A part of a larger configuration can have targets outside itself, for which this throws.
+  return tryCall(() => createMachine(config))
 }

@@ -11,6 +11,7 @@ import type {
   AnyTransitionDefinition,
   EventObject,
 } from 'xstate'
+import { tryCall } from '../base/try-call.ts'
 import type { TakenMicrostep } from './taken-microstep.ts'
 
 /** Reads `_nodes`. The public `value` names the active states, but resolving it at each step would be slow. */
@@ -70,14 +71,6 @@ export function getAsyncKind(logic: AnyActorLogic): AsyncActorKind | undefined {
   const probe = (type: string) => tryCall(() => logic.transition(initial, { type, data: true }, scope))
   if ('_subscription' in initial) return probe('xstate.observable.next')?.context ? 'observable' : 'event-observable'
   return probe('xstate.promise.resolve')?.status === 'done' ? 'promise' : 'callback'
-}
-
-function tryCall<T>(call: () => T): T | undefined {
-  try {
-    return call()
-  } catch {
-    return undefined
-  }
 }
 
 /** A child whose constructor is running. XState has no hook for creating children, but it announces each one. */

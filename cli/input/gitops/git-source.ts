@@ -1,6 +1,7 @@
 /** Decides whether the working tree can stand for the Git source that an application names. */
 import { readFileSync, statSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
+import { tryCall } from '#runtime/base/try-call'
 import { UnavailableSourceError } from '../../common/run-tool.ts'
 import { listRepositoryRoots } from './repository.ts'
 
@@ -23,11 +24,7 @@ export const normalizeUrl = (url: string): string =>
     .replace(/(\.git)?\/*$/, '')
 
 function readGitFile(file: string): string {
-  try {
-    return statSync(file).isFile() ? readFileSync(file, 'utf8') : ''
-  } catch {
-    return ''
-  }
+  return tryCall(() => (statSync(file).isFile() ? readFileSync(file, 'utf8') : '')) ?? ''
 }
 
 /**

@@ -1,5 +1,6 @@
-/** The only access to the host's disk, which is to read. */
+/** The only access to the host's disk, which is to read. Its errors name its paths, so none may reach the program. */
 import { constants } from 'node:fs'
+import { tryCall } from '#runtime/base/try-call'
 import { getBinding } from '../internals.ts'
 
 interface HostCalls {
@@ -21,18 +22,9 @@ const KINDS = new Map<number, 'file' | 'directory' | 'link'>([
   [constants.S_IFLNK, 'link'],
 ])
 
-/** The host's errors name its paths, so none may reach the program. */
-function attempt<Result>(call: () => Result): Result | undefined {
-  try {
-    return call()
-  } catch {
-    return undefined
-  }
-}
-
 /** Does not follow a link. Devices, sockets and pipes count as absent. */
 export function statOnHost(path: string) {
-  const values = attempt(() => host.lstat(path, false, undefined, false))
+  const values = tryCall(() => host.lstat(path, false, undefined, false))
   if (values === undefined) return undefined
   const { 1: mode = 0, 8: size = 0 } = values
   const kind = KINDS.get(mode & constants.S_IFMT)
@@ -41,16 +33,16 @@ export function statOnHost(path: string) {
 
 /** Looks first, because an error is costly. */
 export const resolveOnHost = (path: string): string | undefined =>
-  statOnHost(path) && attempt(() => host.realpath(path, 'utf8'))
+  statOnHost(path) && tryCall(() => host.realpath(path, 'utf8'))
 
-export const listOnHost = (path: string): string[] => attempt(() => host.readdir(path, 'utf8', false)) ?? []
+export const listOnHost = (path: string): string[] => tryCall(() => host.readdir(path, 'utf8', false)) ?? []
 
 export const readTextOnHost = (path: string): string | undefined =>
-  attempt(() => host.readFileUtf8(path, constants.O_RDONLY))
+  tryCall(() => host.readFileUtf8(path, constants.O_RDONLY))
 
 export function readOnHost(path: string, position: number, length: number): Uint8Array | undefined {
   if (length <= 0) return new Uint8Array()
-  return attempt(() => {
+  return tryCall(() => {
     const fd = host.open(path, constants.O_RDONLY, 0)
     try {
       const bytes = new Uint8Array(length)
