@@ -57,14 +57,6 @@ export function printWithAssumptions(
   for (const line of sections.flat()) printLine(line)
 }
 
-/**
- * Stands for the assumptions about software outside Kubernetes, which nearly every test makes.
- *
- * @param advice How to list them, such as `add --verbose`.
- */
-export const formatAssumedLine = (advice: string): string =>
-  `The behaviour of your images and other software is assumed. To list these assumptions, ${advice}`
-
 type Notes = Pick<Verdict, 'ok' | 'assumptions' | 'warnings'>
 
 /** Whether a warning says the same. The detail of this assumption begins with the ID of the written object. */
@@ -149,3 +141,7 @@ export function logSimulatorAssumptions(cluster: Cluster, flags: StrictModeFlag)
   // A server that is stopped between two polls must not exit with success.
   if (flags.strict === true) onExit(poll)
 }
+
+/** Stands for the assumptions about software outside Kubernetes, which nearly every test makes. */
+export const ASSUMED_SOFTWARE_LINE =
+  'The behaviour of your images and other software is assumed. To list these assumptions, add --verbose'

@@ -8,9 +8,8 @@ import { resolveSchedulerConfiguration } from '#cluster-core/options/scheduler-o
 import type { SchedulerExtender } from '#control-plane/kube-scheduler/extenders/extender'
 import { type ExtenderRequest, type ExtenderResponse, toExtenderAddress } from '#protocol/extender'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import type { EventQueueItem } from '#runtime/actor-system/queue-item'
 import { findRefusalReason } from './allowed-hosts.ts'
-
-type OutboundMessage = Parameters<Parameters<ActorSystem['bindExternal']>[1]>[0]
 
 export class SchedulerExtenderGateway {
   private readonly system: ActorSystem
@@ -36,7 +35,7 @@ export class SchedulerExtenderGateway {
   }
 
   private async forwardCall(
-    { event, number, from, to }: OutboundMessage,
+    { event, number, from, to }: EventQueueItem,
     { httpTimeoutMs }: SchedulerExtender,
   ): Promise<void> {
     // Only extender requests are forwarded; other messages to this address are ignored.

@@ -3,10 +3,9 @@
 import { Agent } from 'node:https'
 import { WEBHOOK_GATEWAY_ADDRESS, type WebhookHttpRequest } from '#protocol/webhook'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import type { EventQueueItem } from '#runtime/actor-system/queue-item'
 import type { LiveClock } from './live-clock.ts'
 import { callWebhook } from './webhook-client.ts'
-
-type OutboundMessage = Parameters<Parameters<ActorSystem['bindExternal']>[1]>[0]
 
 /** In lockstep, a call that completes within this real time takes no virtual time, which keeps runs repeatable. */
 const LOCKSTEP_GRACE_MS = 250
@@ -46,7 +45,7 @@ export class WebhookGateway {
     this.agent.destroy()
   }
 
-  private async forwardCall({ event, number, from, to }: OutboundMessage): Promise<void> {
+  private async forwardCall({ event, number, from, to }: EventQueueItem): Promise<void> {
     if (event.type !== 'webhook.request' || this.isClosed) return
     const call = { virtualMs: this.system.now, realMs: performance.now() }
     this.calls.add(call)
