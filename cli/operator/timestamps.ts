@@ -4,9 +4,8 @@
  */
 import type { EventObject } from 'xstate'
 import { formatRfc3339 } from '#base/time/time'
-import type { ApiResponse, WatchEvents } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
-import { SortedMap } from '#runtime/base/sorted-map'
+import { mapObjects } from '../serve/token-signer.ts'
 
 /** Returns the real time, in milliseconds since the Unix epoch. It never goes back. */
 export type RealClock = () => number
@@ -41,16 +40,7 @@ export class TimestampTranslator {
    * @param includesStatus False if the operator itself may have set the timestamps in the status.
    */
   translate(event: EventObject, includesStatus: boolean): EventObject {
-    const { object, list } = event as Partial<ApiResponse>
-    const { changes } = event as Partial<WatchEvents>
-    const translate = (each: ApiObject): ApiObject => this.translateObject(each, includesStatus)
-    const objects = list?.objects.entries().map(([key, each]) => [key, translate(each)] as const)
-    return {
-      ...event,
-      ...(object && { object: translate(object) }),
-      ...(list && { list: { ...list, objects: SortedMap.of(objects) } }),
-      ...(changes && { changes: changes.map((change) => ({ ...change, object: translate(change.object) })) }),
-    }
+    return mapObjects(event, (object) => this.translateObject(object, includesStatus))
   }
 
   private translateObject(object: ApiObject, includesStatus: boolean): ApiObject {

@@ -83,7 +83,8 @@ function replaceTokenSignatureInSecret<T>(object: T, fromKey: Uint8Array, toKey:
   return setToken(object, 'data', Buffer.from(exchanged).toString('base64'))
 }
 
-function mapObjects(event: EventObject, transform: (object: ApiObject) => ApiObject): EventObject {
+/** Transforms the objects of a response or of watch events. */
+export function mapObjects(event: EventObject, transform: (object: ApiObject) => ApiObject): EventObject {
   if (event.type === 'watch.events') {
     const changes = (event as WatchEvents).changes.map((change) => ({ ...change, object: transform(change.object) }))
     return { ...(event as WatchEvents), changes } as WatchEvents

@@ -31,7 +31,9 @@ const translated = {
 test('objects, lists and watch events show the real time at which each timestamp was set', () => {
   expect(translate({ object: pod }).object).toEqual(translated)
   expect(translate({ list: { objects: SortedMap.of([['a', pod]]) } }).list?.objects.values()).toEqual([translated])
-  expect(translate({ changes: [{ object: pod }] })).toMatchObject({ changes: [{ object: translated }] })
+  expect(translate({ type: 'watch.events', changes: [{ object: pod }] })).toMatchObject({
+    changes: [{ object: translated }],
+  })
 })
 
 test('a status that the operator writes is left alone', () => {
