@@ -21,6 +21,7 @@ import { markLatestPass } from '#runtime/diagrams/statechart/latest-pass'
 import type { StatechartLayout } from '#runtime/diagrams/statechart/layout'
 import { createTextSlideView } from '#runtime/diagrams/statechart/slide-layout'
 import { shorten } from '#runtime/diagrams/statechart/view'
+import { observeSize } from '../frame.tsx'
 import { formatSelection, type PanelProps, parseSelection, showActor, showMachine } from '../state.ts'
 import { ChartCanvas, useZoom, ZoomButtons } from './chart-canvas.tsx'
 
@@ -99,11 +100,9 @@ export function ComponentPanel({
   const [widthPx, setWidthPx] = useState(0)
   useLayoutEffect(() => {
     const canvas = zoom.canvas.current as HTMLElement
-    const observer = new ResizeObserver(() =>
+    return observeSize(canvas, () =>
       setWidthPx(Math.min(MAX_WIDTH_PX, (canvas.offsetWidth - SCROLLBAR_PX) / MIN_LEGIBLE_SCALE)),
     )
-    observer.observe(canvas)
-    return () => observer.disconnect()
   }, [])
 
   const statechart = trace.statecharts.get(component.main?.machine ?? '')

@@ -2,6 +2,7 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/ho
 import type { FaultMenu } from '#cluster/control/live-session'
 import { summarizeHosts } from '#inspection/summaries/hosts'
 import type { ClusterTrace } from '#inspection/trace/trace'
+import { ErrorBanner } from '../frame.tsx'
 import type { TraceSource } from '../sources.ts'
 import type { PanelProps } from '../state.ts'
 
@@ -107,11 +108,7 @@ function Menu({ onClose, ...props }: Props & { onClose: () => void }) {
               <option key={target} value={target} />
             ))}
           </datalist>
-          {error && (
-            <pre class="banner" role="alert">
-              {error}
-            </pre>
-          )}
+          <ErrorBanner error={error} />
           <button class="primary">Inject</button>
         </>
       ) : (

@@ -10,7 +10,7 @@ import { explainRun, explainStep } from '#inspection/summaries/summary'
 import type { ClusterTrace } from '#inspection/trace/trace'
 import { formatVirtualTime } from '#runtime/base/options/duration'
 import type { InspectorSelection } from '../../protocol.ts'
-import { type FrameProps, reveal } from '../frame.tsx'
+import { type FrameProps, observeSize, reveal } from '../frame.tsx'
 import { usePaging } from '../paged.tsx'
 import { getTimeColumnStyle, type PanelProps, showActor, showObject } from '../state.ts'
 import { findFailureMarker } from '../steps/entries.ts'
@@ -77,9 +77,7 @@ export function WhyPanel(props: WhyProps) {
   // Scrolls to the root cause, which is the first fault or else the last thing that blocks progress.
   useLayoutEffect(() => {
     const causes = [...(panel.current?.querySelectorAll('.root-cause') ?? [])]
-    const observer = new ResizeObserver(() => reveal(causes.at(hasFault ? 0 : -1)?.parentElement))
-    observer.observe(panel.current as Element)
-    return () => observer.disconnect()
+    return observeSize(panel.current as Element, () => reveal(causes.at(hasFault ? 0 : -1)?.parentElement))
   }, [explanation?.question, lines.length])
   // `askedAt` keeps the explanation unchanged while the user clicks through its steps.
   const visit = (target: number, more?: InspectorSelection) =>

@@ -3,7 +3,7 @@ import { selectConflict } from '#inspection/pictures/timeline-diagram'
 import { formatVirtualTime } from '#runtime/base/options/duration'
 import { createTimelineScale, renderPlotSvg, renderTimelineSvg } from '#runtime/diagrams/timeline/render-svg'
 import type { TimelineDiagram } from '#runtime/diagrams/timeline/types'
-import type { FrameProps } from '../frame.tsx'
+import { type FrameProps, observeSize } from '../frame.tsx'
 import { listEntries } from '../steps/entries.ts'
 import { Axis } from './axis.tsx'
 import { Lane } from './lane.tsx'
@@ -16,9 +16,7 @@ function useWidth() {
   const [widthPx, setWidthPx] = useState(MIN_WIDTH_PX)
   useLayoutEffect(() => {
     const element = container.current as HTMLDivElement
-    const observer = new ResizeObserver(() => setWidthPx(Math.max(MIN_WIDTH_PX, element.clientWidth)))
-    observer.observe(element)
-    return () => observer.disconnect()
+    return observeSize(element, () => setWidthPx(Math.max(MIN_WIDTH_PX, element.clientWidth)))
   }, [])
   return { container, widthPx }
 }

@@ -2,6 +2,7 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { Application, ApplicationNode } from '#inspection/application/types'
 import { type Point, renderArrow, type Size } from '#runtime/diagrams/svg'
+import { observeSize } from '../../frame.tsx'
 import { usePaging } from '../../paged.tsx'
 import type { PanelProps } from '../../state.ts'
 import { type ApplicationLayout, getEdgeId, layoutApplication } from './application-layout.ts'
@@ -61,9 +62,7 @@ function Graph({ nodes, ...props }: ApplicationProps & { nodes: readonly Applica
   const [room, setRoom] = useState<Size>()
   useLayoutEffect(() => {
     const panel = graph.current?.closest('.map-panel') as Element
-    const observer = new ResizeObserver(() => setRoom(measureRoom(panel)))
-    observer.observe(panel)
-    return () => observer.disconnect()
+    return observeSize(panel, () => setRoom(measureRoom(panel)))
   }, [])
   // The boxes are measured after each render, but are placed again only if a size or an arrow has changed.
   useLayoutEffect(() => {

@@ -1,6 +1,7 @@
 /** Chooses how much the Map shows of each node. */
 import type { RefObject } from 'preact'
 import { useLayoutEffect, useState } from 'preact/hooks'
+import { observeSize } from '../../frame.tsx'
 
 /**
  * With `columns`, components are named once above the rows. With `dots`, pods also lose their names. With `tiles`,
@@ -29,9 +30,9 @@ export function useDensity(rows: RefObject<HTMLElement | null>, { nodeCount, res
   useLayoutEffect(() => {
     const viewport = getViewport()
     // The outer size does not depend on a scroll bar, which each attempt may add or remove.
-    const observer = new ResizeObserver(() => setSize(`${viewport.offsetWidth} ${viewport.offsetHeight}`))
-    observer.observe(viewport, { box: 'border-box' })
-    return () => observer.disconnect()
+    return observeSize(viewport, () => setSize(`${viewport.offsetWidth} ${viewport.offsetHeight}`), {
+      box: 'border-box',
+    })
   }, [])
   const key = `${size} ${reservedPx} ${content}`
   const first: Density = nodeCount > MAX_ROWS ? 'tiles' : 'names'

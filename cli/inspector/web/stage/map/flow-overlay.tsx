@@ -3,6 +3,7 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { Flow, FlowLeg, Place } from '#inspection/pictures/flows'
 import { type Box, type Point, renderArrow } from '#runtime/diagrams/svg'
+import { observeSize } from '../../frame.tsx'
 import { ArrowRouter, listCorners } from './arrow-router.ts'
 
 const ARROW_OBSTACLE_SELECTOR = '.chip, .pod, .host-name, h2, :is(.leaders, .column-names, .map-heading) > span'
@@ -51,10 +52,7 @@ export function FlowOverlay({ flow, step }: { flow: Flow; step: number }) {
   const [arrows, setArrows] = useState<readonly Arrow[]>([])
   useLayoutEffect(() => {
     const map = overlay.current?.parentElement as HTMLElement
-    // An observer also reports the first size, once the layout is done.
-    const observer = new ResizeObserver(() => setArrows(routeArrows(map, flow)))
-    observer.observe(map)
-    return () => observer.disconnect()
+    return observeSize(map, () => setArrows(routeArrows(map, flow)))
   }, [flow, step])
   const phases = Math.max(2, ...flow.legs.map(({ phase }) => phase)) + 1
   return (
