@@ -59,7 +59,7 @@ test('reads are left out, and a rollback is called one however it is made', () =
   })
   expect(listLabels(trace)).toEqual([
     'rollback: kubectl rollout undo deployment/web',
-    'kubectl apply Deployment/web: scale to 2, set image app=nginx:3',
+    'kubectl apply Deployment/web: scale from 4 to 2, set image app=nginx:3',
     'rollback: kubectl set image deployment/web app=nginx:1',
   ])
   const sequence = drawSequence(trace, { format: 'mermaid' })
@@ -81,12 +81,12 @@ test("Helm's upgrades name their fields, and its rollbacks have marks of their o
   })
   expect(await check(trace)).toEqual([])
   expect(listLabels(trace)).toEqual([
-    expect.stringMatching(/^helm upgrade .*: scale to 1$/),
+    expect.stringMatching(/^helm upgrade .*: scale from \d to 1$/),
     'helm rollback shop --no-hooks --wait',
     expect.stringMatching(/^failed: helm upgrade .*: set image \w+=registry.invalid\/a/),
     'helm rollback shop (automatic, as the upgrade failed)',
   ])
-  expect(drawSequence(trace, { format: 'mermaid' })).toContain('rollback: scale to')
+  expect(drawSequence(trace, { format: 'mermaid' })).toContain('rollback: scale from 1 to')
   expect(formatExplanation(cluster.why('deployment/shop'))).toMatch(/--atomic.*helm rollback.*rollback: helm set/s)
 })
 
@@ -196,4 +196,18 @@ test('a write before the opening note gets no watch arrow', () => {
     return kinds[kinds.indexOf('note') + 1]
   }
   expect([false, true].map(getKindAfterNote)).toEqual(['watch', 'write'])
+})
+
+test('ReplicaSets that are scaled to the same count from opposite sides have separate rows', () => {
+  const cluster = booted.fork()
+  cluster.apply(web('nginx:1', 3))
+  cluster.waitForReady()
+  const trace = recordTrace(cluster, () => {
+    cluster.kubectl('set image deployment/web app=nginx:2')
+    cluster.kubectl('rollout status deployment/web')
+  })
+  const sequence = drawSequence(trace, { format: 'mermaid' })
+  expect(sequence).toContain('scale from 3 to 2')
+  expect(sequence).toContain('scale from 1 to 2')
+  expect(sequence).not.toContain('ReplicaSet web-* ×2')
 })

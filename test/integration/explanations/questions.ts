@@ -369,7 +369,7 @@ export const QUESTIONS: Readonly<Record<string, Question>> = {
       (c) => deploy(c, webhook('pods')).kubectl.scale('deployment/web', 1),
       'deployment/web',
     ),
-    question: /scale to 1/,
+    question: /scale from 2 to 1/,
     lines: [/^replicaset-controller could not delete Pod .*webhook/],
   },
   'a rejected deletion of an object without an owner': {

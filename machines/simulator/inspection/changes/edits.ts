@@ -12,7 +12,7 @@ export const OBJECT = '{object}'
 
 /** One part of what a write did. */
 export interface Edit {
-  /** For example `scale to 1`. */
+  /** For example `scale from 4 to 1`. A sequence diagram draws edits with the same label in one row. */
   readonly label: string
   /** For example `scaled {object} from 4 to 1`. Edits with the same predicate list their items at its `{items}`. */
   readonly predicate: string
@@ -122,7 +122,7 @@ function describeKnownField(field: FieldChange): Edit | undefined {
     return { label: `set image ${item}`, predicate: `set the image of ${OBJECT} to ${ITEMS}`, item }
   }
   if (path === 'spec.replicas' && typeof before === 'number' && typeof after === 'number')
-    return { label: `scale to ${after}`, predicate: `scaled ${OBJECT} from ${before} to ${after}` }
+    return { label: `scale from ${before} to ${after}`, predicate: `scaled ${OBJECT} from ${before} to ${after}` }
   const isSwitched = (before === true && !after) || (!before && after === true)
   if (isSwitched && path === 'spec.unschedulable') {
     const verb = after ? 'cordon' : 'uncordon'
@@ -163,7 +163,7 @@ function isValueShown({ path, after }: FieldChange): boolean {
   return text.length <= MAX_VALUE_LENGTH && /^\S+$/.test(text) && !mayBeCredential && !hasCredentials(text)
 }
 
-/** Joins as many labels as are short together, and counts the rest, as in `scale to 1, pause and 2 more`. */
+/** Joins as many labels as are short together, and counts the rest, as in `pause, cordon and 2 more`. */
 export function joinLabels(labels: readonly string[]): string {
   let count = 1
   while (count < labels.length && labels.slice(0, count + 1).join(', ').length <= MAX_LABEL_LENGTH) count++

@@ -124,7 +124,11 @@ export class Condition extends Reads {
 
   /** Returns why the object statuses that the condition reads may be out of date, or undefined if they are current. */
   findStaleness(freshness: StatusFreshness): string | undefined {
-    return this.readsObjects ? freshness.findProblem(this.readsControlledStatus) : undefined
+    if (!this.readsObjects) return undefined
+    const problemOfAnyKind = freshness.findProblem(false)
+    if (problemOfAnyKind !== undefined || !this.readsControlledStatus) return problemOfAnyKind
+    const problem = freshness.findProblem(true)
+    return problem && `${problem}; read pods with get('pods'), which does not need their workload`
   }
 }
 

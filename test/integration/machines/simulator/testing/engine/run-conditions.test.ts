@@ -517,3 +517,21 @@ test('a single run whose only condition is a sometimes that was never true has c
   const getStatus = (result: boolean) => runBody((s) => s.sometimes('x', () => result)).status
   expect([getStatus(true), getStatus(false)]).toEqual(['passed', 'inconclusive'])
 })
+
+test.each<[string, (c: Cluster) => boolean, object]>([
+  [
+    'a workload is inconclusive, and says how to read its pods',
+    (c) => c.deployment('web').pods.length > 0,
+    {
+      status: 'inconclusive',
+      inconclusive: [{ message: expect.stringMatching(/no controller manager is leading.*with get\('pods'\)/) }],
+    },
+  ],
+  ['pods is decided', (c) => c.get('pods', 'default').length > 0, { status: 'passed' }],
+])('without a controller manager, a condition on %s', (_, condition, verdict) => {
+  const actual = runBody((s) => {
+    s.faults.stop('kube-controller-manager/cp-1')
+    s.eventually('the pods remain', condition)
+  })
+  expect(actual).toMatchObject(verdict)
+})

@@ -20,7 +20,7 @@ const REVISION = { 'deployment.kubernetes.io/revision': '2' }
 
 test.each([
   [
-    'scale to 1, set image app=b',
+    'scale from 4 to 1, set image app=b',
     'scaled X from 4 to 1, and set the image to app=b',
     deployment({ image: 'a' }, { replicas: 4 }),
     deployment({ image: 'b' }, { replicas: 1 }),
