@@ -46,6 +46,8 @@ test('twenty clicks, going back, a branch, edits and the exit', OPTIONS, async (
   const { page, close } = await open(context, MODEL)
   const listEvents = () => getRegion(page, 'Steps').locator('.entry-text').allTextContents()
   await waitForEvents(page, 0)
+  // Steps and the timeline give the setup the same number.
+  await poll(() => page.locator('i.number').allTextContents()).toEqual(['0', '0'])
   const takeBytes = await countDownloads(page)
   const sizes: number[] = []
   for (let count = 1; count <= 20; count++) {

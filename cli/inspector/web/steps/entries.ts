@@ -23,6 +23,9 @@ export interface Entry {
   readonly failure?: FailureStatus | undefined
 }
 
+/** The number of an entry in Steps and on the timeline. As in the terminal, the setup of a model is step 0. */
+export const getEntryNumber = ({ kind }: Entry, index: number): number => (kind === 'model' ? index : index + 1)
+
 /** Replaces the operations with which one fault starts or ends by one marker that names the fault. */
 function foldFaultMarkers({ faults }: ClusterTrace, markers: readonly TimelineMarker[]): TimelineMarker[] {
   const firstSteps = new Set(markers.map(({ partOf }) => partOf))

@@ -9,7 +9,7 @@ import { formatEnteredState, getModelContext, goBack, hasActors } from '../model
 import { usePaging } from '../paged.tsx'
 import { NO_TARGET, type PanelProps } from '../state.ts'
 import { Words } from '../words.tsx'
-import { type Entry, getEntryStatus, listEntries } from './entries.ts'
+import { type Entry, getEntryNumber, getEntryStatus, listEntries } from './entries.ts'
 import { Failure, SourceLocation, SourceText } from './failure.tsx'
 
 const VISIBLE_ENTRIES = 200
@@ -93,13 +93,11 @@ function EntryLabel({ trace, entry, index }: PanelProps & { entry: Entry; index:
   const modelStep = kind === 'model' ? trace.modelSteps[index] : undefined
   const status = modelStep?.status ?? getEntryStatus(entry) ?? (call?.hasFailed ? 'failed' : undefined)
   const startMs = (call ?? modelStep)?.startMs ?? trace.getTimeMs(entry.step)
-  // As in the terminal, the setup of a model is step 0.
-  const number = modelStep ? index : index + 1
   const before = modelStep ? getModelContext(trace, index - 1) : {}
   return (
     <>
       <i class="number" data-kind={kind} data-status={status} title={status ?? kind}>
-        {number}
+        {getEntryNumber(entry, index)}
       </i>
       <span class="wrap grow">
         {hasActors(trace) && <time>{formatRoundedDuration(startMs - (startMs % 1_000))}</time>}

@@ -4,7 +4,7 @@ import { measureText } from '#runtime/diagrams/text'
 import { chooseTicks } from '#runtime/diagrams/timeline/render-svg'
 import type { TimeScale } from '#runtime/diagrams/timeline/scale'
 import type { PanelProps } from '../state.ts'
-import { type Entry, getEntryStatus } from '../steps/entries.ts'
+import { type Entry, getEntryNumber, getEntryStatus } from '../steps/entries.ts'
 
 const NUMBER_WIDTH_PX = 19
 const MAX_SHIFT_PX = 14
@@ -56,7 +56,7 @@ export function Axis({ trace, entries, scale, widthPx }: AxisProps) {
           title={entry.text}
           style={{ left: `${x}px` }}
         >
-          {index + 1}
+          {getEntryNumber(entry, index)}
         </i>
       ))}
       {labels.map(({ label, labelX }) => (
