@@ -77,7 +77,7 @@ export function suggestImage(
   return image === undefined ? '' : `Did you mean ${image}?`
 }
 
-/** Whether a container may be the one that a profile without a match was meant for. */
+/** Whether a profile without a match looks like a typo of a container's image or command, and not merely unused. */
 export function hasSimilarImage(
   profile: ImageBehaviour,
   profiles: readonly ImageBehaviour[],
@@ -87,6 +87,7 @@ export function hasSimilarImage(
   return findSimilarImage(profile, listImagesWithoutProfile(profiles, uses)) !== undefined
 }
 
+/** Lists the images that a misspelled profile may have meant: those that no profile other than `*` matches. */
 function listImagesWithoutProfile(profiles: readonly ImageBehaviour[], uses: readonly ImageUse[]): string[] {
   const hasProfile = (use: ImageUse) => profiles.some((each) => each.image !== '*' && findImageUse(each, [use]))
   return uses.filter((use) => !hasProfile(use)).map(({ image }) => image)
@@ -97,7 +98,7 @@ function findSimilarImage(profile: ImageBehaviour, images: readonly string[]): s
   return images.find((each) => getBaseName(each) === similar)
 }
 
-/** A common registry or tag would make unrelated images look alike. */
+/** Shortens `ghcr.io/acme/web:1` to `web`, because a common registry or tag would make unrelated images look alike. */
 const getBaseName = (image: string): string => parseImageName(image).path.replace(/.*\//, '')
 
 /** Says why the user's program in a profile has never run, although the profile matches this container. */

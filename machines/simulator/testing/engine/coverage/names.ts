@@ -73,23 +73,23 @@ export class NameTracker implements QueryListener<Cluster> {
   private readonly lastQueries = new Map<string, NamedObject & { readonly id: string }>()
   private readonly addresses = new Map<Address, boolean>()
   /** For each scripted fault or repair, why its target was not found, or `undefined` if it was found. */
-  private readonly faultNames = new Map<string, string | undefined>()
+  private readonly faultTargetProblems = new Map<string, string | undefined>()
   /** The etcd store before each compaction, kept so that every past version of every object can be looked up. */
   private readonly earlierStores: MvccStore[] = []
   private readonly cleanups: (() => void)[] = []
 
   /** The tracker of an enclosing test, such as the scenario that calls a matcher. Queries are forwarded to it. */
   private readonly outer: QueryListener<Cluster> | undefined
-  private onTrack: ((cluster: Cluster) => void) | undefined
+  private onNewCluster: ((cluster: Cluster) => void) | undefined
 
   constructor(cluster: Cluster) {
     this.outer = cluster.queries.listener
     this.onFork(cluster)
   }
 
-  /** Calls `listener` with the tested cluster, and later with each fork. */
+  /** Calls `listener` with the tested cluster, and later with each fork, so that a monitor can observe them all. */
   forEachCluster(listener: (cluster: Cluster) => void): void {
-    this.onTrack = listener
+    this.onNewCluster = listener
     for (const cluster of this.clusters) listener(cluster)
   }
 
@@ -107,14 +107,14 @@ export class NameTracker implements QueryListener<Cluster> {
     const stopObserving = cluster.addObserver(keepHistory)
     cluster.queries.listener = this
     this.clusters.push(cluster)
-    this.onTrack?.(cluster)
+    this.onNewCluster?.(cluster)
     // A compaction is no write, so the last one may not have called the observer.
     this.cleanups.push(keepHistory, stopObserving, () => {
       cluster.queries.listener = previous
     })
   }
 
-  /** Evaluates a condition on `cluster`, and adds what it reads to `reads`. */
+  /** Calls `evaluate`, a condition on `cluster`, and sends the queries that it makes meanwhile to `reads`. */
   track(reads: Reads, cluster: Cluster, evaluate: () => boolean | undefined): boolean | undefined {
     const { reads: outer } = this
     this.reads = reads
@@ -138,20 +138,20 @@ export class NameTracker implements QueryListener<Cluster> {
    */
   onQuery(resource: ResourceInfo, namespace?: string, name?: string, outcome?: 'found' | 'missing' | 'exempt'): void {
     const scope = resource.namespaced ? namespace : undefined
-    const id = name === undefined ? undefined : this.getId(resource, scope, name)
+    const id = name === undefined ? undefined : this.formatIdCached(resource, scope, name)
     this.reads?.onQuery(resource, id, outcome === 'exempt')
     if (this.outer !== undefined) return this.outer.onQuery(resource, namespace, name, outcome)
     if (name === undefined || id === undefined) {
       if (scope !== undefined)
-        this.recordMissingObject({ resource: this.resolve('namespaces'), namespace: undefined, name: scope })
+        this.recordMissingObject({ resource: this.resolveResource('namespaces'), namespace: undefined, name: scope })
       return
     }
     if (outcome === 'found') this.objects.set(id, undefined)
     if (outcome === 'missing') this.recordMissingObject({ resource, namespace: scope, name })
   }
 
-  /** Like `formatId`. A repeated query gets the same string, which V8 need not hash again. */
-  private getId(resource: ResourceInfo, namespace: string | undefined, name: string): string {
+  /** A condition repeats its queries after each write. They get the same string, which V8 need not hash again. */
+  private formatIdCached(resource: ResourceInfo, namespace: string | undefined, name: string): string {
     const last = this.lastQueries.get(name)
     if (last?.resource === resource && last.namespace === namespace) return last.id
     const id = formatId({ resource, namespace, name })
@@ -159,15 +159,13 @@ export class NameTracker implements QueryListener<Cluster> {
     return id
   }
 
-  /**
-   * Notes that the test has asked for the actor at an address, and whether it has ever been running at such a query.
-   */
+  /** Notes that the test has asked for the actor at an address, so that `checkQueries` can report a misspelled one. */
   onActorQuery(address: Address, isRunning: boolean): void {
     if (this.outer !== undefined) return this.outer.onActorQuery(address, isRunning)
     this.addresses.set(address, isRunning || this.addresses.get(address) === true)
   }
 
-  /** Notes a fault of the script. `problem` says why its target, such as a node, was not found, if it was not. */
+  /** Notes a fault of the script for `checkFaults`. `problem` says why its target, such as a node, was not found. */
   onFaultNames(fault: Fault, problem: string | undefined): void {
     if (this.outer !== undefined) return this.outer.onFaultNames(fault, problem)
     this.recordFaultTarget(describeFault(fault), problem)
@@ -185,12 +183,11 @@ export class NameTracker implements QueryListener<Cluster> {
     }
   }
 
-  /** Stops tracking the queries and the history of the clusters. */
   stop(): void {
     for (const cleanup of this.cleanups.splice(0)) cleanup()
   }
 
-  /** Checks the objects and actors that the test has asked for. */
+  /** Checks that each object and actor that the test has asked for has existed at some time of the run. */
   checkQueries(): CoverageCheck[] {
     return [
       ...[...this.objects].map(([id, missing]) => this.checkObject(id, missing)),
@@ -198,7 +195,7 @@ export class NameTracker implements QueryListener<Cluster> {
     ]
   }
 
-  /** Checks that the test's faults, webhook functions, stubs and container profiles have matched something, and that its programs have started. */
+  /** Checks that each fault, webhook function, stub and container profile of the test has been used. */
   checkDeclarations(): CoverageCheck[] {
     return [...this.checkFaults(), ...this.checkWebhooks(), ...this.checkStubs(), ...this.checkImageProfiles()]
   }
@@ -211,7 +208,7 @@ export class NameTracker implements QueryListener<Cluster> {
     return [...new Set(this.listVersions(resource).flatMap(({ metadata }) => metadata.namespace ?? []))]
   }
 
-  /** Whether etcd's history shows that the object has been deleted. */
+  /** Whether the object has existed and was deleted, which sets a vacuously true condition apart from a typo. */
   private wasRemoved({ reader }: Cluster, { resource, namespace, name }: NamedObject): boolean {
     const path = toNamespacedKey(namespace, name)
     return [reader.store, ...this.earlierStores].some((store) => findRemovedObject(store, resource, path) !== undefined)
@@ -221,9 +218,10 @@ export class NameTracker implements QueryListener<Cluster> {
     if (!this.objects.has(formatId(named))) this.objects.set(formatId(named), named)
   }
 
-  /** Keeps the first problem with the target of a fault, until the target is found once. */
+  /** Keeps the first problem with the target of a fault. Finding the target once clears the problem for good. */
   private recordFaultTarget(description: string, problem: string | undefined): void {
-    if (problem === undefined || !this.faultNames.has(description)) this.faultNames.set(description, problem)
+    if (problem === undefined || !this.faultTargetProblems.has(description))
+      this.faultTargetProblems.set(description, problem)
   }
 
   /** Checks a queried object. If no query has found it, it may still have existed at another time of the run. */
@@ -254,12 +252,12 @@ export class NameTracker implements QueryListener<Cluster> {
       if (injected > 0) this.recordFaultTarget(describeFault(fault), undefined)
     const isAhead = ({ status, startsAtMs }: FaultState): boolean => status === 'pending' && startsAtMs !== undefined
     const ahead = new Set(scripted.filter(isAhead).map(({ fault }) => describeFault(fault)))
-    const names = [...this.faultNames].map(([description, problem]) => {
+    const names = [...this.faultTargetProblems].map(([description, problem]) => {
       const message = problem && `the fault "${description}" was not tested: ${problem}`
       return createNameCheck(`names of fault ${description}`, message, { mayBeUnreached: ahead.has(description) })
     })
     const effects = scripted
-      .filter(({ fault }) => this.faultNames.get(describeFault(fault)) === undefined)
+      .filter(({ fault }) => this.faultTargetProblems.get(describeFault(fault)) === undefined)
       .map(({ fault, injected, startedAtMs, problem: reason }): CoverageCheck => {
         const description = describeFault(fault)
         const { interceptor, findRejection, isInstant } = getFaultBehaviour(fault)
@@ -290,11 +288,11 @@ export class NameTracker implements QueryListener<Cluster> {
       })
     }
     const listWebhooks = (): string[] =>
-      WEBHOOK_CONFIGURATIONS.flatMap((resource) => this.listVersions(this.resolve(resource)))
+      WEBHOOK_CONFIGURATIONS.flatMap((resource) => this.listVersions(this.resolveResource(resource)))
         .flatMap((object) => (object as { readonly webhooks?: readonly { readonly name: string }[] }).webhooks ?? [])
         .map(({ name }) => name)
     const listConverted = (): string[] =>
-      this.listVersions(this.resolve('customresourcedefinitions'))
+      this.listVersions(this.resolveResource('customresourcedefinitions'))
         .filter(
           (crd) => (crd as { spec?: { conversion?: { strategy?: string } } }).spec?.conversion?.strategy === 'Webhook',
         )
@@ -328,12 +326,12 @@ export class NameTracker implements QueryListener<Cluster> {
   private checkImageProfiles(): CoverageCheck[] {
     const { images: profiles } = this.cluster.options
     if (profiles.length === 0) return []
-    const listUses = (resource: string) => this.listVersions(this.resolve(resource)).flatMap(listImageUses)
+    const listUses = (resource: string) => this.listVersions(this.resolveResource(resource)).flatMap(listImageUses)
     const containers = listUses('pods')
     const isEveryProfileUsed = profiles.every((profile) => findImageUse(profile, containers))
     const uses = isEveryProfileUsed ? containers : [...containers, ...TEMPLATE_RESOURCES.flatMap(listUses)]
     const needsHooks = profiles.some((profile) => !findImageUse(profile, uses))
-    const secrets = needsHooks ? (this.listVersions(this.resolve('secrets')) as Secret[]) : []
+    const secrets = needsHooks ? (this.listVersions(this.resolveResource('secrets')) as Secret[]) : []
     const hookUses = listHookImageUses(secrets, this.cluster.profile)
     return profiles.map((profile) => {
       const pattern = [profile.image, profile.command].filter(Boolean).join(' ')
@@ -363,13 +361,13 @@ export class NameTracker implements QueryListener<Cluster> {
     })
   }
 
-  /** Lists every stored version of the objects of a resource. */
+  /** Lists each version of each object of a resource that any of the clusters has had, even if it is deleted now. */
   listVersions(resource: ResourceInfo): ApiObject[] {
     const prefix = toEtcdKey(resource, '')
     return listStoredVersions(this.stores, prefix)
   }
 
-  /** Returns all objects that the tested cluster and its forks have had. */
+  /** Returns all objects that the clusters have had, to tell whether a reference in a manifest has ever resolved. */
   readHistory(): ObjectHistory {
     // The tested cluster comes last, so that its version of an object takes precedence over that of a fork.
     const current = this.clusters.toReversed().flatMap(({ reader }) => reader.store ?? [])
@@ -384,12 +382,12 @@ export class NameTracker implements QueryListener<Cluster> {
     return this.clusters[0] as Cluster
   }
 
-  private resolve(resource: string): ResourceInfo {
+  private resolveResource(resource: string): ResourceInfo {
     return this.cluster.reader.resolve(resource)
   }
 }
 
-/** Combines the names used by several runs. A name is valid if it matches an object or actor in any of the runs. */
+/** Combines the names used by the paths of a model. A name is valid if it matches an object or actor in any path. */
 export function mergeNames(runs: readonly RunNames[]): CoverageCheck[] {
   const keys = [...new Set(runs.flatMap(({ objectKeys }) => objectKeys))]
   const missing = new Map(runs.flatMap(({ missingObjects }) => missingObjects).map((each) => [formatId(each), each]))
@@ -432,7 +430,7 @@ function checkObjectExisted(id: string, existingIds: readonly string[]): Coverag
   })
 }
 
-/** Compares the last segments of IDs. Their common kind and namespace would make any two look alike. */
+/** Whether `id` looks like a typo. Only names are compared, because a common kind and namespace make IDs look alike. */
 function hasSimilarName(id: string, existingIds: readonly string[]): boolean {
   const getName = (each: string): string => each.slice(each.lastIndexOf('/') + 1)
   const names = existingIds.map(getName)
@@ -451,7 +449,7 @@ const createNameCheck = (
   problem: message === undefined ? undefined : { kind: 'name', property: id, object: null, message, ...fields },
 })
 
-/** Returns a check whose problem is only a warning. */
+/** Gives the check's problem the ID of a warning, so that it no longer makes the test inconclusive. */
 const toWarningCheck = (check: CoverageCheck, id: WarningId): CoverageCheck => ({
   id: check.id,
   problem: check.problem && { ...check.problem, id },

@@ -31,7 +31,7 @@ const CONTROLLER_MANAGER_CORE_KINDS = /^(ReplicationController|Endpoints|Resourc
 const isUpdatedByControllerManager = ({ group, kind }: ResourceInfo): boolean =>
   group === '' ? CONTROLLER_MANAGER_CORE_KINDS.test(kind) : CONTROLLER_MANAGER_API_GROUPS.includes(group)
 
-/** Whether a field is a number or a pod list. */
+/** Whether a field is a number or a pod list, which the view of a missing object gives as 0 or as empty. */
 const isCount = ({ field, value }: FieldRead): boolean => typeof value === 'number' || field === 'pods'
 
 /** The objects and fields that one condition has read. */
@@ -41,7 +41,7 @@ export class Reads extends ReadLog {
   readonly blindSpots: BlindSpots
   readsObjects = false
   readsLists = false
-  /** Whether the condition read a kind whose status kube-controller-manager maintains. */
+  /** Whether the condition read a status that kube-controller-manager maintains, which is stale while that is down. */
   readsControlledStatus = false
   /** The object that the condition queried last. In `a && b`, the last query decides the result. */
   object: string | null = null
@@ -77,7 +77,7 @@ export class Reads extends ReadLog {
     this.blindSpots = new BlindSpots({ findsUnseenStates: kind === 'always' })
   }
 
-  /** Records one evaluation on the cluster under test, and returns its result. */
+  /** Calls `evaluate`, records what it reads, and sets `isVacuous` if it was true only because of a deleted object. */
   track(evaluate: () => boolean | undefined, wasRemoved: (object: NamedObject) => boolean): boolean | undefined {
     this.fields = []
     this.blindSpots.beginEvaluation()
@@ -90,14 +90,14 @@ export class Reads extends ReadLog {
     return result
   }
 
-  /** The workloads that `release().ready` and `workloads().ready` have called ready in the last evaluation. */
+  /** The workloads that the last evaluation found ready. If one restarts, an `eventually` begins its window anew. */
   get readyWorkloads(): Workload[] {
     const workloads: Workload[] = []
     for (const { readyWorkloads } of this.fields) if (readyWorkloads !== undefined) workloads.push(...readyWorkloads)
     return workloads
   }
 
-  /** Notes a query of the object `id`, or of a list if `id` is undefined. An existence test is a call of `exists`. */
+  /** Notes a query of the object `id`, or else of a list. After an existence test, its absence is not vacuous. */
   onQuery(resource: ResourceInfo, id: string | undefined, isExistenceTest: boolean): void {
     this.readsObjects = true
     this.readsControlledStatus ||= isUpdatedByControllerManager(resource)
@@ -106,7 +106,7 @@ export class Reads extends ReadLog {
     if (isExistenceTest) this.testedForExistence.push(id)
   }
 
-  /** Notes whether a read was made on the cluster under test, or on another one. */
+  /** Notes which cluster's actor system a read was made on, for `findOtherCluster` and `findConstantResult`. */
   override onSystemRead(system: object): void {
     this.origin ??= new Error('first read')
     if (system === this.testedSystem) this.readsTestedCluster = true
@@ -128,14 +128,14 @@ export class Reads extends ReadLog {
 
   /**
    * Notes a read of something that is no object, such as a traffic's counter. A cumulative value is a total of all
-   * requests since `cumulativeSinceMs`.
+   * requests since `cumulativeSinceMs`, which `findCumulativeReads` compares with the script's last action.
    */
   override onOtherRead(id: string, describe: () => string, cumulativeSinceMs = Infinity): void {
     super.onOtherRead(id, describe)
     this.cumulativeSinceMs = Math.max(this.cumulativeSinceMs ?? 0, cumulativeSinceMs)
   }
 
-  /** Notes a read of a view's field, such as `replicas`. */
+  /** Also keeps the read of a view's field, such as `replicas`, for `listMissingObjects` and `readyWorkloads`. */
   override onFieldRead(read: FieldRead): void {
     super.onFieldRead(read)
     this.fields.push(read)
@@ -150,7 +150,7 @@ export class Reads extends ReadLog {
     return this.findOtherCluster() ?? (acceptsVacuousTruth ? this.findVacuousTruth() : undefined)
   }
 
-  /** Returns a diagnostic if the condition has read only another cluster. */
+  /** Returns a diagnostic if the condition has read only another cluster, as a closure over the wrong variable does. */
   findOtherCluster(): DiagnosticInput | undefined {
     if (this.readsTestedCluster || !this.readsOtherCluster) return undefined
     return this.describe(
@@ -186,7 +186,7 @@ export class Reads extends ReadLog {
     return { ...this.describe(remark), kind: 'coverage', id: `stopped-actor:${this.name}` }
   }
 
-  /** Returns a warning if an actor has passed through a state that the condition asks for. */
+  /** Returns a warning if an `always` asks for a state that an actor has entered and left too quickly to be seen. */
   findUnseenState(): WarningInput | undefined {
     const unseen = this.blindSpots.unseenState
     if (unseen === undefined) return undefined
@@ -194,7 +194,7 @@ export class Reads extends ReadLog {
     return { ...this.describe(remark), kind: 'coverage', id: `unseen-state:${this.name}` }
   }
 
-  /** Returns a warning if the condition has read only totals of traffic that is older than the action at `actionMs`. */
+  /** Returns a warning if requests from before the action at `actionMs` may alone have made an `eventually` true. */
   findCumulativeReads(actionMs: number): WarningInput | undefined {
     const { cumulativeSinceMs = Infinity } = this
     if (this.readsObjects || cumulativeSinceMs >= actionMs) return undefined
@@ -236,13 +236,13 @@ export class Reads extends ReadLog {
     const isEvidence = ({ value }: FieldRead): boolean =>
       Array.isArray(value) && (value.length > 0 || this.kind !== 'always')
     const defaulted = counted.filter((read) => !isEvidence(read))
-    const getObject = ({ target }: FieldRead): NamedObject => this.resolve(target)
+    const getObject = ({ target }: FieldRead): NamedObject => this.toStoredObject(target)
     const tested = fields.filter(({ field }) => field === 'object').map((read) => formatId(getObject(read)))
     return defaulted.map(getObject).filter((each) => ![...tested, ...this.testedForExistence].includes(formatId(each)))
   }
 
   /** Returns the stored object behind a view. For a Helm release, that is the Secret of its first revision. */
-  private resolve({ resource, namespace, name }: ViewTarget): NamedObject {
+  private toStoredObject({ resource, namespace, name }: ViewTarget): NamedObject {
     if (resource === RELEASE_RESOURCE)
       return { resource: this.cluster.reader.resolve('secrets'), namespace, name: toReleaseSecretName(name, 1) }
     return { resource: this.cluster.reader.resolve(resource), namespace, name }

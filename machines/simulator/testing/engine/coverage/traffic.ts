@@ -72,10 +72,7 @@ function checkSenderHadPods({ input, senderLostAtMs, unsent }: TrafficContext): 
   return { id: `${property} from ${object}: end`, problem: describe(reason) }
 }
 
-/**
- * Says why the test's reads of a traffic's results could not have shown its failures, or returns undefined if they
- * could.
- */
+/** Says why the test's reads of a traffic's results could not have shown its failures. Undefined if they could. */
 function describeUnreadResults({ sent, failed }: TrafficContext, read: CounterRead | undefined): string | undefined {
   if (read === 'read') return undefined
   const failures = `${failed} of ${sent} requests failed`
@@ -87,10 +84,7 @@ function describeUnreadResults({ sent, failed }: TrafficContext, read: CounterRe
   return `${reason}, and ${failures}. Check the results in an always condition, or after time has passed.`
 }
 
-/**
- * Warns if the test has not looked at a traffic's results properly. Traffic that was never read and never failed is
- * accepted.
- */
+/** Checks that the test has read a traffic's counters. Traffic that was never read and never failed is exempt. */
 function checkCountersWereRead(
   traffic: TrafficContext,
   address: Address,

@@ -42,7 +42,7 @@ export class Diagnostics {
   }
 
   /**
-   * Withdraws the failures so far, because what the run has observed cannot be trusted.
+   * Withdraws the failures so far, because they cannot be trusted, as after a lost connection to a real cluster.
    *
    * @internal
    */
@@ -50,7 +50,7 @@ export class Diagnostics {
     this.lists.failed = []
   }
 
-  /** Adds a diagnostic without ending the run. It gets the facts about the cluster that it does not mention yet. */
+  /** Records a failure or an inconclusive result, with the facts that it does not mention yet. The run goes on. */
   report(outcome: Outcome, diagnostic: DiagnosticInput): void {
     const { cluster } = this
     const { message, details: own = [] } = diagnostic
@@ -58,28 +58,28 @@ export class Diagnostics {
     if (outcome === 'failed') details.push(...suggestStandInForKilledProgram(cluster))
     // A failure gets its faults later, together with its explanation.
     else details.push(...describeRecentFaults(cluster))
-    this.lists[outcome].push(createDiagnostic({ ...this.origin, ...diagnostic, details }))
+    this.lists[outcome].push(createDiagnostic({ ...this.timeAndSeed, ...diagnostic, details }))
   }
 
   warn(warning: WarningInput): void {
-    this.warnings.push(createWarning({ ...this.origin, ...warning }))
+    this.warnings.push(createWarning({ ...this.timeAndSeed, ...warning }))
   }
 
-  /** Records a check that is neither a condition nor a wait, such as `assertions`. */
+  /** Records a check other than a condition, such as `assertions`, so that the test does not count as empty. */
   countCheck(name: string): void {
     this.checks.add(name)
   }
 
   /**
-   * Records a requirement that at least one run of the test must meet.
+   * Records a requirement that at least one run of the test must meet, such as that a `sometimes` has been true.
    *
-   * @param problem The diagnostic to report if no run meets it, or undefined if this run has met it. One with
-   * an ID is a warning.
+   * @param problem The diagnostic to report if no run meets it, or undefined if this run has met it. A problem with an
+   * `id` of its own is only a warning.
    */
   require(id: string, problem?: RequirementProblem, outcome: Outcome = 'inconclusive'): void {
     const isInconclusive = problem !== undefined && problem.id === undefined && outcome === 'inconclusive'
     const complete = isInconclusive ? this.addFactsToFirstReason(problem) : problem
-    this.requirements.push(createRequirement(id, complete, this.origin, outcome))
+    this.requirements.push(createRequirement(id, complete, this.timeAndSeed, outcome))
   }
 
   /**
@@ -107,8 +107,7 @@ export class Diagnostics {
     }
   }
 
-  /** When and in which run a diagnostic arises. */
-  private get origin(): Pick<Diagnostic, 'atMs' | 'seed'> {
+  private get timeAndSeed(): Pick<Diagnostic, 'atMs' | 'seed'> {
     return { atMs: this.cluster.now, seed: this.cluster.system.seed }
   }
 }

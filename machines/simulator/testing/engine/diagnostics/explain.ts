@@ -18,8 +18,8 @@ import type { Diagnostic } from '../verdict.ts'
 import { withoutConsoleOutput } from './silence.ts'
 
 /**
- * Adds an explanation to a failure that concerns a Kubernetes object, the recent faults, and what the user's programs were doing.
- * The result is a report, so its text is redacted.
+ * Returns the failure with all that its report shows: what `addExplanation` finds, and the recent faults. Secret values
+ * are redacted from the text.
  *
  * @param cluster The cluster at the end of the failed run.
  */
@@ -30,17 +30,14 @@ export function explainFailure<F extends Diagnostic>(cluster: Cluster, failure: 
   return { ...explained, ...getRedactor(cluster).redactData({ ...text, ...findRecentFaults(cluster, failure) }) }
 }
 
-/**
- * Returns the faults in effect at the failure, and the last that had ended. Unlike an explanation, that needs no
- * replay.
- */
+/** Returns the faults in effect at `atMs`, and the last that had ended, as a field to spread into a diagnostic. */
 function findRecentFaults({ system }: Cluster, { atMs }: Pick<Diagnostic, 'atMs'>): Pick<Diagnostic, 'recentFaults'> {
   const periods = listScheduledFaults(system).flatMap((entry) => toFaultPeriod(entry) ?? [])
   const recentFaults = selectFaults(periods, atMs)
   return recentFaults.length > 0 ? { recentFaults } : {}
 }
 
-/** Returns labelled lines with the faults in effect now, and the last that has ended. */
+/** Formats the faults in effect now, and the last that has ended, as lines for an inconclusive result. */
 export function describeRecentFaults(cluster: Cluster): string[] {
   const { recentFaults = [] } = findRecentFaults(cluster, { atMs: cluster.now })
   return formatFaults(recentFaults).map((line) => getRedactor(cluster).redactText(line))
@@ -87,14 +84,17 @@ export function explainVerdict<V extends { readonly failures: readonly Diagnosti
   return { ...verdict, failures: [explainFailure(cluster, first), ...others.map(addFaults)] }
 }
 
-/** Explains the first object in `ids` that has or had a problem. An ID is `Kind/namespace/name` or `Kind/name`. */
+/** Explains a finding of the manifest check by the first object in `ids`, such as `Node/a`, that has had a problem. */
 export const explainObjectIds = (trace: ClusterTrace, ids: readonly string[]): Explanation | undefined =>
   explainProblem(
     trace,
     ids.flatMap((id) => findKeyOfObjectId(trace, id) ?? []),
   )
 
-/** Replays a run to trace it. Returns undefined if the replay throws, as with a nondeterministic user controller. */
+/**
+ * Replays a run to record its steps for an explanation. Returns undefined on a real cluster, or if the replay throws,
+ * as with a nondeterministic user controller.
+ */
 export function tryTraceRun(cluster: Cluster, recording?: Recording): ClusterTrace | undefined {
   if (cluster.real !== undefined) return undefined
   try {

@@ -26,19 +26,19 @@ export function describeStoppedActors({ system }: Cluster): string[] {
   ])
 }
 
-/** Warns if there are spawned actors, which `faults`, such as "systematic faults", never target. */
-export function warnOfUntargetedActors({ system }: Cluster, faults: string): Warning[] {
+/** Returns a warning if the user has spawned actors, which a search with `faultsLabel` seems to test but never hits. */
+export function warnOfUntargetedActors({ system }: Cluster, faultsLabel: string): Warning[] {
   const actors = listSpawnedActors(system)
   if (actors.length === 0) return []
   const advice = 'Use random pause faults, or call cluster.faults.crash(actor.id) and spawn the actor again.'
-  const message = `${faults} do not target spawned actors (${formatNames(actors)}). ${advice}`
+  const message = `${faultsLabel} do not target spawned actors (${formatNames(actors)}). ${advice}`
   return [createWarning({ id: 'spared-code', property: 'spawned actors', message })]
 }
 
 const listFiredFaults = ({ system }: Cluster) =>
   listScheduledFaults(system).filter(({ owner, injected }) => owner === 'generated' && injected > 0)
 
-/** Counts the generated faults that have hit the user's code. Returns undefined if there is no such code. */
+/** Counts the generated faults that have hit the user's code, for `RunResult.hits`. Undefined without such code. */
 export function countFaultsOnUserCode(cluster: Cluster): number | undefined {
   if (listUserCode(cluster).length === 0) return undefined
   return listFiredFaults(cluster).filter(({ hits = [] }) => hits.length > 0).length
@@ -75,7 +75,7 @@ export function requireFaultOnUserCode(
   return { ...result, requirements: [...result.requirements, requirement] }
 }
 
-/** Mentions `standIn` if a generated fault has killed a program, which may be a fake that keeps its data in memory. */
+/** Returns a hint for a failure if a generated fault has killed a program, which may be only an in-memory fake. */
 export function suggestStandInForKilledProgram(cluster: Cluster): string[] {
   const killed = listFiredFaults(cluster)
     .filter(({ fault }) => isKilling(fault.kind))

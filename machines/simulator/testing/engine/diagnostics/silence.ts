@@ -8,10 +8,7 @@ interface Stream {
 /** A browser has no `process`. */
 const host = globalThis as { console?: object | undefined; process?: { stdout?: Stream; stderr?: Stream } }
 
-/**
- * Returns a console that prints nothing. Its methods are ordinary properties, so that `vi.spyOn` can still replace
- * them.
- */
+/** Returns a console that prints nothing. Its methods are ordinary properties, which `vi.spyOn` can replace. */
 function createSilentConsole(console: object | undefined): object {
   const silent = Object.create(console ?? null)
   for (const name in silent)
@@ -27,7 +24,7 @@ function discardWrite(...args: unknown[]): boolean {
 }
 
 /** Replaces a property, and returns a function that restores it. */
-function replace<T, K extends keyof T>(target: T, key: K, value: T[K]): () => void {
+function replaceProperty<T, K extends keyof T>(target: T, key: K, value: T[K]): () => void {
   const original = target[key]
   target[key] = value
   return () => {
@@ -42,8 +39,8 @@ function replace<T, K extends keyof T>(target: T, key: K, value: T[K]): () => vo
 export function withoutConsoleOutput<T>(action: () => T): T {
   const streams = [host.process?.stdout, host.process?.stderr].filter((stream) => stream !== undefined)
   const restorers = [
-    replace(host, 'console', createSilentConsole(host.console)),
-    ...streams.map((stream) => replace(stream, 'write', discardWrite)),
+    replaceProperty(host, 'console', createSilentConsole(host.console)),
+    ...streams.map((stream) => replaceProperty(stream, 'write', discardWrite)),
   ]
   try {
     return action()

@@ -60,25 +60,25 @@ export class GeneratedFaults {
     return this.handles.filter(({ injected }) => injected > 0)
   }
 
-  /** Whether a fault has started, or may start before the next action. */
+  /** Whether a fault has started or is scheduled. If so, a model cannot hold its timers to their exact delays. */
   get mayHaveFired(): boolean {
     return this.handles.some(({ status, startedAtMs }) => status === 'pending' || startedAtMs !== undefined)
   }
 
-  /** When the next timed fault starts. */
+  /** When the next timed fault starts, if one is scheduled. A model lets time pass until none is left. */
   get nextStartMs(): number | undefined {
     return this.next?.handle.startsAtMs
   }
 
-  /** When the active faults that have a duration end. Undefined if there are none. */
+  /** When the last active fault with a duration ends, if there is one. New faults are generated for after that. */
   get activeUntilMs(): number | undefined {
     const endsMs = this.handles.filter(({ status }) => status === 'active').flatMap(({ endsAtMs }) => endsAtMs ?? [])
     return endsMs.length === 0 ? undefined : Math.max(...endsMs)
   }
 
   /**
-   * Whether a fault was active during a `TestedPeriod`. If not, the conditions have passed without facing a fault. If
-   * the run has no such period, any fault that fired counts.
+   * Whether a fault was active during a `TestedPeriod`, or has fired in a run without such periods. A search in which
+   * no run has that is reported, because its conditions have passed without facing a fault.
    */
   get hasTestedCondition(): boolean {
     const { periods, waits } = this
@@ -93,12 +93,12 @@ export class GeneratedFaults {
    * Lists the faults needed to repeat the run: those that fired, and those that only selected their target pods,
    * because the selection can change the run's timing.
    */
-  listFired(): readonly Fault[] {
+  listFaultsForReplay(): readonly Fault[] {
     return this.handles.filter(hasTakenEffect).map(nameChosenPods)
   }
 
-  /** Explains a failed assertion or command that has left the cluster no time to recover from a fault. */
-  describeRecentFault(): string[] {
+  /** Returns a hint for a failed assertion or command, if a fault acted shortly before it and may be its cause. */
+  suggestWaitingForRecovery(): string[] {
     const { now } = this.cluster
     const sinceMs = Math.max(this.actionStartMs, now - RECENT_MS)
     const recent = this.handles.findLast((handle) => hasTakenEffect(handle) && getEndMs(handle) >= sinceMs)
@@ -121,7 +121,7 @@ export class GeneratedFaults {
     this.action = 0
     this.originMs = this.cluster.now
     const unanchored = isGenerator ? [] : source.filter(({ anchor }) => anchor === undefined)
-    this.add([...unanchored, ...this.listFaultsOfAction()])
+    this.enqueue([...unanchored, ...this.listFaultsOfAction()])
   }
 
   /**
@@ -134,7 +134,7 @@ export class GeneratedFaults {
     this.actionStartMs = this.cluster.now
     if (isOrigin) this.originMs = this.cluster.now
     this.queue = this.queue.filter(({ anchor }) => anchor === undefined)
-    this.add(this.listFaultsOfAction())
+    this.enqueue(this.listFaultsOfAction())
   }
 
   /**
@@ -150,7 +150,7 @@ export class GeneratedFaults {
   }
 
   /**
-   * Records a period in which faults can affect a condition.
+   * Records a period in which faults can affect a condition, such as the life of an `always`, for `hasTestedCondition`.
    *
    * @param toMs Infinity if the end is not known yet. The caller later sets `toMs` on the returned period.
    */
@@ -160,14 +160,14 @@ export class GeneratedFaults {
     return period
   }
 
-  /** Cancels the timed faults that have not started. Later actions get none. */
+  /** Cancels the timed faults that have not started and generates no more, so that the cluster can settle. */
   stop(): void {
     this.source = []
     this.queue = []
     this.scheduleNext()
   }
 
-  /** Stops observing the cluster, without changing it. */
+  /** Stops waiting for the scheduled fault to start, so that no other follows it. The cluster is not changed. */
   detach(): void {
     this.next?.unsubscribe()
   }
@@ -194,10 +194,8 @@ export class GeneratedFaults {
     })
   }
 
-  /**
-   * Queues the faults that have a start time. Those that a request triggers, or that are due already, are injected now.
-   */
-  private add(faults: readonly Fault[]): void {
+  /** Queues the faults that have a start time. Those with a trigger, or due and without an anchor, are injected now. */
+  private enqueue(faults: readonly Fault[]): void {
     const { now } = this.cluster
     for (const fault of faults) {
       const start = getStartMs(fault, now)
@@ -244,9 +242,7 @@ export class GeneratedFaults {
   }
 }
 
-/**
- * Returns when a fault ends or has ended. An instant fault ends when it starts, and one without a duration never does.
- */
+/** Returns when a fault ends: at its start if it is instant, and never if it is active without a duration. */
 function getEndMs({ status, startedAtMs = -Infinity, endsAtMs }: FaultState): number {
   return endsAtMs ?? (status === 'active' ? Infinity : startedAtMs)
 }

@@ -9,12 +9,10 @@ import { getDiagnosticKey, type RunResult } from '../verdict.ts'
 /** A generator that yields candidates, receives whether each still fails, and returns the smallest failing one. */
 type ShrinkGenerator<T> = Generator<readonly T[], readonly T[], boolean>
 
-/**
- * Lists simpler forms of an item, simplest first. Shrinking continues from the first form that still fails the test.
- */
+/** Lists simpler forms of an item, simplest first. Shrinking continues from the first form that still fails. */
 type Simplify<T> = (item: T) => Iterable<T>
 
-/** Returns a smaller list for which `stillFails` is true. See `shrinkStepwise`. */
+/** Runs `shrinkStepwise` with `stillFails` as its test, and returns the smallest list that has failed. */
 export function* shrinkList<T>(
   original: readonly T[],
   stillFails: (candidate: readonly T[]) => Task<boolean>,
@@ -32,7 +30,7 @@ export function* shrinkList<T>(
  */
 export function* shrinkStepwise<T>(original: readonly T[], simplify: Simplify<T> = () => []): ShrinkGenerator<T> {
   let items = original
-  function* tryFirst(candidates: Iterable<readonly T[]>): Generator<readonly T[], boolean, boolean> {
+  function* adoptFirstFailing(candidates: Iterable<readonly T[]>): Generator<readonly T[], boolean, boolean> {
     for (const candidate of candidates) {
       if (!(yield candidate)) continue
       items = candidate
@@ -46,16 +44,16 @@ export function* shrinkStepwise<T>(original: readonly T[], simplify: Simplify<T>
   for (let size = items.length; size > 0; ) {
     const { length } = items
     for (let start = Math.floor((length - 1) / size) * size; start >= 0; start -= size)
-      yield* tryFirst([items.toSpliced(start, size)])
+      yield* adoptFirstFailing([items.toSpliced(start, size)])
     // Single items are tried again after a removal, because that may have made another item unnecessary.
     const mayShrinkFurther = items.length < length && items.length > 0
     size = size > 1 ? Math.min(items.length, Math.ceil(size / 2)) : Number(mayShrinkFurther)
   }
-  for (let i = 0; i < items.length; ) if (!(yield* tryFirst(listSimplified(i)))) i++
+  for (let i = 0; i < items.length; ) if (!(yield* adoptFirstFailing(listSimplified(i)))) i++
   return items
 }
 
-/** Whether two runs first failed on the same property and object. */
+/** Whether two runs first failed on the same property and object, so that a rerun has reproduced the failure. */
 export const isSameFailure = ({ failures: [a] }: RunResult, { failures: [b] }: RunResult): boolean =>
   a !== undefined && b !== undefined && getDiagnosticKey(a) === getDiagnosticKey(b)
 

@@ -26,7 +26,7 @@ export function monitorUserCode(run: RunContext): Monitor {
   const monitor = observeUserCode(run)
   return {
     finish() {
-      for (const { id, problem } of monitor.checkFunctions()) run.diagnostics.require(id, problem)
+      for (const { id, problem } of monitor.checkCalls()) run.diagnostics.require(id, problem)
       for (const warning of monitor.listUnfinishedSyncs()) run.warn(warning)
     },
   }
@@ -62,13 +62,13 @@ export const monitorDeclarations = (run: RunContext): Monitor => requireAtEnd(ru
 export const monitorTraffic = (run: RunContext): Monitor =>
   requireAtEnd(run, () => listTrafficRequirements(run.cluster, { mustReadCounters: true }))
 
-/** Requires the test's traffic to have had a running sender, whether or not its results were read. */
+/** Like `monitorTraffic`, for a run such as a matcher's, after which the test may still read the results. */
 export const monitorTrafficSenders = (run: RunContext): Monitor =>
   requireAtEnd(run, () => listTrafficRequirements(run.cluster, { mustReadCounters: false }))
 
 export const monitorCommandWarnings = (run: RunContext): Monitor => ({ finish: () => reportCommandWarnings(run) })
 
-/** Reports the warnings of kubectl and Helm that no test on this cluster has reported yet. */
+/** Turns the warnings that kubectl and Helm have printed into warnings of the run. Each is reported only once. */
 export function reportCommandWarnings({ cluster, diagnostics }: Pick<RunContext, 'cluster' | 'diagnostics'>): void {
   const { warnings } = cluster.kubectl.runner
   for (const [warning, { program, verb, objects }] of warnings) {
@@ -80,6 +80,7 @@ export function reportCommandWarnings({ cluster, diagnostics }: Pick<RunContext,
 
 const MAX_WARNED_OBJECTS = 5
 
+/** Returns a phrase such as ` for a, b, c, d, e and 2 more`, or `''` if the warning concerns no object. */
 function formatWarnedObjects(objects: readonly string[]): string {
   if (objects.length === 0) return ''
   const omittedCount = objects.length - MAX_WARNED_OBJECTS

@@ -49,15 +49,14 @@ class HotLoopMonitor {
   private readonly objects = new Map<Address, ReconcileHistory>()
   /** Maps each request to the reconcile that last sent it. The API server sees only the controller's shared client. */
   private readonly requests = new Map<string, ReconcileHistory>()
+  /** The controllers' own writes, by the ID that `getChangeId` gives to the resulting change in a cache. */
   private readonly writes = new Map<string, Pick<ReconcileHistory, 'controller' | 'depth'>>()
 
   constructor(controllers: readonly ControllerDefinition[]) {
     this.controllers = new Map(controllers.map((controller) => [`${controller.name}-controller`, controller]))
   }
 
-  /**
-   * Passes a step on by its actor: an API request that etcd has answered, a reconcile, or a controller's work queue.
-   */
+  /** Follows a step of an API request, a reconcile or a work queue, to link each write to the reconciles it causes. */
   observe(record: TraceRecord, { before, after }: ActorStepSnapshots): void {
     const { machine, event, to } = record
     if (after === undefined) return
@@ -98,10 +97,11 @@ class HotLoopMonitor {
     if (resource !== undefined && isRunning && !isInitialList)
       for (const delta of deltas)
         for (const key of controller.mapToKeys(resource, delta, view))
-          if (typeof key === 'string') this.getHistory(controller, `${to}/${key}`).triggers.push(getChangeId(delta))
+          if (typeof key === 'string')
+            this.getOrCreateHistory(controller, `${to}/${key}`).triggers.push(getChangeId(delta))
     for (const effect of effects) {
       if (effect.do !== 'send' || effect.event.type !== 'sync.requested') continue
-      if (!this.startReconcile(this.getHistory(controller, effect.to))) continue
+      if (!this.startReconcile(this.getOrCreateHistory(controller, effect.to))) continue
       const object = view[controller.resource]?.objects.get(effect.to.slice(to.length + 1))
       if (object !== undefined) throw createHotLoopError(controller, formatObjectId(object.kind, object.metadata))
     }
@@ -127,8 +127,7 @@ class HotLoopMonitor {
     return Math.min(history.selfTriggers, history.depth) >= MAX_SELF_TRIGGERED_RECONCILES
   }
 
-  /** Returns the history of the object that the actor at `address` reconciles, and creates it at the first call. */
-  private getHistory(controller: ControllerDefinition, address: Address): ReconcileHistory {
+  private getOrCreateHistory(controller: ControllerDefinition, address: Address): ReconcileHistory {
     const history = this.objects.get(address) ?? {
       controller,
       triggers: [],
@@ -141,6 +140,7 @@ class HotLoopMonitor {
   }
 }
 
+/** Identifies a request by its content, which is the same where a reconcile sends it and where etcd answers it. */
 const getRequestId = ({ user, verb, resource, namespace, name }: ApiRequest): string =>
   [user.name, verb, resource, namespace, name].join(' ')
 
@@ -200,8 +200,8 @@ export class UserCodeMonitor {
     return this.syncMonitors.flatMap((monitor) => monitor.listWarnings())
   }
 
-  /** Checks that each function was called, and did not always throw. */
-  checkFunctions(): readonly CoverageCheck[] {
+  /** Checks that each controller, webhook and external system was called, and that no function always threw. */
+  checkCalls(): readonly CoverageCheck[] {
     const toCheck = (id: WarningId, property: string, remark: string | undefined): CoverageCheck => ({
       id: property,
       problem: remark === undefined ? undefined : { id, property, message: `${property}: ${remark}` },
@@ -240,16 +240,16 @@ export class UserCodeMonitor {
     const sent = effects.flatMap((effect) => (effect.do === 'send' ? [effect.event] : []))
     const result = sent.find((event): event is WebhookResult => event.type === 'webhook.result')
     if (result?.isFunctionError || result?.body !== undefined)
-      this.record(formatWebhookCall((after?.context as WebhookCall | undefined)?.webhook.name), result.error)
+      this.recordOutcome(formatWebhookCall((after?.context as WebhookCall | undefined)?.webhook.name), result.error)
     const finished = sent.find((event): event is SyncFinished => event.type === 'sync.finished')
     if (controller === undefined || finished === undefined || finished.outcome === 'gone') return
     const events = sent.filter((event): event is RecordEventMessage => event.type === 'event.record')
     const failure = finished.outcome === 'failed' ? events.find(({ reason }) => reason === 'ReconcileError') : undefined
-    this.record(formatReconcile(controller), failure?.message)
+    this.recordOutcome(formatReconcile(controller), failure?.message)
   }
 
-  /** Keeps the latest error of a function, unless one of its calls has returned. */
-  private record(description: string, error: string | undefined): void {
+  /** Keeps the latest error of a function, unless a call has returned: only one that always throws is reported. */
+  private recordOutcome(description: string, error: string | undefined): void {
     const hasReturned = this.errors.has(description) && this.errors.get(description) === undefined
     if (!hasReturned) this.errors.set(description, error)
   }

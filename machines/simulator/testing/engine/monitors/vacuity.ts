@@ -49,7 +49,7 @@ function describeNeverTrue(condition: Condition): DiagnosticInput {
   return condition.describe(NEVER_TRUE_REMARK)
 }
 
-/** Otherwise a condition would pass by reading another cluster, a deleted object, or a copy that never updates. */
+/** Without this rule, a condition would pass by reading another cluster, a deleted object, or an outdated copy. */
 function requireReadsOfTestedCluster({ diagnostics, names }: RunContext, conditions: readonly Condition[]): void {
   for (const reads of [...conditions, ...names.waits]) {
     const inconclusiveReason = reads.findInconclusiveReason()
@@ -58,7 +58,7 @@ function requireReadsOfTestedCluster({ diagnostics, names }: RunContext, conditi
   }
 }
 
-/** Otherwise `c.get('pods').every(…)` would pass on the empty list of `default`, while the pods run in `shop`. */
+/** Without this rule, `c.get('pods').every(…)` would pass on the empty list of `default`, with the pods in `shop`. */
 function requireListsInUsedNamespaces({ diagnostics, names }: RunContext, conditions: readonly Condition[]): void {
   for (const condition of conditions.filter(({ readsLists }) => readsLists)) {
     const problem = condition.findWrongNamespace((resource) => names.listNamespacesWith(resource))

@@ -50,8 +50,8 @@ const isTask = ({ config: { origin }, graceMs }: ContainerContext): boolean =>
   origin?.runsToCompletion === true && origin.field.includes('.containers[') && graceMs === 0
 
 /**
- * Whether a request comes from the test, directly or through a dependent. Probes, health checks and the background
- * requests of scripts in the cluster do not. Those of a Job do, because a test runs a Job for its result.
+ * Whether a request comes from the test, directly or through a dependent. Only such requests cause warnings, unlike
+ * probes, health checks and background scripts. Those of a Job count, because a test runs a Job for its result.
  */
 export function isTestRequest(system: ActorSystem, { payload, client }: Packet): boolean {
   // A mere connection would not make the container call its dependencies, unless it comes from a dependent.

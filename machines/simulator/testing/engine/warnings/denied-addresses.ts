@@ -82,7 +82,7 @@ function findExternalPort({ port, name, scheme = '' }: HostMention, texts: reado
   return digits === undefined ? getSchemePort(scheme) : Number(digits)
 }
 
-/** Returns why the lookup is denied, or else why the connection is, if it is denied to every ready endpoint. */
+/** Says why a NetworkPolicy keeps the pod from an address: its DNS lookup is denied, or every ready endpoint is. */
 export function findPolicyDenial(client: PolicyClient, dependency: NamedAddress): string | undefined {
   const { host, service } = dependency
   const { hostAliases = [] } = client.pod.spec
@@ -113,10 +113,7 @@ function findLookupDenial(client: PolicyClient): string | undefined {
   return evaluatePolicies(table, { ...query, protocol: 'UDP', destination: CLUSTER_DNS_POD }, 'egress').denial?.reason
 }
 
-/**
- * Returns the port of an address, or undefined if neither the settings nor the scheme give it, so that the program may
- * use any.
- */
+/** Returns the address's port if a setting or the scheme states it. Otherwise the program may use any port. */
 function findStatedPort({ texts }: PolicyClient, { scheme = '', address }: NamedAddress): number | undefined {
   const port = Number(address.split(':')[1])
   const mentions = texts.flatMap(({ text }) => listPortMentions(text))
@@ -171,7 +168,7 @@ function findConnectionDenial(client: PolicyClient, target: Target): string | un
   return denial?.reason
 }
 
-/** Policies neither select nor recognize a pod on the host network. */
+/** Returns the pod as policies see it: they neither select nor recognize a pod on the host network. */
 const toPolicyPeer = (pod: Pod | undefined): Pod | undefined => (pod?.spec.hostNetwork ? undefined : pod)
 
 const createFlow = (client: PolicyClient, target: Target): PolicyFlow => ({

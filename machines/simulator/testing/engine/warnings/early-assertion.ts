@@ -111,7 +111,7 @@ function toVersion(value: unknown): unknown {
     .join()
 }
 
-/** Advances the fork until one of the values changes, for at most a stability window. */
+/** Advances the fork until one of the values changes, and returns that one. Gives up after a stability window. */
 function awaitChange(
   fork: Cluster,
   values: readonly UnchangedValue[],

@@ -95,7 +95,7 @@ class LateCrashMonitor {
     return { id: `late-crash:${object}`, property: 'late crash', object, atMs: now, message, details }
   }
 
-  /** Returns the virtual time from which neither a fault nor the script's last command explains a crash. */
+  /** Returns the time from which no fault or command explains a crash. Infinity if a fault is active and has no end. */
   findUndisturbedFromMs(): number {
     let fromMs = this.startMs + MIN_WINDOW_MS
     for (const { status, startedAtMs, endsAtMs } of listScheduledFaults(this.cluster.system)) {
@@ -109,7 +109,7 @@ class LateCrashMonitor {
   }
 }
 
-/** Lists the containers that have failed, or have restarted more often than faults have hit their pod. */
+/** Lists the containers that have gone down more often than faults have hit their pod, and so by themselves. */
 function listCrashedContainers({ system }: Cluster, pod: Pod): string[] {
   const key = `${pod.metadata.namespace}/${pod.metadata.name}`
   const faultCount = listScheduledFaults(system).filter(({ pods }) => pods?.includes(key)).length
@@ -169,21 +169,21 @@ export function watchForLateCrash(run: RunContext, { continuesInFork = false }):
   run.onFinish(() => {
     if (run.hasEnded) return
     if (monitor.warning !== undefined) run.warn(monitor.warning)
-    else if (continuesInFork) lookAheadInFork(run)
+    else if (continuesInFork) warnOfCrashInFork(run)
   })
 }
 
-/** Looks ahead in a fork, if the finished run has passed without a look-ahead of its own. */
+/** Looks for a crash in a fork if a scenario has passed without a look-ahead, as one without an `always` does. */
 export function lookForLateCrash(run: RunContext): void {
   if (run.hasEnded || run.isLookingAhead || run.options.lookAhead !== undefined || !canLookAhead(run.cluster)) return
-  if (run.isWarningOn('late-crash')) lookAheadInFork(run)
+  if (run.isWarningOn('late-crash')) warnOfCrashInFork(run)
 }
 
 /**
  * Advances a fork of the cluster, and warns of the first crash of a container that is healthy now. Only the timers of
  * such pods are followed, so no time passes if none of them has one.
  */
-function lookAheadInFork(run: RunContext): void {
+function warnOfCrashInFork(run: RunContext): void {
   const fork = run.cluster.history.forkUnobserved()
   const monitor = new LateCrashMonitor(fork)
   const podIds = new Set<string | null>([...monitor.pods.values()].map(({ id }) => id))

@@ -19,9 +19,7 @@ export class RegressionMonitor {
   private revision: number
   /** Describes the writes after which the condition turned false. Undefined while the condition holds. */
   private cause: string | undefined
-  /**
-   * The first `cause` seen during the look-ahead. It is kept because a crash-looping pod may end up looking healthy.
-   */
+  /** The first `cause` in the look-ahead. It is kept because a crash-looping pod may end up looking healthy. */
   private lateCause: string | undefined
 
   constructor(run: RunContext, eventually: EventuallyCondition, predicate: ClusterPredicate) {
@@ -33,9 +31,10 @@ export class RegressionMonitor {
   }
 
   /**
-   * Evaluates the condition again if anything but a heartbeat was written since the previous call.
+   * Evaluates the condition again after any write but a heartbeat, and keeps the writes that made it false as `cause`.
    *
-   * @param isWindowComplete Whether the stability window has ended. Before that, `EventuallyCondition` evaluates the condition.
+   * @param isWindowComplete Whether the stability window has ended. Before that, `EventuallyCondition` evaluates the
+   * condition.
    */
   update(isWindowComplete: boolean, isLookingAhead: boolean): void {
     const { cluster, eventually, revision } = this
@@ -62,7 +61,7 @@ export class RegressionMonitor {
     return describe(`was false for a while in the look-ahead, ${this.lateCause}`)
   }
 
-  /** A condition that takes time would change the run, which advice must not do. */
+  /** A condition that advances time, as by calling `request`, is not watched: a warning must not change the run. */
   private get isWatching(): boolean {
     return this.isWarningOn && !this.eventually.advancesTime
   }

@@ -15,20 +15,20 @@ export function monitorUndeclaredPorts(run: RunContext): Monitor | undefined {
   if (!run.isWarningOn('undeclared-port')) return undefined
   const { system } = cluster
   const warnings = new Map<string, WarningInput>()
-  let examined: unknown
-  const examine = (): void => {
-    examined = system.notes.get(ASSUMED_PORT_TOPIC)
-    if (examined === undefined) return
+  let examinedNotes: unknown
+  const collectWarnings = (): void => {
+    examinedNotes = system.notes.get(ASSUMED_PORT_TOPIC)
+    if (examinedNotes === undefined) return
     for (const warning of listWarnings(cluster))
       if (!warnings.has(warning.message)) warnings.set(warning.message, warning)
   }
   // The script may correct or delete the objects later, so they are also examined when a port is first used.
   run.verifyContinuously(() => {
-    if (system.notes.get(ASSUMED_PORT_TOPIC) !== examined) examine()
+    if (system.notes.get(ASSUMED_PORT_TOPIC) !== examinedNotes) collectWarnings()
   })
   return {
     finish() {
-      examine()
+      collectWarnings()
       for (const warning of warnings.values()) diagnostics.warn(warning)
     },
   }

@@ -44,6 +44,7 @@ export class UnfinishedSyncMonitor {
     }
   }
 
+  /** Lists, at the end of the run, the syncs that are overdue although nothing keeps them from finishing. */
   listWarnings(): WarningInput[] {
     return [...this.syncs]
       .filter(([address, sync]) => this.isOverdue(sync) && !this.isBlocked(address))

@@ -14,9 +14,10 @@ import type { TraceSink } from '#runtime/actor-system/trace'
 import type { WarningInput } from '../verdict.ts'
 import { isTestRequest } from './assumed-successes.ts'
 
-const matches = (paths: readonly string[], target: string): boolean => isCalledFor({ paths }, { target }, false)
+const matchesAnyPattern = (paths: readonly string[], target: string): boolean =>
+  isCalledFor({ paths }, { target }, false)
 
-/** Finds the patterns such as `/cache` that match no request, while the test requests a path such as `/cache/a`. */
+/** Returns a trace observer that warns of a pattern such as `/cache` if the test requests only `/cache/a`. */
 export function watchUnmatchedPaths({ system }: Cluster): { sink: TraceSink; listWarnings(): WarningInput[] } {
   // A pattern that has matched is mapped to undefined.
   const warnings = new Map<string, WarningInput | undefined>()
@@ -30,9 +31,9 @@ export function watchUnmatchedPaths({ system }: Cluster): { sink: TraceSink; lis
     for (const { destination, paths = [] } of dependencies.declared)
       for (const pattern of paths.filter((each) => !each.includes('*'))) {
         const property = `calls of ${workload} to ${destination} for ${pattern}`
-        if (matches([pattern], path)) warnings.set(property, undefined)
+        if (matchesAnyPattern([pattern], path)) warnings.set(property, undefined)
         const wider = pattern.replace(/\/?$/, '/*')
-        if (warnings.has(property) || !matches([wider], path)) continue
+        if (warnings.has(property) || !matchesAnyPattern([wider], path)) continue
         const isCalled = dependencies.declared.some(
           (each) => each.destination === destination && isCalledFor(each, { target: path }, false),
         )
@@ -52,7 +53,7 @@ export function watchUnmatchedPaths({ system }: Cluster): { sink: TraceSink; lis
   return { sink, listWarnings: () => [...warnings.values()].filter((each) => each !== undefined) }
 }
 
-/** Finds the exec probes of running containers that pass one of the `paths` to a program that is not simulated. */
+/** Applies `checkProbes` to all containers, and returns one warning for each probe of a workload, not of each pod. */
 export function listUnsimulatedProbeWarnings(cluster: Cluster): WarningInput[] {
   const warnings = (cluster.reader.list('pods') as Pod[]).flatMap((pod) =>
     listContainers(cluster.system, pod).flatMap((container) => checkProbes(cluster, pod, container)),
@@ -60,7 +61,7 @@ export function listUnsimulatedProbeWarnings(cluster: Cluster): WarningInput[] {
   return [...new Map(warnings.map((each) => [each.property, each])).values()]
 }
 
-/** Warns of each exec probe of a container that passes a path of its `dependsOn` to a program that is not simulated. */
+/** Warns of an exec probe such as `./check /ready` that is not simulated, and so skips the calls for `/ready`. */
 function checkProbes(cluster: Cluster, pod: Pod, { config, dependencies }: ContainerContext): WarningInput[] {
   const workload = config.origin?.object
   if (dependencies === undefined || workload === undefined) return []
@@ -75,9 +76,9 @@ function checkProbes(cluster: Cluster, pod: Pod, { config, dependencies }: Conta
     )?.detail
     if (program === undefined) return []
     const args = words.slice(words.indexOf(program) + 1)
-    const mentioned = args.flatMap((arg) => /\/[^?]*/.exec(arg.replace('://', ''))?.[0] ?? [])
+    const mentionedPaths = args.flatMap((arg) => /\/[^?]*/.exec(arg.replace('://', ''))?.[0] ?? [])
     return dependencies.declared.flatMap(({ destination, paths = [] }): WarningInput[] => {
-      const path = mentioned.find((each) => matches(paths, each))
+      const path = mentionedPaths.find((each) => matchesAnyPattern(paths, each))
       if (path === undefined) return []
       const property = `the ${probe} of container ${name} of ${workload}`
       const message =

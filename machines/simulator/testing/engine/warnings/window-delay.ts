@@ -61,21 +61,21 @@ export function countProgress(object: ApiObject): PodCounts {
   }
 }
 
-/** Returns phrases such as `from 0 to 1 succeeded pods`. */
+/** Returns a phrase such as `from 0 to 1 succeeded pods` for each number that has changed. */
 export const describeProgress = (before: PodCounts, after: PodCounts): string[] =>
   Object.keys(before)
     .filter((key) => before[key] !== after[key])
     .map((key) => `from ${before[key]} to ${after[key]} ${key} pods`)
 
-/** Lists the workloads that the last evaluation of a condition has read. A list of pods includes some that it ignores. */
+/** Lists the workloads that a condition has last read. Listed pods are left out, since it may ignore most of them. */
 function listReadWorkloads(reads: Reads): ApiObject[] {
   const listed = reads.listObjects('items').filter(({ kind }) => kind !== 'Pod')
   return [...reads.listObjects('object'), ...listed].filter((object) => Object.keys(countProgress(object)).length > 0)
 }
 
 /**
- * Guesses which of the pods that the condition lists has made it true: the one that was written last. Returns undefined
- * if that write came after the condition became true.
+ * Guesses which of the pods that the condition lists has made it true, and so may be the target of the delayed call:
+ * the one that was written last. Returns undefined if that write came after the condition became true.
  */
 function findAwaitedPod({ condition, trueSinceRevision = 0 }: EventuallyCondition): ApiObject | undefined {
   const pods = condition.listObjects('items').filter(({ kind }) => kind === 'Pod')
@@ -217,6 +217,9 @@ export class WindowDelay {
     return warnings
   }
 
+  /**
+   * Returns a warning's message: which call was delayed by which windows, the `change` that it missed, and what to do.
+   */
   private describeDelay(change: string, advice: string): string {
     const { now } = this.run.cluster
     const names = [...this.windowStarts.keys()].map(({ condition }) => `"${condition.name}"`)
