@@ -145,7 +145,7 @@ export function rejectFlagsForModels(
   if (test === undefined) return
   rejectClusterOptionsForModel(overrides)
   const reason = `does not apply to the model in ${test.file}`
-  rejectFlags(command, ['settles', 'etcdLinearizable'], reason)
+  rejectFlags(command, ['settles'], reason)
   const { operator, budget, faults, systematic, config } = command.opts()
   if (operator !== undefined) return
   const usesConfig = tests.some((each) => !each.model || each.config?.values.warnings !== undefined)

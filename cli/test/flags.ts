@@ -32,7 +32,6 @@ const createScenarioFlags = () =>
     )
     .option('--every <duration>', 'mean time between faults (default: from the scenario, or 30s)', parseDurationFlag)
     .option('--until <duration>', 'when to stop new faults (default: from the scenario, or 5m)', parseDurationFlag)
-    .option('--etcd-linearizable', 'also check that etcd reads, writes and watches are consistent')
     .option('--settles', 'at the end, every workload must become ready and stay ready')
     .option('--stable-for <duration>', 'how long a condition must stay true (default: at least 1m)', parseDurationFlag)
     .option('--within <duration>', 'the limit for conditions and readiness (default: 10m)', parseDurationFlag)

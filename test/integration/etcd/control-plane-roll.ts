@@ -1,9 +1,11 @@
 /** Replaces all three control planes under traffic, writes and random faults. */
 import { type Cluster, createCluster, scenario } from 'kube-orrery'
 import { expect } from 'vitest'
+import type { EtcdHistoryRecorder } from '#control-plane/etcd/history/recorder'
 import { generateRandomFaults, listDefaultFaultKinds } from '#faults/random'
 import { replayRecording } from '#runtime/actor-system/replay/record'
 import { formatDiagnostics } from '#testing/engine/verdict'
+import { checkEtcdHistory, recordEtcdHistories } from '#testing/etcd/consistency'
 import { runScenario } from '#testing/scenario/scenario'
 
 /** Hosts boot quickly, so that faults meet the learner and its promotion. */
@@ -42,7 +44,9 @@ function replace(cluster: Cluster, ordinal: number): void {
 export function checkControlPlaneRoll(seed: number): void {
   let fork: Cluster | undefined
   let stateAfterRoll: unknown
+  let histories: readonly EtcdHistoryRecorder[] = []
   const roll = scenario('roll', OPTIONS, ({ cluster, kubectl, waitForReady, eventually }) => {
+    histories = recordEtcdHistories(cluster)
     kubectl('create deployment web --image=nginx --replicas=2 --port=80')
     kubectl('expose deployment web --port=80')
     waitForReady()
@@ -58,9 +62,10 @@ export function checkControlPlaneRoll(seed: number): void {
       () => cluster.deployment('web').availableReplicas === 3 && requests.last('5s').succeeded > 3,
     )
   })
-  const result = runScenario(roll, { seed, etcdLinearizable: true, lookAhead: 0, checksInForks: false })
+  const result = runScenario(roll, { seed, lookAhead: 0, checksInForks: false })
   const { cluster } = result
   expect(result.status, formatDiagnostics(result)).toBe('passed')
+  expect(histories.map((history) => checkEtcdHistory(history))).toEqual([{ violations: [], unchecked: [] }])
   expect(cluster.faults.list().filter(({ injected }) => injected > 0).length).toBeGreaterThan(2)
   expect(cluster.etcd.status().map(({ member }) => member)).toEqual(['etcd/cp-4', 'etcd/cp-5', 'etcd/cp-6'])
   const written = [1, 2, 3].flatMap((ordinal) => [`joined-${ordinal}`, `removed-${ordinal}`])

@@ -75,7 +75,7 @@ describe.each([1, 3])('with %i members', (controlPlanes) => {
   test.each([0, BUMP])('queries and checks follow a restore with a bump of %i', (bumpRevision) => {
     const cluster = createCluster(options)
     const monitor = monitorInvariants(cluster)
-    const { histories } = recordEtcdHistories(cluster)
+    const histories = recordEtcdHistories(cluster)
     deploy(cluster)
     cluster.apply([...configMap('changed', 'old'), ...configMap('deleted')])
     const saved = cluster.get('configmaps', 'default')

@@ -431,7 +431,6 @@ describe('refusals', () => {
     const { real } = createRealCluster(new ScriptedConnection(), { nodes: 5, seed: 2, images: [], controllers: [] })
     expect(real?.ignored).toEqual(['nodes', 'seed'])
     expect(() => createRealCluster(server, { machines: [createMachine({})] })).toThrow('the option machines')
-    expect(play((s) => s.always('on', isOn), { etcdLinearizable: true })).toMatch(/^inconclusive.*etcdLinearizable/)
   })
 })
 

@@ -9,7 +9,6 @@ import type { LookAheadPlan } from './look-ahead/plan.ts'
 import {
   monitorCommandWarnings,
   monitorDeclarations,
-  monitorEtcdHistory,
   monitorInvariants,
   monitorQueriedNames,
   monitorTraffic,
@@ -64,7 +63,6 @@ export const USER_TEST: FrontEnd = {
     monitorDroppedCalls,
     monitorGuessedPeers,
     monitorWrittenObjects,
-    monitorEtcdHistory,
     monitorInvariants,
     endOnEarlierRefusal,
   ],

@@ -18,8 +18,6 @@ export interface CommonRunOptions extends WaitOptions {
    * `always` looks ahead for 24 hours, within a budget of steps, and a scenario without one only looks for a crash.
    */
   readonly lookAhead?: Duration | undefined
-  /** Also checks that every etcd key is linearizable and every watch is complete and ordered. Default false. */
-  readonly etcdLinearizable?: boolean | undefined
   /** Requires ready workloads and nodes, finished deletions and current endpoints at the end. Default false. */
   readonly settles?: boolean | undefined
   /**
@@ -40,7 +38,6 @@ export const runOptionsSchema = v.object({
   ...waitEntries,
   lookAhead: v.optional(durationSchema),
   settles: v.optional(booleanSchema),
-  etcdLinearizable: v.optional(booleanSchema),
   warnings: v.optional(warningLevelsSchema),
 })
 

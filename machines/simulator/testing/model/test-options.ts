@@ -230,7 +230,7 @@ const modelTestSchema = closedObject({
   count: v.optional(wholeNumber(1)),
   length: v.optional(wholeNumber(1)),
   payloads: v.optional(mapOf(v.lazy((input) => (Array.isArray(input) ? samplesSchema : arbitrarySchema)))),
-  ...v.omit(v.object(checkScenarioEntries), ['settles', 'etcdLinearizable']).entries,
+  ...v.omit(v.object(checkScenarioEntries), ['settles']).entries,
   ...v.pick(v.object(exploreFaultsEntries), SYSTEMATIC_OPTIONS).entries,
   systematic: v.optional(booleanSchema),
   test: v.optional(callbackSchema),

@@ -208,7 +208,6 @@ const SCENARIOS: readonly Case[] = [
         expect(Math.max(...listFaults(invocation).map(({ startedAtMs = 0 }) => startedAtMs))).toBeLessThanOrEqual(
           8_000 + 40_000,
         ),
-      '--etcd-linearizable': ({ json }) => expect(json[0].coverage.checks).toContain('etcdLinearizable'),
       ...createReporterAssertions('test'),
       '--report=out.html': writesReport,
     },

@@ -105,7 +105,6 @@ test('a scenario passes only if it checks something', async () => {
       code: 2,
       out: expect.stringMatching(/checks nothing.*node:assert is not.*\nINCONCLUSIVE/),
     })
-  expect((await check(idle, '--etcd-linearizable')).out).toMatch(/PASS .*etcdLinearizable/)
   expect((await check(writeScenario('inline', 's.runUntil(() => true); s.assert(1)'))).out).toMatch(
     /PASS .*assertions, waits/,
   )

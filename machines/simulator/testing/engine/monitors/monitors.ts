@@ -2,8 +2,6 @@
  * The checks that a run makes besides its conditions. A front end lists those that it wants; see ../front-end.ts. Each
  * function starts a monitor at the beginning of a run, and the monitor's `finish` reports its findings at the end.
  */
-import { createRefusal } from '#cluster/real-connection/support'
-import { judgeEtcdHistory, recordEtcdHistories } from '../../etcd/consistency.ts'
 import { formatInvariantViolation, InvariantMonitor } from '../../invariants/invariants.ts'
 import type { CoverageCheck } from '../coverage/names.ts'
 import { listTrafficRequirements } from '../coverage/traffic.ts'
@@ -84,25 +82,6 @@ function formatWarnedObjects(objects: readonly string[]): string {
   if (objects.length === 0) return ''
   const omittedCount = objects.length - MAX_WARNED_OBJECTS
   return ` for ${objects.slice(0, MAX_WARNED_OBJECTS).join(', ')}${omittedCount > 0 ? ` and ${omittedCount} more` : ''}`
-}
-
-/** With the option `etcdLinearizable`, records the operations on etcd, and judges their history at the end. */
-export function monitorEtcdHistory(run: RunContext): Monitor | undefined {
-  const { cluster, options, diagnostics } = run
-  if (!options.etcdLinearizable) return undefined
-  if (cluster.real !== undefined) {
-    run.end(createRefusal('the option etcdLinearizable'))
-    return undefined
-  }
-  const { histories, stop } = recordEtcdHistories(cluster)
-  run.onFinish(stop)
-  return {
-    finish() {
-      diagnostics.countCheck('etcdLinearizable')
-      for (const history of histories)
-        for (const [outcome, diagnostic] of judgeEtcdHistory(history)) diagnostics.report(outcome, diagnostic)
-    },
-  }
 }
 
 /** Checks the invariants of the built-in components. A violation ends the run at once, so nothing is left for its end. */
