@@ -3,7 +3,7 @@ import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { listEtcdMembers } from '#cluster-core/topology/topology'
 import type { EtcdRequest } from '#protocol/etcd'
-import { checkEtcdHistory, recordEtcdHistories } from '#testing/etcd/consistency'
+import { checkEtcdHistory, recordEtcdHistories } from '#test/support/etcd/history/consistency'
 
 /** Runs `script` on a fork, and returns what is wrong with the history of its etcd. */
 function listProblems(source: Cluster, script: (cluster: Cluster) => void): string[] {

@@ -1,11 +1,11 @@
 /** Replaces all three control planes under traffic, writes and random faults. */
 import { type Cluster, createCluster, scenario } from 'kube-orrery'
 import { expect } from 'vitest'
-import type { EtcdHistoryRecorder } from '#control-plane/etcd/history/recorder'
 import { generateRandomFaults, listDefaultFaultKinds } from '#faults/random'
 import { replayRecording } from '#runtime/actor-system/replay/record'
+import { checkEtcdHistory, recordEtcdHistories } from '#test/support/etcd/history/consistency'
+import type { EtcdHistoryRecorder } from '#test/support/etcd/history/recorder'
 import { formatDiagnostics } from '#testing/engine/verdict'
-import { checkEtcdHistory, recordEtcdHistories } from '#testing/etcd/consistency'
 import { runScenario } from '#testing/scenario/scenario'
 
 /** Hosts boot quickly, so that faults meet the learner and its promotion. */

@@ -2,8 +2,8 @@ import { type Cluster, createCluster, formatExplanation, scenario } from 'kube-o
 import { describe, expect, test } from 'vitest'
 import { replayRecording } from '#runtime/actor-system/replay/record'
 import { ACTOR_START_EVENT } from '#runtime/actor-system/trace'
+import { checkEtcdHistory, recordEtcdHistories } from '#test/support/etcd/history/consistency'
 import { formatDiagnostics } from '#testing/engine/verdict'
-import { checkEtcdHistory, recordEtcdHistories } from '#testing/etcd/consistency'
 import { InvariantMonitor } from '#testing/invariants/invariants'
 import { runScenario } from '#testing/scenario/scenario'
 

@@ -1,15 +1,15 @@
 /** Runs a standalone etcd cluster through a schedule of requests and faults. */
 
-import { EtcdHistoryRecorder } from '#control-plane/etcd/history/recorder'
 import { findRaftViolations } from '#control-plane/etcd/invariants'
 import type { ActorSystem, ExternalOperation } from '#runtime/actor-system/actor-system'
-import { checkEtcdHistory, type EtcdHistoryResult } from '../../../machines/simulator/testing/etcd/consistency.ts'
 import {
   createEtcdCluster,
   type EtcdClusterOptions,
   getEtcdMemberContext,
   listEtcdMemberAddresses,
 } from './etcd-cluster.ts'
+import { checkEtcdHistory, type EtcdHistoryResult } from './history/consistency.ts'
+import { EtcdHistoryRecorder } from './history/recorder.ts'
 
 /** A request or fault, and its virtual time in milliseconds. */
 export interface ScheduledOperation {

@@ -2,9 +2,10 @@
  * The sequential model of one etcd key, for linearizability checking. Unknown fields, such as the revision of an
  * unacknowledged write, stay undefined until a read reveals them.
  */
+
+import { EMPTY_MVCC_STORE } from '#control-plane/etcd/mvcc/store'
+import { getKeyAtRevision } from '#control-plane/etcd/mvcc/versions'
 import type { KeyValue, TxnCompare } from '#protocol/etcd'
-import { EMPTY_MVCC_STORE } from '../mvcc/store.ts'
-import { getKeyAtRevision } from '../mvcc/versions.ts'
 import type { EtcdPerKeyOperation, EtcdSingleKeyAccess } from './key-operations.ts'
 
 /** The state of one key. Version 0 means the key does not exist. */

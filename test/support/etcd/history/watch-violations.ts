@@ -3,9 +3,10 @@
  * a progress notification follows all events up to its revision. The known changes come from write responses and from
  * all watches.
  */
+
+import { toEtcdKeyBounds } from '#control-plane/etcd/mvcc/store'
+import { isKeyInBounds } from '#control-plane/etcd/mvcc/watch'
 import type { EtcdWatchEvent, EtcdWatchResponse, TxnOperation } from '#protocol/etcd'
-import { toEtcdKeyBounds } from '../mvcc/store.ts'
-import { isKeyInBounds } from '../mvcc/watch.ts'
 import type { EtcdHistoryRecorder, RecordedEtcdOperation, RecordedEtcdWatch } from './recorder.ts'
 
 interface KnownChange {

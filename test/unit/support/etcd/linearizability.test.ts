@@ -1,11 +1,11 @@
 /** Hand-written histories of one key, for the linearizability and watch checkers. */
 import { describe, expect, test } from 'vitest'
-import { splitEtcdHistoryByKey } from '#control-plane/etcd/history/key-operations'
-import type { RecordedEtcdOperation, RecordedEtcdWatch } from '#control-plane/etcd/history/recorder'
-import { createKeyRegisterModel } from '#control-plane/etcd/history/register'
-import { findEtcdWatchViolations } from '#control-plane/etcd/history/watch-violations'
 import type { EtcdRequest, EtcdResponse, EtcdWatchResponse, KeyValue } from '#protocol/etcd'
 import { findLinearizabilityViolations } from '#runtime/simulation/explore/linearizable'
+import { splitEtcdHistoryByKey } from '#test/support/etcd/history/key-operations'
+import type { RecordedEtcdOperation, RecordedEtcdWatch } from '#test/support/etcd/history/recorder'
+import { createKeyRegisterModel } from '#test/support/etcd/history/register'
+import { findEtcdWatchViolations } from '#test/support/etcd/history/watch-violations'
 
 const kv = (value: unknown, modRevision: number, version = 1, createRevision = modRevision): KeyValue => ({
   key: 'a',

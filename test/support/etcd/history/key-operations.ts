@@ -2,6 +2,9 @@
  * Splits a history into per-key operations. Atomicity across keys is not checked, so an invalid history may pass, but a
  * valid one never fails.
  */
+
+import { toEtcdKeyBounds } from '#control-plane/etcd/mvcc/store'
+import { isKeyInBounds } from '#control-plane/etcd/mvcc/watch'
 import type {
   KeyRange,
   KeyValue,
@@ -13,8 +16,6 @@ import type {
   TxnReply,
   TxnRequest,
 } from '#protocol/etcd'
-import { toEtcdKeyBounds } from '../mvcc/store.ts'
-import { isKeyInBounds } from '../mvcc/watch.ts'
 import type { EtcdHistoryRecorder, RecordedEtcdOperation } from './recorder.ts'
 
 /** One action of a request on a single key. */
