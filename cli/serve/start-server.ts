@@ -34,7 +34,6 @@ export interface StartServerOptions extends ClusterOptions {
 export interface ServerTime {
   /** Advances virtual time as fast as possible, while serving clients. Rejects if the server stops first. */
   advance(duration: Duration): Promise<void>
-  setSpeed(speed: ServerSpeed): void
 }
 
 export interface RunningServer {
@@ -136,7 +135,4 @@ const createServerTime = (live: LiveClock, stopped: AbortSignal): ServerTime => 
       })
       stopped.addEventListener('abort', onStop)
     }),
-  setSpeed(speed) {
-    live.speed = parseSimulationPace(speed)
-  },
 })
