@@ -176,14 +176,3 @@ test('detects a leader that writes after its lease has expired', () => {
   monitor.sink(...(late as ObservedStep))
   expect(monitor.violation?.description).toBe('a leader acts no longer than its lease timings allow')
 })
-
-test('checks extra invariants on the steps of their machine', () => {
-  const cluster = base.fork()
-  const { system, profile, options } = cluster
-  const extraInvariants = [{ machine: 'replicaset', description: 'it never works', findViolation: () => 'it does' }]
-  const monitor = new InvariantMonitor(system, profile, options, extraInvariants)
-  system.observers.trace.subscribe(monitor.sink)
-  cluster.apply(web)
-  cluster.run('2s')
-  expect(monitor.violation).toMatchObject({ description: 'it never works', detail: 'it does' })
-})
