@@ -4,16 +4,16 @@ import type { Cluster } from '#cluster/cluster'
 import { readContext } from '#cluster-core/queries/actor-context'
 import { listCurrentEtcdMembers } from '#cluster-core/topology/control-planes'
 import type { EtcdMemberContext } from '#control-plane/etcd/context'
-import { type EtcdPerKeyOperation, splitEtcdHistoryByKey } from '#control-plane/etcd/history/key-operations'
-import { EtcdHistoryRecorder } from '#control-plane/etcd/history/recorder'
-import { createKeyRegisterModel } from '#control-plane/etcd/history/register'
-import { findEtcdWatchViolations } from '#control-plane/etcd/history/watch-violations'
 import { getStoreGeneration, type MvccStore } from '#control-plane/etcd/mvcc/store'
 import { getLatestKeyVersion } from '#control-plane/etcd/mvcc/versions'
 import { getLogEntries } from '#control-plane/etcd/raft/log'
 import type { EtcdRequest, KeyRange, KeyValue } from '#protocol/etcd'
 import type { RaftMessage, RaftProposal } from '#protocol/raft'
 import { findLinearizabilityViolations, type LinearizabilityViolation } from '#runtime/simulation/explore/linearizable'
+import { type EtcdPerKeyOperation, splitEtcdHistoryByKey } from './key-operations.ts'
+import { EtcdHistoryRecorder } from './recorder.ts'
+import { createKeyRegisterModel } from './register.ts'
+import { findEtcdWatchViolations } from './watch-violations.ts'
 
 /** The result of `checkEtcdHistory`. The history is consistent only if both lists are empty. */
 export interface EtcdHistoryResult {
@@ -24,10 +24,10 @@ export interface EtcdHistoryResult {
 }
 
 /** Records the requests to a cluster's etcd. A restore discards writes on purpose, so it begins a new history. */
-export function recordEtcdHistories(cluster: Cluster) {
+export function recordEtcdHistories(cluster: Cluster): readonly EtcdHistoryRecorder[] {
   let current = createHistoryRecorder(cluster, cluster.reader.store)
   const histories = [current]
-  const stop = cluster.system.observers.trace.subscribe((record, snapshots) => {
+  cluster.system.observers.trace.subscribe((record, snapshots) => {
     if (record.machine !== 'etcd') return
     const store = (snapshots.after?.context as EtcdMemberContext | undefined)?.replica.store
     if (getStoreGeneration(store) > getStoreGeneration(current.initialStore)) {
@@ -36,7 +36,7 @@ export function recordEtcdHistories(cluster: Cluster) {
     }
     current.sink(record, snapshots)
   })
-  return { histories, stop }
+  return histories
 }
 
 /** Starts an etcd history from the keys and the in-flight writes of a cluster that is already running. */
@@ -94,14 +94,4 @@ function formatResponse(response: EtcdPerKeyOperation['recorded']['response'], k
   const kv = kvs.find((each) => each.key === key)
   if (kv === undefined) return 'nothing'
   return `${typeof kv.value === 'object' ? 'the object' : String(kv.value)} of ${kv.modRevision}`
-}
-
-/** Returns the violations of a cluster's history as failures, and what could not be checked as inconclusive. */
-export function judgeEtcdHistory(history: EtcdHistoryRecorder) {
-  const property = 'etcd is consistent'
-  const { violations, unchecked } = checkEtcdHistory(history)
-  return [
-    ...violations.map((message) => ['failed', { kind: 'invariant', property, message }] as const),
-    ...unchecked.map((message) => ['inconclusive', { kind: 'coverage', property, message }] as const),
-  ]
 }
