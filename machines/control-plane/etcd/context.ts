@@ -145,7 +145,7 @@ export interface PeerDialState {
  * `term`; `progress` has every peer on the leader and is empty otherwise; messages in `outbox` are waiting for a disk
  * write.
  */
-export interface EtcdMemberContext {
+export interface EtcdMemberContext extends HardState {
   readonly self: Address
   /** This member's raft ID. */
   readonly id: MemberId
@@ -159,12 +159,6 @@ export interface EtcdMemberContext {
   readonly startedAt: number
   readonly progressNotifyIntervalMs: number
 
-  /**
-   * `term`, `vote` and `commit` are raft's hard state, which is persisted before messages that depend on it are sent.
-   */
-  readonly term: number
-  readonly vote: MemberId | ''
-  readonly commit: number
   readonly log: RaftLog
   /** The leader of the current term, or '' if unknown. */
   readonly lead: MemberId | ''

@@ -8,7 +8,7 @@ import { type Address, type CallId, respond } from '#runtime/actor/contract'
 export const toErrorResponse = (status: Status): ApiResponse => ({ type: 'api.response', code: status.code, status })
 
 /** The call that a handler answers. */
-interface ClientCall {
+export interface ClientCall {
   readonly client: Address
   readonly call: CallId<ApiResponse>
 }

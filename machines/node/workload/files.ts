@@ -2,16 +2,11 @@
  * A container's immutable file system: its writable layer with volumes mounted over it. Paths are absolute. A directory
  * is stored only if it was created explicitly; otherwise it is implied by the files in it.
  */
+import type { VolumeFile } from '#protocol/workload'
 import { SortedMap } from '#runtime/base/sorted-map'
 import type { FileBlocks } from './file-blocks.ts'
 
-export interface FileEntry {
-  readonly kind: 'file' | 'directory'
-  readonly content: string
-  /** The size in bytes. It can exceed the stored content, as after `dd if=/dev/zero`. */
-  readonly size: number
-  /** The permission bits. `getFileMode` supplies the default. */
-  readonly mode?: number
+export interface FileEntry extends VolumeFile {
   /** Binary or very long data that a program wrote. `content` is then empty, so scripts know only the size. */
   readonly blocks?: FileBlocks
   /** When a program last changed the file, on the wall clock. */

@@ -54,21 +54,15 @@ export interface KubeletInput {
 }
 
 /** The addresses and node settings shared by all actors of one kubelet. */
-export interface KubeletDependencies {
-  readonly node: string
+export interface KubeletDependencies
+  extends Pick<KubeletInput, 'node' | 'apiserver' | 'runtime' | 'hostIP' | 'capacity' | 'cgroups'> {
   readonly user: UserInfo
   readonly kubelet: ActorAddress<KubeletProtocol>
-  readonly apiserver: ApiServerAddress
-  readonly runtime: RuntimeAddress
   readonly statusManager: ActorAddress<StatusManagerProtocol>
   readonly recorder: EventRecorderAddress
   readonly imagePuller: ActorAddress<ImagePullerProtocol>
   readonly containerDeletor: ActorAddress<ContainerDeletorProtocol>
   readonly pleg: ActorAddress<PlegProtocol>
-  readonly hostIP: string
-  readonly capacity: Readonly<Record<string, string>>
-  /** The node's cgroup version. Defaults to 2. */
-  readonly cgroups?: 1 | 2
   /** The kubelet's start time in ms. Its one-second loops tick at whole seconds from this time. */
   readonly startedAt: number
   /** Set if the kubelet has started with the cluster. See `KubeletInput.clusterStartedAt`. */

@@ -81,7 +81,7 @@ export interface RaftSnapshot {
   readonly term: number
   readonly state: unknown
 }
-/** The raft state that a member must persist before it responds. */
+/** The raft state that a member persists before it sends messages that depend on it. */
 export interface HardState {
   readonly term: number
   readonly vote: MemberId | ''

@@ -3,17 +3,18 @@
  * pkg/registry/core/service/storage).
  */
 
-import { type ServiceSpec, validateServiceClusterIpFields } from '#api/validation/core/service'
+import { validateServiceClusterIpFields } from '#api/validation/core/service'
 import { type ErrorList, type FieldError, fieldInvalid } from '#api/validation/field-errors'
 import { toGoStringSlice } from '#api/validation/go-values'
 import type { Features } from '#api/versions/features'
 import { parseIpSloppy } from '#base/net/ip-address'
+import type { core } from '#protocol/objects'
 
 const POLICY_PATH = 'spec.ipFamilyPolicy'
 const DUAL_STACK_REQUIRED_MESSAGE = "must be 'RequireDualStack' or 'PreferDualStack' when multiple"
 
 /** Validates a Service's IP families in stages and returns the errors of the first stage that fails. */
-export function validateIpFamiliesForCluster(submitted: ServiceSpec, features: Features): readonly FieldError[] {
+export function validateIpFamiliesForCluster(submitted: core.ServiceSpec, features: Features): readonly FieldError[] {
   const { clusterIP } = submitted
   const spec = clusterIP && submitted.clusterIPs === undefined ? { ...submitted, clusterIPs: [clusterIP] } : submitted
   const isHeadless = spec.clusterIP === 'None' || spec.clusterIPs?.[0] === 'None'
@@ -28,7 +29,7 @@ export function validateIpFamiliesForCluster(submitted: ServiceSpec, features: F
 /** Rejects two IPs or families under SingleStack. An unspecified IP family is inferred from the cluster IP. */
 function validatePolicyAndClusterIps(
   errors: ErrorList,
-  { ipFamilyPolicy: policy = 'SingleStack', clusterIPs = [], ipFamilies = [] }: ServiceSpec,
+  { ipFamilyPolicy: policy = 'SingleStack', clusterIPs = [], ipFamilies = [] }: core.ServiceSpec,
 ) {
   if (policy === 'SingleStack') {
     if (clusterIPs.length === 2)
@@ -43,7 +44,10 @@ function validatePolicyAndClusterIps(
       )
 }
 
-function validateFamiliesConfigured(errors: ErrorList, { ipFamilyPolicy: policy, ipFamilies = [] }: ServiceSpec): void {
+function validateFamiliesConfigured(
+  errors: ErrorList,
+  { ipFamilyPolicy: policy, ipFamilies = [] }: core.ServiceSpec,
+): void {
   if (policy === 'RequireDualStack')
     errors.push(fieldInvalid(POLICY_PATH, policy, 'this cluster is not configured for dual-stack services'))
   for (const [i, family] of ipFamilies.entries())

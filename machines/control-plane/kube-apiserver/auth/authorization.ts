@@ -3,13 +3,13 @@
  * external client that uses a component's identity is checked against that component's roles.
  */
 
+import type { AuthorizationDecision, RequestAttributes } from '#api/cel/library/authorizer'
 import { formatGroupResource } from '#api/schema/schema'
 import { parseFieldSelector } from '#api/selectors/selector'
 import { type Features, isEnabled } from '#api/versions/features'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { ApiRequest, Status, UserInfo } from '#protocol/api'
-import { type AuthorizationDecision, authorizeWithRbac } from '../rbac/rbac.ts'
-import type { RequestAttributes } from '../rbac/rules.ts'
+import { authorizeWithRbac } from '../rbac/rbac.ts'
 import { newFailureStatus, newForbidden } from '../statuses.ts'
 import type { WatchCache } from '../watch-cache/watch-cache.ts'
 

@@ -4,13 +4,13 @@
  */
 
 import { SIMULATION_SIGNING_KEY } from '#api/authentication/service-account-token'
+import type { RequestAttributes } from '#api/cel/library/authorizer'
 import { validateAccessReview } from '#api/validation/authorization/access-reviews'
 import type { ErrorList } from '#api/validation/field-errors'
 import { formatRfc3339 } from '#base/time/time'
 import type { ApiRequest, ApiResponse, UserInfo } from '#protocol/api'
 import type { ApiObject, ResourceName, rbac } from '#protocol/objects'
 import { getUserRbacRules } from '../rbac/rbac.ts'
-import type { RequestAttributes } from '../rbac/rules.ts'
 import { decodeRequestObject } from '../registry/decoding.ts'
 import { newInvalidStatus } from '../registry/validation.ts'
 import { findServedResource, getServedResources, type ServedApi } from '../served-resources.ts'

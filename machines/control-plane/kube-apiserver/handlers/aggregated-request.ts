@@ -4,21 +4,11 @@
  */
 import { setup } from 'xstate'
 import type { ApiClientAddress, ApiRequest, ApiResponse } from '#protocol/api'
-import {
-  type Address,
-  type CallId,
-  type CallLostEvent,
-  call,
-  createActionHelpers,
-  initialContext,
-  respond,
-} from '#runtime/actor/contract'
-import { newReadTimeoutError, newServiceUnavailable, respondWithError } from '../statuses.ts'
+import { type CallLostEvent, call, createActionHelpers, initialContext, respond } from '#runtime/actor/contract'
+import { type ClientCall, newReadTimeoutError, newServiceUnavailable, respondWithError } from '../statuses.ts'
 
-export interface AggregatedRequestInput {
+export interface AggregatedRequestInput extends ClientCall {
   readonly request: ApiRequest
-  readonly client: Address
-  readonly call: CallId<ApiResponse>
   readonly servedBy: ApiClientAddress
 }
 type Events = ApiResponse | CallLostEvent

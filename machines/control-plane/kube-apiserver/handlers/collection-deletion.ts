@@ -4,19 +4,11 @@
 import { setup } from 'xstate'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
-import {
-  type Address,
-  type CallId,
-  type CallLostEvent,
-  call,
-  contextFromInput,
-  createActionHelpers,
-  respond,
-} from '#runtime/actor/contract'
+import { type CallLostEvent, call, contextFromInput, createActionHelpers, respond } from '#runtime/actor/contract'
 import type { SortedMap } from '#runtime/base/sorted-map'
 import type { LocalApiServerAddress } from '../messages.ts'
 import { findRequestedResource, type ServedApi } from '../served-resources.ts'
-import { newInternalError, newWriteTimeoutError, toErrorResponse } from '../statuses.ts'
+import { type ClientCall, newInternalError, newWriteTimeoutError, toErrorResponse } from '../statuses.ts'
 import { buildListResult, selectCachedObjects } from '../watch-cache/reads.ts'
 import {
   isSelectionPredicate,
@@ -25,19 +17,13 @@ import {
 } from '../watch-cache/selection-predicate.ts'
 import { getResourceCache, type WatchCache } from '../watch-cache/watch-cache.ts'
 
-export interface DeleteCollectionInput {
+export interface DeleteCollectionInput extends ClientCall {
   readonly request: ApiRequest
-  readonly client: Address
-  readonly call: CallId<ApiResponse>
   readonly server: LocalApiServerAddress
   readonly servedApi: ServedApi
   readonly cache: WatchCache
 }
-interface Context {
-  readonly request: ApiRequest
-  readonly client: Address
-  readonly call: CallId<ApiResponse>
-  readonly server: LocalApiServerAddress
+interface Context extends Omit<DeleteCollectionInput, 'servedApi' | 'cache'> {
   readonly revision: number
   readonly objects: SortedMap<ApiObject>
   /** The objects still to be deleted, in order. */

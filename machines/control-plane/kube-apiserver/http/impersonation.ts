@@ -1,8 +1,8 @@
 /** User impersonation, as used by `kubectl --as` (apiserver/pkg/endpoints/filters/impersonation.go). */
+import type { RequestAttributes } from '#api/cel/library/authorizer'
 import { formatGroupResource } from '#api/schema/schema'
 import type { Status, UserInfo } from '#protocol/api'
 import { authorize } from '../auth/authorization.ts'
-import type { RequestAttributes } from '../rbac/rules.ts'
 import { newForbidden } from '../statuses.ts'
 import type { WatchCache } from '../watch-cache/watch-cache.ts'
 import { createInternalErrorResponse } from './response/errors.ts'

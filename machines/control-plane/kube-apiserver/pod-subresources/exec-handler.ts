@@ -3,26 +3,16 @@
  * (apimachinery/pkg/util/remotecommand).
  */
 import { setup } from 'xstate'
-import type { ApiResponse, PodExecResult, Status } from '#protocol/api'
+import type { PodExecResult, Status } from '#protocol/api'
 import type { CriErrorResponse, CriResponse, ExecInput, ExecResult, ExecSync } from '#protocol/cri'
 import type { HttpResponse } from '#protocol/network'
-import {
-  type Address,
-  type CallId,
-  type CallLostEvent,
-  call,
-  contextFromInput,
-  createActionHelpers,
-  respond,
-} from '#runtime/actor/contract'
-import { newFailureStatus, withContainerDown, withUnavailableBackend } from '../statuses.ts'
+import { type CallLostEvent, call, contextFromInput, createActionHelpers, respond } from '#runtime/actor/contract'
+import { type ClientCall, newFailureStatus, withContainerDown, withUnavailableBackend } from '../statuses.ts'
 import type { PodExecOptions } from './exec-location.ts'
 import { dialKubelet, formatConnectionLoss, KUBELET_DIAL_TIMEOUT_MS } from './kubelet-connection.ts'
 import type { ContainerLocation } from './log-location.ts'
 
-export interface ExecHandlerInput {
-  readonly client: Address
-  readonly call: CallId<ApiResponse>
+export interface ExecHandlerInput extends ClientCall {
   readonly pod: string
   readonly location: ContainerLocation
   readonly options: PodExecOptions

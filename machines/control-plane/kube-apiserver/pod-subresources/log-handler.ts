@@ -5,23 +5,15 @@
 
 import { setup } from 'xstate'
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
-import type { ApiRequest, ApiResponse, Status } from '#protocol/api'
+import type { ApiRequest, Status } from '#protocol/api'
 import type { EtcdAddress, EtcdErrorResponse, EtcdResponse } from '#protocol/etcd'
 import type { HttpResponse } from '#protocol/network'
 import type { Node, Pod } from '#protocol/objects'
 import type { LogResponse } from '#protocol/workload'
-import {
-  type Address,
-  busy,
-  type CallId,
-  type CallLostEvent,
-  call,
-  contextFromInput,
-  createActionHelpers,
-} from '#runtime/actor/contract'
+import { busy, type CallLostEvent, call, contextFromInput, createActionHelpers } from '#runtime/actor/contract'
 import { READ_REQUEST_LATENCY_MS } from '../latencies.ts'
 import { findServedResource, type ServedApi } from '../served-resources.ts'
-import { respondToClient, respondWithError } from '../statuses.ts'
+import { type ClientCall, respondToClient, respondWithError } from '../statuses.ts'
 import { toEtcdKey } from '../storage/etcd-keys.ts'
 import {
   buildEtcdGet,
@@ -39,10 +31,8 @@ import {
   resolveLogLocation,
 } from './log-location.ts'
 
-export interface PodLogHandlerInput {
+export interface PodLogHandlerInput extends ClientCall {
   readonly request: ApiRequest
-  readonly client: Address
-  readonly call: CallId<ApiResponse>
   readonly etcd: readonly EtcdAddress[]
   readonly servedApi: ServedApi
   readonly cache: WatchCache

@@ -3,24 +3,19 @@
  * then the container that listens on the port (apimachinery/pkg/util/proxy and the kubelet's `PortForward`).
  */
 import { setup } from 'xstate'
-import type { ApiResponse } from '#protocol/api'
 import type { HttpRequest, HttpResponse, PodLookupResponse } from '#protocol/network'
 import {
-  type Address,
   type Callee,
-  type CallId,
   type CallLostEvent,
   call,
   contextFromInput,
   createActionHelpers,
   respond,
 } from '#runtime/actor/contract'
-import { newFailureStatus, toErrorResponse } from '../statuses.ts'
+import { type ClientCall, newFailureStatus, toErrorResponse } from '../statuses.ts'
 import type { PodProxyTarget } from './proxy-location.ts'
 
-export interface PodProxyHandlerInput {
-  readonly client: Address
-  readonly call: CallId<ApiResponse>
+export interface PodProxyHandlerInput extends ClientCall {
   readonly location: PodProxyTarget
   readonly path: string
   readonly message?: HttpRequest['message']

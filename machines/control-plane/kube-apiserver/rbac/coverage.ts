@@ -1,8 +1,9 @@
 /**
  * Checks whether one set of RBAC rules covers another (component-helpers/auth/rbac/validation/policy_comparator.go).
  */
+import type { RequestAttributes } from '#api/cel/library/authorizer'
 import type { rbac } from '#protocol/objects'
-import { type RequestAttributes, ruleAllows } from './rules.ts'
+import { ruleAllows } from './rules.ts'
 
 type Rule = rbac.PolicyRule
 

@@ -2,16 +2,12 @@
  * The RBAC authorizer: resolves a user's permissions from role bindings (`VisitRulesFor` in
  * pkg/registry/rbac/validation/rule.go).
  */
+import type { AuthorizationDecision, RequestAttributes } from '#api/cel/library/authorizer'
 import type { UserInfo } from '#protocol/api'
 import { type ApiObject, type rbac, toNamespacedKey } from '#protocol/objects'
 import { getResourceCache, type WatchCache } from '../watch-cache/watch-cache.ts'
-import { type RequestAttributes, ruleAllows } from './rules.ts'
+import { ruleAllows } from './rules.ts'
 
-export interface AuthorizationDecision {
-  readonly allowed: boolean
-  /** The binding that allowed the request or, for a denial, any role resolution errors. */
-  readonly reason: string
-}
 /** The rules that one binding grants to a user. `missing` holds the error if its role does not exist. */
 interface Grant {
   readonly rules: readonly rbac.PolicyRule[]

@@ -1,16 +1,6 @@
 /** Matches an RBAC rule against a request (`RuleAllows` in pkg/apis/rbac/v1/evaluation_helpers.go). */
+import type { RequestAttributes } from '#api/cel/library/authorizer'
 import type { rbac } from '#protocol/objects'
-
-/** The action to authorize: a verb on a resource or on a non-resource path. */
-export interface RequestAttributes {
-  readonly verb: string
-  readonly group?: string
-  readonly resource?: string
-  readonly subresource?: string
-  readonly namespace?: string
-  readonly name?: string
-  readonly path?: string
-}
 
 export function ruleAllows(rule: rbac.PolicyRule, { verb, path, ...attributes }: RequestAttributes): boolean {
   if (!includesOrWildcard(rule.verbs, verb)) return false

@@ -8,7 +8,6 @@ import { getWarningsForObject } from '#api/warnings/index'
 import type { ApiRequest, ApiResponse, Status } from '#protocol/api'
 import type { EtcdAddress, EtcdResponse } from '#protocol/etcd'
 import { type ApiObject, type Pod, toNamespacedKey } from '#protocol/objects'
-import type { Address, CallId } from '#runtime/actor/contract'
 import { getPodSecurityWarnings } from '../admission/pod-security/index.ts'
 import type { ApiserverFlags } from '../flags.ts'
 import type { DisruptionBudgetRequest, DisruptionBudgetResponse } from '../handlers/disruption-claim.ts'
@@ -32,7 +31,7 @@ import {
   isEvictionRequest,
 } from '../registry/subresources/eviction.ts'
 import { findRequestedResource, findServedResource, getServedResources, type ServedApi } from '../served-resources.ts'
-import { newAlreadyExists, newGenerateNameConflict, newObjectBeingDeletedError } from '../statuses.ts'
+import { type ClientCall, newAlreadyExists, newGenerateNameConflict, newObjectBeingDeletedError } from '../statuses.ts'
 import { toEtcdKey } from '../storage/etcd-keys.ts'
 import { getObjectFromEtcdResponse } from '../storage/etcd-requests.ts'
 import { withoutResourceVersion, withResourceVersion } from '../storage/versioner.ts'
@@ -41,11 +40,9 @@ import { getResourceCache, type WatchCache } from '../watch-cache/watch-cache.ts
 import { type ConversionWebhook, getConversionTarget } from '../webhooks/conversion.ts'
 import type { WebhookProgress } from '../webhooks/exchange.ts'
 
-export interface WriteRequestInput {
+export interface WriteRequestInput extends ClientCall {
   readonly flags: ApiserverFlags
   readonly request: ApiRequest
-  readonly client: Address
-  readonly call: CallId<ApiResponse>
   readonly server: LocalApiServerAddress
   /** The etcd members, starting with the one that the server is connected to. */
   readonly etcd: readonly EtcdAddress[]

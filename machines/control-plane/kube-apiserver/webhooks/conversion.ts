@@ -1,5 +1,6 @@
 /** Converts custom resources through their CRD's webhook (apiextensions-apiserver, conversion/webhook_converter.go). */
 
+import type { WebhookConversion } from 'kubernetes-types/apiextensions/v1.js'
 import { formatObjectId } from '#api/assumptions/assumption'
 import { CRD_RESOURCE, type CustomResourceDefinition } from '#api/crd/crd'
 import { applyDefaults } from '#api/defaults/defaults'
@@ -10,7 +11,7 @@ import type { ErrorList } from '#api/validation/field-errors'
 import { deepFreeze } from '#base/collections/deep-freeze'
 import { isRecord } from '#base/collections/records'
 import type { ApiRequest } from '#protocol/api'
-import type { ApiObject, admission } from '#protocol/objects'
+import type { ApiObject } from '#protocol/objects'
 import type { WatchCache } from '../watch-cache/watch-cache.ts'
 import {
   buildReviewSchema,
@@ -29,12 +30,7 @@ export interface ConversionWebhook extends Webhook {
   readonly storageApiVersion: string
 }
 interface ConversionSpec {
-  readonly conversion?: {
-    readonly webhook?: {
-      readonly clientConfig: admission.WebhookClientConfig
-      readonly conversionReviewVersions: readonly string[]
-    }
-  }
+  readonly conversion?: { readonly webhook?: Required<WebhookConversion> }
 }
 
 export function findConversionWebhook({ resources }: WatchCache, resource: string): ConversionWebhook | undefined {

@@ -21,7 +21,7 @@ export interface Webhook {
 }
 
 export interface AdmissionWebhook extends Webhook {
-  readonly rules?: readonly RuleWithOperations[]
+  readonly rules?: RuleWithOperations[]
   readonly failurePolicy?: 'Fail' | 'Ignore'
   readonly matchPolicy?: 'Exact' | 'Equivalent'
   readonly reinvocationPolicy?: 'Never' | 'IfNeeded'

@@ -111,11 +111,7 @@ export function buildNodeConditions(
 }
 
 /** The host identifiers reported in the Node's `status.nodeInfo`. */
-export interface NodeSystemIds {
-  readonly bootID: string
-  readonly machineID: string
-  readonly systemUUID: string
-}
+export type NodeSystemIds = Pick<core.NodeSystemInfo, 'bootID' | 'machineID' | 'systemUUID'>
 
 const listNodeAddresses = (input: KubeletInput): core.NodeAddress[] => [
   { address: input.hostIP, type: 'InternalIP' },

@@ -1,32 +1,21 @@
 /** CustomResourceDefinition types and condition helpers (types.go and helpers.go in apiextensions/v1). */
 
+import type {
+  CustomResourceDefinitionNames,
+  CustomResourceDefinitionVersion,
+} from 'kubernetes-types/apiextensions/v1.js'
 import { formatRfc3339 } from '#base/time/time'
 import type { ApiObject, ResourceName } from '#protocol/objects'
 import { findStatusCondition } from '../meta/conditions.ts'
-import type { PrinterColumn, ScaleSubresourcePaths, Schema } from '../schema/schema.ts'
+import type { Schema } from '../schema/schema.ts'
 
 export const CRD_RESOURCE: ResourceName = 'customresourcedefinitions.apiextensions.k8s.io'
 /** The finalizer that blocks deletion of a CRD until its custom resources are deleted. */
 export const CRD_CLEANUP_FINALIZER = 'customresourcecleanup.apiextensions.k8s.io'
 
-export interface CrdNames {
-  readonly plural: string
-  readonly singular?: string
-  readonly shortNames?: readonly string[]
-  readonly kind: string
-  readonly listKind?: string
-  readonly categories?: readonly string[]
-}
-export interface CrdVersion {
-  readonly name: string
-  readonly served: boolean
-  readonly storage: boolean
-  readonly deprecated?: boolean
-  readonly deprecationWarning?: string
+export type CrdNames = CustomResourceDefinitionNames
+export interface CrdVersion extends Omit<CustomResourceDefinitionVersion, 'schema'> {
   readonly schema?: { readonly openAPIV3Schema?: Schema }
-  readonly subresources?: { readonly status?: object; readonly scale?: ScaleSubresourcePaths }
-  readonly additionalPrinterColumns?: readonly PrinterColumn[]
-  readonly selectableFields?: readonly { readonly jsonPath: string }[]
 }
 export interface CrdCondition {
   readonly type: 'NamesAccepted' | 'Established' | 'Terminating'

@@ -1,18 +1,11 @@
 /** Table rows for core/v1 and events.k8s.io/v1 Events. */
+import type { Event as EventsV1Event } from 'kubernetes-types/events/v1.js'
 import type { Event } from '#protocol/objects'
 import { formatAge } from './age.ts'
 import type { TableCell } from './table.ts'
 
 /** The Event fields that have different names in events.k8s.io/v1. */
-type EventsV1Fields = {
-  readonly regarding?: Event['involvedObject']
-  readonly note?: string
-  readonly reportingController?: string
-  readonly deprecatedSource?: Event['source']
-  readonly deprecatedFirstTimestamp?: string
-  readonly deprecatedLastTimestamp?: string
-  readonly deprecatedCount?: number
-}
+type EventsV1Fields = Omit<EventsV1Event, keyof Event>
 
 export function printEvent(event: Event & EventsV1Fields, now: number): readonly TableCell[] {
   const regarding = event.involvedObject ?? event.regarding ?? {}

@@ -4,19 +4,17 @@
  * cyclic. All machines share a profile and look it up instead of storing it in their context.
  */
 
+import type {
+  CustomResourceColumnDefinition,
+  CustomResourceSubresourceScale,
+  ValidationRule,
+} from 'kubernetes-types/apiextensions/v1.js'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { TableColumnDefinition } from '../printers/table.ts'
 import type { Features } from '../versions/features.ts'
 
 /** An entry of `x-kubernetes-validations`: a CEL expression that the value must satisfy. */
-export interface CelValidationRule {
-  readonly rule: string
-  readonly message?: string
-  readonly messageExpression?: string
-  readonly reason?: string
-  readonly fieldPath?: string
-  readonly optionalOldSelf?: boolean
-}
+export type CelValidationRule = ValidationRule
 
 /** The subset of OpenAPI v3 that Kubernetes uses, extended with Go type information. */
 export interface Schema {
@@ -134,20 +132,9 @@ export interface ResourceInfo {
   readonly servedBy?: string
 }
 /** The JSON paths behind a custom resource's scale subresource, such as `.spec.replicas`. */
-export interface ScaleSubresourcePaths {
-  readonly specReplicasPath: string
-  readonly statusReplicasPath: string
-  readonly labelSelectorPath?: string
-}
+export type ScaleSubresourcePaths = CustomResourceSubresourceScale
 /** An additionalPrinterColumns entry of a CustomResourceDefinition. */
-export interface PrinterColumn {
-  readonly name: string
-  readonly type: string
-  readonly jsonPath: string
-  readonly format?: string
-  readonly description?: string
-  readonly priority?: number
-}
+export type PrinterColumn = CustomResourceColumnDefinition
 
 /** The API resources and schemas of one Kubernetes version. */
 export interface ApiProfile {

@@ -12,9 +12,6 @@ interface Items {
   readonly name?: string
   readonly items?: readonly { readonly path: string }[]
 }
-type Source = core.VolumeProjection & {
-  readonly clusterTrustBundle?: { readonly name?: string; readonly signerName?: string; readonly path: string }
-}
 
 export function getOverlappingVolumePathWarnings({
   name,
@@ -42,7 +39,7 @@ const listItemPaths = (part: Items | undefined, source: string): readonly Volume
 /**
  * A source without items repeats the previous source's paths, because upstream does not reset the list between sources.
  */
-function listProjectedPaths(sources: readonly Source[]): readonly VolumePath[] {
+function listProjectedPaths(sources: readonly core.VolumeProjection[]): readonly VolumePath[] {
   let last: readonly VolumePath[] = []
   return sources
     .filter((source) => Object.keys(source).length > 0)
@@ -52,7 +49,7 @@ function listProjectedPaths(sources: readonly Source[]): readonly VolumePath[] {
     })
 }
 
-function listSourcePaths(source: Source): readonly VolumePath[] | undefined {
+function listSourcePaths(source: core.VolumeProjection): readonly VolumePath[] | undefined {
   const { configMap, secret, downwardAPI, serviceAccountToken: token, clusterTrustBundle: bundle } = source
   if (configMap?.items !== undefined) return listItemPaths(configMap, `ConfigMap "${configMap.name}"`)
   if (secret?.items !== undefined) return listItemPaths(secret, `Secret "${secret.name}"`)

@@ -2,6 +2,7 @@
 
 import type { Cluster } from '#cluster/cluster'
 import { toDeleteCommand } from '#cluster/commands/kubectl-line'
+import type { ExperimentPlan } from '#cluster/options/custom-experiment'
 import { awaitQuiet } from '#cluster/waits/quiet'
 import { awaitReadiness, listWorkloads } from '#cluster/waits/readiness'
 import { getPodSpec } from '#cluster-core/queries/pod-templates'
@@ -41,12 +42,7 @@ export interface Experiment {
   disrupt(run: ExperimentRun): void
 }
 
-export interface RunPlan {
-  readonly target?: string
-  /** Names the run in messages, as a noun phrase such as "a rollout of web". */
-  readonly description: string
-  /** The workloads to act on. */
-  readonly affected: readonly { readonly id: string }[]
+export interface RunPlan extends ExperimentPlan {
   /** Why the run is impossible on this cluster. */
   readonly skipReason?: string | undefined
   readonly whatIf?: WhatIf

@@ -1,16 +1,9 @@
 /** Types of the stored admission policy objects (admissionregistration.k8s.io/v1). */
 
-import type { RuleWithOperations } from '#api/validation/admissionregistration/match-rules'
 import type { PolicyMutation } from '#api/validation/admissionregistration/mutating-policies'
-import type { ApiObject, admission, LabelSelector } from '#protocol/objects'
+import type { ApiObject, admission } from '#protocol/objects'
 
-export interface PolicyMatchResources {
-  readonly namespaceSelector?: LabelSelector
-  readonly objectSelector?: LabelSelector
-  readonly matchPolicy?: 'Exact' | 'Equivalent'
-  readonly resourceRules?: readonly RuleWithOperations[]
-  readonly excludeResourceRules?: readonly RuleWithOperations[]
-}
+export type PolicyMatchResources = admission.MatchResources
 export type PolicyParamKind = Required<admission.ParamKind>
 /** A validating or a mutating policy. */
 export interface AdmissionPolicy extends ApiObject {
@@ -21,7 +14,7 @@ export interface AdmissionPolicy extends ApiObject {
     readonly matchConditions?: readonly admission.MatchCondition[]
     readonly variables?: readonly admission.Variable[]
     readonly validations?: readonly admission.Validation[]
-    readonly auditAnnotations?: readonly { readonly key: string; readonly valueExpression: string }[]
+    readonly auditAnnotations?: readonly admission.AuditAnnotation[]
     readonly mutations?: readonly PolicyMutation[]
     readonly reinvocationPolicy?: 'IfNeeded' | 'Never'
   }

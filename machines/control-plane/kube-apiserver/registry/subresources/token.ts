@@ -3,6 +3,7 @@
  * (pkg/registry/core/serviceaccount/storage/token.go).
  */
 
+import type { BoundObjectReference } from 'kubernetes-types/authentication/v1.js'
 import type { JwtClaims } from '#api/authentication/jwt'
 import {
   makeServiceAccountUsername,
@@ -34,12 +35,6 @@ export interface TokenRequest extends ApiObject {
     readonly expirationSeconds: number
     readonly boundObjectRef: BoundObjectReference | null
   }
-}
-export interface BoundObjectReference {
-  readonly apiVersion?: string
-  readonly kind?: string
-  readonly name?: string
-  readonly uid?: string
 }
 
 const DEFAULT_EXPIRATION_SECONDS = 3_600

@@ -2,7 +2,7 @@
 
 import type { ControllerExpectations } from '#client/controller/expectations'
 import type { ControllerRevision } from '#client/controller/history'
-import type { PodControlError } from '#client/controller/pod-control'
+import type { PodBatchState } from '#client/controller/pod-control'
 import type { OwnershipChange } from '#client/controller/ref-manager'
 import type { ApiResponse } from '#protocol/api'
 import type { InformerCaches, ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
@@ -12,7 +12,7 @@ import { SortedMap } from '#runtime/base/sorted-map'
 import { findCurrentRevision, getRevisionHash } from './revisions.ts'
 import type { FailedPodBackoffs } from './terminated-pods.ts'
 
-export interface DaemonSetSyncContext extends ObjectReconcilerInput {
+export interface DaemonSetSyncContext extends ObjectReconcilerInput, PodBatchState {
   /** Pod creations and deletions that the cache does not show yet. No pods are changed until they are observed. */
   readonly expectations: ControllerExpectations
   /** Per-node backoff for deleting failed pods. */
@@ -31,9 +31,6 @@ export interface DaemonSetSyncContext extends ObjectReconcilerInput {
   readonly batch: number
   /** The pods to delete. A pod's index is the channel of its delete request. */
   readonly surplus: readonly Pod[]
-  /** The number of requests in flight. */
-  readonly open: number
-  readonly failure: PodControlError | undefined
   readonly revisionsToPrune: readonly ControllerRevision[]
   /** The generation that this sync acted on. */
   readonly observed: number | undefined

@@ -1,7 +1,7 @@
 /** Context and event types of the Job state machine. */
 
 import { type ControllerExpectations, NO_EXPECTATIONS } from '#client/controller/expectations'
-import type { PodControlError } from '#client/controller/pod-control'
+import type { PodBatchState } from '#client/controller/pod-control'
 import type { OwnershipChange } from '#client/controller/ref-manager'
 import type { ApiResponse } from '#protocol/api'
 import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
@@ -15,7 +15,7 @@ import { EMPTY_JOB_POD_PLAN, type JobPodPlan } from './plan.ts'
 import { NO_PODS } from './pods.ts'
 import type { JobSuspendTransition } from './status.ts'
 
-export interface JobSyncContext extends ObjectReconcilerInput, JobTrackingState {
+export interface JobSyncContext extends ObjectReconcilerInput, JobTrackingState, PodBatchState {
   /** The Job as last read or written. */
   readonly job: Job | undefined
   readonly pods: SortedMap<Pod>
@@ -39,9 +39,6 @@ export interface JobSyncContext extends ObjectReconcilerInput, JobTrackingState 
   readonly targetPods: readonly Pod[]
   /** The UIDs of pods whose finalizer this sync has removed. */
   readonly untrackedUids: readonly string[]
-  /** The number of requests awaiting a response. */
-  readonly open: number
-  readonly failure: PodControlError | undefined
   /** The status to write. */
   readonly status: Job['status'] | undefined
 }

@@ -1,7 +1,7 @@
 /** Context and event types of the ReplicaSet state machine. */
 
 import type { ControllerExpectations } from '#client/controller/expectations'
-import type { PodControlError } from '#client/controller/pod-control'
+import type { PodBatchState } from '#client/controller/pod-control'
 import type { OwnershipChange } from '#client/controller/ref-manager'
 import type { ApiResponse } from '#protocol/api'
 import type { InformerCaches, ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
@@ -10,7 +10,7 @@ import type { CallLostEvent } from '#runtime/actor/contract'
 import { SortedMap } from '#runtime/base/sorted-map'
 import type { ReplicaSetPodCounts } from './counts.ts'
 
-export interface ReplicaSetSyncContext extends ObjectReconcilerInput {
+export interface ReplicaSetSyncContext extends ObjectReconcilerInput, PodBatchState {
   /** The snapshot of the informer caches for this sync. */
   readonly view: InformerCaches | undefined
   readonly replicaSet: ReplicaSet | undefined
@@ -25,11 +25,8 @@ export interface ReplicaSetSyncContext extends ObjectReconcilerInput {
   /** The number of pods to create after the current batch. */
   readonly remainingPods: number
   readonly batchSize: number
-  /** The number of requests awaiting a response. */
-  readonly open: number
   /** The pods being deleted. Each request's channel is the pod's position in this list. */
   readonly surplus: readonly Pod[]
-  readonly failure: PodControlError | undefined
   readonly status: apps.ReplicaSetStatus | undefined
   /** True during the single retry of a failed status update. */
   readonly isSecondTry: boolean

@@ -1,8 +1,8 @@
 /** Authorization checks in CEL expressions (k8s.io/apiserver/pkg/cel/library/authz.go). */
 import type { CelLibrary } from '../engine.ts'
 
-/** The attributes of an authorization check, for either a resource or a non-resource path. */
-export interface CelAuthorizationAttributes {
+/** The action to authorize: a verb on a resource or on a non-resource path. */
+export interface RequestAttributes {
   readonly verb: string
   readonly group?: string
   readonly resource?: string
@@ -11,8 +11,9 @@ export interface CelAuthorizationAttributes {
   readonly name?: string
   readonly path?: string
 }
-interface AuthorizationResult {
+export interface AuthorizationDecision {
   readonly allowed: boolean
+  /** The binding that allowed the request or, for a denial, any role resolution errors. */
   readonly reason: string
 }
 interface ServiceAccount {
@@ -21,22 +22,22 @@ interface ServiceAccount {
 }
 /** @param serviceAccount The ServiceAccount to authorize instead of the requesting user. */
 export type CelAuthorizeFunction = (
-  request: CelAuthorizationAttributes,
+  request: RequestAttributes,
   serviceAccount?: ServiceAccount,
-) => AuthorizationResult
+) => AuthorizationDecision
 
 /** A builder for an authorization check. The CEL function `check(verb)` runs it. */
 class Check {
   readonly authorize: CelAuthorizeFunction
-  readonly attributes: Omit<CelAuthorizationAttributes, 'verb'>
-  constructor(authorize: CelAuthorizeFunction, attributes: Omit<CelAuthorizationAttributes, 'verb'>) {
+  readonly attributes: Omit<RequestAttributes, 'verb'>
+  constructor(authorize: CelAuthorizeFunction, attributes: Omit<RequestAttributes, 'verb'>) {
     this.authorize = authorize
     this.attributes = attributes
   }
   equals(other: Check): boolean {
     return JSON.stringify(this.attributes) === JSON.stringify(other.attributes)
   }
-  with(extraAttributes: Omit<CelAuthorizationAttributes, 'verb'>): this {
+  with(extraAttributes: Omit<RequestAttributes, 'verb'>): this {
     return new (this.constructor as typeof Check)(this.authorize, { ...this.attributes, ...extraAttributes }) as this
   }
 }
@@ -48,7 +49,7 @@ export class CelAuthorizer {
   readonly authorize: CelAuthorizeFunction
   /** An authorization check prefilled with the resource of the admission request. */
   readonly requestResource: ResourceCheck
-  constructor(authorize: CelAuthorizeFunction, request: Omit<CelAuthorizationAttributes, 'verb'>) {
+  constructor(authorize: CelAuthorizeFunction, request: Omit<RequestAttributes, 'verb'>) {
     this.authorize = authorize
     this.requestResource = new ResourceCheck(authorize, request)
   }
@@ -58,8 +59,8 @@ export class CelAuthorizer {
 }
 
 class Decision {
-  readonly verdict: AuthorizationResult
-  constructor(verdict: AuthorizationResult) {
+  readonly verdict: AuthorizationDecision
+  constructor(verdict: AuthorizationDecision) {
     this.verdict = verdict
   }
   equals({ verdict }: Decision): boolean {

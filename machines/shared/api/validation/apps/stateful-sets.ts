@@ -3,7 +3,7 @@
  */
 
 import { deepEqual } from '#base/collections/equality'
-import type { ApiObject, apps, core, LabelSelector } from '#protocol/objects'
+import type { ApiObject, apps, core } from '#protocol/objects'
 import { omitFields } from '../../schema/omit-fields.ts'
 import { isEmptyLabelSelector, matchesLabelSelector } from '../../selectors/selector.ts'
 import type { Features } from '../../versions/features.ts'
@@ -30,15 +30,9 @@ import { validateLongRunningPodTemplate } from './daemon-sets.ts'
 import { getIntOrPercentValue, validateCollisionCountUpdate, validatePositiveIntOrPercent } from './deployments.ts'
 
 type RollingUpdate = apps.RollingUpdateStatefulSetStrategy
-interface Spec {
-  readonly serviceName?: string
-  readonly volumeClaimTemplates?: readonly PersistentVolumeClaim[]
-  readonly podManagementPolicy?: string
-  readonly updateStrategy?: { readonly type?: string; readonly rollingUpdate?: RollingUpdate }
-  readonly persistentVolumeClaimRetentionPolicy?: { readonly whenDeleted?: string; readonly whenScaled?: string }
+interface Spec extends Partial<Omit<apps.StatefulSetSpec, 'volumeClaimTemplates' | 'ordinals'>> {
   readonly ordinals?: { readonly start?: number }
-  readonly selector?: LabelSelector
-  readonly template?: core.PodTemplateSpec
+  readonly volumeClaimTemplates?: readonly PersistentVolumeClaim[]
 }
 export interface StatefulSet extends ApiObject {
   readonly spec?: Spec

@@ -1,6 +1,6 @@
 /** Validation of SubjectAccessReviews and their variants (pkg/apis/authorization/validation). */
 
-import type { ObjectMeta } from '#protocol/objects'
+import type { meta, ObjectMeta } from '#protocol/objects'
 import { validateSelectorRequirement } from '../common/labels.ts'
 import {
   type ErrorList,
@@ -13,11 +13,7 @@ import {
 
 interface SelectorAttributes {
   readonly rawSelector?: string
-  readonly requirements?: readonly {
-    readonly key: string
-    readonly operator: string
-    readonly values?: readonly string[]
-  }[]
+  readonly requirements?: readonly meta.LabelSelectorRequirement[]
 }
 interface Attributes {
   readonly fieldSelector?: SelectorAttributes

@@ -4,7 +4,7 @@
  */
 
 import { decodeBase64 } from '#base/encoding/base64'
-import type { ApiObject } from '#protocol/objects'
+import type { ApiObject, certificates } from '#protocol/objects'
 import { validateDns1123Label, validateDns1123Subdomain } from '../common/formats.ts'
 import {
   type ErrorList,
@@ -16,11 +16,8 @@ import {
 } from '../field-errors.ts'
 
 interface CertificateSigningRequest extends ApiObject {
-  readonly spec?: {
+  readonly spec?: Partial<Omit<certificates.CertificateSigningRequestSpec, 'request'>> & {
     readonly request?: string | null
-    readonly signerName?: string
-    readonly usages?: readonly string[]
-    readonly expirationSeconds?: number
   }
 }
 

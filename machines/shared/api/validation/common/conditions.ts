@@ -1,4 +1,5 @@
 /** Validation of `metav1.Condition` lists (`ValidateConditions` in apimachinery/pkg/apis/meta/v1/validation). */
+import type { meta } from '#protocol/objects'
 import {
   type ErrorList,
   fieldDuplicate,
@@ -10,12 +11,7 @@ import {
 } from '../field-errors.ts'
 import { validateLabelName } from './labels.ts'
 
-export type Condition = {
-  readonly type?: string
-  readonly status?: string
-  readonly reason?: string
-  readonly message?: string
-  readonly observedGeneration?: number
+export type Condition = Partial<Omit<meta.Condition, 'lastTransitionTime'>> & {
   readonly lastTransitionTime?: string | null
 }
 export interface ObjectWithConditions {

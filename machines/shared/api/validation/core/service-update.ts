@@ -1,6 +1,6 @@
 /** Validation of Service updates and Service status. */
 import { parseIpSloppy } from '#base/net/ip-address'
-import type { Service } from '#protocol/objects'
+import type { core, Service } from '#protocol/objects'
 import type { Features } from '../../versions/features.ts'
 import { validateIp } from '../common/addresses.ts'
 import { validateDns1123Subdomain } from '../common/formats.ts'
@@ -13,11 +13,10 @@ import {
   validateRequiredEnum,
 } from '../field-errors.ts'
 import { toGoStringSlice } from '../go-values.ts'
-import type { ServiceSpec } from './service.ts'
 
 /** Validates the immutable fields of a Service. The caller runs `validateService` afterwards. */
 export function validateServiceUpdate(errors: ErrorList, next: Service, previous: Service): void {
-  const [newSpec, oldSpec] = [(next.spec ?? {}) as ServiceSpec, (previous.spec ?? {}) as ServiceSpec]
+  const [newSpec, oldSpec] = [next.spec ?? {}, previous.spec ?? {}]
   if (newSpec.type !== 'ExternalName' && oldSpec.type !== 'ExternalName')
     validateClusterIpUpdate(errors, newSpec, oldSpec)
   if (
@@ -29,7 +28,7 @@ export function validateServiceUpdate(errors: ErrorList, next: Service, previous
   }
 }
 
-function validateClusterIpUpdate(errors: ErrorList, newSpec: ServiceSpec, oldSpec: ServiceSpec): void {
+function validateClusterIpUpdate(errors: ErrorList, newSpec: core.ServiceSpec, oldSpec: core.ServiceSpec): void {
   const [next, previous] = [
     newSpec.clusterIPs?.[0] ?? newSpec.clusterIP ?? '',
     oldSpec.clusterIPs?.[0] ?? oldSpec.clusterIP ?? '',
@@ -50,11 +49,7 @@ export function validateServiceStatus(
   _previous: Service,
   features: Features,
 ): void {
-  const ingress = (status?.loadBalancer?.ingress ?? []) as readonly {
-    ip?: string
-    hostname?: string
-    ipMode?: string
-  }[]
+  const ingress = status?.loadBalancer?.ingress ?? []
   if (spec.type !== 'LoadBalancer' && ingress.length > 0) {
     errors.push(fieldForbidden('status.loadBalancer.ingress', "may only be used when `spec.type` is 'LoadBalancer'"))
     return

@@ -27,24 +27,12 @@ import {
 import { toGoStringSlice } from '../go-values.ts'
 import { validatePortNumberOrName } from './pod/probes.ts'
 
-/** The Service spec of Kubernetes v1.32. */
-export type ServiceSpec = core.ServiceSpec & {
-  readonly clusterIPs?: readonly string[]
-  readonly ipFamilies?: readonly string[]
-  readonly ipFamilyPolicy?: string
-  readonly allocateLoadBalancerNodePorts?: boolean
-  readonly loadBalancerClass?: string
-  readonly internalTrafficPolicy?: string
-  readonly trafficDistribution?: string
-}
-type Port = core.ServicePort & { readonly appProtocol?: string }
-
 const SERVICE_TYPES = ['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort']
 const LOAD_BALANCER_ONLY_MESSAGE = "may only be used when `type` is 'LoadBalancer'"
 
 export function validateService(errors: ErrorList, service: Service, features: Features): void {
-  const spec = (service.spec ?? {}) as ServiceSpec
-  const ports = (spec.ports ?? []) as readonly Port[]
+  const spec = service.spec ?? {}
+  const ports = spec.ports ?? []
   const isHeadless = spec.clusterIPs?.[0] === 'None' || (spec.clusterIPs === undefined && spec.clusterIP === 'None')
   if (ports.length === 0 && !isHeadless && spec.type !== 'ExternalName') errors.push(fieldRequired('spec.ports'))
   validateType(errors, spec, isHeadless)
@@ -61,7 +49,7 @@ export function validateService(errors: ErrorList, service: Service, features: F
   validateTrafficDistribution(errors, spec, features)
 }
 
-function validateType(errors: ErrorList, spec: ServiceSpec, isHeadless: boolean): void {
+function validateType(errors: ErrorList, spec: core.ServiceSpec, isHeadless: boolean): void {
   const field = 'spec.clusterIPs[0]'
   if (spec.type === 'LoadBalancer') {
     for (const [i, { port }] of (spec.ports ?? []).entries()) {
@@ -76,7 +64,7 @@ function validateType(errors: ErrorList, spec: ServiceSpec, isHeadless: boolean)
   } else if (spec.type === 'ExternalName') validateExternalName(errors, spec)
 }
 
-function validateExternalName(errors: ErrorList, spec: ServiceSpec): void {
+function validateExternalName(errors: ErrorList, spec: core.ServiceSpec): void {
   const detail = 'may not be set for ExternalName services'
   if ((spec.clusterIPs ?? []).length > 0 || spec.clusterIP) errors.push(fieldForbidden('spec.clusterIPs', detail))
   if ((spec.ipFamilies ?? []).length > 0) errors.push(fieldForbidden('spec.ipFamilies', detail))
@@ -86,7 +74,7 @@ function validateExternalName(errors: ErrorList, spec: ServiceSpec): void {
   else addInvalidFieldErrors(errors, 'spec.externalName', name, validateDns1123Subdomain(name))
 }
 
-function validatePorts(errors: ErrorList, ports: readonly Port[]): void {
+function validatePorts(errors: ErrorList, ports: readonly core.ServicePort[]): void {
   const names = new Set<string>()
   for (const [i, { name, port, protocol, targetPort, appProtocol }] of ports.entries()) {
     const childPath = `spec.ports[${i}]`
@@ -104,7 +92,10 @@ function validatePorts(errors: ErrorList, ports: readonly Port[]): void {
 }
 
 const MAX_AFFINITY_SECONDS = 86_400
-function validateSessionAffinity(errors: ErrorList, { sessionAffinity, sessionAffinityConfig }: ServiceSpec): void {
+function validateSessionAffinity(
+  errors: ErrorList,
+  { sessionAffinity, sessionAffinityConfig }: core.ServiceSpec,
+): void {
   validateRequiredEnum(errors, 'spec.sessionAffinity', sessionAffinity, ['ClientIP', 'None'])
   const field = 'spec.sessionAffinityConfig'
   const detail = 'when session affinity type is ClientIP'
@@ -125,7 +116,7 @@ const IP_FAMILIES = ['IPv4', 'IPv6']
 /** Ports upstream's `ValidateServiceClusterIPsRelatedFields`. */
 export function validateServiceClusterIpFields(
   errors: ErrorList,
-  spec: ServiceSpec,
+  spec: core.ServiceSpec,
   isHeadless: boolean,
   features: Features,
 ): void {
@@ -184,7 +175,7 @@ function validateExternalIp(errors: ErrorList, field: string, ip: string, featur
   if (errors.length === previousCount) validateNonSpecialIp(errors, field, ip)
 }
 
-function validateNodePorts(errors: ErrorList, { type }: ServiceSpec, ports: readonly Port[]): void {
+function validateNodePorts(errors: ErrorList, { type }: core.ServiceSpec, ports: readonly core.ServicePort[]): void {
   const [seenNodePorts, seenPorts] = [new Set<string>(), new Set<string>()]
   for (const [i, { nodePort }] of ports.entries()) {
     if (type === 'ClusterIP' && nodePort) {
@@ -207,7 +198,7 @@ const toGoServicePort = (protocol: string | undefined, port: number): GoLiteral 
     `core.ServicePort{Name:"", Protocol:"${protocol}", AppProtocol:(*string)(nil), Port:${port}, TargetPort:intstr.IntOrString{Type:0, IntVal:0, StrVal:""}, NodePort:0}`,
   )
 
-function validateLoadBalancerFields(errors: ErrorList, spec: ServiceSpec, features: Features): void {
+function validateLoadBalancerFields(errors: ErrorList, spec: core.ServiceSpec, features: Features): void {
   const isLoadBalancer = spec.type === 'LoadBalancer'
   const ranges = spec.loadBalancerSourceRanges ?? []
   if (ranges.length > 0 && !isLoadBalancer)
@@ -224,7 +215,7 @@ function validateLoadBalancerFields(errors: ErrorList, spec: ServiceSpec, featur
 }
 
 const TRAFFIC_POLICIES = ['Cluster', 'Local']
-function validateTrafficPolicies(errors: ErrorList, spec: ServiceSpec): void {
+function validateTrafficPolicies(errors: ErrorList, spec: core.ServiceSpec): void {
   const { type, externalTrafficPolicy: policy, healthCheckNodePort: port = 0, internalTrafficPolicy } = spec
   const isExternal =
     type === 'LoadBalancer' || type === 'NodePort' || (type === 'ClusterIP' && (spec.externalIPs ?? []).length > 0)
@@ -246,7 +237,7 @@ function validateTrafficPolicies(errors: ErrorList, spec: ServiceSpec): void {
 
 function validateTrafficDistribution(
   errors: ErrorList,
-  { trafficDistribution }: ServiceSpec,
+  { trafficDistribution }: core.ServiceSpec,
   features: Features,
 ): void {
   const supported = isEnabled(features, 'PreferSameTrafficDistribution')

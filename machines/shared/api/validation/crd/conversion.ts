@@ -1,16 +1,13 @@
 /** Validation of a CRD's `spec.conversion`. */
 
-import type { admission } from '#protocol/objects'
+import type { WebhookConversion } from 'kubernetes-types/apiextensions/v1.js'
 import { validateWebhookClientConfig } from '../admissionregistration/webhook-client-config.ts'
 import { validateWebhookReviewVersions } from '../admissionregistration/webhooks.ts'
 import { type ErrorList, fieldForbidden, fieldRequired, validateRequiredEnum } from '../field-errors.ts'
 
 export interface CustomResourceConversion {
   readonly strategy?: string
-  readonly webhook?: {
-    readonly clientConfig?: admission.WebhookClientConfig
-    readonly conversionReviewVersions?: readonly string[]
-  }
+  readonly webhook?: Partial<WebhookConversion>
 }
 
 export function validateCustomResourceConversion(

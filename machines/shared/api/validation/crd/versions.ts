@@ -1,18 +1,14 @@
 /** CRD versions in the API server's internal representation (apiextensions-apiserver pkg/apis/apiextensions). */
 
 import { deepEqual } from '#base/collections/equality'
-import type { PrinterColumn } from '../../schema/schema.ts'
+import type { PrinterColumn, ScaleSubresourcePaths } from '../../schema/schema.ts'
 import { GoLiteral } from '../field-errors.ts'
 import type { JsonSchemaProps } from './json-schema-props.ts'
 
 export type CrdPrinterColumn = Partial<PrinterColumn>
 export interface CrdSubresources {
   readonly status?: object
-  readonly scale?: {
-    readonly specReplicasPath?: string
-    readonly statusReplicasPath?: string
-    readonly labelSelectorPath?: string
-  }
+  readonly scale?: Partial<ScaleSubresourcePaths>
 }
 /** The fields of a CRD version that move to the top of the spec when all versions agree on them. */
 export interface CrdVersionFields {

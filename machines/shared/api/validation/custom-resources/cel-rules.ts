@@ -24,16 +24,14 @@ import {
   fieldInvalid,
   fieldRequired,
 } from '../field-errors.ts'
+import type { SchemaValidationTarget } from './target.ts'
 
 type Json = Readonly<Record<string, unknown>>
 /**
  * A value to evaluate CEL rules against. `oldValue` is undefined for a new value and for a list item that cannot be
  * matched to an old one.
  */
-interface RuleTarget {
-  readonly path: string
-  readonly value: unknown
-  readonly oldValue: unknown
+interface RuleTarget extends SchemaValidationTarget {
   /** Whether the update left this value or one of its ancestors unchanged. */
   readonly isUnchanged: boolean
   /** Shared by all rules of the object. No further rule runs once it is exhausted. */

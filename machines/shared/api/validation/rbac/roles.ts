@@ -14,13 +14,9 @@ import {
 } from '../field-errors.ts'
 import { toGoStringSlice } from '../go-values.ts'
 
-interface PolicyRule {
+interface PolicyRule extends Omit<rbac.PolicyRule, 'verbs'> {
   /** Go serializes a missing required list as null. */
   readonly verbs?: readonly string[] | null
-  readonly apiGroups?: readonly string[]
-  readonly resources?: readonly string[]
-  readonly resourceNames?: readonly string[]
-  readonly nonResourceURLs?: readonly string[]
 }
 type Subject = Partial<rbac.Subject>
 type RoleRef = Partial<rbac.RoleRef>

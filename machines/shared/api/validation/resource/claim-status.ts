@@ -26,11 +26,7 @@ import {
   validateRawObject,
 } from './device-parts.ts'
 
-interface DeviceId {
-  readonly driver?: string
-  readonly pool?: string
-  readonly device?: string
-}
+type DeviceId = Partial<Pick<resource.AllocatedDeviceStatus, 'driver' | 'pool' | 'device'>>
 type Allocation = resource.AllocationResult
 type DeviceStatus = resource.AllocatedDeviceStatus
 interface ResourceClaim {

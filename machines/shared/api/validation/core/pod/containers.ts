@@ -21,7 +21,6 @@ import { validateSecurityContext } from './security-context.ts'
 import { validateVolumeMounts } from './volume-mounts.ts'
 
 const PROTOCOLS = ['SCTP', 'TCP', 'UDP']
-type RestartableContainer = core.Container & { readonly restartPolicy?: string }
 
 export function validateContainers(
   errors: ErrorList,
@@ -30,7 +29,7 @@ export function validateContainers(
   volumes: ReadonlySet<string>,
   features: Features,
 ): void {
-  const containers = (spec.containers ?? []) as readonly RestartableContainer[]
+  const containers = spec.containers ?? []
   if (containers.length === 0) {
     errors.push(fieldRequired(field))
     return
@@ -62,7 +61,7 @@ export function validateInitContainers(
   features: Features,
 ): void {
   const names = new Set((spec.containers ?? []).map(({ name }) => name))
-  for (const [i, container] of ((spec.initContainers ?? []) as readonly RestartableContainer[]).entries()) {
+  for (const [i, container] of (spec.initContainers ?? []).entries()) {
     const childPath = `${field}[${i}]`
     validateContainerCommon(errors, childPath, container, volumes)
     const isSidecar = container.restartPolicy === 'Always'

@@ -1,14 +1,10 @@
 /** Validation of `matchLabelKeys` and `mismatchLabelKeys`, which merge a Pod's own label values into a selector. */
-import type { LabelSelector } from '#protocol/objects'
+import type { core, LabelSelector } from '#protocol/objects'
 import { type Features, isEnabled } from '../../../versions/features.ts'
 import { validateLabelName } from '../../common/labels.ts'
 import { type ErrorList, fieldForbidden, fieldInvalid } from '../../field-errors.ts'
 
-export interface SelectorWithLabelKeys {
-  readonly labelSelector?: LabelSelector
-  readonly matchLabelKeys?: readonly string[]
-  readonly mismatchLabelKeys?: readonly string[]
-}
+export type SelectorWithLabelKeys = Pick<core.PodAffinityTerm, 'labelSelector' | 'matchLabelKeys' | 'mismatchLabelKeys'>
 
 /**
  * Ports `validateMatchLabelKeysAndMismatchLabelKeys`. A Pod's keys have already been merged into the selector, so one

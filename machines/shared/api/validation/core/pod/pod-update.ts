@@ -22,7 +22,7 @@ import { validatePodAnnotations, validatePodMetadataAndSpec } from './pod.ts'
 import { validatePodStatus } from './pod-status.ts'
 
 const MAX_INT32 = 2_147_483_647
-type Spec = core.PodSpec & { readonly schedulingGates?: readonly { readonly name: string }[] }
+type Spec = core.PodSpec
 
 /** Validates a Pod update. The caller validates ObjectMeta first. */
 export function validatePodUpdate(errors: ErrorList, next: Pod, previous: Pod, features: Features): void {

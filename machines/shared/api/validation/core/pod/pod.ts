@@ -44,7 +44,7 @@ const RESTART_POLICIES = ['Always', 'OnFailure', 'Never']
 /** Validates a new Pod. The caller validates ObjectMeta first. */
 export function validatePodCreate(errors: ErrorList, pod: Pod, features: Features): void {
   validatePodMetadataAndSpec(errors, pod, features)
-  const { spec } = pod as { spec: core.PodSpec & { schedulingGates?: readonly unknown[] } }
+  const { spec } = pod
   if ((spec?.ephemeralContainers ?? []).length > 0)
     errors.push(fieldForbidden('spec.ephemeralContainers', 'cannot be set on create'))
   if (spec?.nodeName && (spec.schedulingGates ?? []).length > 0) {
