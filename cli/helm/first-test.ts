@@ -1,8 +1,10 @@
 /** The test that `orrery init` writes for a chart. */
+
 import { readFileSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
 import { resolveFeatures } from '#api/versions/features'
 import { getApiProfile } from '#api/versions/profile'
+import { tryCall } from '#runtime/base/try-call'
 import { listFolder } from '../common/confine.ts'
 import { InvalidInputError } from '../common/errors.ts'
 import { PACKAGE_ROOT } from '../common/package-root.ts'
@@ -25,12 +27,8 @@ const listChartFiles = (chart: string): readonly string[] => listFolder(chart, c
 function needsCloud(chart: string): boolean {
   const files = listChartFiles(chart).filter((file) => /^values\.yaml$|^templates[\\/]/.test(relative(chart, file)))
   if (!files.some((file) => LOAD_BALANCER_TYPE.test(readFileSync(file, 'utf8')))) return false
-  try {
-    return getHelmVersion().major === 3
-  } catch {
-    // The test itself says that Helm is missing.
-    return false
-  }
+  // The test itself says that Helm is missing.
+  return tryCall(() => getHelmVersion())?.major === 3
 }
 
 /** Reads the templates and default values of a chart and its subcharts. */

@@ -7,6 +7,7 @@ import { isJson } from '#base/encoding/json'
 import { parseYamlInput } from '#base/encoding/syntax-errors'
 import type { KubectlCommand, KubectlCommandLine } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
+import { tryCall } from '#runtime/base/try-call'
 import { CommandLineError, parseCommandLine } from './command-line.ts'
 import { FLAGS, type Flag, type FlagName } from './flags.ts'
 import { type Invocation, isInlineContent } from './session.ts'
@@ -209,13 +210,8 @@ const parseSecretDocuments = (text: string): unknown[] =>
     .map(tryParse)
 
 function tryParse(text: string): unknown {
-  try {
-    // Serializing rejects an alias that contains itself.
-    return JSON.parse(isJson(text) ? text : JSON.stringify(parseYamlInput(text, { version: '1.1' })))
-  } catch {
-    // The command reports the syntax error, which quotes nothing.
-    return undefined
-  }
+  // Serializing rejects an alias that contains itself. The command reports a syntax error, which quotes nothing.
+  return tryCall(() => JSON.parse(isJson(text) ? text : JSON.stringify(parseYamlInput(text, { version: '1.1' }))))
 }
 
 function listManifestSecrets(manifest: unknown): ApiObject[] {

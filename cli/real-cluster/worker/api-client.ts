@@ -4,6 +4,7 @@ import { Agent, type IncomingMessage, request as sendHttp } from 'node:http'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { getErrorMessage } from '#runtime/base/error-message'
+import { tryCall } from '#runtime/base/try-call'
 import type { RestRequest, RestResponse, SessionOptions } from '../protocol.ts'
 import { KubectlProcess, suggestCommand } from './kubectl-process.ts'
 import { poll } from './waiting.ts'
@@ -22,11 +23,7 @@ export class UnreachableError extends Error {
 }
 
 export function readMessage({ body }: RestResponse): string {
-  try {
-    return JSON.parse(body).message ?? body
-  } catch {
-    return body.trim()
-  }
+  return tryCall(() => JSON.parse(body).message ?? body) ?? body.trim()
 }
 
 export class ApiClient {

@@ -1,6 +1,7 @@
 /** User impersonation, as used by `kubectl --as` (apiserver/pkg/endpoints/filters/impersonation.go). */
 import { formatGroupResource } from '#api/schema/schema'
 import type { Status, UserInfo } from '#protocol/api'
+import { tryCall } from '#runtime/base/try-call'
 import { authorize } from '../auth/authorization.ts'
 import type { RequestAttributes } from '../rbac/rules.ts'
 import { newForbidden } from '../statuses.ts'
@@ -79,11 +80,7 @@ function parseExtraHeader(header: string, value: string): readonly Impersonation
   return splitHeaderValues(value).map((name) => ({ kind: 'UserExtra', name, key }))
 }
 function unescapeExtraKey(key: string): string {
-  try {
-    return decodeURIComponent(key)
-  } catch {
-    return key
-  }
+  return tryCall(() => decodeURIComponent(key)) ?? key
 }
 
 /** Splits a repeated header, whose values were joined with commas on receipt. */

@@ -2,6 +2,7 @@
 import { parseImageName } from '#api/meta/image-name'
 import { matchesWildcard } from '#base/wildcard'
 import type { Pod, Secret } from '#protocol/objects'
+import { tryCall } from '#runtime/base/try-call'
 import { type ConfigMapsAndSecrets, getConfigMapOrSecretData, getImagePullSecretKeys } from './references.ts'
 
 export function hasPullCredentials(pod: Pod, objects: ConfigMapsAndSecrets, image: string): boolean {
@@ -23,12 +24,8 @@ function listRegistryUrls(secret: Secret): readonly string[] {
 }
 
 function parseConfig(text = '{}'): { readonly auths?: object } {
-  try {
-    return JSON.parse(text) ?? {}
-  } catch {
-    // The objects of a dump are not validated.
-    return {}
-  }
+  // The objects of a dump are not validated.
+  return tryCall(() => JSON.parse(text)) ?? {}
 }
 
 /** Models `URLsMatch`: the ports are equal, each label of the host matches as a glob, and the path is a prefix. */

@@ -7,6 +7,7 @@ import {
   getFileEntry,
   STANDARD_DIRECTORIES,
 } from '#node/workload/files'
+import { tryCall } from '#runtime/base/try-call'
 import { consumeShellStepBudgetForText } from '../limits.ts'
 import {
   appendToFile,
@@ -70,11 +71,8 @@ export const isEndlessDevice = (name: string): boolean => /^\/dev\/(?:zero|u?ran
 
 /** Files and pipes hold text, so bytes that are not UTF-8 are refused. */
 export function decodeBytes(invocation: ShellCommandInvocation, bytes: Uint8Array): string {
-  try {
-    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
-  } catch {
-    return refuse(invocation, 'with binary output')
-  }
+  const text = tryCall(() => new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes))
+  return text ?? refuse(invocation, 'with binary output')
 }
 export const sliceBytes = (invocation: ShellCommandInvocation, text: string, start: number, end?: number): string =>
   decodeBytes(invocation, encodeUtf8(text).subarray(start, end))

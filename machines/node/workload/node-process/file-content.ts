@@ -1,6 +1,7 @@
 /** Reads and writes a container's file as bytes. Text is kept as text, so that scripts can read it too. */
 import { encodeUtf8 } from '#base/encoding/base64'
 import { SHELL_LIMITS } from '#node/shell/limits'
+import { tryCall } from '#runtime/base/try-call'
 import { FileBlocks } from '../file-blocks.ts'
 import type { FileEntry } from '../files.ts'
 
@@ -35,11 +36,7 @@ export function createFile(content: FileContent, mode: number, modifiedMs: numbe
 
 function decodeText(bytes: Uint8Array): string | undefined {
   if (bytes.includes(0)) return undefined
-  try {
-    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
-  } catch {
-    return undefined
-  }
+  return tryCall(() => new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes))
 }
 
 const toBlocks = (file: FileContent): FileBlocks => file.blocks ?? new FileBlocks().write(0, encodeUtf8(file.content))

@@ -1,5 +1,6 @@
 /** Serves a document root as nginx, Apache's httpd and BusyBox's httpd do in their default configurations. */
 import { encodeUtf8 } from '#base/encoding/base64'
+import { tryCall } from '#runtime/base/try-call'
 import {
   type ContainerFileSystem,
   findMountForPath,
@@ -92,12 +93,8 @@ function selectIndexFile({ kind }: FileServer, files: ContainerFileSystem, direc
 
 /** Returns undefined if the path is malformed or leaves the root. */
 function decodePath(encodedPath: string): string | undefined {
-  let path: string
-  try {
-    path = decodeURIComponent(encodedPath)
-  } catch {
-    return undefined
-  }
+  const path = tryCall(() => decodeURIComponent(encodedPath))
+  if (path === undefined) return undefined
   let depth = 0
   for (const segment of path.split('/')) {
     if (segment === '..') depth--

@@ -4,6 +4,7 @@ import { hmac } from '@noble/hashes/hmac.js'
 import { sha256 } from '@noble/hashes/sha2.js'
 import { utf8ToBytes } from '@noble/hashes/utils.js'
 import { base64urlnopad } from '@scure/base'
+import { tryCall } from '#runtime/base/try-call'
 
 export type JwtClaims = Readonly<Record<string, unknown>>
 
@@ -27,10 +28,7 @@ export const isJwtSignedWith = (token: string, key: Uint8Array): boolean =>
 
 /** Returns the claims without verifying them, or undefined when the token is malformed. */
 export function decodeJwtClaims(token: string): JwtClaims | undefined {
-  try {
-    const claims: unknown = JSON.parse(new TextDecoder().decode(base64urlnopad.decode(token.split('.')[1] ?? '')))
-    return typeof claims === 'object' && claims !== null ? (claims as JwtClaims) : undefined
-  } catch {
-    return undefined
-  }
+  const payload = token.split('.')[1] ?? ''
+  const claims: unknown = tryCall(() => JSON.parse(new TextDecoder().decode(base64urlnopad.decode(payload))))
+  return typeof claims === 'object' && claims !== null ? (claims as JwtClaims) : undefined
 }

@@ -5,6 +5,7 @@ import { fromBER } from 'asn1js'
 import { decodeBase64 } from '#base/encoding/base64'
 import { parseTime } from '#base/time/time'
 import type { ApiObject, certificates } from '#protocol/objects'
+import { tryCall } from '#runtime/base/try-call'
 
 export const SIGNING_REQUESTS = 'certificatesigningrequests.certificates.k8s.io'
 export type SigningRequest = ApiObject & Pick<certificates.CertificateSigningRequest, 'spec' | 'status'>
@@ -38,12 +39,8 @@ const findByOid = (entries: readonly AsnType[], oid: string): readonly AsnType[]
     )
 
 function decodeDer(bytes: Uint8Array): AsnType | undefined {
-  try {
-    const { offset, result } = fromBER(Uint8Array.from(bytes))
-    return offset < 0 ? undefined : result
-  } catch {
-    return undefined
-  }
+  const decoded = tryCall(() => fromBER(Uint8Array.from(bytes)))
+  return decoded === undefined || decoded.offset < 0 ? undefined : decoded.result
 }
 
 /** Returns the signed fields of the first PEM block in a base64-encoded API field. */

@@ -3,6 +3,7 @@
  * read-modify-write loses nothing (pkg/apis/autoscaling/v1/conversion.go).
  */
 import type { ApiObject } from '#protocol/objects'
+import { tryCall } from '#runtime/base/try-call'
 import { decodeHpaAnnotation } from './autoscaler-annotations.ts'
 import {
   fromHpaBehaviorAnnotation,
@@ -128,9 +129,5 @@ function readRoundTripAnnotations(metadata: ApiObject['metadata']): RoundTripVal
   return Object.fromEntries(entries.filter(([, value]) => value !== undefined))
 }
 function tryParseJson(text: string | undefined): unknown {
-  try {
-    return text === undefined ? undefined : JSON.parse(text)
-  } catch {
-    return undefined
-  }
+  return text === undefined ? undefined : tryCall(() => JSON.parse(text))
 }

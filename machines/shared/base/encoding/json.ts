@@ -1,10 +1,7 @@
 /** Tests on JSON text. */
 
+import { tryCall } from '#runtime/base/try-call'
+
 export function isJson(text: string): boolean {
-  try {
-    JSON.parse(text.trim())
-    return true
-  } catch {
-    return false
-  }
+  return tryCall(() => JSON.parse(text.trim())) !== undefined
 }

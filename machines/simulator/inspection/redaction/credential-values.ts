@@ -4,6 +4,7 @@ import { isObjectLike } from '#base/collections/records'
 import { hasCredentials, isCredentialName } from '#base/credentials'
 import { parseYamlInput } from '#base/encoding/syntax-errors'
 import type { ApiObject } from '#protocol/objects'
+import { tryCall } from '#runtime/base/try-call'
 
 /** A value with its path, such as `env[0].name` or `env.0.name`. */
 export type Assignment = readonly [path: string, value: string]
@@ -141,11 +142,8 @@ export const listFileCredentials = (text: string, author?: Author): string[] =>
 
 /** Lists the credentials among the fields of a JSON document. Any other text has none. */
 export function listJsonCredentials(text: string): string[] {
-  try {
-    return /^\s*[[{]/.test(text) ? listCredentials(JSON.parse(text)) : []
-  } catch {
-    return []
-  }
+  if (!/^\s*[[{]/.test(text)) return []
+  return tryCall(() => listCredentials(JSON.parse(text))) ?? []
 }
 
 interface ReleaseSpec {
@@ -167,9 +165,5 @@ export function listInlineCredentials(object: ApiObject): string[] {
 
 /** Keeps each scalar as it is written. Returns undefined for invalid YAML. */
 function parseValues(text: string): unknown {
-  try {
-    return parseYamlInput(text, { schema: 'failsafe', uniqueKeys: false })
-  } catch {
-    return undefined
-  }
+  return tryCall(() => parseYamlInput(text, { schema: 'failsafe', uniqueKeys: false }))
 }

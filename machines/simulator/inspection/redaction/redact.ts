@@ -4,6 +4,7 @@ import { isRecord } from '#base/collections/records'
 import { MIN_INDEXED_LENGTH, SubstringIndex, type TextRange } from '#base/collections/substring-index'
 import { encodeBase64 } from '#base/encoding/base64'
 import type { ApiObject } from '#protocol/objects'
+import { tryCall } from '#runtime/base/try-call'
 import { listInlineCredentials, listJsonCredentials } from './credential-values.ts'
 import { listEmbeddedBase64, listEncodings, listHostForms } from './encodings.ts'
 import { findSettingValues, formatSetting, isOrdinaryWord, isPortSetting } from './ordinary-settings.ts'
@@ -323,12 +324,8 @@ const isHelmRelease = (key: string, encoded: unknown): boolean =>
 function listUrlPasswords(text: string): string[] {
   return findCredentialsByForm(text, [URL_PASSWORD, URL_PARAMETER]).flatMap(({ start, end }) => {
     const password = text.slice(start, end)
-    try {
-      return [password, decodeURIComponent(password)]
-    } catch {
-      // The password has a percent sign that starts no escape.
-      return [password]
-    }
+    // Decoding fails if the password has a percent sign that starts no escape.
+    return tryCall(() => [password, decodeURIComponent(password)]) ?? [password]
   })
 }
 
@@ -385,10 +382,6 @@ function* findOccurrences(text: string, part: string | undefined): Generator<num
 }
 
 function decodeText(encoded: string): string {
-  try {
-    return new TextDecoder().decode(base64.decode(encoded.replaceAll(/\s/g, '')))
-  } catch {
-    // A value that is not valid base64 is searched for as it is.
-    return ''
-  }
+  // A value that is not valid base64 is searched for as it is.
+  return tryCall(() => new TextDecoder().decode(base64.decode(encoded.replaceAll(/\s/g, '')))) ?? ''
 }

@@ -2,6 +2,7 @@
 import type { AnyMachineSnapshot, AnyStateNode, EventObject } from 'xstate'
 import { DEFAULT_EPOCH_MS } from '#runtime/actor-system/actor-system'
 import { hashString } from '#runtime/base/random'
+import { tryCall } from '#runtime/base/try-call'
 import { isClock, type VirtualGlobals, withVirtualGlobals } from '#runtime/engines/xstate/virtual-globals'
 import { formatStatePath, type TransitionInfo } from '#runtime/statechart/coverage'
 import { evaluateGuard } from '#runtime/statechart/xstate-internals'
@@ -35,13 +36,7 @@ export function createModelGlobals(
 
 /** Leaves out the fields that have a cycle, such as a client of a library. */
 function formatContext({ context }: AnyMachineSnapshot): string {
-  const fields = Object.values(context ?? {}).map((field) => {
-    try {
-      return formatValue(field)
-    } catch {
-      return ''
-    }
-  })
+  const fields = Object.values(context ?? {}).map((field) => tryCall(() => formatValue(field)) ?? '')
   return fields.join()
 }
 

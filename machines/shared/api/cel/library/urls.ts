@@ -1,6 +1,7 @@
 /** CEL URL functions, which parse like Go's net/url (k8s.io/apiserver/pkg/cel/library/urls.go). */
 
 import { getOwnProperty, setOwnProperty } from '#base/collections/own-property'
+import { tryCall } from '#runtime/base/try-call'
 import type { CelLibrary } from '../engine.ts'
 
 class Url {
@@ -56,13 +57,8 @@ function getQuery({ query }: Url): Readonly<Record<string, readonly string[]>> {
   }
   return parameters
 }
-const unescapeQueryComponent = (text: string): string => {
-  try {
-    return decodeURIComponent(text.replaceAll('+', ' '))
-  } catch {
-    return text
-  }
-}
+const unescapeQueryComponent = (text: string): string =>
+  tryCall(() => decodeURIComponent(text.replaceAll('+', ' '))) ?? text
 
 const getPort = ({ host }: Url): string => /:(\d*)$/.exec(host)?.[1] ?? ''
 const getHostname = ({ host }: Url): string => host.replace(/:\d*$/, '').replace(/^\[(.*)\]$/, '$1')

@@ -2,6 +2,7 @@
 import { encodeUtf8 } from '#base/encoding/base64'
 import type { HttpRequestMessage } from '#protocol/packet'
 import { UsageError } from '#runtime/base/options/usage-error'
+import { tryCall } from '#runtime/base/try-call'
 import { RealClusterError } from '../../real-connection/connection.ts'
 
 const FRAMING_HEADERS = ['connection', 'content-length', 'transfer-encoding', 'upgrade']
@@ -77,9 +78,6 @@ function joinChunks(text: string): string | undefined {
 }
 
 function decodeBody(content: string): string | undefined {
-  try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(Uint8Array.from(content, (byte) => byte.charCodeAt(0)))
-  } catch {
-    return undefined
-  }
+  const bytes = Uint8Array.from(content, (byte) => byte.charCodeAt(0))
+  return tryCall(() => new TextDecoder('utf-8', { fatal: true }).decode(bytes))
 }

@@ -14,6 +14,7 @@ import { describeEarlierOutages } from '#inspection/summaries/control-plane-outa
 import { findKeyOfObjectId } from '#inspection/trace/object-reference'
 import type { ClusterTrace } from '#inspection/trace/trace'
 import type { Recording } from '#runtime/actor-system/replay/record'
+import { tryCall } from '#runtime/base/try-call'
 import type { Diagnostic } from '../verdict.ts'
 import { withoutConsoleOutput } from './silence.ts'
 
@@ -97,9 +98,5 @@ export const explainObjectIds = (trace: ClusterTrace, ids: readonly string[]): E
  */
 export function tryTraceRun(cluster: Cluster, recording?: Recording): ClusterTrace | undefined {
   if (cluster.real !== undefined) return undefined
-  try {
-    return withoutConsoleOutput(() => cluster.history.trace(recording))
-  } catch {
-    return undefined
-  }
+  return tryCall(() => withoutConsoleOutput(() => cluster.history.trace(recording)))
 }
