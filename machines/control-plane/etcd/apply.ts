@@ -177,7 +177,7 @@ function commitWithReply(
   reply: EtcdReply,
 ): RaftEntryApplyResult {
   const store = commitTransaction(transaction)
-  const response: EtcdResponse = { type: 'etcd.response', revision: store.revision, reply }
+  const response = buildEtcdResponse(store, reply)
   const { membership, alarms } = replica
   return {
     replica: { store, leases: transaction.leases, membership, alarms },
@@ -196,11 +196,7 @@ function applyCompaction(replica: EtcdReplicatedState, { revision }: CompactRequ
   const { store } = replica
   if (revision <= store.compactRevision) return errorResult(replica, errors.ERR_COMPACTED)
   if (revision > store.revision) return errorResult(replica, errors.ERR_FUTURE_REVISION)
-  return {
-    replica: { ...replica, store: compactMvccStore(store, revision) },
-    response: { type: 'etcd.response', revision: store.revision, reply: {} },
-    changes: [],
-  }
+  return successResult({ ...replica, store: compactMvccStore(store, revision) }, {})
 }
 
 function applyLeaseGrant(replica: EtcdReplicatedState, { id, ttlSeconds }: LeaseGrantRequest): RaftEntryApplyResult {
@@ -208,11 +204,7 @@ function applyLeaseGrant(replica: EtcdReplicatedState, { id, ttlSeconds }: Lease
   if (lookupLease(replica.leases, id) !== undefined) return errorResult(replica, errors.ERR_LEASE_EXISTS)
   const leases = grantLease(replica.leases, id, ttlSeconds)
   const reply = { id, ttlSeconds: lookupLease(leases, id)?.ttlSeconds ?? 0 }
-  return {
-    replica: { ...replica, leases },
-    response: { type: 'etcd.response', revision: replica.store.revision, reply },
-    changes: [],
-  }
+  return successResult({ ...replica, leases }, reply)
 }
 
 /** Deletes the lease and all its attached keys in one revision. */
@@ -247,9 +239,15 @@ function buildMembersReply(membership: ClusterMembership, request: MembershipCha
 const applyPublish = (replica: EtcdReplicatedState, request: MemberPublishRequest): RaftEntryApplyResult =>
   successResult({ ...replica, membership: applyMembershipChange(replica.membership, request) }, {})
 
+export const buildEtcdResponse = ({ revision }: MvccStore, reply: EtcdReply): EtcdResponse => ({
+  type: 'etcd.response',
+  revision,
+  reply,
+})
+
 const successResult = (replica: EtcdReplicatedState, reply: EtcdReply): RaftEntryApplyResult => ({
   replica,
-  response: { type: 'etcd.response', revision: replica.store.revision, reply },
+  response: buildEtcdResponse(replica.store, reply),
   changes: [],
 })
 
@@ -266,5 +264,5 @@ export function executeReadRequest(
   const error = checkReadRevision(store, at)
   if (error !== undefined) return error
   const reply = executeRangeRequest(store.keys, request, at > 0 ? at : store.revision)
-  return { type: 'etcd.response', revision: store.revision, reply }
+  return buildEtcdResponse(store, reply)
 }

@@ -3,13 +3,13 @@
 import type {
   EtcdCallResponse,
   EtcdErrorResponse,
-  EtcdReply,
   EtcdResponse,
   LeaseKeepAliveRequest,
   LeaseTimeToLiveRequest,
 } from '#protocol/etcd'
 import { call, type Effect, type EventDeliveryMetadata, type RequestDelivery, respond } from '#runtime/actor/contract'
 import { toSortableKey } from '#runtime/base/sorted-map'
+import { buildEtcdResponse } from '../apply.ts'
 import type { EtcdContextUpdate, EtcdMemberContext } from '../context.ts'
 import { ERR_TIMEOUT } from '../errors.ts'
 import { getMemberAddress } from '../membership/identity.ts'
@@ -50,7 +50,7 @@ export function handleLeaseKeepAlive(
   const isExpired = lease === undefined || getRemainingTtlSeconds(context.lessor, id, at) < 0
   const lessor = isExpired ? context.lessor : renewLease(context.lessor, lease, at)
   const reply = { id, ttlSeconds: isExpired ? 0 : lease.ttlSeconds }
-  return [{ lessor }, respond(from, callId, buildResponse(context, reply))] as const
+  return [{ lessor }, respond(from, callId, buildEtcdResponse(context.replica.store, reply))] as const
 }
 export function handleLeaseTimeToLive(
   context: EtcdMemberContext,
@@ -64,20 +64,18 @@ export function handleLeaseTimeToLive(
     lease === undefined || remaining < 0
       ? { id, ttlSeconds: -1, grantedTtlSeconds: 0, keys: [] }
       : { id, ttlSeconds: remaining, grantedTtlSeconds: lease.ttlSeconds, keys: keys ? lease.keys.keys() : [] }
-  return respond(from, callId, buildResponse(context, reply))
+  return respond(from, callId, buildEtcdResponse(context.replica.store, reply))
 }
 export const listEtcdLeases = (
   context: EtcdMemberContext,
   _: unknown,
   { from, call: callId }: RequestDelivery<EtcdCallResponse>,
 ): Effect =>
-  respond(from, callId, buildResponse(context, { leases: context.replica.leases.values().map(({ id }) => id) }))
-
-const buildResponse = ({ replica }: EtcdMemberContext, reply: EtcdReply): EtcdResponse => ({
-  type: 'etcd.response',
-  revision: replica.store.revision,
-  reply,
-})
+  respond(
+    from,
+    callId,
+    buildEtcdResponse(context.replica.store, { leases: context.replica.leases.values().map(({ id }) => id) }),
+  )
 
 /** Forwards a client's request to the leader, as etcd does through the peer `/leases` endpoint. */
 export function forwardRequestToLeader(

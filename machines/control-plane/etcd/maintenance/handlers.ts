@@ -18,25 +18,21 @@ import {
   respond,
   writeDisk,
 } from '#runtime/actor/contract'
+import { buildEtcdResponse } from '../apply.ts'
 import type { EtcdContextUpdate, EtcdMemberContext } from '../context.ts'
-import * as errors from '../errors.ts'
 import { toNumericMemberId } from '../membership/identity.ts'
+import { checkReadRevision } from '../mvcc/store.ts'
 import { forEachKeyVersion, type KeyHistory } from '../mvcc/versions.ts'
 import { hashStoreAtRevision } from './hash.ts'
 import { BACKEND_SIZE_DISK_KEY, defragmentBackend, measureEtcdBackendSize } from './size.ts'
 
 const VERSION = '3.5.33'
 
-const buildResponse = ({ replica }: EtcdMemberContext, reply: EtcdReply) => ({
-  type: 'etcd.response' as const,
-  revision: replica.store.revision,
-  reply,
-})
 const respondWith = (
   context: EtcdMemberContext,
   { from, call }: RequestDelivery<EtcdCallResponse>,
   reply: EtcdReply,
-): Effect => respond(from, call, buildResponse(context, reply))
+): Effect => respond(from, call, buildEtcdResponse(context.replica.store, reply))
 
 export const handleEtcdStatusRequest = (
   context: EtcdMemberContext,
@@ -63,21 +59,13 @@ function buildStatus(context: EtcdMemberContext): EtcdStatusReply {
 /** Matches protobuf's text format, including the trailing space. */
 const formatAlarm = ({ memberId, alarm }: EtcdAlarm): string => `memberID:${memberId} alarm:${alarm.toUpperCase()} `
 
-/** Returns an error if the revision is compacted or in the future. */
-function checkHashRevision(
-  { replica: { store } }: EtcdMemberContext,
-  { revision }: HashKvRequest,
-): EtcdErrorResponse | undefined {
-  if (revision > 0 && revision < store.compactRevision) return errors.ERR_COMPACTED
-  return revision > store.revision ? errors.ERR_FUTURE_REVISION : undefined
-}
 export function handleHashKvRequest(
   context: EtcdMemberContext,
   request: HashKvRequest,
   delivery: RequestDelivery<EtcdCallResponse>,
 ): Effect {
   const { store } = context.replica
-  const failure = checkHashRevision(context, request)
+  const failure = checkReadRevision(context.replica.store, request.revision)
   if (failure !== undefined) return respond(delivery.from, delivery.call, failure)
   const hash = hashStoreAtRevision(store, request.revision === 0 ? store.revision : request.revision)
   return respondWith(context, delivery, { hash, compactRevision: store.compactRevision })
@@ -139,4 +127,4 @@ const toHealthReply = (reason: string | undefined): EtcdHealthReply =>
   reason === undefined ? { health: 'true', reason: '' } : { health: 'false', reason }
 /** Builds the health response from the result of a quorum read. */
 export const buildQuorumHealthResponse = (context: EtcdMemberContext, failure?: EtcdErrorResponse) =>
-  buildResponse(context, toHealthReply(failure && `RANGE ERROR:${failure.error}`))
+  buildEtcdResponse(context.replica.store, toHealthReply(failure && `RANGE ERROR:${failure.error}`))

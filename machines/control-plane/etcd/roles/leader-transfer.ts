@@ -4,6 +4,7 @@ import type { EtcdCallResponse } from '#protocol/etcd'
 import type { MoveLeaderRequest } from '#protocol/etcd-admin'
 import { type Effect, type EventDeliveryMetadata, type RequestDelivery, respond } from '#runtime/actor/contract'
 import { toSortableKey } from '#runtime/base/sorted-map'
+import { buildEtcdResponse } from '../apply.ts'
 import type { EtcdContextUpdate, EtcdMemberContext } from '../context.ts'
 import * as errors from '../errors.ts'
 import { resolveNumericMemberId } from '../membership/reconfig-check.ts'
@@ -59,7 +60,7 @@ export const completeLeaderTransfer = ({
   leaderTransfer,
   replica,
 }: EtcdMemberContext): readonly [EtcdContextUpdate, readonly Effect[]] =>
-  endTransfer(leaderTransfer && respond(leaderTransfer.from, leaderTransfer.call, buildResponse(replica)))
+  endTransfer(leaderTransfer && respond(leaderTransfer.from, leaderTransfer.call, buildEtcdResponse(replica.store, {})))
 const failLeaderTransfer = ({ leaderTransfer }: EtcdMemberContext): readonly [EtcdContextUpdate, readonly Effect[]] =>
   endTransfer(leaderTransfer && respond(leaderTransfer.from, leaderTransfer.call, errors.ERR_TIMEOUT_LEADER_TRANSFER))
 
@@ -67,17 +68,12 @@ const endTransfer = (reply: Effect | undefined): readonly [EtcdContextUpdate, re
   { leaderTransfer: undefined },
   reply === undefined ? [] : [reply],
 ]
-const buildResponse = ({ store }: EtcdMemberContext['replica']) => ({
-  type: 'etcd.response' as const,
-  revision: store.revision,
-  reply: {},
-})
 
 export const respondAlreadyLeader = (
   { replica }: EtcdMemberContext,
   _: MoveLeaderRequest,
   { from, call }: RequestDelivery<EtcdCallResponse>,
-): Effect => respond(from, call, buildResponse(replica))
+): Effect => respond(from, call, buildEtcdResponse(replica.store, {}))
 export const rejectLeaderTransferee = (
   _: EtcdMemberContext,
   __: unknown,
