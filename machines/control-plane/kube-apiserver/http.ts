@@ -32,7 +32,13 @@ import {
   createUnsupportedFormatStatus,
   createUnsupportedWatchFormatStatus,
 } from './http/response/errors.ts'
-import { getDeprecationWarnings, statusToHttpResponse, withWarnings } from './http/response/index.ts'
+import {
+  createTextResponse,
+  getDeprecationWarnings,
+  SERVICE_UNAVAILABLE_RESPONSE,
+  statusToHttpResponse,
+  withWarnings,
+} from './http/response/index.ts'
 import { negotiateMediaType, negotiateResponseFormat } from './http/response/negotiation.ts'
 import type { HttpRequest, HttpResponse, HttpRoutingResult, ResponseFormat } from './http/types.ts'
 import { authorizeUnknownResource } from './http/unknown-resources.ts'
@@ -89,7 +95,7 @@ export function routeHttpRequest(
     return respondWith(withWarnings(statusToHttpResponse(newResourceNotFound()), listKindReleaseHints(profile, path)))
   if (!authorize(cache, user, { verb: request.method.toLowerCase(), path }).allowed)
     return rejectWith(newForbiddenPath(user, request.method, path))
-  if (isOfUnavailableApiService(server, path)) return respondWith(SERVICE_UNAVAILABLE)
+  if (isOfUnavailableApiService(server, path)) return respondWith(SERVICE_UNAVAILABLE_RESPONSE)
   return routeNonResourceRequest(profile, request, path, query, resourcePath === 'noSuchGroup')
 }
 
@@ -143,13 +149,7 @@ function routeNonResourceRequest(
   return respondWith(withWarnings(PAGE_NOT_FOUND, listKindReleaseHints(profile, path)))
 }
 
-const PAGE_NOT_FOUND: HttpResponse = {
-  code: 404,
-  headers: { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' },
-  body: '404 page not found\n',
-}
-
-const SERVICE_UNAVAILABLE: HttpResponse = { ...PAGE_NOT_FOUND, code: 503, body: 'service unavailable\n' }
+const PAGE_NOT_FOUND = createTextResponse(404, '404 page not found\n')
 
 function isOfUnavailableApiService({ cache, profile }: HttpRoutingContext, path: string): boolean {
   if (isBuiltInGroupPath(profile, path)) return false

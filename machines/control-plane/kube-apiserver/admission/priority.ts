@@ -2,6 +2,7 @@
  * The Priority admission plugin: resolves a Pod's PriorityClass to a numeric priority (plugin/pkg/admission/priority).
  */
 
+import { SYSTEM_PRIORITIES } from '#api/validation/scheduling/priority-classes'
 import { getOwnProperty } from '#base/collections/own-property'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import type { ApiObject, Pod, scheduling } from '#protocol/objects'
@@ -14,11 +15,6 @@ import {
 } from './plugin.ts'
 
 type PriorityClass = ApiObject & scheduling.PriorityClass
-/** The system PriorityClasses resolve even before their objects are created. */
-const SYSTEM_PRIORITIES: Readonly<Record<string, number>> = {
-  'system-cluster-critical': 2_000_000_000,
-  'system-node-critical': 2_000_001_000,
-}
 const DEFAULT_PREEMPTION_POLICY = 'PreemptLowerPriority'
 
 export const priorityAdmissionPlugin: MutatingAdmissionPlugin = (attempt, object, previous) => {
@@ -86,6 +82,7 @@ function resolvePriorityClass(cache: WatchCache, name: string): ResolvedPriority
     | PriorityClass
     | undefined
   if (priorityClass !== undefined) return toResolvedPriority(priorityClass)
+  // The system PriorityClasses resolve even before their objects are created.
   const value = getOwnProperty(SYSTEM_PRIORITIES, name)
   return value === undefined ? undefined : { name, value, preemptionPolicy: DEFAULT_PREEMPTION_POLICY }
 }

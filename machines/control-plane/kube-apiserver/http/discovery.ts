@@ -4,6 +4,7 @@ import { compareKubeAwareVersions } from '#api/crd/served-resources'
 import { getEmptyObjectMeta } from '#api/schema/empty-metadata'
 import type { ApiProfile, ResourceInfo, SubresourceInfo } from '#api/schema/schema'
 import { compareStrings } from '#base/collections/compare'
+import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { createUnsupportedFormatStatus } from './response/errors.ts'
 import { encodeHttpResponse, statusToHttpResponse } from './response/index.ts'
 import { type AcceptHeaderClause, negotiateResponseFormat, parseAcceptHeader } from './response/negotiation.ts'
@@ -90,11 +91,9 @@ interface ApiGroup {
 
 /** Returns the core group or the named groups. They are cached because kubectl runs discovery before every command. */
 function getApiGroups(profile: ApiProfile, core: boolean): readonly ApiGroup[] {
-  const apiGroups = groupsByProfile.get(profile) ?? groupResources(profile.resources)
-  groupsByProfile.set(profile, apiGroups)
-  return apiGroups.filter(({ name }) => (name === '') === core)
+  return listAllApiGroups(profile).filter(({ name }) => (name === '') === core)
 }
-const groupsByProfile = new WeakMap<ApiProfile, readonly ApiGroup[]>()
+const listAllApiGroups = memoizeByIdentity((profile: ApiProfile) => groupResources(profile.resources))
 
 function groupResources(allResources: readonly ResourceInfo[]): readonly ApiGroup[] {
   return [...new Set(allResources.map(({ group }) => group))].map((name) => {

@@ -25,7 +25,7 @@ export function ruleAllows(rule: rbac.PolicyRule, { verb, path, ...attributes }:
 }
 
 const WILDCARD = '*'
-const includesOrWildcard = (allowed: readonly string[] = [], value: string): boolean =>
+export const includesOrWildcard = (allowed: readonly string[] = [], value: string): boolean =>
   allowed.includes(WILDCARD) || allowed.includes(value)
 
 /** Matches a resource (`pods`), a subresource (`pods/log`), the wildcard, or a subresource of any resource. */

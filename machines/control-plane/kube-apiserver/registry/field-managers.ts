@@ -41,7 +41,7 @@ export function buildManagedFieldsEntry(
 }
 
 /** Field paths are recorded in the API version of the request. */
-const getRequestedVersionInfo = ({ profile, resourceInfo, request }: RegistryWriteAttempt) =>
+export const getRequestedVersionInfo = ({ profile, resourceInfo, request }: RegistryWriteAttempt) =>
   getRequestedResourceInfo(profile, resourceInfo, request)
 
 /** Components send no field manager, so it defaults to the name of their binary. */

@@ -4,6 +4,7 @@ import { computePodQosClass } from '#api/scheduling/quality-of-service'
 import type { ResourceInfo } from '#api/schema/schema'
 import { isEnabled } from '#api/versions/features'
 import { deepEqual } from '#base/collections/equality'
+import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import type { ApiObject, ObjectMeta, Pod, ResourceName } from '#protocol/objects'
 import { getManagedFields, withManagedFields } from './field-managers.ts'
@@ -24,15 +25,10 @@ import { serviceStrategy } from './resources/services.ts'
 
 type ObjectWithSpecAndStatus = ApiObject & { readonly spec?: unknown; readonly status?: unknown }
 
-export function getRegistryStrategy(resourceInfo: ResourceInfo): RegistryStrategy {
-  const cached = strategies.get(resourceInfo)
-  if (cached !== undefined) return cached
+export const getRegistryStrategy = memoizeByIdentity((resourceInfo: ResourceInfo): RegistryStrategy => {
   const base = { ...createDefaultStrategy(resourceInfo), ...STRATEGY_OVERRIDES[resourceInfo.name] }
-  const strategy = { ...base, ...STRATEGY_EXTENSIONS[resourceInfo.name]?.(base, resourceInfo) }
-  strategies.set(resourceInfo, strategy)
-  return strategy
-}
-const strategies = new WeakMap<ResourceInfo, RegistryStrategy>()
+  return { ...base, ...STRATEGY_EXTENSIONS[resourceInfo.name]?.(base, resourceInfo) }
+})
 /** Strategies that wrap the default behavior instead of replacing it. */
 const STRATEGY_EXTENSIONS: Readonly<
   Record<ResourceName, (base: RegistryStrategy, resourceInfo: ResourceInfo) => Partial<RegistryStrategy>>

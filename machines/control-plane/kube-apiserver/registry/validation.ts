@@ -1,7 +1,6 @@
 /** Validates creates and updates, and reports errors as a 422 Invalid Status. */
 
 import { detectGatedFieldsInRequest } from '#api/assumptions/gated-fields'
-import { getRequestedResourceInfo } from '#api/conversion/index'
 import type { ResourceInfo } from '#api/schema/schema'
 import {
   type FieldError,
@@ -14,6 +13,7 @@ import type { Status, StatusDetails } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import { newFailureStatus } from '../statuses.ts'
 import { type RegistryWriteAttempt, rejectWrite, type WriteRejection } from './attempt.ts'
+import { getRequestedVersionInfo } from './field-managers.ts'
 
 export type StatusCauses = NonNullable<StatusDetails['causes']>
 
@@ -59,8 +59,6 @@ function describeDroppedField({ resourceInfo, request }: RegistryWriteAttempt, o
 /** Errors for a custom resource use the kind in the object itself. */
 const getReportedKind = ({ custom, kind }: ResourceInfo, object: ApiObject): string =>
   custom === true ? object.kind : kind
-const getRequestedVersionInfo = ({ profile, resourceInfo, request }: RegistryWriteAttempt) =>
-  getRequestedResourceInfo(profile, resourceInfo, request)
 
 /** Skips the binding subresource, which is validated when its draft is prepared. */
 export function rejectInvalidUpdate(

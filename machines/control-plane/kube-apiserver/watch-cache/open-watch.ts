@@ -29,7 +29,7 @@ import {
   rewindResourceCache,
   type WatchCache,
 } from './watch-cache.ts'
-import { addWatcher, filterEventsForWatcher, type IndexedWatchers } from './watchers.ts'
+import { addWatcher, filterEventsForWatcher, type IndexedWatchers, toWatchEvents } from './watchers.ts'
 
 /** A watch without `timeoutSeconds` lasts between 30 and 60 minutes (`--min-request-timeout`). */
 const [MIN_WATCH_TIMEOUT_S, MAX_WATCH_TIMEOUT_S] = [1_800, 3_600]
@@ -64,11 +64,11 @@ export function openWatch(
     const state = buildInitialEvents(rewindResourceCache(resourceCache, firstRevision), selection, firstRevision)
     if (state.changes.length > 0) batches.push(options?.sendInitialEvents ? { ...state, isInitial: true } : state)
     if (bookmarks && (options?.sendInitialEvents || requestedRevision === undefined))
-      batches.push({ ...toWatchEvents([], firstRevision), initialEventsEnd: true })
+      batches.push({ ...toWatchEvents([], String(firstRevision)), initialEventsEnd: true })
   }
   const history = getCacheEventsSince(resourceCache, firstRevision)
   const changes = filterEventsForWatcher({ ...watcher, after: firstRevision }, history)
-  if (changes.length > 0) batches.push(toWatchEvents(changes, cache.revision))
+  if (changes.length > 0) batches.push(toWatchEvents(changes, String(cache.revision)))
   const effects: Effect[] = batches.map((batch) => pushToStream(stream, batch))
   const timeoutMs = computeWatchTimeoutMs(options?.timeoutSeconds, seed, stream)
   const timer = setTimer(`watch ${stream}`, timeoutMs, { type: 'watch.expired', stream })
@@ -95,17 +95,11 @@ function getPredicate(servedApi: ServedApi, request: ApiRequest): SelectionPredi
   return isSelectionPredicate(selection) ? selection : MATCH_ALL_PREDICATE
 }
 
-const toWatchEvents = (changes: readonly WatchChange[], revision: number): WatchEvents => ({
-  type: 'watch.events',
-  changes,
-  resourceVersion: String(revision),
-})
-
 /** Returns a synthetic ADDED event for every matching object. */
 function buildInitialEvents(cache: ResourceCache, selection: SelectionPredicate, revision: number): WatchEvents {
   const changes: WatchChange[] = []
   selectCachedObjects(cache, selection).forEach((object: ApiObject, key) =>
     changes.push({ type: 'ADDED', key, object }),
   )
-  return toWatchEvents(changes, revision)
+  return toWatchEvents(changes, String(revision))
 }

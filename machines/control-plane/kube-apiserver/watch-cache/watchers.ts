@@ -82,7 +82,7 @@ export function dispatchWatchEvents(
   }
   return effects
 }
-const toWatchEvents = (changes: readonly WatchChange[], resourceVersion: string): WatchEvents => ({
+export const toWatchEvents = (changes: readonly WatchChange[], resourceVersion: string): WatchEvents => ({
   type: 'watch.events',
   changes,
   resourceVersion,

@@ -17,7 +17,8 @@ export function getTableColumns({ columns, printerColumns, custom }: ResourceInf
   return custom ? [NAME, AGE] : [NAME, CREATED_AT]
 }
 
-const toTableColumn = ({ name, type, format = '', priority = 0 }: PrinterColumn): TableColumnDefinition => ({
+type Column = Omit<PrinterColumn, 'jsonPath'>
+export const toTableColumn = ({ name, type, format = '', priority = 0 }: Column): TableColumnDefinition => ({
   name,
   type,
   format,

@@ -7,6 +7,7 @@ import type { ResourceInfo } from '#api/schema/schema'
 import { isEmptyLabelSelector, matchesLabelSelector } from '#api/selectors/selector'
 import type { RuleWithOperations } from '#api/validation/admissionregistration/match-rules'
 import type { ApiObject, LabelSelector } from '#protocol/objects'
+import { includesOrWildcard } from '../../rbac/rules.ts'
 import { type AdmissionAttributes, getRequestedVersion } from './attributes.ts'
 import type { PolicyMatchResources } from './types.ts'
 
@@ -50,9 +51,6 @@ function namespaceMatches(
 
 const objectMatches = (selector: LabelSelector = {}, object: ApiObject | undefined): boolean =>
   isEmptyLabelSelector(selector) || (object !== undefined && matchesLabelSelector(selector, object.metadata?.labels))
-
-const includesOrWildcard = (allowed: readonly string[] = [], value: string): boolean =>
-  allowed.includes('*') || allowed.includes(value)
 
 /** Models upstream's `rules.Matcher`, plus the check of `resourceNames`. */
 function ruleMatches(rule: RuleWithOperations, attributes: AdmissionAttributes, resourceInfo: ResourceInfo): boolean {

@@ -4,7 +4,7 @@ import { stringify } from 'yaml'
 import { coerceToServedSchema } from '#api/conversion/custom-resources'
 import { convertToRequestedVersion } from '#api/conversion/index'
 import { exceedsNestingDepth } from '#api/meta/request-limits'
-import type { TableColumnDefinition } from '#api/printers/table'
+import { toTableColumn } from '#api/printers/columns'
 import type { ResourceInfo } from '#api/schema/schema'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { isLargeInteger, stringifyExactJson } from '#base/encoding/int64'
@@ -65,13 +65,13 @@ function createProxyResponse(code: number, { headers, body }: NonNullable<ApiRes
   return { code, headers: Object.fromEntries(entries), body }
 }
 
-const createTextResponse = (code: number, body: string): HttpResponse => ({
+export const createTextResponse = (code: number, body: string): HttpResponse => ({
   code,
   headers: { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' },
   body,
 })
 /** kube-aggregator responds in plain text, without a Status, when an aggregated API server is unavailable. */
-const SERVICE_UNAVAILABLE_RESPONSE = createTextResponse(503, 'service unavailable\n')
+export const SERVICE_UNAVAILABLE_RESPONSE = createTextResponse(503, 'service unavailable\n')
 
 /**
  * Converts a Status to an HTTP response, with a Retry-After header if it has `retryAfterSeconds`
@@ -153,22 +153,16 @@ function toFullObject(resourceInfo: ResourceInfo, object: ApiObject): ApiObject 
   return resourceInfo.custom === true ? converted : withGoFieldOrder(converted)
 }
 
-const createColumn = (name: string, type: string, format = ''): TableColumnDefinition => ({
-  name,
-  type,
-  format,
-  priority: 0,
-})
 /** Describes how a Scale is printed as a Table (`scaleColumnDefinitions` in printers.go). */
 const SCALE_RESOURCE_INFO = {
   name: 'scales.autoscaling',
   kind: 'Scale',
   apiVersion: 'autoscaling/v1',
   columns: [
-    createColumn('Name', 'string', 'name'),
-    createColumn('Desired', 'integer'),
-    createColumn('Available', 'integer'),
-    createColumn('Age', 'string'),
+    toTableColumn({ name: 'Name', type: 'string', format: 'name' }),
+    toTableColumn({ name: 'Desired', type: 'integer' }),
+    toTableColumn({ name: 'Available', type: 'integer' }),
+    toTableColumn({ name: 'Age', type: 'string' }),
   ],
 }
 

@@ -6,7 +6,7 @@ import { decodeObject } from '#api/schema/decoding'
 import type { ResourceInfo, ScaleSubresourcePaths, Schema } from '#api/schema/schema'
 import { formatLabelSelector } from '#api/selectors/selector'
 import { validateDns1123Subdomain } from '#api/validation/common/formats'
-import type { ErrorList } from '#api/validation/field-errors'
+import { type ErrorList, fieldInvalid } from '#api/validation/field-errors'
 import { revalidateMetadata } from '#api/validation/rules'
 import { deepEqual } from '#base/collections/equality'
 import { getOwnProperty } from '#base/collections/own-property'
@@ -141,7 +141,9 @@ export function prepareScaleUpdate(
     )
   if (replicas < 0 && resourceInfo.scale === undefined)
     return rejectWrite(
-      newInvalidStatus('Scale', 'autoscaling', request.name ?? name, [buildNegativeReplicasCause(replicas)]),
+      newInvalidStatus('Scale', 'autoscaling', request.name ?? name, [
+        fieldInvalid('spec.replicas', replicas, 'must be greater than or equal to 0'),
+      ]),
     )
   return toPreAdmissionObject(withReplicas(current, replicas, resourceInfo.scale?.specReplicasPath))
 }
@@ -154,12 +156,6 @@ export function checkScaleMetadata({ request, resourceInfo }: RegistryWriteAttem
   revalidateMetadata(errors, { ...scale, metadata: { ...scale.metadata, name, namespace } }, validateDns1123Subdomain)
   return errors.length > 0 ? newInvalidStatus('Scale', 'autoscaling', name, errors) : undefined
 }
-
-const buildNegativeReplicasCause = (replicas: number) => ({
-  reason: 'FieldValueInvalid',
-  message: `Invalid value: ${replicas}: must be greater than or equal to 0`,
-  field: 'spec.replicas',
-})
 
 function decodeRequestedScale(attempt: RegistryWriteAttempt, current: ApiObject): Scale | Status {
   const { request, resourceInfo, profile } = attempt

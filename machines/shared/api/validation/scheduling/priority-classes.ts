@@ -13,7 +13,7 @@ import {
 type PriorityClass = ApiObject & Partial<scheduling.PriorityClass>
 
 const HIGHEST_USER_PRIORITY = 1_000_000_000
-const SYSTEM_PRIORITIES: Readonly<Record<string, number>> = {
+export const SYSTEM_PRIORITIES: Readonly<Record<string, number>> = {
   'system-node-critical': 2_000_001_000,
   'system-cluster-critical': 2_000_000_000,
 }
