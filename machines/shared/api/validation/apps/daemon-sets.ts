@@ -1,13 +1,12 @@
 /** Validation of DaemonSets (`ValidateDaemonSetSpec` in pkg/apis/apps/validation). */
 
-import type { ApiObject, apps, core } from '#protocol/objects'
+import type { ApiObject, apps } from '#protocol/objects'
 import { isEmptyLabelSelector, matchesLabelSelector } from '../../selectors/selector.ts'
 import type { Features } from '../../versions/features.ts'
 import { isValidLabelSelector, validateLabelSelector } from '../common/labels.ts'
 import { validatePodTemplateSpec } from '../core/pod/pod.ts'
 import {
   type ErrorList,
-  fieldForbidden,
   fieldInvalid,
   fieldNotSupported,
   fieldRequired,
@@ -18,6 +17,7 @@ import { toGoIntOrString, toGoLabelSelector, toGoStringMap } from '../go-values.
 import {
   getIntOrPercentValue,
   validateCollisionCountUpdate,
+  validateLongRunningPodTemplate,
   validatePositiveIntOrPercent,
   validateSelectorUpdate,
   type WorkloadWithStatus,
@@ -53,19 +53,6 @@ export function validateDaemonSetUpdate(
 ): void {
   validateDaemonSet(errors, next, features)
   validateSelectorUpdate(errors, next.spec?.selector, previous.spec?.selector)
-}
-
-/** Requires `restartPolicy: Always` and forbids `activeDeadlineSeconds` in a workload's Pod template. */
-export function validateLongRunningPodTemplate(
-  errors: ErrorList,
-  template: core.PodTemplateSpec | undefined,
-  kind: string,
-): void {
-  const policy = template?.spec?.restartPolicy ?? ''
-  if (policy !== 'Always') errors.push(fieldNotSupported('spec.template.spec.restartPolicy', policy, ['Always']))
-  if (template?.spec?.activeDeadlineSeconds === undefined) return
-  const field = 'spec.template.spec.activeDeadlineSeconds'
-  errors.push(fieldForbidden(field, `activeDeadlineSeconds in ${kind} is not Supported`))
 }
 
 function validateStrategy(errors: ErrorList, { type = '', rollingUpdate }: Strategy): void {

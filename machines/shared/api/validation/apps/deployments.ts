@@ -84,16 +84,20 @@ function validatePodTemplateSpecForReplicaSet(
     )
   }
   validatePodTemplateSpec(errors, 'spec.template', template, features)
+  validateLongRunningPodTemplate(errors, template, 'ReplicaSet')
+}
+
+/** Requires `restartPolicy: Always` and forbids `activeDeadlineSeconds` in a workload's Pod template. */
+export function validateLongRunningPodTemplate(
+  errors: ErrorList,
+  template: core.PodTemplateSpec | undefined,
+  kind: string,
+): void {
   const policy = template?.spec?.restartPolicy ?? ''
   if (policy !== 'Always') errors.push(fieldNotSupported('spec.template.spec.restartPolicy', policy, ['Always']))
-  if (template?.spec?.activeDeadlineSeconds !== undefined) {
-    errors.push(
-      fieldForbidden(
-        'spec.template.spec.activeDeadlineSeconds',
-        'activeDeadlineSeconds in ReplicaSet is not Supported',
-      ),
-    )
-  }
+  if (template?.spec?.activeDeadlineSeconds === undefined) return
+  const field = 'spec.template.spec.activeDeadlineSeconds'
+  errors.push(fieldForbidden(field, `activeDeadlineSeconds in ${kind} is not Supported`))
 }
 
 function validateStrategy(errors: ErrorList, { strategy }: DeploymentSpec): void {

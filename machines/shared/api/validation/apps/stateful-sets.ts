@@ -26,8 +26,12 @@ import {
 import { toGoIntOrString, toGoLabelSelector, toGoStringMap } from '../go-values.ts'
 import type { PersistentVolumeClaim } from '../storage/persistent-volumes.ts'
 import { validatePersistentVolumeClaim } from '../storage/persistent-volumes.ts'
-import { validateLongRunningPodTemplate } from './daemon-sets.ts'
-import { getIntOrPercentValue, validateCollisionCountUpdate, validatePositiveIntOrPercent } from './deployments.ts'
+import {
+  getIntOrPercentValue,
+  validateCollisionCountUpdate,
+  validateLongRunningPodTemplate,
+  validatePositiveIntOrPercent,
+} from './deployments.ts'
 
 type RollingUpdate = apps.RollingUpdateStatefulSetStrategy
 interface Spec {

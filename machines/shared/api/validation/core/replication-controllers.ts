@@ -3,7 +3,7 @@
 import type { ApiObject, core } from '#protocol/objects'
 import { matchesLabelSelector } from '../../selectors/selector.ts'
 import type { Features } from '../../versions/features.ts'
-import { validateLongRunningPodTemplate } from '../apps/daemon-sets.ts'
+import { validateLongRunningPodTemplate } from '../apps/deployments.ts'
 import { type ErrorList, fieldInvalid, fieldRequired, validateNonNegativeFields } from '../field-errors.ts'
 import { toGoStringMap } from '../go-values.ts'
 import { validatePodTemplateSpec } from './pod/pod.ts'
