@@ -1,8 +1,8 @@
 /** Describes the containers of a pod or a template (`describeContainers` in kubectl/pkg/describe). */
 import { parseMilliValue } from '#api/meta/quantity'
 import { compareStrings } from '#base/collections/compare'
+import { findContainerStatus } from '#client/controller/pod-utils'
 import type { core, Pod } from '#protocol/objects'
-import { findContainerStatus } from '../verbs/containers.ts'
 import {
   describeResourceList,
   field,

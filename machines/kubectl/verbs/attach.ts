@@ -1,11 +1,12 @@
 /** The part of `kubectl run -i` that talks to the container. */
 
+import { findContainerStatus } from '#client/controller/pod-utils'
 import type { core, Pod } from '#protocol/objects'
 import { AWAITS_STDIN_ANNOTATION } from '#protocol/workload'
 import { updateField } from '../editing.ts'
 import { toApiFailure } from '../output.ts'
 import { CommandError, type Session, type Steps, toNotSimulated } from '../session.ts'
-import { findContainerStatus, toPodFields } from './containers.ts'
+import { toPodFields } from './containers.ts'
 import { toLogRequest } from './logs.ts'
 
 const MAIN_PROCESS_PID = 1

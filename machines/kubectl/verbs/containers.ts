@@ -1,9 +1,10 @@
 /** `kubectl exec` (kubectl/pkg/cmd/exec), and how commands choose a pod and a container. */
 import { findStatusCondition } from '#api/meta/conditions'
 import { formatLabelSelector } from '#api/selectors/selector'
+import { listAllContainers } from '#client/controller/pod-utils'
 import { isNotFound } from '#client/errors'
 import { isSuccessResponse } from '#client/requests'
-import { type ApiObject, type core, isTerminating, type LabelSelector, type Pod } from '#protocol/objects'
+import { type ApiObject, isTerminating, type LabelSelector, type Pod } from '#protocol/objects'
 import { toApiFailure } from '../output.ts'
 import { selectTargets, type Target, toRequestFields } from '../selection.ts'
 import { CommandError, type Session, type Steps, toNotSimulated } from '../session.ts'
@@ -51,8 +52,7 @@ export const toPodFields = ({ metadata: { name, namespace = 'default' } }: Pod) 
   namespace,
 })
 
-export const listContainerNames = ({ spec }: Pod): string[] =>
-  [...(spec.initContainers ?? []), ...spec.containers, ...(spec.ephemeralContainers ?? [])].map(({ name }) => name)
+export const listContainerNames = ({ spec }: Pod): string[] => listAllContainers(spec).map(({ name }) => name)
 
 export function selectDefaultContainer(session: Session, pod: Pod): string {
   const annotated = pod.metadata.annotations?.['kubectl.kubernetes.io/default-container']
@@ -93,9 +93,4 @@ export function* selectPods(session: Session, reference: string): Steps<Pod[]> {
   if (pods.length > 0) return pods
   const message = `error: no pod found for "${reference}" in namespace ${namespace}`
   throw new CommandError({ reason: 'CommandFailed', message, isPodMissing: true })
-}
-
-export function findContainerStatus({ status }: Pod, container: string): core.ContainerStatus | undefined {
-  const lists = [status?.containerStatuses, status?.initContainerStatuses, status?.ephemeralContainerStatuses]
-  return lists.flat().find((each) => each?.name === container)
 }

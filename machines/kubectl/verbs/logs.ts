@@ -1,5 +1,6 @@
 /** `kubectl logs` (kubectl/pkg/cmd/logs). */
 import { formatPodLog, type PodLogOptions } from '#api/printers/pod-log'
+import { findContainerStatus } from '#client/controller/pod-utils'
 import { isNotFound } from '#client/errors'
 import { isSuccessResponse } from '#client/requests'
 import { isTerminating, type Pod } from '#protocol/objects'
@@ -9,14 +10,7 @@ import { printNoResources } from '../printing.ts'
 import { listTargets } from '../selection.ts'
 import { CommandError, type Request, type Session, type Steps } from '../session.ts'
 import type { Verbs } from '../verb.ts'
-import {
-  findContainerStatus,
-  listContainerNames,
-  selectDefaultContainer,
-  selectPod,
-  selectPods,
-  toPodFields,
-} from './containers.ts'
+import { listContainerNames, selectDefaultContainer, selectPod, selectPods, toPodFields } from './containers.ts'
 
 export const logVerbs: Verbs = {
   logs: {

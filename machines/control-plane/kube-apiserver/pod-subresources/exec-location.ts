@@ -2,11 +2,13 @@
  * Resolves the container for an exec request (`ExecLocation` in pkg/registry/core/pod/strategy.go and the kubelet's
  * `GetExec`).
  */
+
+import { findContainerStatus } from '#client/controller/pod-utils'
 import type { ApiRequest, Status } from '#protocol/api'
 import type { Node, Pod } from '#protocol/objects'
 import { newBadRequest, newInternalError, withContainerDown } from '../statuses.ts'
 import { getResourceCache, type WatchCache } from '../watch-cache/watch-cache.ts'
-import { type ContainerLocation, findPodContainerStatus, resolveLogLocation } from './log-location.ts'
+import { type ContainerLocation, resolveLogLocation } from './log-location.ts'
 
 /** The core/v1 PodExecOptions, plus the client's transport and input. */
 export interface PodExecOptions {
@@ -42,7 +44,7 @@ export function resolveExecLocation(cache: WatchCache, request: ApiRequest): Con
   )
   if (location === 'unscheduled') return withContainerDown(newBadRequest(`pod ${name} does not have a host assigned`))
   const target = container ?? (pod?.spec.containers.length === 1 ? pod.spec.containers[0]?.name : undefined) ?? ''
-  const status = findPodContainerStatus(pod, target)
+  const status = findContainerStatus(pod, target)
   if (status !== undefined && status.state?.running === undefined)
     return withContainerDown(newInternalError(formatContainerNotFound(target)))
   return 'status' in location ? location.status : location

@@ -3,6 +3,7 @@
  * `validateContainerLogStatus`).
  */
 import type { PodLogOptions } from '#api/printers/pod-log'
+import { findContainerStatus, listAllContainers } from '#client/controller/pod-utils'
 import type { ApiRequest, Status } from '#protocol/api'
 import { getRuntimeAddress, type RuntimeAddress } from '#protocol/container-runtimes'
 import type { core, Node, Pod } from '#protocol/objects'
@@ -37,7 +38,7 @@ export function resolveLogLocation(
   if (pod === undefined) return { status: newNotFound('pods', name) }
   const container = options.container ?? getSoleContainerName(pod)
   if (container === undefined) return { status: newBadRequest(formatContainerRequired(pod)) }
-  if (!getAllContainers(pod.spec).some((candidate) => candidate.name === container))
+  if (!listAllContainers(pod.spec).some((candidate) => candidate.name === container))
     return { status: newBadRequest(`container ${container} is not valid for pod ${name}`) }
   const { nodeName = '' } = pod.spec
   if (nodeName === '') return 'unscheduled'
@@ -49,12 +50,6 @@ export function resolveLogLocation(
   const runtime = getRuntimeAddress(nodeName, podNode.status?.nodeInfo?.containerRuntimeVersion)
   return { node: nodeName, nodeIP, runtime, container, containerId: id }
 }
-
-const getAllContainers = ({ containers, initContainers = [], ephemeralContainers = [] }: core.PodSpec) => [
-  ...containers,
-  ...initContainers,
-  ...ephemeralContainers,
-]
 
 const getSoleContainerName = ({ spec }: Pod): string | undefined =>
   spec.containers.length === 1 ? spec.containers[0]?.name : undefined
@@ -68,18 +63,11 @@ function formatContainerRequired({ spec, metadata }: Pod): string {
   return `a container name must be specified for pod ${metadata.name}, choose one of: [${joinNames(spec.containers)}]${init}${ephemeral}`
 }
 
-/** Returns the status of a regular, init or ephemeral container. */
-export function findPodContainerStatus(pod: Pod | undefined, container: string): core.ContainerStatus | undefined {
-  const { containerStatuses = [], initContainerStatuses = [], ephemeralContainerStatuses = [] } = pod?.status ?? {}
-  const statuses = [...containerStatuses, ...initContainerStatuses, ...ephemeralContainerStatuses]
-  return statuses.find(({ name }) => name === container)
-}
-
 /** Returns the container ID from the pod's status, or the error that explains why no log is available. */
 function resolveContainerId(pod: Pod, container: string, previous: boolean): LogLocationResult | string {
   const { metadata } = pod
   const reject = (reason: string): LogLocationResult => ({ status: newBadRequest(reason) })
-  const status = findPodContainerStatus(pod, container)
+  const status = findContainerStatus(pod, container)
   if (status === undefined) return reject(`container "${container}" in pod "${metadata.name}" is not available`)
   const previousId = status.lastState?.terminated?.containerID
   if (previous) {

@@ -2,7 +2,7 @@
 
 import { parseMilliValue, parseQuantityValue } from '#api/meta/quantity'
 import { toleratesTaint } from '#api/scheduling/tolerations'
-import { matchesLabelSet, matchesNodeSelectorTerms } from '#api/selectors/selector'
+import { matchesNodeSelectorAndAffinity } from '#api/selectors/selector'
 import { type Features, isEnabled } from '#api/versions/features'
 import { getOwnProperty } from '#base/collections/own-property'
 import { shallowMerge } from '#base/collections/shallow-merge'
@@ -180,7 +180,7 @@ export function checkResizeCapacity(
 }
 
 function checkPredicates(pod: Pod, used: PodResourceUsage, node: Node): PodAdmissionRejection | undefined {
-  if (!affinityMatches(pod.spec, node))
+  if (!matchesNodeSelectorAndAffinity(pod.spec, node))
     return predicateFailure('NodeAffinity', "node(s) didn't match Pod's node affinity/selector")
   if (portsConflict(computePodResourceUsage(pod).ports, used.ports)) {
     return predicateFailure('NodePorts', "node(s) didn't have free ports for the requested pod ports")
@@ -193,12 +193,6 @@ const predicateFailure = (name: string, text: string): PodAdmissionRejection => 
   reason: name,
   message: `Predicate ${name} failed: ${text}`,
 })
-
-export function affinityMatches({ nodeSelector, affinity }: core.PodSpec, node: Node): boolean {
-  if (nodeSelector !== undefined && !matchesLabelSet(nodeSelector, node.metadata.labels)) return false
-  const required = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution
-  return required === undefined || matchesNodeSelectorTerms(required.nodeSelectorTerms, node)
-}
 
 /** Returns whether a requested host port is in use. `0.0.0.0` conflicts with every address. */
 function portsConflict(requestedPorts: readonly string[], used: readonly string[]): boolean {

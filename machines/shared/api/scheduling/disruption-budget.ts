@@ -6,7 +6,7 @@
 import { formatRfc3339 } from '#base/time/time'
 import type { ApiObject, meta, Pod, PodDisruptionBudget, policy } from '#protocol/objects'
 import type { SortedMap } from '#runtime/base/sorted-map'
-import { findStatusCondition, isStatusConditionTrue } from '../meta/conditions.ts'
+import { findStatusCondition } from '../meta/conditions.ts'
 import { matchesLabelSelector } from '../selectors/selector.ts'
 
 export const PDB_RESOURCE = 'poddisruptionbudgets.policy'
@@ -27,9 +27,6 @@ export function findPdbsForPod(
   if (budgets === undefined || budgets.size === 0 || pod === undefined) return []
   return budgets.values().filter((budget) => pdbSelectsPod(budget, pod))
 }
-
-/** A pod counts as healthy for a PDB while it is Ready (`IsPodReady`). */
-export const isPodHealthy = ({ status }: Pod): boolean => isStatusConditionTrue(status, 'Ready')
 
 /** Sets the DisruptionAllowed condition to match `disruptionsAllowed` (`UpdateDisruptionAllowedCondition`). */
 export const updateDisruptionAllowedCondition = (status: PdbStatus, at: number): PdbStatus =>

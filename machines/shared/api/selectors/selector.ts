@@ -5,7 +5,7 @@
 
 import { compareKeys } from '#base/collections/compare'
 import { getOwnProperty } from '#base/collections/own-property'
-import type { core, LabelSelector } from '#protocol/objects'
+import type { core, LabelSelector, Node } from '#protocol/objects'
 import { type LabelRequirement, type Labels, matchesLabelRequirement, type SelectorOperator } from './requirement.ts'
 
 export { type FieldSelectorTerm, parseFieldSelector } from './field-query.ts'
@@ -44,6 +44,11 @@ export function matchesNodeSelectorTerms(
   node: { metadata: { name?: string; labels?: Labels } },
 ): boolean {
   return terms.some((term) => matchesNodeSelectorTerm(term, node))
+}
+export function matchesNodeSelectorAndAffinity({ nodeSelector, affinity }: core.PodSpec, node: Node): boolean {
+  if (nodeSelector !== undefined && !matchesLabelSet(nodeSelector, node.metadata.labels)) return false
+  const required = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution
+  return required === undefined || matchesNodeSelectorTerms(required.nodeSelectorTerms, node)
 }
 export function matchesNodeSelectorTerm(
   { matchExpressions = [], matchFields = [] }: core.NodeSelectorTerm,

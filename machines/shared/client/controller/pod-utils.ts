@@ -3,7 +3,7 @@
 import { findStatusCondition, isStatusConditionTrue } from '#api/meta/conditions'
 import { parseTime } from '#base/time/time'
 import type { CacheDelta, InformerCache } from '#protocol/cache'
-import { type ApiObject, objectKey, type Pod } from '#protocol/objects'
+import { type ApiObject, type core, objectKey, type Pod } from '#protocol/objects'
 import type { EnqueueRequest } from './definition.ts'
 import { resolveControllerRef } from './owner-references.ts'
 
@@ -55,4 +55,21 @@ export function enqueueWhenAvailable(
   if (owner === undefined) return []
   const minReadySeconds = owner.spec.minReadySeconds ?? 0
   return minReadySeconds === 0 ? [] : [{ key: objectKey(owner), afterMs: minReadySeconds * 1_000 + 1_000 }]
+}
+
+/**
+ * Lists init, regular and ephemeral containers, in reporting order. Tolerates a template whose `containers` is null.
+ */
+export const listAllContainers = (spec: core.PodSpec): readonly core.Container[] => [
+  ...(spec.initContainers ?? []),
+  ...((spec.containers as readonly core.Container[] | null) ?? []),
+  ...((spec.ephemeralContainers ?? []) as readonly core.Container[]),
+]
+
+/** Returns the status of a regular, init or ephemeral container. */
+export function findContainerStatus(pod: Pod | undefined, container: string): core.ContainerStatus | undefined {
+  const { containerStatuses, initContainerStatuses, ephemeralContainerStatuses } = pod?.status ?? {}
+  return [containerStatuses, initContainerStatuses, ephemeralContainerStatuses]
+    .flat()
+    .find((each) => each?.name === container)
 }

@@ -29,7 +29,8 @@ export function describePodState(pod: Pod): PodState {
   return { status, label: remark === undefined ? status : `${status} (${remark})`, severity, restarts }
 }
 
-const isUnschedulable = (pod: Pod): boolean => getObjectCondition(pod, 'PodScheduled')?.reason === 'Unschedulable'
+export const isUnschedulable = (pod: Pod): boolean =>
+  getObjectCondition(pod, 'PodScheduled')?.reason === 'Unschedulable'
 const hasSucceeded = ({ state }: core.ContainerStatus): boolean => state?.terminated?.exitCode === 0
 const runsToCompletion = ({ spec }: Pod): boolean =>
   spec.restartPolicy === 'Never' || spec.restartPolicy === 'OnFailure'

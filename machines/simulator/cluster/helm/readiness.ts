@@ -5,6 +5,7 @@
 import { getScaledValueFromIntOrPercent } from '#api/meta/int-or-percent'
 import { parseTime } from '#base/time/time'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
+import { isUnschedulable } from '#cluster-core/queries/pod-state'
 import { getObjectCondition, hasTrueCondition } from '#cluster-core/queries/views'
 import { getController } from '#cluster-core/queries/workloads'
 import { findNewReplicaSet } from '#control-plane/kube-controller-manager/controllers/deployment/replica-sets'
@@ -84,7 +85,6 @@ const getObservedGeneration = (object: ApiObject) => (object as Deployment).stat
 const isObserved = (object: ApiObject): boolean => getObservedGeneration(object) === object.metadata.generation
 const areAllAtLeast = (wanted: number, ...counts: (number | undefined)[]): boolean =>
   counts.every((count = 0) => count >= wanted)
-const isUnschedulable = (pod: Pod): boolean => getObjectCondition(pod, 'PodScheduled')?.reason === 'Unschedulable'
 const getClaimStatus = ({ status }: PersistentVolumeClaim): ObjectStatus => toStatus(status?.phase === 'Bound')
 
 const listOwned = <T extends ApiObject>({ reader }: WaitContext, resource: string, { metadata }: ApiObject): T[] =>

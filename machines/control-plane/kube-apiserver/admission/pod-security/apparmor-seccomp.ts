@@ -1,9 +1,9 @@
 /** The Pod Security checks for AppArmor and seccomp profiles (check_appArmorProfile.go, check_seccompProfile_*.go). */
 import { quoteGoString } from '#base/encoding/go-format'
+import { listAllContainers } from '#client/controller/pod-utils'
 import {
   formatPodAndContainers,
   joinQuoted,
-  listAllContainers,
   listPodAndContainers,
   type PodOrTemplate,
   type PodSecurityCheck,

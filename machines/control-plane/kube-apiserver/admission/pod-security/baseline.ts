@@ -1,11 +1,11 @@
 /** The checks of the baseline Pod Security Standard, which prevents known privilege escalations (policy/check_*.go). */
 
+import { listAllContainers } from '#client/controller/pod-utils'
 import type { core } from '#protocol/objects'
 import { appArmorProfileCheck, baselineSeccompCheck } from './apparmor-seccomp.ts'
 import {
   formatPodAndContainers,
   joinQuoted,
-  listAllContainers,
   listPodAndContainers,
   type PodSecurityCheck,
   pluralize,

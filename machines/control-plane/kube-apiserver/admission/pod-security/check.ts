@@ -1,5 +1,6 @@
 /** Types and message formatting shared by the Pod Security checks. */
 import { type Features, isEnabled } from '#api/versions/features'
+import { listAllContainers } from '#client/controller/pod-utils'
 import type { core } from '#protocol/objects'
 
 /** A Pod or the Pod template of a workload. */
@@ -39,14 +40,6 @@ export interface SecurityContextHolder {
   readonly securityContext?: Pick<core.SecurityContext, keyof core.SecurityContext & keyof core.PodSecurityContext>
 }
 
-/**
- * Lists init, regular and ephemeral containers, in reporting order. Tolerates a template whose `containers` is null.
- */
-export const listAllContainers = (spec: core.PodSpec): readonly core.Container[] => [
-  ...(spec.initContainers ?? []),
-  ...((spec.containers as readonly core.Container[] | null) ?? []),
-  ...((spec.ephemeralContainers ?? []) as readonly core.Container[]),
-]
 export const listPodAndContainers = (spec: core.PodSpec): readonly SecurityContextHolder[] => [
   spec as SecurityContextHolder,
   ...listAllContainers(spec),

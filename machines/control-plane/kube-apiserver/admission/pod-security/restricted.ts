@@ -1,12 +1,12 @@
 /** The checks of the restricted Pod Security Standard (policy/check_*.go). */
 import { isEnabled } from '#api/versions/features'
+import { listAllContainers } from '#client/controller/pod-utils'
 import type { core } from '#protocol/objects'
 import { restrictedSeccompCheck } from './apparmor-seccomp.ts'
 import { baselineCapabilitiesCheck, baselineProcMountCheck, hostPathVolumesCheck, procMountCheck } from './baseline.ts'
 import {
   formatPodAndContainers,
   joinQuoted,
-  listAllContainers,
   listPodAndContainers,
   type PodSecurityCheck,
   pluralize,

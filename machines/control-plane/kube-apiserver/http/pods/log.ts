@@ -1,9 +1,9 @@
 /** The `pods/log` subresource: parses PodLogOptions and builds the response. */
 
 import type { PodLogOptions } from '#api/printers/pod-log'
+import { findContainerStatus } from '#client/controller/pod-utils'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { Pod } from '#protocol/objects'
-import { findPodContainerStatus } from '../../pod-subresources/log-location.ts'
 import { parseQueryBoolean } from '../request/query.ts'
 import type { HttpResponse } from '../types.ts'
 
@@ -31,5 +31,5 @@ export const createPodLogResponse = (code: number, body: string): HttpResponse =
 export function isLogContainerRunning({ object }: ApiResponse, { body }: ApiRequest): boolean {
   const pod = object as Pod | undefined
   const name = ((body ?? {}) as PodLogOptions).container ?? pod?.spec.containers[0]?.name ?? ''
-  return findPodContainerStatus(pod, name)?.state?.running !== undefined
+  return findContainerStatus(pod, name)?.state?.running !== undefined
 }

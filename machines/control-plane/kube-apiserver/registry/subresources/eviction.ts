@@ -1,14 +1,10 @@
 /** Eviction options and PodDisruptionBudget checks (pkg/registry/core/pod/storage/eviction.go). */
 
-import {
-  getPdbStatus,
-  isPodHealthy,
-  updateDisruptionAllowedCondition,
-  withPdbStatus,
-} from '#api/scheduling/disruption-budget'
+import { getPdbStatus, updateDisruptionAllowedCondition, withPdbStatus } from '#api/scheduling/disruption-budget'
 import { fieldInvalid, fieldNotSupported } from '#api/validation/field-errors'
 import { deepEqual } from '#base/collections/equality'
 import { formatRfc3339 } from '#base/time/time'
+import { isPodReady } from '#client/controller/pod-utils'
 import type { ApiRequest, RequestOptions, Status } from '#protocol/api'
 import type { ApiObject, Pod, PodDisruptionBudget } from '#protocol/objects'
 import {
@@ -81,7 +77,7 @@ export const canIgnorePdb = ({ metadata, status }: Pod): boolean =>
 
 /** An unhealthy pod can be evicted without using the budget if the budget is met or its policy is AlwaysAllow. */
 export function canEvictUnhealthyPod(pod: Pod, { spec, status }: PodDisruptionBudget): boolean {
-  if (isPodHealthy(pod)) return false
+  if (isPodReady(pod)) return false
   const { currentHealthy = 0, desiredHealthy = 0 } = status ?? {}
   return getUnhealthyPodPolicy(spec) === 'AlwaysAllow' || (currentHealthy >= desiredHealthy && desiredHealthy > 0)
 }

@@ -4,7 +4,7 @@
  */
 
 import { findUntoleratedTaint } from '#api/scheduling/tolerations'
-import { matchesLabelSet, matchesNodeSelectorTerms } from '#api/selectors/selector'
+import { matchesNodeSelectorAndAffinity } from '#api/selectors/selector'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import type { core, DaemonSet, Node } from '#protocol/objects'
 import type { SortedMap } from '#runtime/base/sorted-map'
@@ -50,9 +50,5 @@ function computeEligibility(spec: core.PodSpec, node: Node): NodeEligibility {
   return findUntoleratedTaint(tolerations, evicting) === undefined ? 'may-keep-running' : 'must-not-run'
 }
 
-function matchesNode({ nodeName = '', nodeSelector, affinity }: core.PodSpec, node: Node): boolean {
-  if (nodeName !== '' && nodeName !== node.metadata.name) return false
-  if (nodeSelector !== undefined && !matchesLabelSet(nodeSelector, node.metadata.labels)) return false
-  const required = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution
-  return required === undefined || matchesNodeSelectorTerms(required.nodeSelectorTerms, node)
-}
+const matchesNode = (spec: core.PodSpec, node: Node): boolean =>
+  (!spec.nodeName || spec.nodeName === node.metadata.name) && matchesNodeSelectorAndAffinity(spec, node)

@@ -1,5 +1,6 @@
 /** Detects running pods of old ReplicaSets, which the Recreate strategy must wait for (recreate.go). */
 import { matchesLabelSelector } from '#api/selectors/selector'
+import { isPodTerminal } from '#client/controller/pod-utils'
 import type { InformerCache } from '#protocol/cache'
 import type { Deployment, Pod, ReplicaSet } from '#protocol/objects'
 import { sumActualReplicas } from './replica-sets.ts'
@@ -14,9 +15,7 @@ export function areOldPodsRunning(
   pods: InformerCache | undefined,
 ): boolean {
   if (sumActualReplicas(oldReplicaSets) > 0) return true
-  return oldReplicaSets.some((set) =>
-    getReplicaSetPods(deployment, set, pods).some(({ status }) => !isTerminalPhase(status?.phase)),
-  )
+  return oldReplicaSets.some((set) => getReplicaSetPods(deployment, set, pods).some((pod) => !isPodTerminal(pod)))
 }
 
 /** The pods of one ReplicaSet that the Deployment's selector matches (getPodMapForDeployment). */
@@ -28,5 +27,3 @@ export const getReplicaSetPods = (
   ((pods?.indexes.owner?.get(metadata.uid ?? '')?.values() ?? []) as Pod[]).filter((pod) =>
     matchesLabelSelector(spec.selector, pod.metadata.labels ?? {}),
   )
-
-const isTerminalPhase = (phase: string | undefined): boolean => phase === 'Succeeded' || phase === 'Failed'

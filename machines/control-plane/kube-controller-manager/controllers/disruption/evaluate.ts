@@ -7,7 +7,6 @@ import { getScaledValueFromIntOrPercent } from '#api/meta/int-or-percent'
 import {
   arePdbConditionsUpToDate,
   getPdbStatus,
-  isPodHealthy,
   PDB_RESOURCE,
   pdbSelectsPod,
   updateDisruptionAllowedCondition,
@@ -16,6 +15,7 @@ import {
 import { formatSelectorAsGoStruct } from '#api/selectors/selector'
 import { getOwnProperty } from '#base/collections/own-property'
 import { parseTime } from '#base/time/time'
+import { isPodReady } from '#client/controller/pod-utils'
 import { buildEvent } from '#client/controller/sync'
 import type { DiscoveredResource } from '#client/discovery'
 import { getObjectsInNamespace } from '#client/namespace-objects'
@@ -150,7 +150,7 @@ const countHealthyPods = (pods: readonly Pod[], disrupted: DisruptedPods, at: nu
     const { deletionTimestamp, name } = pod.metadata
     const since = getOwnProperty(disrupted, name)
     const isBeingEvicted = since !== undefined && parseTime(since) + DELETION_TIMEOUT_MS > at
-    return deletionTimestamp === undefined && !isBeingEvicted && isPodHealthy(pod)
+    return deletionTimestamp === undefined && !isBeingEvicted && isPodReady(pod)
   }).length
 
 /**

@@ -3,12 +3,12 @@ import {
   arePdbConditionsUpToDate,
   findPdbsForPod,
   getPdbStatus,
-  isPodHealthy,
   pdbSelectsPod,
   setSyncFailedCondition,
   updateDisruptionAllowedCondition,
   withPdbStatus,
 } from '#api/scheduling/disruption-budget'
+import { isPodReady } from '#client/controller/pod-utils'
 import type { Pod, PodDisruptionBudget } from '#protocol/objects'
 import { SortedMap } from '#runtime/base/sorted-map'
 
@@ -38,11 +38,7 @@ test('returns the PDBs of a pod in name order', () => {
 })
 test('a pod is healthy while it is ready', () => {
   const ready = (status: string) => pod({}, [{ type: 'Ready', status }])
-  expect([isPodHealthy(ready('True')), isPodHealthy(ready('False')), isPodHealthy(pod({}))]).toEqual([
-    true,
-    false,
-    false,
-  ])
+  expect([isPodReady(ready('True')), isPodReady(ready('False')), isPodReady(pod({}))]).toEqual([true, false, false])
 })
 test('the condition follows disruptionsAllowed, and its transition time changes only with its status', () => {
   const first = updateDisruptionAllowedCondition({ ...EMPTY_STATUS, observedGeneration: 3, disruptionsAllowed: 1 }, NOW)
