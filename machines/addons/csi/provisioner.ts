@@ -2,6 +2,7 @@
 import { formatUniqueVolumeName, getUniqueVolumeName, VOLUME_ATTACHMENTS } from '#api/storage/attachment'
 import {
   getClaimRequestBytes,
+  getClaimSelectedNode,
   getStorageClassName,
   PROVISIONED_BY_ANNOTATION,
   SELECTED_NODE_ANNOTATION,
@@ -25,7 +26,6 @@ import { createSidecarMachine, type DriverOperation } from './sidecar.ts'
 
 const GIBIBYTE = 2 ** 30
 const getVolumeName = ({ metadata }: Claim): string => `pvc-${metadata.uid}`
-const getSelectedNode = ({ metadata }: Claim) => metadata.annotations?.[SELECTED_NODE_ANNOTATION]
 
 /** Returns the claim's StorageClass if a volume must be provisioned now (`shouldProvision`). */
 export function getClassToProvision(claim: Claim, view: InformerCaches): StorageClass | undefined {
@@ -33,7 +33,7 @@ export function getClassToProvision(claim: Claim, view: InformerCaches): Storage
     return undefined
   if (view.persistentvolumes?.objects.has(getVolumeName(claim))) return undefined
   const storageClass = view['storageclasses.storage.k8s.io']?.objects.get(getStorageClassName(claim))
-  return storageClass?.volumeBindingMode === 'WaitForFirstConsumer' && !getSelectedNode(claim)
+  return storageClass?.volumeBindingMode === 'WaitForFirstConsumer' && !getClaimSelectedNode(claim)
     ? undefined
     : storageClass
 }
@@ -69,7 +69,7 @@ function listPreferredZones(
     ),
   ].sort()
   const [, name = claim.metadata.name, ordinal = 0] = /([^-]*)-(\d{1,9})$/.exec(claim.metadata.name) ?? []
-  const selected = getSelectedNode(claim)
+  const selected = getClaimSelectedNode(claim)
   const first = selected
     ? nodes?.objects.get(selected)?.metadata.labels?.[ZONE_LABEL]
     : zones[((hashString(name) >>> 0) + Number(ordinal)) % zones.length]
@@ -206,7 +206,7 @@ export const csiClaimMachine = createSidecarMachine<Claim>({
     const request = buildPatchRequest(user, toObjectRequestTarget('persistentvolumeclaims', claim), 'merge', patch)
     return {
       events: [buildEvent(claim, 'Warning', 'ProvisioningFailed', message)],
-      writes: error === NO_TOPOLOGY_ERROR && getSelectedNode(claim) ? [{ request }] : [],
+      writes: error === NO_TOPOLOGY_ERROR && getClaimSelectedNode(claim) ? [{ request }] : [],
     }
   },
 })

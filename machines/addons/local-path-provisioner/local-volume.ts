@@ -1,7 +1,7 @@
 /**
  * Builds the PersistentVolume for a directory on a node (`provisionFor` in provisioner.go of rancher.io/local-path).
  */
-import { getStorageClassName, PROVISIONED_BY_ANNOTATION, SELECTED_NODE_ANNOTATION } from '#api/storage/binding'
+import { getClaimSelectedNode, getStorageClassName, PROVISIONED_BY_ANNOTATION } from '#api/storage/binding'
 import {
   type PersistentVolume,
   type PersistentVolumeClaim,
@@ -54,9 +54,6 @@ export function buildLocalPathVolume(
   } as PersistentVolume
 }
 const matchHostname = (name: string) => ({ key: 'kubernetes.io/hostname', operator: 'In', values: [name] })
-
-export const getClaimSelectedNode = ({ metadata }: PersistentVolumeClaim): string | undefined =>
-  metadata.annotations?.[SELECTED_NODE_ANNOTATION]
 
 /** Returns the provisioner's error message for an unsupported claim, or `undefined` if it can be provisioned. */
 export function validateLocalPathClaim(claim: PersistentVolumeClaim): string | undefined {

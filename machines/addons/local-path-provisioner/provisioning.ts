@@ -3,7 +3,7 @@
  * PersistentVolume controller then binds the two.
  */
 import { setup } from 'xstate'
-import { getStorageClassName, STORAGE_PROVISIONER_ANNOTATION } from '#api/storage/binding'
+import { getClaimSelectedNode, getStorageClassName, STORAGE_PROVISIONER_ANNOTATION } from '#api/storage/binding'
 import { finishSync, recordEvent } from '#client/controller/sync'
 import {
   buildCreateRequest,
@@ -18,7 +18,6 @@ import type { PersistentVolumeClaim, StorageClass } from '#protocol/objects'
 import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/actor/contract'
 import {
   buildLocalPathVolume,
-  getClaimSelectedNode,
   getProvisionedVolumeName,
   LOCAL_PATH_PROVISIONER_NAME,
   type LocalPathConfig,

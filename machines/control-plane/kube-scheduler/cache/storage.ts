@@ -155,8 +155,6 @@ export const getCachedPvc = ({ claims, assumed }: SchedulerStorageCache, key: st
 export const getCachedPv = ({ volumes, assumed }: SchedulerStorageCache, name: string): CachedPv | undefined =>
   assumed.volumes.get(name) ?? volumes.get(name)
 
-export const getPvcSelectedNode = ({ metadata }: CachedPvc): string | undefined =>
-  metadata.annotations?.[SELECTED_NODE_ANNOTATION]
 export const withSelectedNode = (claim: CachedPvc, node: string): CachedPvc => ({
   ...claim,
   metadata: { ...claim.metadata, annotations: { ...claim.metadata.annotations, [SELECTED_NODE_ANNOTATION]: node } },

@@ -4,6 +4,7 @@ import { parseQuantityValue } from '#api/meta/quantity'
 import { type Labels, matchesLabelSelector } from '#api/selectors/selector'
 import {
   getClaimRequestBytes,
+  getClaimSelectedNode,
   getStorageClassName,
   getVolumeCapacityBytes,
   isVolumeAvailableForClaim,
@@ -21,7 +22,6 @@ import {
   type CsiStorageCapacity,
   getCachedPv,
   getCachedPvc,
-  getPvcSelectedNode,
   isPvcFullyBound,
   type SchedulerStorageCache,
 } from '../cache/storage.ts'
@@ -89,14 +89,14 @@ export function findPodVolumes(
   const [affinitySatisfied, volumesExist] = checkBoundClaims(bound, node, storage)
   const affinityReasons = affinitySatisfied ? [] : [REASON_NODE_CONFLICT]
   const missingReasons = volumesExist ? [] : [REASON_PV_NOT_FOUND]
-  if (delayed.some((claim) => (getPvcSelectedNode(claim) ?? node.name) !== node.name))
+  if (delayed.some((claim) => (getClaimSelectedNode(claim) ?? node.name) !== node.name))
     return { ...EMPTY_RESULT, reasons: [...affinityReasons, REASON_BIND_CONFLICT, ...missingReasons] }
   const [bindings, unbound] = findMatchingVolumes(
-    delayed.filter((claim) => getPvcSelectedNode(claim) === undefined),
+    delayed.filter((claim) => getClaimSelectedNode(claim) === undefined),
     node,
     storage,
   )
-  const toProvision = [...delayed.filter((claim) => getPvcSelectedNode(claim) !== undefined), ...unbound]
+  const toProvision = [...delayed.filter((claim) => getClaimSelectedNode(claim) !== undefined), ...unbound]
   const problem = checkVolumeProvisions(toProvision, node, storage)
   if (problem?.error !== undefined) return { ...EMPTY_RESULT, error: problem.error }
   const reasons = [...affinityReasons, ...(problem?.reasons ?? []), ...missingReasons]

@@ -1,7 +1,7 @@
 /**
  * The Reserve and PreBind logic of the VolumeBinding plugin: computes the PV and PVC updates and checks their progress.
  */
-import { bindVolumeToClaim } from '#api/storage/binding'
+import { bindVolumeToClaim, getClaimSelectedNode } from '#api/storage/binding'
 import { getPodClaims } from '#api/storage/pod-claims'
 import { objectKey, type Pod } from '#protocol/objects'
 import type { ExistingNodeInfo } from '../cache/node-info.ts'
@@ -9,7 +9,6 @@ import {
   type CachedPv,
   type CachedPvc,
   getCachedPvc,
-  getPvcSelectedNode,
   isPvcFullyBound,
   type SchedulerStorageCache,
   withSelectedNode,
@@ -120,7 +119,7 @@ export function checkVolumeBindings(
     if (isOlder(claim, previous)) return 'waiting'
     if (claim.metadata.annotations === undefined)
       return { error: `selectedNode annotation reset for PVC "${claimName}"` }
-    if (getPvcSelectedNode(claim) !== node) return { error: `provisioning failed for PVC "${claimName}"` }
+    if (getClaimSelectedNode(claim) !== node) return { error: `provisioning failed for PVC "${claimName}"` }
     const volume = response.volumes[offset + i]
     if ((claim.spec.volumeName ?? '') === '' || volume === undefined) return 'waiting'
     if (!matchesVolumeNodeAffinity(volume, labels)) return createNodeAffinityError(volume.metadata.name, node)

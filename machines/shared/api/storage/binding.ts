@@ -2,7 +2,7 @@
  * Rules for matching PersistentVolumes to claims, shared by the binder, the scheduler and provisioners
  * (k8s.io/component-helpers/storage/volume).
  */
-import type { PersistentVolumeClaim as Claim, PersistentVolume as Volume } from '#protocol/objects'
+import type { ApiObject, PersistentVolumeClaim as Claim, PersistentVolume as Volume } from '#protocol/objects'
 import { parseQuantityValue } from '../meta/quantity.ts'
 import { matchesLabelSelector } from '../selectors/selector.ts'
 
@@ -92,3 +92,6 @@ export const getVolumeCapacityBytes = ({ spec }: Volume): number =>
   parseQuantityValue((spec.capacity as ResourceList)?.['storage'] ?? 0)
 export const getClaimRequestBytes = ({ spec }: Claim): number =>
   parseQuantityValue((spec.resources?.requests as ResourceList)?.['storage'] ?? 0)
+
+export const getClaimSelectedNode = ({ metadata }: Pick<ApiObject, 'metadata'>): string | undefined =>
+  metadata.annotations?.[SELECTED_NODE_ANNOTATION]

@@ -1,10 +1,10 @@
 /** Why a PersistentVolumeClaim is not bound, and whether that holds up its pod. */
 
 import {
+  getClaimSelectedNode,
   getStorageClassName,
   isVolumeAvailableForClaim,
   isVolumeBoundToClaim,
-  SELECTED_NODE_ANNOTATION,
   volumeFitsClaim,
   volumeSupportsAccessModes,
 } from '#api/storage/binding'
@@ -15,9 +15,6 @@ import { diagnoseFinalizers } from './finalizers.ts'
 
 const getStorageClass = (reader: DiagnosisReader, claim: PersistentVolumeClaim) =>
   reader.get('storageclasses.storage.k8s.io', getStorageClassName(claim))
-
-const hasSelectedNode = ({ metadata }: PersistentVolumeClaim): boolean =>
-  metadata.annotations?.[SELECTED_NODE_ANNOTATION] !== undefined
 
 const hasDelayedBinding = (reader: DiagnosisReader, claim: PersistentVolumeClaim): boolean =>
   getStorageClass(reader, claim)?.volumeBindingMode === 'WaitForFirstConsumer' && !claim.spec?.volumeName
@@ -36,7 +33,8 @@ function lacksStaticVolume(reader: DiagnosisReader, claim: PersistentVolumeClaim
 
 /** Whether the claim lacks nothing but a pod that the scheduler can place. */
 export function awaitsScheduler(reader: DiagnosisReader, claim: PersistentVolumeClaim): boolean {
-  const isDelayed = claim.status?.phase === 'Pending' && hasDelayedBinding(reader, claim) && !hasSelectedNode(claim)
+  const isDelayed =
+    claim.status?.phase === 'Pending' && hasDelayedBinding(reader, claim) && getClaimSelectedNode(claim) === undefined
   return isDelayed && !lacksStaticVolume(reader, claim)
 }
 
@@ -44,7 +42,7 @@ export function awaitsScheduler(reader: DiagnosisReader, claim: PersistentVolume
 export const awaitsProvisioning = (reader: DiagnosisReader, pod: Pod): boolean =>
   getPodClaims(pod).some(({ name }) => {
     const claim = reader.get('persistentvolumeclaims', name, pod.metadata.namespace)
-    return claim !== undefined && claim.status?.phase !== 'Bound' && hasSelectedNode(claim)
+    return claim !== undefined && claim.status?.phase !== 'Bound' && getClaimSelectedNode(claim) !== undefined
   })
 
 /** Diagnoses the pod's claims, except those that are bound or only wait for the pod to be scheduled. */

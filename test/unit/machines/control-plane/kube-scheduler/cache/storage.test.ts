@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
+import { getClaimSelectedNode } from '#api/storage/binding'
 import { toPodInfo } from '#control-plane/kube-scheduler/cache/pod-info'
 import {
   applyStorageChange,
   type CachedPvc,
   EMPTY_STORAGE_CACHE,
-  getPvcSelectedNode,
   isPvcFullyBound,
   type SchedulerStorageCache,
   STORAGE_RESOURCES,
@@ -59,7 +59,7 @@ test('indexes volumes by class and attachments by node', () => {
 })
 test('reads the selected node and the bound state of a PVC', () => {
   const claim = makeObject() as unknown as CachedPvc
-  expect([getPvcSelectedNode(claim), getPvcSelectedNode(withSelectedNode(claim, 'n'))]).toEqual([undefined, 'n'])
+  expect([getClaimSelectedNode(claim), getClaimSelectedNode(withSelectedNode(claim, 'n'))]).toEqual([undefined, 'n'])
   expect(isPvcFullyBound(claim)).toBe(false)
   const bound = {
     metadata: { name: 'x', annotations: { 'pv.kubernetes.io/bind-completed': 'yes' } },
