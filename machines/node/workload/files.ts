@@ -2,6 +2,8 @@
  * A container's immutable file system: its writable layer with volumes mounted over it. Paths are absolute. A directory
  * is stored only if it was created explicitly; otherwise it is implied by the files in it.
  */
+
+import { cleanPath } from '#base/clean-path'
 import { SortedMap } from '#runtime/base/sorted-map'
 import type { FileBlocks } from './file-blocks.ts'
 
@@ -63,12 +65,7 @@ export const emptyFileSystem: ContainerFileSystem = { readOnly: false, files: So
 
 /** Resolves a path against a directory: `a/../b` in `/w` is `/w/b`. */
 export function resolveAbsolutePath(path: string, directory: string): string {
-  const segments: string[] = []
-  for (const part of (path.startsWith('/') ? path : `${directory}/${path}`).split('/')) {
-    if (part === '..') segments.pop()
-    else if (part !== '' && part !== '.') segments.push(part)
-  }
-  return `/${segments.join('/')}`
+  return cleanPath(path.startsWith('/') ? path : `${directory}/${path}`)
 }
 
 export function getFileEntry(fileSystem: ContainerFileSystem, path: string): FileEntry | undefined {

@@ -1,6 +1,7 @@
 /** Replaces the bindings under `node:fs`, so that Node's own code for it runs on the container's files. */
 import fs from 'node:fs'
 import { parseEnv } from 'node:util'
+import { mapValues } from '#runtime/base/collections'
 import { evaluateBuiltinAgain, getBinding, replace, replaceIfPresent } from '../internals.ts'
 import { assume, throwUnsupported } from '../kernel.ts'
 import { checkCopyPaths, copyDirectory, overwriteFile } from './copy.ts'
@@ -150,9 +151,7 @@ const SYSCALL_NAMES: Record<string, string> = {
 }
 
 const toSystemCalls = (calls: Calls): Calls =>
-  Object.fromEntries(
-    Object.entries(calls).map(([name, call]) => [name, createSystemCall(SYSCALL_NAMES[name] ?? name, call)]),
-  )
+  mapValues(calls, (call, name) => createSystemCall(SYSCALL_NAMES[name] ?? name, call))
 
 /** Returns a class like those with which Node 26 does several calls in one task of the thread pool. */
 function createJobClass(work: Calls[string]) {

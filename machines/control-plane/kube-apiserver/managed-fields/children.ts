@@ -59,6 +59,3 @@ function getListMapKey(items: Schema, keys: readonly string[], item: unknown): o
     .map((key) => [key, getOwnProperty(fields, key) ?? getOwnProperty(items.properties, key)?.default])
   return Object.fromEntries(entries.filter(([, value]) => value !== undefined))
 }
-
-export const isNullOrEmpty = (value: unknown): boolean =>
-  value === undefined || value === null || (typeof value === 'object' && Object.keys(value).length === 0)

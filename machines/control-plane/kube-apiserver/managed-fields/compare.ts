@@ -5,8 +5,8 @@
 
 import { isGoZeroValue } from '#api/schema/decoding'
 import type { Schema } from '#api/schema/schema'
-import { deepEqual } from '#base/collections/equality'
-import { getManagedChildFields, isNullOrEmpty, type ManagedChildField } from './children.ts'
+import { deepEqual, isNullOrEmpty } from '#base/collections/equality'
+import { getManagedChildFields, type ManagedChildField } from './children.ts'
 import { createFieldSet, FIELD_SET_LEAF, type FieldSet } from './field-set.ts'
 
 /** Returns the fields that an apply configuration sets, which its field manager will own. */

@@ -3,7 +3,8 @@
  * structured-merge-diff).
  */
 import type { Schema } from '#api/schema/schema'
-import { getManagedChildFields, isNullOrEmpty, type ManagedChildField, type ManagedChildFields } from './children.ts'
+import { isNullOrEmpty } from '#base/collections/equality'
+import { getManagedChildFields, type ManagedChildField, type ManagedChildFields } from './children.ts'
 import { type FieldSet, getChildPathElements } from './field-set.ts'
 
 /** Returns the live value overlaid with every field of the configuration. */

@@ -2,6 +2,8 @@
  * Drives a `WebhookExchange` from a statechart. A generator cannot be forked, so the context holds only the results so
  * far, and each step runs a new generator through them.
  */
+
+import { cleanPath } from '#base/clean-path'
 import type { Endpoints, Pod, Service } from '#protocol/objects'
 import { deriveRandom, type EventDeliveryMetadata, type SpawnEffect, spawn } from '#runtime/actor/contract'
 import { resolveServiceEndpoint } from '../pod-subresources/proxy-location.ts'
@@ -56,15 +58,6 @@ export function advanceWebhookExchange<C extends WebhookCaller>(
   return [{ webhookProgress: progress } as Partial<C>, spawns]
 }
 
-/** client-go applies `path.Join` to the path. envtest relies on that, because it writes URLs such as `host//validate`. */
-function cleanUrlPath(path = ''): string {
-  const segments: string[] = []
-  for (const segment of path.split('/'))
-    if (segment === '..') segments.pop()
-    else if (segment !== '' && segment !== '.') segments.push(segment)
-  return `/${segments.join('/')}`
-}
-
 /** As with kubeadm, the API server dials a Service's cluster IP, which refuses connections if no endpoint is ready. */
 function resolveWebhookTarget(
   cache: WatchCache,
@@ -72,12 +65,13 @@ function resolveWebhookTarget(
   seed: number,
 ): WebhookTarget {
   const query = `?timeout=${timeoutSeconds}s`
+  // client-go applies `path.Join` to the path. envtest relies on that, because it writes URLs such as `host//validate`.
   if (clientConfig.service === undefined)
     return {
-      url: `${clientConfig.url?.replace(/^(https:\/\/[^/]*)(.*)/, (_, origin, path) => origin + cleanUrlPath(path))}${query}`,
+      url: `${clientConfig.url?.replace(/^(https:\/\/[^/]*)(.*)/, (_, origin, path) => origin + cleanPath(path))}${query}`,
     }
   const { namespace, name, port = 443, path } = clientConfig.service
-  const url = `https://${name}.${namespace}.svc:${port}${cleanUrlPath(path)}${query}`
+  const url = `https://${name}.${namespace}.svc:${port}${cleanPath(path)}${query}`
   const key = `${namespace}/${name}`
   const service = getResourceCache(cache, 'services').objects.get(key) as Service | undefined
   if (service === undefined) return { url, dialError: `service "${name}" not found` }

@@ -1,5 +1,5 @@
 /** Selects and formats the lines of a container's log, as the kubelet does. */
-import { formatRfc3339, parseTime } from '#base/time/time'
+import { formatRfc3339Nano, parseTime } from '#base/time/time'
 import type { LogLine } from '#protocol/workload'
 
 export interface PodLogOptions {
@@ -41,11 +41,4 @@ function listLogRows(entries: readonly LogLine[]): readonly LogLine[] {
 function getSinceTimeMs({ sinceSeconds, sinceTime }: PodLogOptions, now: number): number {
   if (sinceSeconds !== undefined) return now - sinceSeconds * 1_000
   return sinceTime === undefined ? Number.NEGATIVE_INFINITY : parseTime(sinceTime)
-}
-
-/** Formats a timestamp like Go's `time.RFC3339Nano`, which drops trailing zeros from the fraction. */
-function formatRfc3339Nano(ms: number): string {
-  const nanos = Math.round((ms - Math.floor(ms / 1_000) * 1_000) * 1_000_000)
-  const fraction = String(nanos).padStart(9, '0').replace(/0+$/, '')
-  return fraction === '' ? formatRfc3339(ms) : formatRfc3339(ms).replace('Z', `.${fraction}Z`)
 }

@@ -6,7 +6,7 @@ import { getOwnProperty } from './own-property.ts'
  */
 export function semanticEqual(a: unknown, b: unknown): boolean {
   if (a === b) return true
-  if (isEmpty(a) || isEmpty(b)) return isEmpty(a) && isEmpty(b)
+  if (isNullOrEmpty(a) || isNullOrEmpty(b)) return isNullOrEmpty(a) && isNullOrEmpty(b)
   if (typeof a !== 'object' || typeof b !== 'object') return false
   if (Array.isArray(a) || Array.isArray(b))
     return (
@@ -16,11 +16,11 @@ export function semanticEqual(a: unknown, b: unknown): boolean {
   const right = b as Readonly<Record<string, unknown>>
   return (
     Object.keys(left).every((key) => semanticEqual(getOwnProperty(left, key), getOwnProperty(right, key))) &&
-    Object.keys(right).every((key) => Object.hasOwn(left, key) || isEmpty(getOwnProperty(right, key)))
+    Object.keys(right).every((key) => Object.hasOwn(left, key) || isNullOrEmpty(getOwnProperty(right, key)))
   )
 }
 
-const isEmpty = (value: unknown): boolean =>
+export const isNullOrEmpty = (value: unknown): boolean =>
   value === undefined ||
   value === null ||
   (typeof value === 'object' && (Array.isArray(value) ? value.length === 0 : Object.keys(value).length === 0))

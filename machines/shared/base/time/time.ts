@@ -91,3 +91,10 @@ export function epochDaysToDate(days: number): readonly [year: number, month: nu
 
 /** The day of the week, with Sunday as 0, for a number of days since 1970-01-01. */
 export const epochDaysToWeekday = (days: number): number => (((days + 4) % 7) + 7) % 7
+
+/** Formats a timestamp like Go's `time.RFC3339Nano`, which drops trailing zeros from the fraction. */
+export function formatRfc3339Nano(ms: number): string {
+  const nanos = Math.round((ms - Math.floor(ms / 1_000) * 1_000) * 1_000_000)
+  const fraction = String(nanos).padStart(9, '0').replace(/0+$/, '')
+  return fraction === '' ? formatRfc3339(ms) : formatRfc3339(ms).replace('Z', `.${fraction}Z`)
+}

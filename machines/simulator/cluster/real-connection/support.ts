@@ -1,4 +1,6 @@
 /** What each cluster option does on a real cluster. */
+
+import { isNullOrEmpty } from '#base/collections/equality'
 import type { ClusterOptions, ResolvedClusterOptions } from '#cluster-core/options/options'
 import { RealClusterError } from './connection.ts'
 
@@ -64,9 +66,6 @@ const OPTION_SUPPORT: Readonly<Record<keyof ResolvedClusterOptions, 'ignored' | 
   permitPlugins: 'refused',
 }
 
-const isEmpty = (value: unknown): boolean =>
-  value === undefined || (typeof value === 'object' && Object.keys(value ?? {}).length === 0)
-
 /**
  * Returns the names of the given options that have no effect on a real cluster.
  *
@@ -74,7 +73,7 @@ const isEmpty = (value: unknown): boolean =>
  */
 export function listIgnoredOptions(options: ClusterOptions): string[] {
   const given = (Object.keys(OPTION_SUPPORT) as (keyof ResolvedClusterOptions)[]).filter(
-    (name) => !isEmpty(options[name]),
+    (name) => !isNullOrEmpty(options[name]),
   )
   // `false` and 0 turn an option off.
   const refused = given.find((name) => OPTION_SUPPORT[name] === 'refused' && Boolean(options[name]))

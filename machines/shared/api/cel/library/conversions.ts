@@ -1,5 +1,5 @@
 /** CEL conversions of timestamps and durations to strings and integers (`ConvertToType` in cel-go/common/types). */
-import { formatRfc3339 } from '#base/time/time'
+import { formatRfc3339, formatRfc3339Nano } from '#base/time/time'
 import type { CelLibrary } from '../engine.ts'
 
 interface Timestamp {
@@ -8,14 +8,6 @@ interface Timestamp {
 interface Duration {
   readonly seconds: bigint
   readonly nanos: number
-}
-
-/** Formats a timestamp like Go's `time.RFC3339Nano`, which drops trailing zeros. */
-function formatTimestamp(timestamp: Timestamp): string {
-  const ms = timestamp.getTime()
-  const fraction = ms - Math.floor(ms / 1_000) * 1_000
-  const fractionText = fraction === 0 ? '' : `.${String(fraction).padStart(3, '0').replace(/0+$/, '')}`
-  return `${formatRfc3339(ms).slice(0, -1)}${fractionText}Z`
 }
 
 const formatCelDuration = ({ seconds, nanos }: Duration): string => {
@@ -27,7 +19,7 @@ const formatCelDuration = ({ seconds, nanos }: Duration): string => {
 /** Implements CEL's `string(value)`. */
 export function celValueToString(value: unknown): string {
   if (typeof value !== 'object' || value === null) return String(value)
-  if ('getTime' in value) return formatTimestamp(value as Timestamp)
+  if ('getTime' in value) return formatRfc3339Nano((value as Timestamp).getTime())
   return 'nanos' in value ? formatCelDuration(value as Duration) : String(value)
 }
 

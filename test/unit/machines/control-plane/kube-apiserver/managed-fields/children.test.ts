@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Schema } from '#api/schema/schema'
-import { getManagedChildFields, isNullOrEmpty } from '#control-plane/kube-apiserver/managed-fields/children'
+import { isNullOrEmpty } from '#base/collections/equality'
+import { getManagedChildFields } from '#control-plane/kube-apiserver/managed-fields/children'
 
 const ports: Schema = {
   type: 'array',
