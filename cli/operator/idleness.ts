@@ -1,11 +1,10 @@
 /** Decides from an operator's traffic how long to wait for its next request. All times are real, in milliseconds. */
 
 import type { EventObject } from 'xstate'
-import type { ApiRequest, ApiResponse, WatchEvents } from '#protocol/api'
+import { type ApiRequest, type ApiResponse, MUTATING_VERBS, type WatchEvents } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import { TIMESTAMP } from '#testing/search/normalized-state'
 import { FAILED_RETRIES } from '#testing/search/systematic/fault-points'
-import { MUTATING_VERBS } from '#testing/search/systematic/writes'
 import { LEASES } from './leader-locks.ts'
 import type { Pacing } from './pacing.ts'
 import type { RealClock } from './timestamps.ts'

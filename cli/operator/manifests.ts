@@ -3,6 +3,7 @@
  */
 import { CRD_RESOURCE } from '#api/crd/crd'
 import type { Cluster } from '#cluster/cluster'
+import { WEBHOOK_CONFIGURATIONS } from '#cluster/install/install'
 import { DEFAULT_WITHIN } from '#cluster/waits/waiting'
 import { groupDefinitions, listCustomResources } from '#manifests/duplicates'
 import type { LocatedManifest } from '#manifests/problems'
@@ -26,11 +27,6 @@ interface WebhookFields {
   readonly spec?: { readonly conversion?: { readonly webhook?: WebhookDefinition } }
 }
 
-const WEBHOOK_CONFIGURATIONS = new Set([
-  'mutatingwebhookconfigurations.admissionregistration.k8s.io',
-  'validatingwebhookconfigurations.admissionregistration.k8s.io',
-])
-
 function redirectToOperator(holder: WebhookDefinition): object {
   const service = holder.clientConfig?.service
   return service ? { ...holder, clientConfig: { url: OPERATOR_WEBHOOK_ORIGIN + (service.path ?? '/') } } : holder
@@ -40,7 +36,7 @@ function redirectToOperator(holder: WebhookDefinition): object {
 function redirectWebhooks(manifest: LocatedManifest): LocatedManifest {
   const { webhooks, spec } = manifest.object as WebhookFields
   const withFields = (fields: object) => ({ ...manifest, object: { ...manifest.object, ...fields } as ApiObject })
-  if (WEBHOOK_CONFIGURATIONS.has(manifest.resource) && webhooks)
+  if (WEBHOOK_CONFIGURATIONS.includes(manifest.resource) && webhooks)
     return withFields({ webhooks: webhooks.map(redirectToOperator) })
   const conversion = manifest.resource === CRD_RESOURCE ? spec?.conversion : undefined
   if (!conversion?.webhook) return manifest
@@ -54,7 +50,7 @@ export function splitOperatorManifests(input: ManifestInput = { manifests: [] })
   const all = input.manifests.map(redirectWebhooks)
   const custom = listCustomResources(all)
   const updates = groupDefinitions(custom).flatMap((definitions) => definitions.slice(1))
-  const isWebhook = ({ resource }: LocatedManifest): boolean => WEBHOOK_CONFIGURATIONS.has(resource)
+  const isWebhook = ({ resource }: LocatedManifest): boolean => WEBHOOK_CONFIGURATIONS.includes(resource)
   const toInput = (manifests: readonly LocatedManifest[]): ManifestInput => ({ ...input, manifests })
   return {
     prerequisites: toInput(all.filter((each) => !custom.includes(each) && !isWebhook(each))),

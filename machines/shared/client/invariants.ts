@@ -3,7 +3,14 @@
  * supplies. Leaders are checked against their lease timings.
  */
 
-import type { ApiRequest, ApiResponse, ListResult, WatchChange, WatchEvents } from '#protocol/api'
+import {
+  type ApiRequest,
+  type ApiResponse,
+  type ListResult,
+  MUTATING_VERBS,
+  type WatchChange,
+  type WatchEvents,
+} from '#protocol/api'
 import type { InformerCache } from '#protocol/cache'
 import type { ActorTransitionToCheck } from '#protocol/invariants'
 import type { Lease } from '#protocol/objects'
@@ -100,8 +107,6 @@ export function findWriteAfterLeaseDeadline(
   const pauseNote = thawedAt > renewedAt ? `was frozen until ${formatVirtualTime(thawedAt)} and` : ''
   return `tried to ${mutation} at ${formatVirtualTime(step.at)}, but ${pauseNote} renewed its lease at ${formatVirtualTime(renewedAt)} for the last time`
 }
-
-const MUTATING_VERBS: ReadonlySet<string> = new Set(['create', 'update', 'patch', 'delete', 'deletecollection'])
 
 /** Describes the step's first mutating API request, if any. */
 function describeFirstWrite({ effects }: ActorTransitionToCheck): string | undefined {

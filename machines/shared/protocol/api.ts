@@ -246,3 +246,5 @@ export interface ApiBackendProtocol extends Pick<ApiServerProtocol, 'streams'> {
   readonly calls: ApiServerProtocol['calls'] | Exchange<ApiHealthRequest, ApiHealthResponse>
 }
 export type ApiBackendAddress = ActorAddress<ApiBackendProtocol>
+
+export const MUTATING_VERBS: ReadonlySet<string> = new Set(['create', 'update', 'patch', 'delete', 'deletecollection'])

@@ -10,7 +10,7 @@ import type { Cluster } from '#cluster/cluster'
 import { wholeNumberSchema } from '#faults/definition'
 import { type Fault, parseFault } from '#faults/kinds'
 import { createUnknownNameError } from '#faults/targets'
-import type { ApiRequest } from '#protocol/api'
+import { type ApiRequest, MUTATING_VERBS } from '#protocol/api'
 import { type Duration, toMilliseconds } from '#runtime/base/options/duration'
 import { durationSchema, parseOptions } from '#runtime/base/options/parse'
 import { DEFAULT_SEED } from '#runtime/base/random'
@@ -29,7 +29,6 @@ import {
   type SearchStrategy,
   type SearchVerdict,
 } from '#testing/search/search'
-import { MUTATING_VERBS } from '#testing/search/systematic/writes'
 import {
   type ConvergenceFaultScenario,
   CRASH,

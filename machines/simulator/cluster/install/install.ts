@@ -135,7 +135,7 @@ const PREREQUISITE_TIMEOUT_MS = 10_000
 /** The default of Helm's `--timeout`. */
 export const HELM_TIMEOUT: Duration = '5m'
 const [WEBHOOK_TIMEOUT_MS, WEBHOOK_RETRY_MS] = [120_000, 5_000]
-const WEBHOOK_CONFIGURATIONS = [
+export const WEBHOOK_CONFIGURATIONS = [
   'mutatingwebhookconfigurations.admissionregistration.k8s.io',
   'validatingwebhookconfigurations.admissionregistration.k8s.io',
 ]

@@ -12,7 +12,7 @@ import type { ContainerContext } from '#node/workload/container-context'
 import { describePendingConnection, type NetworkClientContext } from '#node/workload/network/client-context'
 import { PROGRAM_CRASH_TOPIC, type ProgramCrashNote } from '#node/workload/node-process/observation'
 import { findAwaitedClient } from '#node/workload/serving'
-import type { ApiRequest, ApiResponse, WatchEvents } from '#protocol/api'
+import { type ApiRequest, type ApiResponse, MUTATING_VERBS, type WatchEvents } from '#protocol/api'
 import type { RecordEventMessage } from '#protocol/cache'
 import type { CloudErrorResponse, CloudRequest } from '#protocol/cloud'
 import type { CriRequest } from '#protocol/cri'
@@ -41,7 +41,6 @@ type Action = Omit<TracedAction, 'step'>
 
 /** Clients expect these responses, and retry or move on. */
 const ROUTINE_ERROR_CODES = new Set([404, 409, 410])
-const WRITE_VERBS = new Set(['create', 'update', 'patch', 'delete', 'deletecollection'])
 
 export const getPodKey = ({ metadata }: Pod): string => `pods/${metadata.namespace}/${metadata.name}`
 
@@ -255,7 +254,7 @@ const findOwnerUid = (owners: ApiObject['metadata']['ownerReferences']): string 
 function findRejection(record: TraceRecord, request: ApiRequest): Action | undefined {
   const response = findSentEvent<ApiResponse>(record, 'api.response')
   if (response === undefined || response.code < 400 || ROUTINE_ERROR_CODES.has(response.code)) return undefined
-  if (!WRITE_VERBS.has(request.verb)) return undefined
+  if (!MUTATING_VERBS.has(request.verb)) return undefined
   return {
     type: 'rejection',
     key: getRequestKey(request),
