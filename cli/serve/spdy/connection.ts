@@ -3,6 +3,7 @@
  * (moby/spdystream), it has no flow control.
  */
 import { Duplex } from 'node:stream'
+import { encodeUint32 } from './dictionary.ts'
 import { SpdyHeaderReader, type SpdyHeaders, SpdyHeaderWriter } from './headers.ts'
 
 const SYN_STREAM = 1
@@ -109,12 +110,6 @@ export class SpdyConnection {
 
 const getPayloadLength = (frame: Buffer): number => frame.readUIntBE(5, 3)
 const hasFinFlag = (frame: Buffer): boolean => (frame.readUInt8(4) & FIN) === FIN
-
-function encodeUint32(number: number): Buffer {
-  const bytes = Buffer.alloc(4)
-  bytes.writeUInt32BE(number)
-  return bytes
-}
 
 const encodeControlFrame = (type: number, body: Buffer): Buffer =>
   Buffer.concat([encodeUint32(VERSION * 2 ** 16 + type), encodeUint32(body.length), body])

@@ -21,8 +21,12 @@ export const SPDY_HEADER_DICTIONARY = Buffer.concat([
   Buffer.from(STATUS_CODES + HEADER_VALUES),
 ])
 
+export function encodeUint32(number: number): Buffer {
+  const bytes = Buffer.alloc(4)
+  bytes.writeUInt32BE(number)
+  return bytes
+}
+
 function encodeLengthPrefixed(text: string): Buffer {
-  const length = Buffer.alloc(4)
-  length.writeUInt32BE(text.length)
-  return Buffer.concat([length, Buffer.from(text)])
+  return Buffer.concat([encodeUint32(text.length), Buffer.from(text)])
 }
