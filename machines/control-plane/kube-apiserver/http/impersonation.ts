@@ -2,6 +2,7 @@
 import type { RequestAttributes } from '#api/cel/library/authorizer'
 import { formatGroupResource } from '#api/schema/schema'
 import type { Status, UserInfo } from '#protocol/api'
+import { tryCall } from '#runtime/base/try-call'
 import { authorize } from '../auth/authorization.ts'
 import { newForbidden } from '../statuses.ts'
 import type { WatchCache } from '../watch-cache/watch-cache.ts'
@@ -79,11 +80,7 @@ function parseExtraHeader(header: string, value: string): readonly Impersonation
   return splitHeaderValues(value).map((name) => ({ kind: 'UserExtra', name, key }))
 }
 function unescapeExtraKey(key: string): string {
-  try {
-    return decodeURIComponent(key)
-  } catch {
-    return key
-  }
+  return tryCall(() => decodeURIComponent(key)) ?? key
 }
 
 /** Splits a repeated header, whose values were joined with commas on receipt. */
