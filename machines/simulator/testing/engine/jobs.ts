@@ -4,7 +4,7 @@ import type { Task } from './task.ts'
 type JobInput<Handler> = Handler extends (input: infer T, ...rest: never[]) => unknown ? T : never
 type JobOutput<Handler> = Handler extends (...args: never[]) => infer T ? Awaited<T> : never
 
-/** Calls handlers by name. A result is undefined only if the command was interrupted. Labels show the progress. */
+/** Runs jobs, each a call of `handlers[name](input)`. A label shows the progress. After Ctrl-C, results are undefined. */
 export interface JobBatch<Handlers> {
   run<Name extends keyof Handlers>(
     name: Name,

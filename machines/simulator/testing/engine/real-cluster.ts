@@ -6,8 +6,8 @@ import { getClusterObservers } from '#faults/observers'
 import type { RunContext } from './run-context.ts'
 
 /**
- * Ends the run if the real cluster has refused a call before the run began. Otherwise a model's `setup` could catch the
- * refusal of a simulated fault, and the path would pass without that fault.
+ * Ends the run if the real cluster has refused a call, such as a simulated fault, or has failed before the run began.
+ * Otherwise a model's `setup` could catch that error, and the test would pass without its fault.
  */
 export function endOnEarlierRefusal(run: RunContext): undefined {
   const refusal = run.cluster.reader.mirror?.firstError

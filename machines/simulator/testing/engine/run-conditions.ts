@@ -3,7 +3,8 @@
  *
  * An action is a command or a fault of the script. A stability window is the time for which an `eventually` must stay
  * true. Generated faults are those that a search injects, and a tested period is a time in which a condition could
- * notice one. `clock.catchUp` observes what a real cluster has done while the script computed.
+ * notice one. They are timed from anchors, which are points of the script such as its third command. `clock.catchUp`
+ * observes what a real cluster has done while the script computed.
  */
 
 import { isObserving } from '#cluster/waits/default-limits'
@@ -82,7 +83,9 @@ export class RunConditions {
     return this.activeAlways.size > 0
   }
 
-  /** The error of an `eventually` that could not be decided, if any. */
+  /**
+   * The error of an `eventually` that is inconclusive, as when etcd is down and statuses are stale. It is thrown later.
+   */
   get undecided(): Error | undefined {
     return this.pending.undecided
   }
@@ -90,7 +93,7 @@ export class RunConditions {
   /** Evaluates the condition now and after each change, until the run or the handle ends. A violation ends the run. */
   always(name: string, predicate: ClusterPredicate): AlwaysHandle {
     const { cluster, names, generatedFaults } = this.run
-    this.requireValidCondition('always', name, predicate)
+    this.validateDeclaration('always', name, predicate)
     // Random faults can be noticed from the first `always` on, so their period begins there.
     const isFirstAlways = !this.conditions.some(({ kind }) => kind === 'always')
     if (isFirstAlways) this.actions.anchorFaults({ isOrigin: true })
@@ -126,8 +129,8 @@ export class RunConditions {
   }
 
   /**
-   * Calls `check` when the run ends, unless it has failed. It is for a check of a whole history, such as
-   * `linearizable`, which covers all that happens from the virtual time `sinceMs`.
+   * Calls `check` when the run ends, unless it has failed. It serves checks of the whole history since the virtual time
+   * `sinceMs`, such as `linearizable`.
    *
    * @internal
    */
@@ -147,9 +150,9 @@ export class RunConditions {
     })
   }
 
-  /** Evaluates the condition now and after each change, until it has been true once. It is judged at the end. */
+  /** Evaluates the condition now and after each change, until it is true. It must be true in some run of the test. */
   sometimes(name: string, predicate: ClusterPredicate): void {
-    this.requireValidCondition('sometimes', name, predicate)
+    this.validateDeclaration('sometimes', name, predicate)
     const condition = this.createCondition('sometimes', name, predicate)
     this.conditions.push(condition)
     this.settledAtMs = undefined
@@ -175,6 +178,7 @@ export class RunConditions {
     pending.add([eventually])
     // A condition that advances time would disturb the script's other waits, so its window is completed here.
     pending.advanceUntil(() => !pending.has(eventually) || (eventually.isReached && !eventually.advancesTime))
+    // The monitor warns if the condition turns false after it has passed.
     const regression = new RegressionMonitor(this.run, eventually, predicate)
     const update = this.run.guard(() => regression.update(!pending.has(eventually), this.run.isLookingAhead))
     this.regressionMonitors.set(regression, cluster.addObserver(update))
@@ -217,7 +221,7 @@ export class RunConditions {
   }
 
   /**
-   * Advances time until the open stability windows have ended.
+   * Advances time until each `eventually` so far has stayed true for its stability window, or has failed.
    *
    * @internal
    */
@@ -228,7 +232,7 @@ export class RunConditions {
   /**
    * Runs the settle period: cancels the generated faults that are still scheduled, and completes all stability windows.
    * If an `always` is active or a `sometimes` has not been true, it also waits for the faults to end, and then for one
-   * more stability window. The run calls this method when it finishes, too.
+   * more stability window. A scenario calls this after its body, and the run again, which then waits no further.
    */
   settle(): void {
     const { cluster, options } = this.run
@@ -263,7 +267,7 @@ export class RunConditions {
   }
 
   /**
-   * Abandons all conditions, without passing or failing them.
+   * Stops evaluating all conditions, without passing or failing them, because a search has cut the script short.
    *
    * @internal
    */
@@ -285,7 +289,7 @@ export class RunConditions {
   }
 
   /**
-   * Reports the conditions that prove nothing, because they were never true, or read stale data or none.
+   * Reports the conditions that were never true, or read stale data or none. Counts the script's waits as checks.
    *
    * @internal
    */
@@ -294,7 +298,7 @@ export class RunConditions {
     if (this.actions.countWaits() > 0) this.run.diagnostics.countCheck('waits')
   }
 
-  private requireValidCondition(kind: Condition['kind'], name: unknown, predicate: unknown): void {
+  private validateDeclaration(kind: Condition['kind'], name: unknown, predicate: unknown): void {
     if (typeof name !== 'string' || typeof predicate !== 'function')
       throw new UsageError(`${kind} takes a name and a function: ${kind}('web is ready', (c) => c.pod('web').ready)`)
     if (this.isFinished)
@@ -310,9 +314,9 @@ export class RunConditions {
   /** Validates and registers an `eventually`, and fills in its options. The wait for it does not start yet. */
   private createEventually({ options, ...definition }: EventuallyRequest): EventuallyCondition {
     const { name, predicate } = definition
-    this.requireValidCondition('eventually', name, predicate)
+    this.validateDeclaration('eventually', name, predicate)
     const wait = resolveWait(`eventually: ${name}`, options, this.run.options)
-    // A generated fault delays the first attempt, so the condition may have needed that time.
+    // `actionMs` serves the warning that a condition was true at once, which proves nothing after a generated fault.
     const actionMs = this.run.generatedFaults.fired.length === 0 ? this.actions.lastActionMs : undefined
     this.run.cluster.clock.catchUp()
     const eventually = new EventuallyCondition(this.run, { ...definition, wait, actionMs })
@@ -332,6 +336,7 @@ export class RunConditions {
    * waiting. For example, a Job that the script wants to interrupt may have finished meanwhile.
    */
   private completeWindowsBefore(call: DelayedCall): void {
+    // Even without an open window, `complete` throws the error of an inconclusive condition.
     if (this.pending.isEmpty) return this.pending.complete()
     const delay = new WindowDelay(this.run, call, {
       pending: this.pending.list(),

@@ -14,13 +14,12 @@ export interface RunContext extends EventuallyContext {
   /** The number of calls so far of the script's `assert` and of vitest's `expect`, whether or not they held. */
   readonly assertions: { readonly count: number }
   readonly isLookingAhead: boolean
-  /** Whether the option `warnings` leaves a warning on. */
   isWarningOn(id: WarningId): boolean
   /** Calls `step` unless the run has ended. An exception ends the run, and is not rethrown. */
   execute(step: () => void): void
-  /** Ends the run because of an exception. Later calls are ignored. */
+  /** Ends the run because of an exception, unless it has already ended. */
   end(error: unknown): void
-  /** Like `end`, but withdraws an earlier failure. */
+  /** Like `end`, but withdraws an earlier failure, as when the connection to a real cluster turns out to be lost. */
   replaceEnding(error: unknown): void
   /** Wraps `verify` so that its exceptions end the run, even if the test script catches them. */
   guard<A extends unknown[]>(verify: (...args: A) => void): (...args: A) => void

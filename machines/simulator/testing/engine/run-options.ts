@@ -29,7 +29,6 @@ export interface CommonRunOptions extends WaitOptions {
   readonly warnings?: WarningLevels | undefined
 }
 
-/** The options of one run. */
 export interface RunOptions extends CommonRunOptions {
   /** Checks the components' invariants after each step. Default true. */
   readonly invariants?: boolean | undefined

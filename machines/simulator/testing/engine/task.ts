@@ -26,8 +26,8 @@ export const isPromiseLike = (value: unknown): value is PromiseLike<unknown> =>
   typeof (value as Partial<PromiseLike<unknown>> | undefined)?.then === 'function'
 
 /**
- * Calls `inspect` with each value that a task yields. It can throw, to reject a promise that the user's code has returned.
- * The error is thrown inside the task, so its `finally` blocks run.
+ * Returns the same task, but calls `inspect` with each value that it yields. `inspect` can throw, as when the user's
+ * code returns a promise in a synchronous test. The error is thrown inside the task, so its `finally` blocks run.
  */
 export function* inspectTask<T>(task: Task<T>, inspect: (value: unknown) => void): Task<T> {
   let next = task.next()
@@ -58,7 +58,7 @@ export function* wrapTask<T>(task: Task<T>, wrap: <R>(part: () => R) => R): Task
   return yield* { [Symbol.iterator]: () => iterator }
 }
 
-/** Runs a task that yields no promises. */
+/** Runs a task to its end, and hands each yielded value straight back. A promise would not be awaited. */
 export function runTaskSync<T>(task: Task<T>): T {
   let next = task.next()
   while (!next.done) next = task.next(next.value)

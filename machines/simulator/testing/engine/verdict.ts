@@ -208,8 +208,8 @@ export function createRequirement(
 const isWarningInput = (input: DiagnosticInput | WarningInput): input is WarningInput => input.id !== undefined
 
 /**
- * Completes the result of a run, and applies what its assumptions mean for the verdict. Missing fields are empty, as
- * for a run that had no simulated cluster.
+ * Fills the missing fields of a run's result with empty values, and acts on the simulator's assumptions, which record
+ * where it has guessed or fallen short. They can add warnings and details, or make the run inconclusive.
  */
 export const createRunResult = (fields: Partial<RunResult>): RunResult =>
   addPolicyGuessesToFailures(applyUnsupportedCalls(addProgramWarnings({ ...EMPTY_RUN_RESULT, ...fields })))
@@ -275,8 +275,7 @@ export const listUnsupportedCalls = ({ assumptions }: Pick<RunResult, 'assumptio
  * that it would not take in Node.js, so a failure proves nothing either, and is only mentioned.
  *
  * Two other reasons count only if the run has failed or has such a call: a skipped command, such as a migration, which
- * comes first because it is the likely cause, and a limit of a stand-in, which is a fake of a server such as a
- * database.
+ * comes first as the likely cause, and a limit of a stand-in, which is a fake of a server such as a database.
  */
 function applyUnsupportedCalls(result: RunResult): RunResult {
   const calls = listUnsupportedCalls(result)
@@ -312,7 +311,7 @@ export function makeInconclusive(result: RunResult, reasons: readonly Diagnostic
   return { ...result, failures, inconclusive }
 }
 
-/** Returns a key that is equal for diagnostics about the same property and object. */
+/** Returns a key that identifies the same problem across runs, to drop duplicates or to recognize a failure again. */
 export function getDiagnosticKey({ kind, property, object }: Diagnostic): string {
   // The pod that a command has selected gets another name when the run is shrunk, or has another seed.
   const isAwaitedPod = kind === 'command' && object?.startsWith('Pod/')
@@ -350,7 +349,7 @@ export function judge(
   let unreachedSometimesCount = 0
   for (const requirement of listUnmetRequirements(results)) {
     // A run that ended early cannot meet all requirements.
-    if (endedEarly && !mayExplain(requirement, endings)) continue
+    if (endedEarly && !mayExplainEarlyEnd(requirement, endings)) continue
     const { outcome, diagnostic } = requirement.unmet
     if (outcome === 'warning') unmet.push(diagnostic)
     else if (outcome === 'inconclusive') inconclusive.push(diagnostic)
@@ -364,29 +363,29 @@ export function judge(
   warnings.push(...warnOfShortLookAhead(results))
   const coverage = measureCoverage(results, failures.length > 0)
   // A `sometimes` that is only a warning has checked nothing.
-  if (!endedEarly && coverage.conditions + coverage.checks.length === unreachedSometimesCount)
-    inconclusive.push(NOTHING_CHECKED_DIAGNOSTIC)
+  const hasCheckedNothing = coverage.conditions + coverage.checks.length === unreachedSometimesCount
+  if (!endedEarly && hasCheckedNothing) inconclusive.push(NOTHING_CHECKED_DIAGNOSTIC)
   const verdict = {
     ...decideStatus(failures, inconclusive),
     failures,
-    inconclusive: removeDuplicates(inconclusive),
+    inconclusive: keepFirstOfEachProblem(inconclusive),
     warnings: [],
     coverage,
     assumptions,
     ...summarizeRealCluster(results),
   }
   const levels = results[0]?.warningLevels
-  // A failure already names the guesses of its run.
+  // `addPolicyGuesses` has put the guesses about NetworkPolicies into each failure, so their warnings would repeat it.
   const relevant = warnings.filter(({ id }) => failures.length === 0 || parseWarningId(id).name !== 'guessed-peer')
-  const judged = addWarnings<Verdict>(verdict, removeDuplicates(relevant), levels)
+  const judged = addWarnings<Verdict>(verdict, keepFirstOfEachProblem(relevant), levels)
   if (!isExcerpt) return judged
   const shown = unmet.filter(({ id }) => getWarningLevel(levels, id) !== 'off')
-  return { ...judged, warnings: removeDuplicates([...judged.warnings, ...shown]) }
+  return { ...judged, warnings: keepFirstOfEachProblem([...judged.warnings, ...shown]) }
 }
 
 /**
- * Adds warnings to a verdict at their levels. One of the level `'fail'` stays a warning beside a real failure, which may
- * have caused it.
+ * Returns the verdict with further warnings, each dropped, kept or made a failure, as the user's `levels` say. If the
+ * test has failed anyway, none is made a failure, because it may only be a consequence.
  *
  * @param toFailure Adds the fields that the failures of this kind of verdict have.
  */
@@ -444,10 +443,7 @@ function measureCoverage(results: readonly RunResult[], hasFailed: boolean): Cov
   }
 }
 
-/**
- * Returns the look-ahead that ended first with a timer left. One that left no timer has nothing more to show, so it
- * counts only if all are such.
- */
+/** Returns the look-ahead that proves least: the first to end with a timer left, or else the first to end. */
 function findShortestLookAhead(results: readonly RunResult[]): LookAheadResult | undefined {
   const all = results.flatMap(({ lookAhead }) => lookAhead ?? []).sort((a, b) => a.endMs - b.endMs)
   return all.find(({ pending }) => pending.length > 0) ?? all[0]
@@ -461,7 +457,7 @@ export function formatLookAhead({ heldUntilMs, pending }: Pick<Coverage, 'heldUn
   return [`held until ${formatVirtualTime(heldUntilMs)}; ${rest}`]
 }
 
-/** Returns one warning for all runs whose look-ahead was cut short, if there are any. */
+/** Warns, once for the whole test, if look-aheads ran out of steps so early that they may have missed a failure. */
 function warnOfShortLookAhead(results: readonly RunResult[]): Warning[] {
   const exhausted = results.filter(({ lookAhead }) => lookAhead?.isCutShort)
   const shortest = findShortestLookAhead(exhausted)
@@ -489,18 +485,17 @@ function listUnmetRequirements(results: readonly RunResult[]): UnmetRequirement[
 }
 
 /**
- * Whether an unmet requirement is worth reporting although runs have ended early, with the failures or inconclusive
- * reasons in `endings`. That is so for a name that looks misspelled, or whose object one of them concerns:
- * `deployment('wbe')` explains why an `eventually` has timed out.
+ * Whether an unmet requirement may explain the failures or inconclusive reasons in `endings`, as `deployment('wbe')`
+ * explains a timeout. That is so for a name that looks misspelled, or whose object one of them concerns.
  */
-function mayExplain({ unmet, mayBeUnreached }: UnmetRequirement, endings: readonly Diagnostic[]): boolean {
+function mayExplainEarlyEnd({ unmet, mayBeUnreached }: UnmetRequirement, endings: readonly Diagnostic[]): boolean {
   const { kind, object } = unmet.diagnostic
   if (kind !== 'name') return false
   if (!mayBeUnreached) return true
   return object !== null && endings.some((each) => each.object === object || each.reads?.objects.includes(object))
 }
 
-function removeDuplicates<D extends Diagnostic>(diagnostics: readonly D[]): D[] {
+function keepFirstOfEachProblem<D extends Diagnostic>(diagnostics: readonly D[]): D[] {
   const byKey = new Map<string, D>()
   for (const each of diagnostics) {
     // Warnings about one property can have different IDs, and so different levels.
@@ -520,7 +515,6 @@ export const formatDiagnostics = ({ failures, inconclusive, warnings }: Verdict)
     .flatMap(([label, list]) => list.map((diagnostic) => formatDiagnostic(label, diagnostic)))
     .join('\n')
 
-/** Formats a diagnostic with its details, its explanation and any faults that are needed to reproduce it. */
 function formatDiagnostic(label: string, diagnostic: Diagnostic & { readonly faults?: readonly Fault[] }): string {
   const { details, explanation, programActivity = [], recentFaults = [], faults = [] } = diagnostic
   const why = explanation === undefined ? [] : formatCauses(explanation).split('\n')

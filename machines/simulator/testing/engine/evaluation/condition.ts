@@ -1,7 +1,7 @@
 /**
- * Evaluates one condition of any kind on each state of the cluster, and decides whether a result violates an `always`.
- * A state is a revision of etcd. Only a real cluster has a `mirror`: a local copy of its objects, which watches keep
- * current.
+ * Evaluates one condition of any kind on each state of the cluster, which is a revision of etcd, and decides whether a
+ * result violates an `always`. Only a real cluster has a `mirror`: a local copy of its objects, kept current by
+ * watches.
  */
 
 import type { Cluster } from '#cluster/cluster'
@@ -38,17 +38,19 @@ export class Condition extends Reads {
     this.sinceMs = cluster.clock.now
   }
 
-  /** Whether the last result is unknown, because a read had no data. It then counts as false. */
+  /** Whether the last result is unknown, as an error rate is before the first response. `lastAttempt` then says false. */
   get lacksData(): boolean {
     return this.lastAttempt.error instanceof NoDataError
   }
 
   /**
    * Evaluates the predicate on each state since the previous call, oldest first, so that a state that lasted for only
-   * one write is seen too. `names` records what the predicate reads.
+   * one write is seen too. Calls `onResult` for each state. `names` records what the predicate reads.
    */
   evaluate(cluster: Cluster, names: NameTracker, onResult: (result: boolean | undefined) => void): void {
-    if (names.reads === this)
+    // A predicate that advances time triggers the observers, which would evaluate it again inside its own call.
+    const isReentered = names.reads === this
+    if (isReentered)
       throw new UsageError(
         `${this.kind}: ${this.name}: a condition must not advance time. Read objects with queries such as cluster.get in place of kubectl, and send requests with traffic`,
       )
@@ -66,8 +68,7 @@ export class Condition extends Reads {
   }
 
   /**
-   * Whether a result violates an `always`. Undefined means that the object is missing, which is fine until it has
-   * existed.
+   * Whether a result violates an `always`. Undefined, for a missing object, is fine until the condition has been true.
    */
   isViolatedBy(result: boolean | undefined): boolean {
     return result === false || (result === undefined && this.wasTrue)
@@ -125,6 +126,7 @@ export class Condition extends Reads {
   /** Returns why the object statuses that the condition reads may be out of date, or undefined if they are current. */
   findStaleness(freshness: StatusFreshness): string | undefined {
     if (!this.readsObjects) return undefined
+    // A silent controller manager counts only for a status that it maintains. `findProblem(true)` includes that case.
     const problemOfAnyKind = freshness.findProblem(false)
     if (problemOfAnyKind !== undefined || !this.readsControlledStatus) return problemOfAnyKind
     const problem = freshness.findProblem(true)
@@ -148,10 +150,10 @@ export function throwIfViolated(
   failedAssertion: unknown,
 ): void {
   if (!condition.isViolatedBy(result)) return
-  const cause = result === undefined ? ': the condition became undefined' : ''
+  const suffix = result === undefined ? ': the condition became undefined' : ''
   const thrown = failedAssertion === undefined ? [] : [describeFailedAssertion(failedAssertion)]
   const error = new RunEndedError('failed', {
-    ...condition.describe(`violated at ${formatVirtualTime(nowMs)}${cause}`),
+    ...condition.describe(`violated at ${formatVirtualTime(nowMs)}${suffix}`),
     details: [
       ...thrown,
       ...condition.describeFailure(),

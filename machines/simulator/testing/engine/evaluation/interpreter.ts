@@ -3,15 +3,13 @@ import { type Attempt, evaluateClusterPredicate, isBlockFailure, NoDataError } f
 import { isAssertionError } from '#runtime/base/assertion'
 import { isRetryable } from '../errors.ts'
 
-/** The parts of a run that the interpreter uses. */
 export interface InterpreterContext {
   readonly hasEnded: boolean
 }
 
-/** A model's state is an `eventually`. */
+/** The condition of a model's state counts as an `eventually`. */
 type ConditionKind = 'always' | 'eventually' | 'sometimes' | 'linearizable'
 
-/** Interprets the calls of one condition in one run. */
 export class ConditionInterpreter {
   private readonly run: InterpreterContext
   private readonly kind: ConditionKind

@@ -1,5 +1,5 @@
 /**
- * Evaluates a condition only to give advice, as when a warning watches an `eventually` that has already passed.
+ * Evaluates a condition without any effect on the run, as when a warning watches an `eventually` that has passed.
  *
  * The clock skips idle time, including its heartbeats. Leases therefore look expired for a moment after such a skip.
  */
@@ -11,7 +11,6 @@ import { runReadOnly } from '#runtime/engines/reentry'
 import type { ClusterPredicate } from './condition.ts'
 import { ConditionInterpreter, type InterpreterContext } from './interpreter.ts'
 
-/** Evaluates a condition without any effect on the run. */
 export class ConditionObserver {
   readonly reads: ReadLog
   private readonly run: InterpreterContext & { readonly cluster: Cluster }
@@ -40,8 +39,8 @@ export class ConditionObserver {
   }
 
   /**
-   * Returns whether the condition is true. The result is undefined while it has no data, and once it has thrown a usage
-   * error or tried to take time, as a request does.
+   * Returns whether the condition is true, or undefined if that is unknown: without data, with Leases that only seem
+   * expired, on a real cluster, and for good once the condition has thrown a usage error or tried to advance time.
    */
   observe(): boolean | undefined {
     const { clock, queries, real, system } = this.run.cluster
@@ -50,7 +49,7 @@ export class ConditionObserver {
     const { timeReads } = system.idle
     this.noteSkippedTime()
     const areHeartbeatsStale = clock.now < this.heartbeatsFreshAtMs
-    // The names that a condition asks for, and whether they are found, count towards the verdict.
+    // The listener checks the names that queries ask for, which counts towards the verdict, so it must not see these.
     const { listener } = queries
     queries.listener = undefined
     try {

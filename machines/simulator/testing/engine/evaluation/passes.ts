@@ -1,4 +1,3 @@
-/** Turns a block of assertions into a condition. */
 import type { Cluster } from '#cluster/cluster'
 import { assertSynchronousResult, markBlockFailure } from '#cluster-core/condition'
 import { UsageError } from '#runtime/base/options/usage-error'

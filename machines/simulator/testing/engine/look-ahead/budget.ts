@@ -22,7 +22,7 @@ export interface BudgetOptions {
   readonly limit?: Duration | undefined
   /** Selects the smaller budget. Default false. */
   readonly hasGeneratedFaults?: boolean
-  /** Replaces the default budget of steps. */
+  /** A fixed budget of steps, which takes precedence over the other options. */
   readonly maxSteps?: number
 }
 

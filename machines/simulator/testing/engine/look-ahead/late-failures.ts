@@ -44,7 +44,10 @@ interface LateFailureOptions {
   readonly stopsAtFailure?: boolean
 }
 
-/** Looks ahead, and lists the workloads with evicted or crashed pods or with pods that end up unready, and failed Jobs. */
+/**
+ * Advances `cluster` itself through its pending timers, so pass a fork to keep the original. Returns the workloads that
+ * fail meanwhile: a pod is evicted, crashes or ends up unready, or a Job fails. Earlier failures are ignored.
+ */
 export function findLateFailures(cluster: Cluster, options: LateFailureOptions): LateFailures {
   const { limit, selects = () => true, stopsAtFailure = false } = options
   const seen = new Set(listAllWorkloadFailures(cluster).map(({ id }) => id))
@@ -57,6 +60,7 @@ export function findLateFailures(cluster: Cluster, options: LateFailureOptions):
       .map(({ metadata }) => metadata.uid),
   )
   let observedChanges = cluster.reader.changeCount
+  // The look-ahead calls this after each step, so it also collects the failures.
   const isDone = (): boolean => {
     if (cluster.reader.changeCount === observedChanges) return false
     observedChanges = cluster.reader.changeCount
@@ -88,9 +92,9 @@ function describeCleanExit({ now }: Cluster, { id }: Workload, description: stri
 }
 
 /**
- * Returns the notes for a failure in a look-ahead that began at the virtual time `startMs`.
+ * Returns lines for a failure's report, which say that it happened in the look-ahead that began at `startMs`.
  *
- * @param remedy Tells the user how to limit an `always` that need not hold that long.
+ * @param remedy Tells the user how to limit an `always` that need not hold that long, such as `set "lookAhead"`.
  */
 export function describeLateFailure(
   cluster: Cluster,
@@ -104,7 +108,7 @@ export function describeLateFailure(
   return [`${timing} ${advice}`, ...describeEndedSleep(cluster)]
 }
 
-/** Mentions a container that has exited with 0 after a `sleep`, although its pod is meant to keep it running. */
+/** Returns a hint if a placeholder for a server, such as `sleep 3600`, has exited, which may have caused the failure. */
 function describeEndedSleep({ reader }: Cluster): string[] {
   const pods = reader.list('pods') as Pod[]
   for (const pod of pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined)) {
@@ -162,7 +166,9 @@ function findDisruption(pod: Pod) {
   return condition?.status === 'True' && condition.reason !== 'EvictionByEvictionAPI' ? condition : undefined
 }
 
-/** Lists the latest exit of each container. `events` are the pod's Events with the reason `Killing`. */
+/**
+ * Lists the latest exit of each container that is restarted or has failed for good. `events` show the kubelet's kills.
+ */
 export function listExits(pod: Pod, events: readonly Event[]): (WorkloadFailure & { readonly container: string })[] {
   const { uid: id, name } = pod.metadata
   return getContainerStatuses(pod).flatMap(({ name: container, state, lastState, restartCount }) => {

@@ -32,7 +32,7 @@ export interface LookAheadOptions extends BudgetOptions {
   readonly isDone?: () => boolean
 }
 
-/** Whether time can be fast-forwarded. An external operator runs in real time, and cannot be forked. */
+/** Whether time can be fast-forwarded. It cannot with a `peer` in real time: a real cluster or an external operator. */
 export const canLookAhead = ({ clock }: Cluster): boolean => clock.peer === undefined
 
 /**
@@ -43,7 +43,8 @@ export function lookAhead(cluster: Cluster, options: LookAheadOptions = {}): Loo
   const limitMs = toMilliseconds(options.limit ?? DEFAULT_LIMIT)
   const startMs = cluster.now
   const timersAtStart = cluster.system.idle.listPendingTimers()
-  const isOutOfSteps = limitMs > 0 && canLookAhead(cluster) && advanceThroughTimers(cluster, limitMs, options)
+  const mayAdvance = limitMs > 0 && canLookAhead(cluster)
+  const isOutOfSteps = mayAdvance && advanceThroughTimers(cluster, limitMs, options)
   const timers = cluster.system.idle.listPendingTimers().filter(({ timer }) => !isRequestTimeout(cluster, timer))
   const describe = ({ timer, dueMs }: PendingTimer): UnreachedTimer => ({
     ...describeTimer(cluster, timer),
@@ -65,7 +66,7 @@ export function lookAhead(cluster: Cluster, options: LookAheadOptions = {}): Loo
 const isCronJobTimer = ({ system }: Cluster, { timer }: PendingTimer): boolean =>
   isRequeue(timer) && system.machineId(timer.to) === 'cronjob-controller'
 
-/** Returns an assumption for each CronJob that is not suspended and has not run yet, and so was not tested. */
+/** Returns a note for the report, called an assumption, for each active CronJob that has never run and so is untested. */
 function listUnrunCronJobs({ reader }: Cluster): SimulatorAssumption[] {
   const cronJobs = reader.list('cronjobs.batch') as CronJob[]
   return cronJobs
@@ -124,9 +125,8 @@ function advanceThroughTimers(cluster: Cluster, limitMs: number, options: LookAh
 }
 
 /**
- * Whether the effects of the last timer have had time to show. A periodic check, such as a probe, may notice them only
- * later. That takes until the cluster is idle, or else a default stability window and at least one round of those
- * checks.
+ * Whether the effects of the last timer have had time to show, as when a probe must first notice them. That takes until
+ * the cluster is idle, or else a default stability window and one round of all periodic checks (`roundMs`).
  */
 function haveEffectsShown(cluster: Cluster, sinceTimerMs: number): boolean {
   const { system } = cluster

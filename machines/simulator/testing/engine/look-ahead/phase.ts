@@ -1,6 +1,4 @@
-/**
- * The look-ahead of one run, in which time advances through the pending timers after the script to find late failures.
- */
+/** The look-ahead of one run: after the script, time advances through the pending timers to find late failures. */
 import { toMilliseconds } from '#runtime/base/options/duration'
 import { prepareTrafficForLookAhead } from '../coverage/traffic.ts'
 import type { RunContext } from '../run-context.ts'
@@ -20,8 +18,8 @@ export class LookAheadPhase {
   }
 
   /**
-   * Follows some timers before the phase begins, as a systematic search does with requeues before it compares final
-   * states. The time and the steps count towards the budget of the phase.
+   * Advances time through the timers that `options.follows` selects, before the phase begins. A systematic search thus
+   * lets requeues fire before it compares final states. The time and the steps count towards the phase's budget.
    */
   advanceEarly(options: LookAheadOptions): void {
     const { cluster } = this.run
@@ -33,7 +31,8 @@ export class LookAheadPhase {
   }
 
   /**
-   * Advances time as far as `planLookAhead` says, while the run's conditions and monitors are still checked.
+   * Advances time as far as `planLookAhead` says, which may be not at all, while the conditions are still checked.
+   * Stores how far it got in the run's diagnostics.
    *
    * @param minMs How far to go even without an `always`, unless the option `lookAhead` is shorter.
    * @param onStart Is called just before time advances.

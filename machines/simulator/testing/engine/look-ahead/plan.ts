@@ -5,7 +5,7 @@
 
 export interface LookAheadFacts {
   readonly isRealCluster: boolean
-  /** False if a part of the simulation, such as an external operator, runs in real time. */
+  /** False if something runs in real time: a real cluster or an external operator. */
   readonly canFastForward: boolean
   readonly hasActiveAlways: boolean
   /** The user's option `lookAhead`, or undefined if it is not set. */

@@ -22,7 +22,7 @@ export class ActionLog {
     this.waitsBeforeRun = run.cluster.clock.checkedWaits
   }
 
-  /** Records an action that is about to run, and starts the generated faults that belong to it. */
+  /** Records an action that is about to run, and schedules the faults that a search has timed from it. */
   add(kind: ActionKind): void {
     const { cluster, names } = this.run
     this.anchorFaults({ isOrigin: this.firstActionMs === undefined })
@@ -36,7 +36,7 @@ export class ActionLog {
    * Makes the present point of the script the anchor from which a search times its next faults. A fault that is "two
    * seconds after the third command" keeps its meaning when other faults are removed.
    *
-   * @param options.isOrigin Whether the option `until` of the faults counts from here.
+   * @param options.isOrigin Whether the period for random faults, which the search's option `until` limits, begins here.
    */
   anchorFaults(options: { readonly isOrigin: boolean }): void {
     const { cluster, generatedFaults } = this.run
@@ -45,7 +45,7 @@ export class ActionLog {
     if (this.anchorsFaults && !isRepeatingCommand) generatedFaults.beginAction(options)
   }
 
-  /** Notes that an earlier condition, such as a `sometimes` that is still evaluated, checks the last action. */
+  /** Prevents the warning of an unchecked action, because an earlier condition, such as a `sometimes`, has seen it. */
   markLastActionChecked(): void {
     this.lastAction = undefined
   }

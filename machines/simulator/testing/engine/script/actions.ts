@@ -38,6 +38,7 @@ export function isActionUnchecked({ beforeAction, afterScript, hasLaterCheck }: 
 
 /** Whether an action may have changed the cluster. A command that wrote nothing, such as a rejected one, has not. */
 export function mayHaveEffect({ kind, revision }: Action, { reader }: Cluster): boolean {
+  // After a compaction of etcd, or on a real cluster, the writes cannot be listed, so an effect is assumed.
   const isHistoryKnown = (reader.store?.compactRevision ?? Infinity) <= revision
   return kind === 'other' || !isHistoryKnown || reader.listChangesAfter(revision).length > 0
 }
@@ -54,7 +55,7 @@ export const observeActions = ({ system, clock }: Cluster, listener: (kind: Acti
     if (kind !== undefined) listener(kind)
   })
 
-/** Returns the kind of action, or undefined for reads, test traffic and the faults that a search has generated. */
+/** Returns the kind of action, or undefined for reads, test traffic, generated faults and the simulator's bookkeeping. */
 function classifyOperation(operation: ExternalOperation, system: ActorSystem): ActionKind | undefined {
   switch (operation.op) {
     case 'bindExternal':
@@ -91,11 +92,9 @@ function isCommandRequest({ verb, subresource, helmCommand }: ApiRequest): boole
   return !isRead
 }
 
-/**
- * Whether a command starts or ends a fault that a search has generated, as opposed to one of the script. IDs count from
- * 1.
- */
+/** Whether a command starts or ends a fault that a search has generated, as opposed to one of the script. */
 function isGeneratedFault(command: FaultCommand, system: ActorSystem): boolean {
   if (command.type === 'inject') return command.owner === 'generated'
+  // The IDs of faults count from 1.
   return command.type === 'end' && listScheduledFaults(system)[command.id - 1]?.owner === 'generated'
 }

@@ -43,7 +43,7 @@ const globals = globalThis as {
 
 const countExpectCalls = (): number => globals[VITEST_EXPECT]?.getState().assertionCalls ?? 0
 
-/** Makes vitest's `expect.soft` throw until `action` returns. Otherwise it fails the running test, and nothing can catch that. */
+/** Makes vitest's `expect.soft` throw while `action` runs. Otherwise an expected failure would fail the vitest test. */
 export function withoutSoftAssertions<T>(action: () => T): T {
   const expect = globals[VITEST_EXPECT]
   if (expect === undefined) return action()
@@ -96,7 +96,7 @@ export const isDeepEqual = createCustomEqual({
   }),
 })
 
-/** Replaces the values that JSON would lose or refuse. */
+/** A replacer for `JSON.stringify`, which would print a Set as `{}` and NaN as `null`, and throw for a bigint. */
 function toPrintable(_key: string, value: unknown): unknown {
   if (value instanceof Set || value instanceof Map) return { [value.constructor.name]: [...value] }
   const isNonFinite = typeof value === 'number' && !Number.isFinite(value)

@@ -52,7 +52,6 @@ const MAX_SEARCHED_REVISIONS = 1_000
 
 export class ScriptReads implements ObjectReadListener {
   lastAction: StateBeforeAction | undefined
-  /** Ends the logging. */
   readonly stop: () => void
   private readonly run: RunContext
   /** The latest read of each value, oldest first. */
@@ -91,9 +90,7 @@ export class ScriptReads implements ObjectReadListener {
     this.add(id, { type: 'text', describe })
   }
 
-  /**
-   * Logs a read of a traffic's counter, such as `failed`. If its last request has failed, the Service is logged too.
-   */
+  /** Logs a read of a traffic's counter, such as `failed`. If its last request has failed, the Service is logged too. */
   onCounterRead(address: string, counter: TrafficCounter): void {
     const last = readTrafficContext(this.run.cluster.system, address as Address)?.last
     if (last?.failure !== undefined) this.addService(last.ip)
@@ -114,7 +111,8 @@ export class ScriptReads implements ObjectReadListener {
     // The time that a read itself takes does not count, so a script can make several requests and then compare them.
     if (this.readAtMs === startMs) this.readAtMs = this.run.cluster.clock.now
     if (failedIp !== undefined) this.addService(failedIp)
-    // Only the last read is traced to a write, and no write explains an error or the output of a container.
+    // The report names the write behind the last entry. For `kubectl get`, which shows its targets, that must be an
+    // object. No write explains an error or the output of a container, so there the call itself comes last.
     if (showsTargets) this.onOtherRead(description, () => description)
     for (const target of targets) this.addSource(target)
     if (!showsTargets) this.onOtherRead(description, () => description)
@@ -125,7 +123,10 @@ export class ScriptReads implements ObjectReadListener {
     return this.readAtMs === this.run.cluster.clock.now ? [...this.reads.values()] : []
   }
 
-  /** Lists the reads for the last assertion, unless a wait or a condition has followed it. */
+  /**
+   * Lists the reads of the script's last assertion, from which `warnOfEarlyAssertion` tells whether it came before the
+   * last action took effect. The list is empty if no assertion was made, or a wait or a condition has followed it.
+   */
   listForFinalAssertion(): ScriptRead[] {
     const assertionCount = this.run.assertions.count
     const conditionCount = this.run.conditions.count
@@ -137,10 +138,10 @@ export class ScriptReads implements ObjectReadListener {
   }
 
   /**
-   * Stops logging, and describes the reads for the failure that ends the run: their values, what keeps their objects
-   * from being ready, and the write that set the last value.
+   * Describes the reads for the report of a failed assertion: their values, what keeps their objects from being ready,
+   * and the write that set the last value. Returns undefined if nothing was read since time last advanced.
    */
-  describe(): Pick<DiagnosticInput, 'details' | 'reads'> | undefined {
+  stopAndDescribe(): Pick<DiagnosticInput, 'details' | 'reads'> | undefined {
     const { cluster } = this.run
     const entries = this.list()
     const last = entries.at(-1)
@@ -160,8 +161,7 @@ export class ScriptReads implements ObjectReadListener {
   }
 
   /**
-   * Logs the Service with this cluster IP as read, so that the report says why it has no endpoints. A failed request
-   * does not know that.
+   * Logs the Service with this cluster IP as read, so that the report of a failed request says why it has no endpoints.
    */
   private addService(ip: string): void {
     const { reader } = this.run.cluster
@@ -212,14 +212,14 @@ export class ScriptReads implements ObjectReadListener {
   }
 }
 
-/** The assertion may be about something else, so the heading claims less than that of a condition. */
+/** Formats the reads. The failed assertion may be about something else, so the heading does not call them its cause. */
 class ScriptLog extends ReadLog {
   protected override addHeading(lines: readonly string[]): string[] {
     return ['The test last read:', ...lines.map((line) => `  ${line}`)]
   }
 }
 
-/** Returns the present value of something that was read. It does not count as a use of the object's name. */
+/** Repeats a read on the present state. It bypasses the cluster's queries, so that the test is not credited with it. */
 export function readAgain(cluster: Cluster, { resource, namespace, name, field }: Omit<ObjectRead, 'value'>): unknown {
   const { system, options, reader } = cluster
   if (name === undefined) return reader.list(resource, namespace)
@@ -237,6 +237,7 @@ function findLastWrite(cluster: Cluster, read: ObjectRead): ConditionReads['writ
     const revision = Number(metadata.resourceVersion)
     return { object: formatObjectId(kind, metadata), afterRevision: 0, revision, madeFalse: false }
   }
+  // A ReadLog finds the write that changed what a condition reads, so the read poses as a condition that stays false.
   const log = new ReadLog(reader)
   const evaluate = (): boolean => {
     log.onObjectRead({ ...read, value: readAgain(cluster, read) })

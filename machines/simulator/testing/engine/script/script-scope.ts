@@ -1,12 +1,11 @@
-/** What surrounds the synchronous code of a test on a cluster. */
 import type { Cluster } from '#cluster/cluster'
 import { withRefusalListener } from '#runtime/engines/reentry'
 import { withScriptDate } from '#runtime/engines/xstate/virtual-globals'
 
 /**
  * Returns a function that calls a part of a test. Meanwhile `Date` is the cluster's virtual clock, unless the cluster
- * is real or has an external operator. A call that the simulator refuses meanwhile ends the run, even if the test
- * catches the exception.
+ * is real or has an external operator. A call that the simulator forbids ends the run, even if the test catches the
+ * error.
  */
 export function createScriptScope({ system, clock }: Cluster): <T>(code: () => T) => T {
   // Conditions also run on forks, whose time they must see, as they do through a handle.

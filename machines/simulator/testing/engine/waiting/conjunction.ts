@@ -1,15 +1,12 @@
 /**
- * A wait for `eventually` conditions that must hold together, such as those of a model's active states. A condition's
- * window is its stability window: the time for which it must stay true.
+ * A wait for `eventually` conditions that must hold together, such as those of a model's active states. A scenario's
+ * wait has only one. A condition's window is its stability window: the time for which it must stay true.
  */
 import type { StatusFreshness } from '#cluster/waits/waiting'
 import { RunEndedError } from '../errors.ts'
 import type { EventuallyCondition } from './eventually.ts'
 
-/**
- * The stability windows of all conditions start when the last has become true. If one turns false within its window, they all
- * start again. A scenario's `eventually` is a wait with one condition.
- */
+/** All windows start when the last condition has become true, and start again if one turns false within its window. */
 export class Conjunction {
   readonly members: Set<EventuallyCondition>
   /** The conditions whose windows have not ended. */
@@ -50,7 +47,7 @@ export class Conjunction {
     this.isUpdating = true
     try {
       const evaluated = this.unfinished.filter(isDue).filter(evaluate)
-      // While one of the conditions has yet to return, the others are only watched.
+      // A condition that sends a request causes nested updates. They must not end the wait before its result is known.
       return !wasUpdating && this.updateWindows(freshness, evaluated, evaluate)
     } finally {
       this.isUpdating = wasUpdating
@@ -70,7 +67,7 @@ export class Conjunction {
     const isInterrupted =
       this.sinceMs === undefined || this.unfinished.some((member) => member.trueSinceMs !== this.sinceMs)
     if (isInterrupted) {
-      evaluated.push(...this.reopen().filter(evaluate))
+      evaluated.push(...this.reopenEndedWindows().filter(evaluate))
       this.sinceMs = undefined
       if (this.unfinished.some((member) => member.trueSinceMs === undefined)) return false
       for (const member of this.unfinished) member.restartWindow()
@@ -81,8 +78,8 @@ export class Conjunction {
     return this.unfinished.length === 0
   }
 
-  /** Makes the conditions whose windows had already ended unfinished again, and returns them. */
-  private reopen(): EventuallyCondition[] {
+  /** Makes the conditions whose windows had ended unfinished again, since all must hold together. Returns only those. */
+  private reopenEndedWindows(): EventuallyCondition[] {
     const ended = [...this.members].filter((member) => !this.unfinished.includes(member))
     for (const member of ended) member.condition.skipHistory()
     this.unfinished = [...this.members]

@@ -47,7 +47,6 @@ export interface EventuallyDefinition {
   readonly replaceFailure?: (error: RunEndedError) => RunEndedError
 }
 
-/** The parts of `TestRun` that an `EventuallyCondition` uses. */
 export interface EventuallyContext extends InterpreterContext {
   readonly cluster: Cluster
   readonly names: NameTracker
@@ -109,7 +108,7 @@ export class EventuallyCondition {
 
   /** Restarts the timeout and the stability window at the next `update`. */
   restart(): void {
-    this.release()
+    this.unscheduleTimeout()
     this.startMs = undefined
     this.nextPollMs = -Infinity
     this.window = undefined
@@ -117,8 +116,8 @@ export class EventuallyCondition {
     this.condition.skipHistory()
   }
 
-  /** Cancels the observation that is scheduled for the timeout. Otherwise a later wait could not skip that time. */
-  release(): void {
+  /** Call this when the wait is over. Otherwise a later wait could not skip the idle time around the timeout. */
+  unscheduleTimeout(): void {
     this.cancelDeadline?.()
     this.cancelDeadline = undefined
   }
@@ -143,16 +142,17 @@ export class EventuallyCondition {
     return !this.advancesTime && !this.isEvaluating && this.condition.actorReads.hasChanged
   }
 
-  /** Starts the stability window of a condition that is true again. */
+  /** Starts a new stability window now, so that the time for which the condition has already held no longer counts. */
   restartWindow(): void {
     this.window = new StabilityWindow(this.run.cluster, this.definition.wait.stableForMs)
   }
 
   /**
-   * Evaluates the condition, unless a generated fault is active, or the condition is polled and not due.
+   * Moves the wait on: starts the timeout, evaluates the condition, and starts or discards its stability window. No
+   * evaluation happens while a generated fault is active, or before the next poll of a condition that takes time.
    *
    * @param isNested Whether another condition is in the middle of a call that takes time.
-   * @returns Whether the condition was evaluated.
+   * @returns Whether the condition was evaluated, whatever its result.
    * @throws {RunEndedError} When the timeout has expired.
    */
   update(freshness: StatusFreshness, isNested: boolean): boolean {
@@ -185,7 +185,9 @@ export class EventuallyCondition {
       if (cluster.now < deadlineMs) return true
       const subject = `"${this.definition.name}" cannot be judged`
       cluster.reader.mirror?.requireEveryWrite(subject, this.startMs, this.condition.mirroredResources)
-      throw this.isStale(freshness) ? this.createStaleError(freshness) : this.createTimeoutError(this.startMs)
+      throw this.readsStaleStatus(freshness)
+        ? this.createStaleStatusError(freshness)
+        : this.createTimeoutError(this.startMs)
     }
     this.isReached = true
     return true
@@ -200,14 +202,16 @@ export class EventuallyCondition {
     const { cluster } = this.run
     const { wait, stableUntilMs = Infinity } = this.definition
     if (this.window === undefined || this.startMs === undefined) return false
-    // Another condition has taken time since this one was polled.
-    if (this.advancesTime && cluster.now > this.timer.endMs + POLL_ALLOWANCE_MS) return false
+    // Another condition may have taken time since this one was polled.
+    const isResultOutdated = this.advancesTime && cluster.now > this.timer.endMs + POLL_ALLOWANCE_MS
+    if (isResultOutdated) return false
     if (wait.stableForMs === 0 || cluster.now >= stableUntilMs) return true
-    if (listScheduledFaults(cluster.system).some(isScheduledByScript) || !this.window.hasEnded(freshness)) return false
+    const isFaultStillToCome = listScheduledFaults(cluster.system).some(isScheduledByScript)
+    if (isFaultStillToCome || !this.window.hasEnded(freshness)) return false
     return this.isStatusUpToDate(freshness, this.startMs)
   }
 
-  /** Evaluates the condition on the present state only. */
+  /** Whether the condition is true now. Unlike `update`, it ignores earlier states, the timeout and the window. */
   holds(): boolean {
     let holds = false
     this.condition.skipHistory()
@@ -284,7 +288,7 @@ export class EventuallyCondition {
     if (this.advancesTime) this.condition.skipHistory()
     let hasBeenTrue = false
     this.condition.evaluate(cluster, this.run.names, (result) => {
-      const holds = result === true && !this.isStale(freshness)
+      const holds = result === true && !this.readsStaleStatus(freshness)
       const isInTime = !this.timer.isLate(deadlineMs) && (this.advancesTime || cluster.now <= deadlineMs)
       const { readyWorkloads } = this.condition
       const restarted = holds && this.window ? this.findRelevantRestart(readyWorkloads) : undefined
@@ -297,7 +301,7 @@ export class EventuallyCondition {
       this.hasBeenInTime ||= holds && isInTime
       hasBeenTrue ||= holds
     })
-    // Without a window, one revision since the previous evaluation is enough.
+    // With `stableFor: 0`, a false result has kept the window above, because one true state among these is enough.
     if (!hasBeenTrue) this.window = undefined
   }
 
@@ -324,7 +328,7 @@ export class EventuallyCondition {
     const { clock, now } = this.run.cluster
     if (!condition.readsObjects) return true
     if (isFullWindow(this.definition.wait.stableForMs) && condition.findStaleness(freshness))
-      throw this.createStaleError(freshness)
+      throw this.createStaleStatusError(freshness)
     if (freshness.isConfirmedAfter(startMs)) return true
     if (now >= this.nextConfirmationMs) {
       this.nextConfirmationMs = now + CONFIRMATION_INTERVAL_MS
@@ -364,13 +368,11 @@ export class EventuallyCondition {
     if (warning !== undefined) withoutReportingReads(() => this.run.warn(warning))
   }
 
-  /** Whether the condition reads objects whose status the control plane cannot update at present. */
-  private isStale(freshness: StatusFreshness): boolean {
+  private readsStaleStatus(freshness: StatusFreshness): boolean {
     return this.condition.readsObjects && freshness.isStale
   }
 
-  /** Creates the error that makes the run inconclusive because the condition has read statuses that are out of date. */
-  private createStaleError(freshness: StatusFreshness): RunEndedError {
+  private createStaleStatusError(freshness: StatusFreshness): RunEndedError {
     const { system, options, reader } = this.run.cluster
     return new RunEndedError('inconclusive', {
       ...this.condition.describe(this.condition.findStaleness(freshness) ?? ''),
@@ -378,7 +380,10 @@ export class EventuallyCondition {
     })
   }
 
-  /** Creates the error for an expired timeout. If the last evaluation threw, its exception becomes the `cause`. */
+  /**
+   * Creates the error for an expired timeout, with what the condition has read or thrown. It is a failure, unless the
+   * condition has proved nothing, because it has read another cluster or was true only of a deleted object.
+   */
   private createTimeoutError(startMs: number): RunEndedError {
     const { condition, restartedWorkload } = this
     const { lastAttempt } = condition
@@ -416,9 +421,10 @@ export const describeTimeout = (within: ResolvedWait['within'], wasTrue: boolean
 /** Whether a fault of a search is in effect and has a known end, so that an `eventually` can wait for that end. */
 function isActiveGeneratedFault({ owner, status, endsAtMs, outlastsCall }: ScheduledFault, nowMs: number): boolean {
   if (owner !== 'generated' || endsAtMs === undefined) return false
+  // A fault that has hit one call, and ended, can leave that call's connection silent until `endsAtMs`.
   return outlastsCall ? nowMs < endsAtMs : status === 'active'
 }
 
-/** Whether the script has scheduled the fault for a later time. */
+/** Whether the script has scheduled the fault, and its start is still to come. */
 export const isScheduledByScript = ({ owner, status, startsAtMs }: FaultState): boolean =>
   owner === 'script' && status === 'pending' && startsAtMs !== undefined

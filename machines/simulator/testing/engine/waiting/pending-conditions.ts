@@ -48,7 +48,7 @@ export class PendingConditions {
     return false
   }
 
-  /** Starts a wait for each list of conditions that must hold together. No timed fault of a search starts meanwhile. */
+  /** Starts a wait for each list, without advancing time. A search starts no timed fault meanwhile, to allow recovery. */
   add(...lists: readonly (readonly EventuallyCondition[])[]): void {
     const { cluster } = this
     this.faults.setWaiting(true)
@@ -83,7 +83,7 @@ export class PendingConditions {
 
   /** Stops tracking all conditions, without passing or failing them. */
   clear(): void {
-    for (const condition of this.list()) condition.release()
+    for (const condition of this.list()) condition.unscheduleTimeout()
     this.conjunctions.clear()
     this.subscription?.stop()
     this.subscription = undefined
@@ -93,10 +93,10 @@ export class PendingConditions {
 
   /** Evaluates all conditions, and forgets those that have held for their stability windows. */
   private updateAll(): void {
-    this.update((freshness, isNested) => {
+    this.runUpdate((freshness, isNested) => {
       freshness.update(this.cluster.now)
       for (const conjunction of this.conjunctions)
-        if (this.isDecided(conjunction, freshness, isNested)) this.conjunctions.delete(conjunction)
+        if (this.updateConjunction(conjunction, freshness, isNested)) this.conjunctions.delete(conjunction)
     })
   }
 
@@ -107,15 +107,15 @@ export class PendingConditions {
   private updateAfterActorStep(): void {
     for (const conjunction of this.conjunctions) {
       if (!conjunction.hasActorChanged) continue
-      this.update((freshness, isNested) => {
-        if (this.isDecided(conjunction, freshness, isNested, (condition) => condition.hasActorChanged))
+      this.runUpdate((freshness, isNested) => {
+        if (this.updateConjunction(conjunction, freshness, isNested, (condition) => condition.hasActorChanged))
           this.conjunctions.delete(conjunction)
       })
     }
   }
 
   /** Calls `evaluate`, reports its exception to the run, and stops observing the cluster once no condition is left. */
-  private update(evaluate: (freshness: StatusFreshness, isNested: boolean) => void): void {
+  private runUpdate(evaluate: (freshness: StatusFreshness, isNested: boolean) => void): void {
     const { subscription, conjunctions } = this
     if (subscription === undefined) return
     // While one condition takes time, the observers go on, because the others have limits and windows of their own.
@@ -135,8 +135,10 @@ export class PendingConditions {
     this.faults.setWaiting(false)
   }
 
-  /** Evaluates the conditions of a conjunction, and returns whether all have held for their stability windows. */
-  private isDecided(
+  /**
+   * Evaluates the conditions that `isDue` selects. If all have held for their windows, calls `onHeld` and returns true.
+   */
+  private updateConjunction(
     conjunction: Conjunction,
     freshness: StatusFreshness,
     isNested: boolean,
@@ -146,7 +148,7 @@ export class PendingConditions {
       const isOver = conjunction.update(freshness, isNested, isDue)
       if (!isOver) return false
       for (const condition of conjunction.members) {
-        condition.release()
+        condition.unscheduleTimeout()
         this.listener.onHeld(condition)
       }
       return true

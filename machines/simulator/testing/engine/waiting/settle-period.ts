@@ -39,7 +39,7 @@ const isTimedAndUnfinished = (fault: FaultState): boolean =>
 export const countStartedFaults = ({ system }: Cluster): number =>
   listScheduledFaults(system).filter(({ startedAtMs }) => startedAtMs !== undefined).length
 
-/** Returns a function that tells whether a timed fault is under way. Observers are called when such a fault ends. */
+/** Returns a function that tells whether a timed fault is pending or active, and makes the clock stop when it ends. */
 function watchTimedFaults({ system, clock }: Cluster): () => boolean {
   const observedEndsMs = new Set<number>()
   return () => {
@@ -54,15 +54,15 @@ function watchTimedFaults({ system, clock }: Cluster): () => boolean {
 
 /** Advances time until the script's faults have started, and every fault with a duration has ended. */
 export function awaitTimedFaults(cluster: Cluster): void {
-  const isFaultUnderWay = watchTimedFaults(cluster)
-  awaitDecision(cluster, () => !isFaultUnderWay())
+  const hasUnfinishedFault = watchTimedFaults(cluster)
+  awaitDecision(cluster, () => !hasUnfinishedFault())
 }
 
 /**
  * Advances time through the timed faults and one stability window after them.
  *
  * @param isNeeded Ends the wait early by returning false.
- * @returns Whether the objects' statuses are up to date when the wait ends.
+ * @returns The monitor of the control plane during this wait, which tells whether the objects' statuses may be stale.
  */
 export function awaitStabilityWindow(
   cluster: Cluster,
@@ -70,12 +70,12 @@ export function awaitStabilityWindow(
   isNeeded: () => boolean,
 ): StatusFreshness {
   const freshness = new StatusFreshness(cluster)
-  const isFaultUnderWay = watchTimedFaults(cluster)
+  const hasUnfinishedFault = watchTimedFaults(cluster)
   let last: { readonly window: StabilityWindow; readonly startedFaults: number } | undefined
   awaitDecision(cluster, () => {
     freshness.update(cluster.now)
     if (!isNeeded()) return true
-    if (isFaultUnderWay()) return false
+    if (hasUnfinishedFault()) return false
     // A request can trigger a fault at any time, and each new fault restarts the stability window.
     const startedFaults = countStartedFaults(cluster)
     if (last?.startedFaults !== startedFaults)

@@ -1,72 +1,82 @@
 /**
- * The stability window of a wait: how long it lasts, and when it has ended.
+ * A stability window is the time for which a condition must stay true. Without `stableFor`, it lasts one to ten
+ * minutes, depending on the pods that run after its first minute: a slow liveness probe needs longer to show a failure.
  *
- * Without `stableFor`, it lasts from one to ten minutes, depending on the pods that run: a slow liveness probe, for
- * example, needs longer to show a failure. The clock skips idle time, but never skips a scheduled observation.
+ * The clock skips idle time, but stops for a scheduled observation, which is a call of the cluster's observers.
  */
 import type { Cluster } from '#cluster/cluster'
 import { computeDefaultWindowMs } from '#cluster/waits/readiness'
 import { MAX_WINDOW_MS, MIN_WINDOW_MS, type StatusFreshness } from '#cluster/waits/waiting'
 
-/** Less than the quiet period that precedes a skip of idle time, so that no skip rests on an outdated default window. */
-const WINDOW_REVIEW_INTERVAL_MS = 10_000
+/** The clock skips only after a longer quiet period than this, so an estimate always follows the last change of a pod. */
+const ESTIMATE_INTERVAL_MS = 10_000
 
-/** The period for which a condition must stay true. It starts when the condition becomes true. */
+/** A window starts when it is created, which is when the condition becomes true. */
 export class StabilityWindow {
   readonly sinceMs: number
   readonly sinceRevision: number
   private readonly cluster: Cluster
   private readonly stableForMs: number | undefined
   private defaultMs = MIN_WINDOW_MS
-  /** The virtual time as of which `defaultMs` holds. It is final once the shortest window has passed. */
-  private reviewedAtMs: number
-  private observedEnd: { readonly atMs: number; readonly withdraw: () => void } | undefined
+  private measuredAtMs: number
+  private nextCheck: { readonly atMs: number; readonly withdraw: () => void } | undefined
 
-  /** @param stableForMs Undefined for the default window. */
   constructor(cluster: Cluster, stableForMs: number | undefined) {
     this.sinceMs = cluster.now
-    this.reviewedAtMs = this.sinceMs
+    this.measuredAtMs = this.sinceMs
     this.sinceRevision = cluster.reader.revision
     this.cluster = cluster
     this.stableForMs = stableForMs
   }
 
-  /** Whether the window has ended. If not, this schedules a call of the cluster's observers at the expected end. */
-  hasEnded(freshness: StatusFreshness): boolean {
+  /** Whether the window has ended. If not, this schedules an observation for the time at which to ask again. */
+  hasEnded({ nodeLossPendingUntilMs }: StatusFreshness): boolean {
+    const { sinceMs, stableForMs } = this
     const { now, clock } = this.cluster
-    const endMs = this.computeEndMs(freshness)
-    if (now >= endMs) return true
-    if (endMs === this.observedEnd?.atMs) return false
-    this.observedEnd?.withdraw()
-    this.observedEnd = { atMs: endMs, withdraw: clock.scheduleObservation(endMs) }
+    if (stableForMs === undefined && this.isMeasurementDue()) {
+      this.measuredAtMs = now
+      this.defaultMs = computeDefaultWindowMs(this.cluster)
+    }
+    const atMs = computeNextCheckMs(now, { sinceMs, stableForMs, defaultMs: this.defaultMs, nodeLossPendingUntilMs })
+    if (now >= atMs) return true
+    if (atMs === this.nextCheck?.atMs) return false
+    this.nextCheck?.withdraw()
+    this.nextCheck = { atMs, withdraw: clock.scheduleObservation(atMs) }
     return false
   }
 
-  /** Returns when the window ends. The default window waits until lost nodes are detected, for ten minutes at most. */
-  private computeEndMs({ nodeLossPendingUntilMs }: StatusFreshness): number {
-    const { cluster, sinceMs, stableForMs } = this
-    if (stableForMs !== undefined) return sinceMs + stableForMs
-    if (this.isReviewDue()) {
-      this.reviewedAtMs = cluster.now
-      this.defaultMs = computeDefaultWindowMs(cluster)
-    }
-    const decisionMs = sinceMs + MIN_WINDOW_MS
-    // No skip has jumped over the decision, so the pods may still change, and must be read at exactly that time.
-    if (cluster.now < decisionMs && cluster.now >= decisionMs - WINDOW_REVIEW_INTERVAL_MS) return decisionMs
-    return Math.min(sinceMs + MAX_WINDOW_MS, Math.max(sinceMs + this.defaultMs, nodeLossPendingUntilMs))
-  }
-
   /**
-   * Whether to compute the default length again. The pods that run after the shortest window decide it. It is also
-   * estimated before, because an observation after one minute would keep the clock from skipping through a longer
-   * window.
+   * Whether to measure the default length from the pods now. The final measurement comes after one minute. Earlier ones
+   * are estimates: if the pods need five minutes, the clock can skip towards that time without a stop after the first.
    */
-  private isReviewDue(): boolean {
+  private isMeasurementDue(): boolean {
     const { now, clock } = this.cluster
-    const decisionMs = this.sinceMs + MIN_WINDOW_MS
-    if (this.reviewedAtMs >= decisionMs) return false
-    // A peer, such as an external operator, runs in real time.
+    const firstMinuteEndMs = this.sinceMs + MIN_WINDOW_MS
+    if (this.measuredAtMs >= firstMinuteEndMs) return false
+    // A peer, such as an external operator, runs in real time. No time is skipped then, so estimates are useless.
     const maySkipIdleTime = clock.peer === undefined
-    return now >= decisionMs || (maySkipIdleTime && now >= this.reviewedAtMs + WINDOW_REVIEW_INTERVAL_MS)
+    return now >= firstMinuteEndMs || (maySkipIdleTime && now >= this.measuredAtMs + ESTIMATE_INTERVAL_MS)
   }
+}
+
+export interface WindowFacts {
+  readonly sinceMs: number
+  readonly stableForMs: number | undefined
+  /** The length that the pods needed when they were last measured. */
+  readonly defaultMs: number
+  /** Until then, the loss of a node may not show in the status of its workloads. */
+  readonly nodeLossPendingUntilMs: number
+}
+
+/** Returns when to look at a window next: at its end, or at its final measurement. It is over once that time has come. */
+export function computeNextCheckMs(nowMs: number, facts: WindowFacts): number {
+  const { sinceMs, stableForMs, defaultMs, nodeLossPendingUntilMs } = facts
+  if (stableForMs !== undefined) return sinceMs + stableForMs
+  // If the clock is still running at 0:55, a slow pod may yet go away, and the window must then end at exactly 1:00.
+  // Asking for that stop from the start would prevent a skip across it, so that waits for the last ten seconds.
+  const firstMinuteEndMs = sinceMs + MIN_WINDOW_MS
+  if (nowMs < firstMinuteEndMs && nowMs >= firstMinuteEndMs - ESTIMATE_INTERVAL_MS) return firstMinuteEndMs
+  // `eventually('web is available', …)` would pass after a power cut, before the control plane has noticed it.
+  const endMs = Math.max(sinceMs + defaultMs, nodeLossPendingUntilMs)
+  return Math.min(endMs, sinceMs + MAX_WINDOW_MS)
 }
