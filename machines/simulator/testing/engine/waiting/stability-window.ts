@@ -68,12 +68,12 @@ export interface WindowFacts {
   readonly nodeLossPendingUntilMs: number
 }
 
-/** Returns when to look at a window next: at its end, or at its final measurement. It is over once that time has come. */
+/** Returns when the window ends, or when its length is fixed if that is near. The window is over if this is not ahead. */
 export function computeNextCheckMs(nowMs: number, facts: WindowFacts): number {
   const { sinceMs, stableForMs, defaultMs, nodeLossPendingUntilMs } = facts
   if (stableForMs !== undefined) return sinceMs + stableForMs
   // If the clock is still running at 0:55, a slow pod may yet go away, and the window must then end at exactly 1:00.
-  // Asking for that stop from the start would prevent a skip across it, so that waits for the last ten seconds.
+  // That stop is requested only in the last ten seconds, because an earlier request would prevent a skip across it.
   const firstMinuteEndMs = sinceMs + MIN_WINDOW_MS
   if (nowMs < firstMinuteEndMs && nowMs >= firstMinuteEndMs - ESTIMATE_INTERVAL_MS) return firstMinuteEndMs
   // `eventually('web is available', …)` would pass after a power cut, before the control plane has noticed it.
