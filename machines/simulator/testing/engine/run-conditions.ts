@@ -370,7 +370,8 @@ export class RunConditions {
    * it, because scripts also stop their traffic to tidy up.
    */
   private beginLoadChange(change: LoadChange): void {
-    if (this.pending.isUpdating || this.run.hasEnded || isObserving(this.run.cluster)) return
+    const isFromConditionOrObserver = this.pending.isUpdating || isObserving(this.run.cluster)
+    if (isFromConditionOrObserver || this.run.hasEnded) return
     this.completeWindowsBefore(change)
     // Load can rightly undo an earlier condition, as when an autoscaler follows it. Other traffic excuses no regression.
     const requestsCostCpu = this.run.cluster.system.notes.get(REQUEST_CPU_TOPIC) !== undefined

@@ -212,7 +212,7 @@ const isWarningInput = (input: DiagnosticInput | WarningInput): input is Warning
  * where it has guessed or fallen short. They can add warnings and details, or make the run inconclusive.
  */
 export const createRunResult = (fields: Partial<RunResult>): RunResult =>
-  addPolicyGuessesToFailures(applyUnsupportedCalls(addProgramWarnings({ ...EMPTY_RUN_RESULT, ...fields })))
+  addPolicyGuessesToFailures(makeInconclusiveIfUnsimulated(addProgramWarnings({ ...EMPTY_RUN_RESULT, ...fields })))
 
 const EMPTY_RUN_RESULT: RunResult = {
   seed: 0,
@@ -277,7 +277,7 @@ export const listUnsupportedCalls = ({ assumptions }: Pick<RunResult, 'assumptio
  * Two other reasons count only if the run has failed or has such a call: a skipped command, such as a migration, which
  * comes first as the likely cause, and a limit of a stand-in, which is a fake of a server such as a database.
  */
-function applyUnsupportedCalls(result: RunResult): RunResult {
+function makeInconclusiveIfUnsimulated(result: RunResult): RunResult {
   const calls = listUnsupportedCalls(result)
   const hasFailed = result.failures.some(({ kind }) => kind !== 'internal')
   if (calls.length === 0 && !hasFailed) return result

@@ -17,6 +17,7 @@ import type { CoverageCheck } from './names.ts'
 /** The longest pause in traffic that causes no warning. A rollout or restart of the sending pod takes less. */
 const MAX_TRAFFIC_PAUSE_MS = 60_000
 
+/** A real cluster has no actors, so its generators are kept in `realTraffic`. */
 export const listTrafficGenerators = (system: ActorSystem): readonly Address[] => [
   ...system.addresses.filter((address) => system.machineId(address) === 'traffic'),
   ...getClusterObservers(system).realTraffic.keys(),

@@ -118,7 +118,10 @@ export class Condition extends Reads {
     }
   }
 
-  /** Makes the next evaluation check only the current state, and skip the revisions since the previous evaluation. */
+  /**
+   * Makes the next evaluation check only the current state. Earlier states must not count for an `eventually` that
+   * starts again, and one that advances time would never catch up with the revisions that pass meanwhile.
+   */
   skipHistory(): void {
     this.evaluatedRevision = Infinity
   }

@@ -247,5 +247,6 @@ function getEndMs({ status, startedAtMs = -Infinity, endsAtMs }: FaultState): nu
   return endsAtMs ?? (status === 'active' ? Infinity : startedAtMs)
 }
 
+/** Uses a fault's planned end. An instant fault ends at its start, and a lasting one without a duration never does. */
 const overlaps = ({ startedAtMs = Infinity, endsAtMs = Infinity }: FaultState, period: TestedPeriod): boolean =>
   startedAtMs <= period.toMs && endsAtMs >= period.fromMs
