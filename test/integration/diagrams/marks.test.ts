@@ -211,3 +211,20 @@ test('ReplicaSets that are scaled to the same count from opposite sides have sep
   expect(sequence).toContain('scale from 1 to 2')
   expect(sequence).not.toContain('ReplicaSet web-* ×2')
 })
+
+test("a quota's charge is the API server's write, and the pod that needs it is its controller's", () => {
+  const cluster = booted.fork()
+  cluster.kubectl('create quota q --hard=pods=5')
+  cluster.run('5s')
+  const trace = recordTrace(cluster, () => {
+    cluster.kubectl('scale deployment/web --replicas=6')
+    cluster.run('1s')
+  })
+  const listWriters = (resource: string, topic: string) =>
+    listChanges(trace)
+      .filter((change) => change.key.startsWith(`${resource}/`) && change.topic === topic)
+      .map(({ component }) => component)
+  expect(listWriters('resourcequotas', 'status')).toEqual(['kube-apiserver'])
+  expect(listWriters('pods', 'create')).toEqual(['replicaset-controller'])
+  expect(new Set(listWriters('pods', 'rejection'))).toEqual(new Set(['replicaset-controller']))
+})

@@ -448,6 +448,8 @@ function findDecisionStep(trace: ClusterTrace, writeStep: number): number {
     // An interception has no actor.
     if (actor === undefined) continue
     if (!RELAY_COMPONENTS.has(actor.component) && !RELAY_MACHINES.has(actor.machine)) return step
+    // Admission charges a quota on its own, and the client whose request needs the quota writes nothing to it.
+    if (actor.machine === 'quota-evaluator') return step
     earliest = step
     // The API server also writes on its own, for example its Endpoints.
     const isOwnTimer = sender === id && actor.component === 'kube-apiserver'
