@@ -186,7 +186,8 @@ export class RunConditions {
 
   /**
    * Waits until the scheduled faults have ended, and then until the conditions have held together, each for its
-   * stability window. A model waits so for its active states. A slow condition does not extend the timeout of another.
+   * stability window. A slow condition does not extend the timeout of another. A model calls this with the conditions
+   * of its active states.
    */
   awaitAll(...requests: readonly EventuallyRequest[]): void {
     const conditions = requests.map((request) => this.createEventually(request))

@@ -97,6 +97,11 @@ export class Reads extends ReadLog {
     return workloads
   }
 
+  /** Whether the last evaluation has read the pods of a view, as in `deployment('web').pods`. */
+  get readsViewPods(): boolean {
+    return this.fields.some(({ field }) => field === 'pods')
+  }
+
   /** Notes a query of the object `id`, or else of a list. After an existence test, its absence is not vacuous. */
   onQuery(resource: ResourceInfo, id: string | undefined, isExistenceTest: boolean): void {
     this.readsObjects = true

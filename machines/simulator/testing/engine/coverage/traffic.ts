@@ -73,7 +73,7 @@ function checkSenderHadPods({ input, senderLostAtMs, unsent }: TrafficContext): 
   return { id: `${property} from ${object}: end`, problem: describe(reason) }
 }
 
-/** Says why the test's reads of a traffic's results could not have shown its failures. Undefined if they could. */
+/** Says why the test's reads of a traffic's results could not have shown its failures, if there is a reason. */
 function describeUnreadResults({ sent, failed }: TrafficContext, read: CounterRead | undefined): string | undefined {
   if (read === 'read') return undefined
   const failures = `${failed} of ${sent} requests failed`

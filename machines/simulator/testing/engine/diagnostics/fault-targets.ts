@@ -38,7 +38,7 @@ export function warnOfUntargetedActors({ system }: Cluster, faultsLabel: string)
 const listFiredFaults = ({ system }: Cluster) =>
   listScheduledFaults(system).filter(({ owner, injected }) => owner === 'generated' && injected > 0)
 
-/** Counts the generated faults that have hit the user's code, for `RunResult.hits`. Undefined without such code. */
+/** Counts the generated faults that have hit the user's code, or returns undefined if the run has no such code. */
 export function countFaultsOnUserCode(cluster: Cluster): number | undefined {
   if (listUserCode(cluster).length === 0) return undefined
   return listFiredFaults(cluster).filter(({ hits = [] }) => hits.length > 0).length

@@ -1,7 +1,7 @@
 /**
- * Evaluates one condition of any kind on each state of the cluster, which is a revision of etcd, and decides whether a
- * result violates an `always`. Only a real cluster has a `mirror`: a local copy of its objects, kept current by
- * watches.
+ * Evaluates one condition of any kind on each state of the cluster, and decides whether a result violates an `always`.
+ * Each revision of etcd is a new state, and so is a change of an actor that the condition reads. Only a real cluster
+ * has a `mirror`: a local copy of its objects, kept current by watches.
  */
 
 import type { Cluster } from '#cluster/cluster'
@@ -130,10 +130,10 @@ export class Condition extends Reads {
   findStaleness(freshness: StatusFreshness): string | undefined {
     if (!this.readsObjects) return undefined
     // A silent controller manager counts only for a status that it maintains. `findProblem(true)` includes that case.
-    const problemOfAnyKind = freshness.findProblem(false)
-    if (problemOfAnyKind !== undefined || !this.readsControlledStatus) return problemOfAnyKind
-    const problem = freshness.findProblem(true)
-    return problem && `${problem}; read pods with get('pods'), which does not need their workload`
+    const problem = freshness.findProblem(this.readsControlledStatus)
+    if (problem === undefined || !this.readsViewPods) return problem
+    const arePodsStaleToo = freshness.findProblem(false) !== undefined
+    return arePodsStaleToo ? problem : `${problem}; read pods with get('pods'), which does not need their workload`
   }
 }
 

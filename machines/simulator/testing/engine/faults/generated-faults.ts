@@ -77,8 +77,8 @@ export class GeneratedFaults {
   }
 
   /**
-   * Whether a fault was active during a `TestedPeriod`, or has fired in a run without such periods. A search in which
-   * no run has that is reported, because its conditions have passed without facing a fault.
+   * Whether a fault was active during a `TestedPeriod`, or has fired in a run without such periods. If this is false
+   * in every run, a search says so, because its conditions have passed without facing a fault.
    */
   get hasTestedCondition(): boolean {
     const { periods, waits } = this

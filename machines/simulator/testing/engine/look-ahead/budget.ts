@@ -28,7 +28,7 @@ export interface BudgetOptions {
 
 /** Returns the total number of steps that a look-ahead may have taken when it has covered `elapsedMs` of virtual time. */
 export function getMaxSteps(elapsedMs: number, { limit, hasGeneratedFaults, maxSteps }: BudgetOptions): number {
-  // The search for a late crash can only warn, and would slow down every passing test with the full budget.
+  // A check that can only warn sets its own limit, because the full budget would slow down every passing test.
   if (maxSteps !== undefined) return maxSteps
   // With `lookAhead: '24h'`, a busy cluster would stop after an hour, and miss the disk that is full after twenty.
   if (limit !== undefined) return Infinity

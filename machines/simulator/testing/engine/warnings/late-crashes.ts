@@ -95,7 +95,7 @@ class LateCrashMonitor {
     return { id: `late-crash:${object}`, property: 'late crash', object, atMs: now, message, details }
   }
 
-  /** Returns the time from which no fault or command explains a crash. Infinity if a fault is active and has no end. */
+  /** Returns the time from which no fault or command explains a crash, or Infinity if an active fault has no end. */
   findUndisturbedFromMs(): number {
     let fromMs = this.startMs + MIN_WINDOW_MS
     for (const { status, startedAtMs, endsAtMs } of listScheduledFaults(this.cluster.system)) {
