@@ -85,7 +85,7 @@ spec:
       objects: [
         { apiVersion: 'v1', kind: 'Node', metadata: { name: 'a' }, status },
         { apiVersion: 'resource.k8s.io/v1', kind: 'DeviceClass', metadata: { name: 'gpu' } },
-        makePod('web', { spec: { hostnameOverride: 'a' } }),
+        makePod('web', { metadata: { namespace: 'default' }, spec: { hostnameOverride: 'a' } }),
       ] as never,
       staticPods: { a: [manifest('installed')] },
     })
