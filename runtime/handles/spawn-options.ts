@@ -22,6 +22,8 @@ export interface SpawnOptions<M extends AnyActorLogic> {
   readonly id?: string
   /** The name under which the actor's descendants find it with `system.get`. */
   readonly systemId?: string
+  /** In a cluster: the actor only helps the test, so no generated fault aims at it or powers off its host. */
+  readonly standIn?: boolean
   /** JSON data, which may contain handles of other actors. */
   readonly input?: InputFrom<M> | WithHandles<InputFrom<M>>
   /**
@@ -40,6 +42,7 @@ const spawnOptionsSchema = closedObject({
   host: v.optional(stringOf('a host name such as "node-1"', (host) => /^[^/>\s]+$/.test(host))),
   id: v.optional(stringOf('a name without a slash', (id) => /^[^/]+$/.test(id))),
   systemId: v.optional(stringOf('a name')),
+  standIn: v.optional(booleanSchema),
   input: v.optional(v.unknown()),
   stubs: v.optional(mapOf(stubSchema), {}),
 })

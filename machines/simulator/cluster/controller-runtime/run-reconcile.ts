@@ -40,7 +40,7 @@ export interface ReconcileProgress {
   readonly events: readonly RecordEventMessage[]
 }
 
-const SUSPENDED = new Error(
+export const SUSPENDED = new Error(
   'The reconcile is waiting for a response. Catch only the errors that you expect, and rethrow this one.',
 )
 

@@ -20,7 +20,7 @@ export function toFaultPeriod(entry: ScheduledFault): FaultPeriod | undefined {
 function findEndMs(entry: ScheduledFault): number | undefined {
   if (entry.hostRemovedAtMs !== undefined) return entry.hostRemovedAtMs
   if (entry.isLasting) return undefined
-  if (getFaultBehaviour(entry.fault).isInstant) return entry.respawnedAtMs ?? entry.startedAtMs
+  if (getFaultBehaviour(entry.fault).isInstant) return entry.startedAtMs
   // A fault that has used up its `times` may still hold a message, or keep a connection silent.
   if (entry.withheld.length > 0) return undefined
   return entry.outlastsCall ? entry.endsAtMs : entry.endedAtMs

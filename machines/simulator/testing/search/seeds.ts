@@ -18,7 +18,7 @@ import { type Duration, toMilliseconds } from '#runtime/base/options/duration'
 import { durationSchema, parseOptions, positiveMillisecondsSchema } from '#runtime/base/options/parse'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { DEFAULT_SEED } from '#runtime/base/random'
-import { requireFaultOnUserCode, warnOfUntargetedActors } from '../engine/diagnostics/fault-targets.ts'
+import { requireFaultOnUserCode } from '../engine/diagnostics/fault-targets.ts'
 import type { FaultGenerator } from '../engine/faults/generated-faults.ts'
 import type { FinishedRun } from '../engine/run.ts'
 import { type CommonRunOptions, runOptionsSchema } from '../engine/run-options.ts'
@@ -149,7 +149,6 @@ export function createFaultPlanStrategy<R extends FinishedRun>(
   const listPoints = (results: readonly PlanResult[]): readonly Fault[] =>
     test.points ?? selectPart(results, 'sites')[0]?.found ?? []
   const areFaultsRequested = [faults, every, until, scenario?.faultProfile].some((each) => each !== undefined)
-  const areCrashesRequested = [faults ?? profile.kinds].flat().includes('crash')
   return {
     stopsAtFailure: true,
     isSingleRun,
@@ -178,10 +177,9 @@ export function createFaultPlanStrategy<R extends FinishedRun>(
       })
       if (!hasFaults) return finished
       const result = requireFaultOnUserCode(finished.cluster, finished.result, listRandomKinds(finished.cluster, named))
-      const untargeted = areCrashesRequested ? warnOfUntargetedActors(finished.cluster, 'random crash faults') : []
       // The recording also has the generated faults that never fired, so a replay must generate them again.
       const replay = given === undefined && { replayJob: { seed } }
-      return { ...finished, ...replay, result: { ...result, warnings: [...result.warnings, ...untargeted] } }
+      return { ...finished, ...replay, result }
     },
     groupFailures: (failed) => failed.slice(0, 1).map((first) => [first]),
     summarize(results) {

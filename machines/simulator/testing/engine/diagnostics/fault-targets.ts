@@ -3,36 +3,41 @@
  * fault is one that a search has injected, and its `hits` are the parts of the user's code that it has affected.
  */
 import type { Cluster } from '#cluster/cluster'
+import { readContext } from '#cluster-core/queries/actor-context'
 import { addLabel } from '#cluster-core/queries/read-log'
 import { canHit, isKilling } from '#faults/aim'
 import { CALL_FAULT_KINDS } from '#faults/program-calls'
 import type { RandomFaultKind } from '#faults/random'
 import { listScheduledFaults } from '#faults/schedule'
 import { listUserCode, type UserCode } from '#faults/user-code'
+import { listActorSubtree } from '#runtime/actor-system/lifecycle'
+import { getErrorMessage } from '#runtime/base/error-message'
+import { findXStateSnapshot } from '#runtime/engines/xstate/snapshot'
 import { listSpawnedActors } from '#runtime/handles/spawned'
-import { createRequirement, createWarning, type RunResult, type Warning } from '../verdict.ts'
+import { createRequirement, type RunResult } from '../verdict.ts'
 
 const MAX_LISTED = 5
 
 const formatNames = (names: readonly string[]): string =>
   names.slice(0, MAX_LISTED).join(', ') + (names.length > MAX_LISTED ? ', …' : '')
 
-/** Returns a line for the report of a failure that names the user's spawned actors that have stopped, if any. */
-export function describeStoppedActors({ system }: Cluster): string[] {
-  const stopped = listSpawnedActors(system, 'stopped')
-  if (stopped.length === 0) return []
-  return addLabel('Stopped', [
-    `${formatNames(stopped)}. After a crash, a power cut or stop(), an actor stays stopped until you spawn it again.`,
-  ])
-}
-
-/** Returns a warning if the user has spawned actors, which a search with `faultsLabel` seems to test but never hits. */
-export function warnOfUntargetedActors({ system }: Cluster, faultsLabel: string): Warning[] {
-  const actors = listSpawnedActors(system)
-  if (actors.length === 0) return []
-  const advice = 'Use random pause faults, or call cluster.faults.crash(actor.id) and spawn the actor again.'
-  const message = `${faultsLabel} do not target spawned actors (${formatNames(actors)}). ${advice}`
-  return [createWarning({ id: 'spared-code', property: 'spawned actors', message })]
+/** Returns the lines of a failure's report about spawned actors: restarts, errors of children and watches without a list. */
+export function describeSpawnedActors({ system }: Cluster): string[] {
+  const { internals } = system
+  const describeMember = (address: string): string[] => {
+    const watch = system.machineId(address) === 'reflector' ? readContext<'reflector'>(system, address) : undefined
+    if (watch?.hasSynced === false) return [`${address} has not been able to list ${watch.resource}`]
+    const { lastError, value } = findXStateSnapshot(internals, address) ?? {}
+    if (lastError === undefined) return []
+    return [`${address} is in ${JSON.stringify(value)}; its last error: ${getErrorMessage(lastError.error)}`]
+  }
+  const lines = listSpawnedActors(system).flatMap((root) => {
+    if (system.peek(root) === undefined) return `${root} is not running`
+    const starts = internals.incarnations.get(root) ?? 1
+    const restarts = starts > 1 ? [`${root} has started ${starts} times, each time with a new context`] : []
+    return [...restarts, ...listActorSubtree(internals, root).flatMap(describeMember)]
+  })
+  return addLabel('Actors', lines.slice(0, MAX_LISTED))
 }
 
 const listFiredFaults = ({ system }: Cluster) =>
