@@ -108,7 +108,7 @@ export type { ContainerOptions, ExecResult, LogOptions } from './simulator/clust
 export { type RunKubectlInput, runKubectl } from './simulator/cluster/commands/run-kubectl.ts'
 export { defineController } from './simulator/cluster/controller-runtime/define-controller.ts'
 export { fromClient } from './simulator/cluster/controller-runtime/from-client.ts'
-export { fromWatch } from './simulator/cluster/controller-runtime/from-watch.ts'
+export { fromWatch, type WatchInput, type WatchSnapshot } from './simulator/cluster/controller-runtime/from-watch.ts'
 export * from './simulator/cluster/controller-runtime/types.ts'
 export { createCluster, listSchedulingAttempts } from './simulator/cluster/create.ts'
 export type { Helm } from './simulator/cluster/helm/helm.ts'

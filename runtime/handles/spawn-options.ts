@@ -22,7 +22,7 @@ export interface SpawnOptions<M extends AnyActorLogic> {
   readonly id?: string
   /** The name under which the actor's descendants find it with `system.get`. */
   readonly systemId?: string
-  /** In a cluster: the actor only helps the test, so no generated fault aims at it or powers off its host. */
+  /** Only in a cluster: the actor just helps the test, so no generated fault aims at it or powers off its host. Default false. */
   readonly standIn?: boolean
   /** JSON data, which may contain handles of other actors. */
   readonly input?: InputFrom<M> | WithHandles<InputFrom<M>>

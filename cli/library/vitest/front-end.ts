@@ -5,6 +5,7 @@ import {
   monitorControllerProgress,
   monitorTrafficSenders,
 } from '#testing/engine/monitors/monitors'
+import { monitorActorLoops } from '#testing/engine/monitors/spawned-actors'
 import { endOnEarlierRefusal } from '#testing/engine/real-cluster'
 import type { Monitor, RunContext } from '#testing/engine/run-context'
 import { monitorDroppedCalls } from '#testing/engine/warnings/dropped-calls'
@@ -15,6 +16,7 @@ export const MATCHER: FrontEnd = {
   // Unused faults, webhooks and traffic are not reported, because the rest of the test may still use them.
   monitors: [
     monitorControllerProgress,
+    monitorActorLoops,
     monitorEveryQueriedName,
     monitorTrafficSenders,
     monitorCommandWarnings,

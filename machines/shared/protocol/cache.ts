@@ -75,6 +75,13 @@ export interface ReflectorInput {
   readonly labelSelector?: string
   readonly indexes: readonly CacheIndexName[]
   readonly subscribers: readonly CacheSubscriber[]
+  /** Is told when the API server rejects the first list, like client-go's `WatchErrorHandler`. */
+  readonly errorHandler?: Recipient<InitialListFailed>
+}
+export interface InitialListFailed {
+  readonly type: 'list.failed'
+  readonly code: number
+  readonly message: string
 }
 export interface CacheSubscriber {
   readonly to: Recipient<InformerCacheChanged>

@@ -7,9 +7,19 @@ import type { ApiObject, ResourceName } from './objects.ts'
 /** The user that kubectl runs as. */
 export const ADMIN_USER = { name: 'kubernetes-admin', groups: ['system:masters', 'system:authenticated'] }
 
-/** The user of `runKubectl`. Its own name tells its requests from the script's, which generated faults spare. */
-export const ACTOR_USER = { ...ADMIN_USER, name: 'orrery:actor' }
-/** The `systemId` under which `runKubectl` finds the API server, or the load balancer in front of several. */
+const ACTOR_ADDRESS_KEY = 'orrery.dev/actor'
+
+/** Returns the user of a spawned actor. Its name tells its requests from the script's, which generated faults spare. */
+export const toActorUser = (actor: Address): UserInfo => ({
+  ...ADMIN_USER,
+  name: 'orrery:actor',
+  extra: { [ACTOR_ADDRESS_KEY]: [actor] },
+})
+
+/** Returns the address of the spawned actor that acts as this user, if any. */
+export const findActorOfUser = ({ extra }: UserInfo): Address | undefined => extra?.[ACTOR_ADDRESS_KEY]?.[0]
+
+/** The `systemId` under which a spawned actor finds the API server, or the load balancer in front of several. */
 export const CONTROL_PLANE_SYSTEM_ID = 'orrery.control-plane'
 
 /** The object that a kubectl command acts on, such as `deployments.apps web` in a namespace. */

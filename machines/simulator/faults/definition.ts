@@ -133,7 +133,7 @@ export interface FaultBehaviour<F, Request = ApiRequest> {
   /** The fault changes how pods respond. That may show only after many requests, so idle time is not skipped. */
   readonly affectsTraffic?: true
   describe(fault: F): string
-  /** Whether an instant fault that starts now ends a process or an instance that nothing restarts. */
+  /** Whether an instant fault that starts now ends an instance that nothing restarts. */
   isLasting?(fault: F, cluster: ClusterHosts): boolean
   /** Returns why the kind cannot act in this cluster. */
   findSkipReason?(cluster: ClusterHosts): string | undefined

@@ -112,7 +112,7 @@ interface WatchFilterFields {
   resource?: string | undefined
   /** Matches a namespace. A list or watch of all namespaces has none. */
   namespace?: string | undefined
-  /** Matches a user name. */
+  /** Matches a user name. `orrery:actor:<address>` matches one spawned actor. */
   user?: string | undefined
   /** Matches a part of an external client's User-Agent header. */
   userAgent?: string | undefined

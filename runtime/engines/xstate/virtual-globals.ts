@@ -209,3 +209,6 @@ function drawUuid(globals: VirtualGlobals): ReturnType<typeof crypto.randomUUID>
   const variant = '89ab'[drawUint32(globals) % 4]
   return `${hex(8)}-${hex(4)}-4${hex(3)}-${variant}${hex(3)}-${hex(8)}${hex(4)}`
 }
+
+/** Returns what `performance.now` gives in the present step, without counting as a read. */
+export const getStepElapsedMs = (): number => current?.elapsedMs ?? 0

@@ -2,11 +2,9 @@ import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import { runKubectl } from '#cluster/commands/run-kubectl'
 import { createCluster } from '#cluster/create'
-import { runTaskSync } from '#testing/engine/task'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
 import { checkScenario } from '#testing/search/seeds'
-import { createSystematicStrategy } from '#testing/search/systematic/explore-faults'
 
 const base = createCluster({ nodes: 1 })
 const report = (body: ScenarioBody) =>
@@ -33,12 +31,14 @@ test('a failure names the stopped actors, whether or not the condition reads the
   const text = report(({ cluster, eventually }) => {
     const actor = cluster.spawn(account, { host: 'node-1' })
     cluster.spawn(bank, { host: 'node-1' })
-    cluster.spawn(bank)
+    cluster.spawn(bank).stop()
     cluster.faults.inject({ kind: 'power', host: 'node-1', duration: '1s' })
     eventually('paid', () => actor.getSnapshot().matches('paid'), { within: '2s' })
   })
   expect(text).toContain('actor account/node-1: stopped')
-  expect(text).toMatch(/Stopped: +account\/node-1, bank\/node-1\. .*stays stopped/)
+  expect(text).toMatch(
+    /Actors: +account\/node-1 is down.*\n +bank\/node-1 is down.*\n +bank\/workstation was ended by stop/,
+  )
 })
 
 const paysInTime = scenario('pays in time', { nodes: 1 }, ({ cluster, run, assert }) => {
@@ -54,29 +54,10 @@ test('a random pause hits an actor that the body spawns, and the failure is repr
   expect(formatDiagnostics(verdict)).not.toContain('did not recur')
 })
 
-test.each([
-  ['crash', /^WARN +random crash faults do not target spawned actors \(account\/workstation\).*$/],
-  ['restart', /^$/],
-] as const)('%s faults spare the actor, and no hit is expected of them', (kind, expected) => {
-  expect(formatDiagnostics(checkScenario(paysInTime, { ...options, seeds: 1, faults: [kind] }))).toMatch(expected)
-})
-
-test.each([
-  ['delay', 1],
-  ['power', 0],
-] as const)('a random %s fault hits the host of an actor %i times', (kind, hits) => {
-  const everywhere = scenario('everywhere', { nodes: 1 }, ({ cluster, run, assert }) => {
-    const actors = ['cp-1', 'node-1'].map((host) => cluster.spawn(account, { host }))
-    run('2s')
-    assert(actors.every((actor) => actor.getSnapshot().status === 'active'))
-  })
-  const verdict = checkScenario(everywhere, { ...options, seeds: 1, faults: [kind] })
-  expect(verdict).toMatchObject({ failures: [], coverage: { hits } })
-})
-
-test('a systematic search says that it spares the actor', () => {
-  const strategy = createSystematicStrategy(paysInTime, { compareFinalState: false, stableFor: 0, lookAhead: 0 })
-  expect(runTaskSync(strategy.run({ seed: 1 })).result.warnings).toMatchObject([{ property: 'spawned actors' }])
+test.each(['crash', 'restart'] as const)('a random %s hits the actor, and the report names standIn', (kind) => {
+  const verdict = checkScenario(paysInTime, { ...options, faults: [kind] })
+  expect(verdict.failures[0]?.faults).toMatchObject([{ kind, process: 'account/workstation' }])
+  expect(formatDiagnostics(verdict)).toMatch(/account\/workstation has restarted once .*standIn: true/)
 })
 
 test.each(['snapshot', 'pod'])('spawn suggests no unrelated option for %s', (name) => {

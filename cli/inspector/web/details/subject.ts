@@ -29,10 +29,21 @@ const isByComponent = ({ kind, component, host }: Change): boolean =>
 const findOnHost = ({ actors }: ClusterTrace, machine: string, host: string | undefined): string | undefined =>
   actors.find((actor) => actor.machine === machine && actor.host === host)?.address
 
+/** The charts of `fromClient`, `fromWatch` and `runKubectl`, which show nothing but a status. */
+const API_LOGIC_CHARTS = ['client-actor', 'watch-actor', 'kubectl-actor']
+
+/** Returns the actor that took a step. For an API call of a user's machine, it returns that machine. */
+function findDecidingActor({ actors, steps }: ClusterTrace, step: number): string | undefined {
+  const acting = actors[steps[step]?.actor ?? -1]
+  for (let actor = acting; actor !== undefined && actor.address !== actor.process; actor = actors[actor.parent])
+    if (API_LOGIC_CHARTS.includes(actor.machine)) return (actors[actor.parent] ?? actor).address
+  return acting?.address
+}
+
 /** Returns the actor that decided on a change, or the one that a fault strikes. */
 export function findActorOfChange(trace: ClusterTrace, change: Change): string | undefined {
   const { outage, affected, step, decisionStep } = change
-  if (isByComponent(change)) return trace.actors[trace.steps[decisionStep]?.actor ?? -1]?.address
+  if (isByComponent(change)) return findDecidingActor(trace, decisionStep)
   const onHosts =
     outage?.hosts.flatMap((host) => [findOnHost(trace, 'kube-apiserver', host), findOnHost(trace, 'kubelet', host)]) ??
     []
@@ -163,7 +174,8 @@ function findActing(props: PanelProps): Subject | undefined {
   const change = isByMessage(props) ? undefined : findCurrentChange(props)
   const failure = change && findReportedSyncFailure(trace, change)
   const step = failure?.step ?? change?.decisionStep ?? props.step
-  const address = trace.actors[trace.steps[step]?.actor ?? -1]?.address ?? (change && findActorOfChange(trace, change))
+  const acting = change ? findDecidingActor(trace, step) : trace.actors[trace.steps[step]?.actor ?? -1]?.address
+  const address = acting ?? (change && findActorOfChange(trace, change))
   return address === undefined ? undefined : { address, step, failure }
 }
 

@@ -1,20 +1,14 @@
 /** The actor logic with which a user's machine calls Kubernetes. Its child runs kubectl's own statechart. */
 import type { ActorLogic, AnyActorScope, EventObject, Snapshot } from 'xstate'
 import type { Manifests } from '#cluster-core/queries/resource-types'
-import { notifyStorageWriteListeners } from '#control-plane/kube-apiserver/storage/write-listeners'
 import { getRedactor } from '#inspection/redaction/cluster-redactor'
 import { redactCommandLine } from '#inspection/redaction/redact-command-line'
 import { CommandLineError, needsWorkstation, parseCommandLine } from '#machines/kubectl/command-line'
 import { listSentSecrets } from '#machines/kubectl/secret-data'
-import {
-  ACTOR_USER,
-  CONTROL_PLANE_SYSTEM_ID,
-  getChildCommandAddress,
-  type KubectlCommandLine,
-  type KubectlFinished,
-} from '#protocol/kubectl'
-import { type Address, spawn } from '#runtime/actor/contract'
-import { ActorUsageError } from '#runtime/base/options/usage-error'
+import { getChildCommandAddress, type KubectlCommandLine, type KubectlFinished } from '#protocol/kubectl'
+import { spawn } from '#runtime/actor/contract'
+import { withLogicKind } from '#runtime/engines/xstate/actor-kind'
+import { createRefusal, getConnection, hideSecrets } from './actor-connection.ts'
 import { createCommandLine } from './kubectl-line.ts'
 import { createCommandError, toResult } from './kubectl-result.ts'
 
@@ -38,12 +32,11 @@ type CommandSnapshot = Snapshot<string> & { readonly command: KubectlCommandLine
  * @example
  * scaling: { invoke: { src: runKubectl, input: 'scale deployment/web --replicas=5', onDone: 'idle', onError: 'backingOff' } }
  */
-export const runKubectl: ActorLogic<Snapshot<string>, EventObject, RunKubectlInput> = {
+export const runKubectl = withLogicKind<ActorLogic<Snapshot<string>, EventObject, RunKubectlInput>>('kubectl', {
   getInitialSnapshot(scope, input): CommandSnapshot {
     const command = parseInput(scope, input)
-    getControlPlaneAddress(scope)
-    // The output filter must also know the Secrets that are rejected, or sent as a dry run.
-    for (const secret of listSentSecrets(command)) notifyStorageWriteListeners(secret)
+    getConnection('runKubectl', scope)
+    hideSecrets(scope, listSentSecrets(command))
     return { status: 'active', output: undefined, error: undefined, command }
   },
   start: (snapshot, scope) => startCommand(scope, (snapshot as CommandSnapshot).command),
@@ -53,48 +46,47 @@ export const runKubectl: ActorLogic<Snapshot<string>, EventObject, RunKubectlInp
     return snapshot
   },
   getPersistedSnapshot: (snapshot) => snapshot,
-}
-
-/** A mistake does not go to `onError`, where a machine would take it for an outage and retry forever. */
-const createRefusal = ({ sessionId }: AnyActorScope, reason: string): ActorUsageError =>
-  new ActorUsageError(`runKubectl at ${sessionId}: ${reason}`)
+})
 
 function parseInput(scope: AnyActorScope, input: RunKubectlInput): KubectlCommandLine {
   const hasFields = typeof input === 'object' && input !== null && 'command' in input
   const { command: line, stdin, ...others } = hasFields ? input : { command: input, stdin: undefined }
   const isLine = typeof line === 'string' || Array.isArray(line)
   if (!isLine || Object.keys(others).length > 0)
-    throw createRefusal(scope, '"input" must be a command line, an array of its arguments, or { command, stdin }')
+    throw createRefusal(
+      'runKubectl',
+      scope,
+      '"input" must be a command line, an array of its arguments, or { command, stdin }',
+    )
   const refuseFile = (path: string): never => {
-    throw createRefusal(scope, `an actor cannot read "${path}". Use input: { command: 'apply -f -', stdin: yaml }`)
+    throw createRefusal(
+      'runKubectl',
+      scope,
+      `an actor cannot read "${path}". Use input: { command: 'apply -f -', stdin: yaml }`,
+    )
   }
   let command: KubectlCommandLine
   try {
     command = createCommandLine(line, stdin, refuseFile)
   } catch (error) {
-    throw error instanceof CommandLineError ? createRefusal(scope, error.message) : error
+    throw error instanceof CommandLineError ? createRefusal('runKubectl', scope, error.message) : error
   }
   if (!needsWorkstation(parseCommandLine(command.argv))) return command
   throw createRefusal(
+    'runKubectl',
     scope,
     `cannot run "${redactCommandLine(command)}": an actor gets the output only at the end, and has no kubeconfig. Use "wait" in place of following, and --namespace in place of a context`,
   )
 }
 
-function getControlPlaneAddress(scope: AnyActorScope): Address {
-  const endpoint = scope.system.get(CONTROL_PLANE_SYSTEM_ID)
-  if (endpoint === undefined) throw createRefusal(scope, 'there is no cluster. Start the machine with cluster.spawn')
-  return endpoint.sessionId
-}
-
 function startCommand(scope: AnyActorScope, command: KubectlCommandLine): void {
-  const input = { apiserver: getControlPlaneAddress(scope), user: ACTOR_USER, command, notify: scope.sessionId }
+  const input = { ...getConnection('runKubectl', scope), command, notify: scope.sessionId }
   scope.emit({ type: 'effects', effects: [spawn(getChildCommandAddress(scope.sessionId), 'kubectl', input)] })
 }
 
 function finishCommand(scope: AnyActorScope, command: KubectlCommandLine, finished: KubectlFinished): Snapshot<string> {
   const unknown = finished.failures.find(({ reason }) => reason === 'NotSimulated')
-  if (unknown !== undefined) throw createRefusal(scope, unknown.message)
+  if (unknown !== undefined) throw createRefusal('runKubectl', scope, unknown.message)
   if (finished.exitCode === 0) return { status: 'done', output: finished.stdout, error: undefined }
   throw createCommandError(redactCommandLine(command), command, toResult(finished), getRedactor())
 }

@@ -4,8 +4,9 @@ import { getNewestApiProfile } from '#api/versions/profile'
 import { semanticEqual } from '#base/collections/equality'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import { assertSynchronousResult, isProgrammingError } from '#cluster-core/condition'
-import type { ApiResponse } from '#protocol/api'
-import { ACTOR_USER, CONTROL_PLANE_SYSTEM_ID } from '#protocol/kubectl'
+import { getRole } from '#faults/targets'
+import { listRequestSecrets } from '#inspection/redaction/cluster-redactor'
+import type { ApiRequest, ApiResponse } from '#protocol/api'
 import {
   type CallLostEvent,
   call,
@@ -14,104 +15,120 @@ import {
   currentEventDeliveryMetadata as delivery,
   setTimer,
 } from '#runtime/actor/contract'
-import { isAssertionError } from '#runtime/base/assertion'
 import { ActorUsageError, UsageError } from '#runtime/base/options/usage-error'
-import { withVirtualGlobals } from '#runtime/engines/xstate/virtual-globals'
+import { withLogicKind } from '#runtime/engines/xstate/actor-kind'
+import { throwFatalError } from '#runtime/engines/xstate/step'
+import { getStepElapsedMs, type VirtualGlobals, withVirtualGlobals } from '#runtime/engines/xstate/virtual-globals'
+import { createRefusal, getConnection, hideSecrets } from '../commands/actor-connection.ts'
 import { type ClientRequest, copyJson, createControllerClient } from './client.ts'
 import { toTransportError } from './machine.ts'
 import { SUSPENDED } from './run-reconcile.ts'
 import type { ControllerClient } from './types.ts'
 
-type State<Output> = Snapshot<Output> & {
-  readonly input: unknown
-  readonly startedAt: number
-  readonly seed: number
+/** Everything that the function has observed. While it waits, there is one more request than there are responses. */
+interface History<Input> {
+  readonly input: Input
+  /** Each execution sees the same time and the same random numbers. */
+  readonly globals: Pick<VirtualGlobals, 'clockMs' | 'elapsedMs' | 'seed'>
   readonly requests: readonly ClientRequest[]
   readonly responses: readonly ApiResponse[]
 }
+
 const TIMEOUT = 'request timeout'
 
-/** A mistake does not go to `onError`, where a machine would take it for an outage and retry for ever. */
-export function refuseMistakes<T>({ sessionId }: AnyActorScope, code: () => T): T {
-  try {
-    return code()
-  } catch (error) {
-    if (!isProgrammingError(error) || isAssertionError(error)) throw error
-    throw new ActorUsageError(`${sessionId}: ${error}`, { cause: error })
-  }
-}
-
-export function findApiServer({ system, sessionId }: AnyActorScope): string {
-  const endpoint = system.get(CONTROL_PLANE_SYSTEM_ID)
-  if (endpoint !== undefined) return endpoint.sessionId
-  throw new ActorUsageError(`${sessionId}: there is no cluster. Start the machine with cluster.spawn`)
-}
-
 /**
- * Like `fromPromise`, for a synchronous function that calls the API. Its result goes to `onDone`, and an `ApiError` to
- * `onError`. As with `reconcile`, it is called again from the start after each response.
+ * Returns actor logic that calls the API for an actor from `cluster.spawn`, as `fromPromise` would call a service. The
+ * function's result goes to `onDone`, and an `ApiError` to `onError`. Nothing is retried. Leaving the state abandons the
+ * function, but a request that has been sent may still take effect.
+ *
+ * The function is synchronous. Like `reconcile`, it runs again from the start after each response, so it must depend only
+ * on its input, of which it gets a JSON copy. Reads go to the API server, and there is no default namespace.
+ * A `TypeError`, `ReferenceError` or `RangeError` crashes the actor, and `onError` does not get it.
+ *
+ * @throws {UsageError} When the function is async. The call that advances time throws one when the function misuses the
+ *   client, or does not repeat its requests.
+ * @example
+ * const bind = fromClient((client, { pod, node }: { pod: Pod; node: string }) => client.bind(pod, node))
  */
 export function fromClient<Output, Input = undefined>(
   run: (client: ControllerClient, input: Input) => Output,
 ): ActorLogic<Snapshot<Output>, EventObject, Input> {
-  if (run?.constructor.name !== 'Function')
+  if (Object.prototype.toString.call(run) !== '[object Function]')
     throw new UsageError('fromClient takes a synchronous function. Client calls need no await.')
-
-  function advance(state: State<Output>, { sessionId: owner }: AnyActorScope): State<Output> {
-    const { responses, startedAt, seed } = state
-    const requests: ClientRequest[] = []
-    const client = createControllerClient({
-      profile: getNewestApiProfile(),
-      caches: {},
-      fieldManager: owner.slice(0, owner.indexOf('/')),
-      defaultNamespace: undefined,
-      send(request) {
-        const response = responses[requests.push(request) - 1]
-        if (response === undefined) throw SUSPENDED
-        return response
-      },
-    })
-    let end: object
-    try {
-      // Each execution sees the same time and random numbers.
-      const globals = { owner, clockMs: startedAt, elapsedMs: 0, seed, drawCount: 0, reads: [] }
-      const output = withVirtualGlobals(globals, () => run(client, copyJson(state.input) as Input))
-      assertSynchronousResult(output, 'fromClient')
-      end = { status: 'done', output }
-    } catch (error) {
-      if (isProgrammingError(error) && requests.length <= responses.length) throw error
-      end = { status: 'error', error }
-    }
-    if (state.requests.some((request, i) => !semanticEqual(request, requests[i])))
-      throw new UsageError('the function of fromClient did not repeat its requests. It must depend only on its input.')
-    if (requests.length > responses.length) return { ...state, requests: requests.slice(0, responses.length + 1) }
-    return { ...state, ...end, requests: [], responses: [] }
-  }
-
-  function sendRequest({ requests }: State<Output>, scope: AnyActorScope): void {
-    const request = call(findApiServer(scope), { type: 'api.request', user: ACTOR_USER, ...requests.at(-1) })
-    scope.emit({ type: 'effects', effects: [request, setTimer(TIMEOUT, REQUEST_TIMEOUT_MS, { type: TIMEOUT })] })
-  }
-
-  return {
+  type Waiting = Snapshot<Output> & History<Input>
+  return withLogicKind<ActorLogic<Snapshot<Output>, EventObject, Input>>('client', {
     getInitialSnapshot(scope, input) {
-      const history = { input, startedAt: delivery.at, seed: delivery.seed, requests: [], responses: [] }
-      return refuseMistakes(scope, () =>
-        advance({ status: 'active', output: undefined, error: undefined, ...history }, scope),
-      )
+      const globals = { clockMs: delivery.at, elapsedMs: getStepElapsedMs(), seed: delivery.seed }
+      return advance(run, { input, globals, requests: [], responses: [] }, scope)
     },
-    start: (snapshot, scope) => sendRequest(snapshot as State<Output>, scope),
+    start: (snapshot, scope) => sendLastRequest(snapshot as Waiting, scope),
     transition(snapshot, event, scope) {
       const response = toResponse(event)
       if (response === undefined) return snapshot
-      const state = snapshot as State<Output>
       scope.emit({ type: 'effects', effects: [cancelTimer(TIMEOUT), closeChannel('')] })
-      const next = refuseMistakes(scope, () => advance({ ...state, responses: [...state.responses, response] }, scope))
-      if (next.status === 'active') sendRequest(next, scope)
+      hideSecrets(scope, response.list?.objects.values() ?? [response.object])
+      const history = snapshot as Waiting
+      const next = advance(run, { ...history, responses: [...history.responses, response] }, scope)
+      if (next.status === 'active') sendLastRequest(next as Waiting, scope)
       return next
     },
     getPersistedSnapshot: (snapshot) => snapshot,
+  })
+}
+
+/** Runs the function against the responses so far, up to its next request or its end. */
+function advance<Output, Input>(
+  run: (client: ControllerClient, input: Input) => Output,
+  history: History<Input>,
+  scope: AnyActorScope,
+): Snapshot<Output> & Partial<History<Input>> {
+  const { responses } = history
+  const requests: ClientRequest[] = []
+  const isSuspended = (): boolean => requests.length > responses.length
+  const client = createControllerClient({
+    profile: getNewestApiProfile(),
+    caches: {},
+    fieldManager: getRole(scope.sessionId),
+    defaultNamespace: undefined,
+    send(request) {
+      // A `catch` or `finally` may make further requests after the suspension. A later execution decides on those.
+      if (!isSuspended()) requests.push(request)
+      const response = responses[requests.length - 1]
+      if (response === undefined) throw SUSPENDED
+      return response
+    },
+  })
+  let end: Snapshot<Output>
+  try {
+    const globals = { ...history.globals, owner: scope.sessionId, drawCount: 0, reads: [] }
+    const output = withVirtualGlobals(globals, () => run(client, copyJson(history.input)))
+    assertSynchronousResult(output, 'the function')
+    end = { status: 'done', output, error: undefined }
+  } catch (error) {
+    if (isProgrammingError(error) && !isSuspended()) throwMistake(error as Error, scope)
+    end = { status: 'error', output: undefined, error }
   }
+  const changed = history.requests.find((request, i) => !semanticEqual(request, requests[i]))
+  if (changed !== undefined) {
+    const reason = `the function is not deterministic: when run again, it did not repeat "${changed.verb} ${changed.resource}". Pass what it needs as input, and change no variable outside it.`
+    throw createRefusal('fromClient', scope, reason)
+  }
+  return isSuspended() ? { ...history, requests, status: 'active', output: undefined, error: undefined } : end
+}
+
+/** A misuse gives no verdict. An error such as a `TypeError` may depend on the cluster's state, so it fails the test. */
+function throwMistake(error: Error, scope: AnyActorScope): never {
+  if (error instanceof ActorUsageError) throw error
+  if (error instanceof UsageError) throw createRefusal('fromClient', scope, error.message, { cause: error })
+  throwFatalError(error)
+}
+
+function sendLastRequest({ requests }: History<unknown>, scope: AnyActorScope): void {
+  const { apiserver, user } = getConnection('fromClient', scope)
+  const request: ApiRequest = { type: 'api.request', user, ...(requests.at(-1) as ClientRequest) }
+  hideSecrets(scope, listRequestSecrets(request))
+  const timeout = setTimer(TIMEOUT, REQUEST_TIMEOUT_MS, { type: TIMEOUT })
+  scope.emit({ type: 'effects', effects: [call(apiserver, request), timeout] })
 }
 
 function toResponse(event: EventObject): ApiResponse | undefined {

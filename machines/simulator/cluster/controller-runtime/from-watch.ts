@@ -1,89 +1,143 @@
 /** The actor logic with which a user's machine watches a resource. Its child is the reflector of the built-in components. */
 import * as v from 'valibot'
-import type { ActorLogic, EventObject, Snapshot } from 'xstate'
+import type { ActorLogic, AnyActorScope, EventObject, Snapshot } from 'xstate'
 import { findResourceByName } from '#api/schema/schema'
 import { getNewestApiProfile } from '#api/versions/profile'
 import { closedObject, stringSchema } from '#base/schema'
 import type { ResourceTypes } from '#cluster-core/queries/resource-types'
 import type { WatchEvent } from '#cluster-core/queries/watch'
-import type { InformerCacheChanged } from '#protocol/cache'
-import { ACTOR_USER } from '#protocol/kubectl'
+import type { WatchProgress } from '#inspection/summaries/spawned-actors'
+import type { InformerCacheChanged, InitialListFailed } from '#protocol/cache'
 import type { ApiObject } from '#protocol/objects'
 import { spawn } from '#runtime/actor/contract'
+import { getErrorMessage } from '#runtime/base/error-message'
 import { parseOptions } from '#runtime/base/options/parse'
-import { UsageError } from '#runtime/base/options/usage-error'
 import { SortedMap } from '#runtime/base/sorted-map'
+import { withLogicKind } from '#runtime/engines/xstate/actor-kind'
 import { freezePayload } from '#runtime/handles/freeze'
+import { createRefusal, getConnection, hideSecrets } from '../commands/actor-connection.ts'
 import { copyJson } from './client.ts'
-import { findApiServer, refuseMistakes } from './from-client.ts'
 import { resolveResourceName } from './resource-mapper.ts'
 import type { CustomObject } from './types.ts'
 
-interface WatchInput {
+/** Selects the objects of a `fromWatch` actor. */
+export interface WatchInput {
   /** Default: all namespaces. */
-  readonly namespace?: string
-  readonly labelSelector?: string
-  readonly fieldSelector?: string
+  readonly namespace?: string | undefined
+  /** A selector as for kubectl, such as `app=web,tier!=cache`. */
+  readonly labelSelector?: string | undefined
+  /** A selector as for kubectl, such as `spec.nodeName=node-1`. */
+  readonly fieldSelector?: string | undefined
 }
-type WatchSnapshot<T> = Snapshot<undefined> & {
-  /** All matching objects, frozen, in the order of `namespace/name`. */
+
+/** What `onSnapshot` of a `fromWatch` actor gets as `event.snapshot`. Its lists and objects are frozen. */
+export type WatchSnapshot<T> = Snapshot<undefined> & {
+  /** All matching objects, in the order of `namespace/name`. */
   readonly objects: readonly T[]
-  /** The difference from the previous snapshot. After a start, every object is `ADDED`. */
+  /** The difference from the previous snapshot. In the first one, every object is `ADDED`. */
   readonly changes: readonly WatchEvent<T>[]
 }
-type WatchLogic<T> = ActorLogic<WatchSnapshot<T>, EventObject, WatchInput | undefined>
-type State = WatchSnapshot<ApiObject> & {
-  readonly filter: object
-  readonly byKey: SortedMap<ApiObject>
-  readonly isSilent: boolean
-}
 
-const text = v.optional(stringSchema)
-const inputSchema = closedObject({ namespace: text, labelSelector: text, fieldSelector: text })
+type WatchLogic<T> = ActorLogic<WatchSnapshot<T>, EventObject, WatchInput | undefined>
+type WatchState = WatchSnapshot<ApiObject> &
+  WatchProgress & {
+    readonly filter: WatchInput
+    readonly byKey: SortedMap<ApiObject>
+    /** Keeps this snapshot from the parent's `onSnapshot`. */
+    readonly isSilent: boolean
+  }
+
+const optionalString = v.optional(stringSchema)
+const inputSchema = closedObject({
+  namespace: optionalString,
+  labelSelector: optionalString,
+  fieldSelector: optionalString,
+})
 
 /**
- * Returns actor logic that lists and watches a resource from the actor's host. `onSnapshot` is first called with the
- * complete list, and then after each change. It retries for ever, so there is neither `onDone` nor `onError`.
+ * Returns actor logic that lists and watches a resource for an actor from `cluster.spawn`, like an informer of client-go.
+ * `onSnapshot` first gets the complete list, even an empty one, and then each change. The watch retries forever, so there
+ * is neither `onDone` nor `onError`. Leaving the state ends it.
+ *
+ * @param resource A name such as `pods`, or `databases.example.com` for a custom resource.
+ * @throws {UsageError} When the resource is unknown. `spawn`, or the call that advances time, throws one when the input
+ *   is invalid, or the API server rejects a selector.
+ * @example
+ * invoke: {
+ *   src: fromWatch('pods'),
+ *   input: { labelSelector: 'app=web' },
+ *   onSnapshot: { actions: assign({ pods: ({ event }) => event.snapshot.objects }) },
+ * }
  */
 export function fromWatch<R extends keyof ResourceTypes>(resource: R): WatchLogic<ResourceTypes[R]>
 export function fromWatch<T extends ApiObject = CustomObject>(resource: string): WatchLogic<T>
 export function fromWatch(name: string): WatchLogic<ApiObject> {
-  const profile = getNewestApiProfile()
-  const resource = resolveResourceName(profile, name)
-  return {
-    getInitialSnapshot: (scope, input): State =>
-      refuseMistakes(scope, () => {
-        const filter = parseOptions(inputSchema, input ?? {}, 'fromWatch')
-        if (filter.namespace && findResourceByName(profile, resource)?.namespaced === false)
-          throw new UsageError(`${resource} have no namespace`)
-        const empty = { objects: [], changes: [], byKey: SortedMap.of<ApiObject>() }
-        return { status: 'active', output: undefined, error: undefined, filter, isSilent: true, ...empty }
-      }),
+  const resource = resolveResourceName(getNewestApiProfile(), parseOptions(stringSchema, name, 'fromWatch: resource'))
+  return withLogicKind<WatchLogic<ApiObject>>('watch', {
+    getInitialSnapshot: (scope, input): WatchState => ({
+      status: 'active',
+      output: undefined,
+      error: undefined,
+      objects: [],
+      changes: [],
+      resource,
+      filter: parseFilter(resource, input, scope),
+      byKey: SortedMap.of(),
+      hasListed: false,
+      isSilent: true,
+    }),
     start(snapshot, scope) {
-      const client = { apiserver: findApiServer(scope), user: ACTOR_USER, subscribers: [{ to: scope.sessionId }] }
-      const input = { ...client, ...(snapshot as State).filter, resource, indexes: [] }
-      scope.emit({ type: 'effects', effects: [spawn(`${scope.sessionId}/reflector`, 'reflector', input)] })
+      const { sessionId: self } = scope
+      const { filter } = snapshot as WatchState
+      const listeners = { subscribers: [{ to: self }], errorHandler: self }
+      const input = { ...getConnection('fromWatch', scope), ...filter, ...listeners, resource, indexes: [] }
+      scope.emit({ type: 'effects', effects: [spawn(`${self}/reflector`, 'reflector', input)] })
     },
-    transition: (snapshot, event): State =>
-      event.type === 'cache.changed'
-        ? applyDeltas(snapshot as State, event as InformerCacheChanged)
-        : { ...(snapshot as State), isSilent: true },
+    transition(snapshot, event, scope): WatchState {
+      const state = snapshot as WatchState
+      if (event.type === 'cache.changed') return applyDeltas(state, event as InformerCacheChanged, scope)
+      if (event.type === 'list.failed') return storeListError(state, event as InitialListFailed, scope)
+      return { ...state, isSilent: true }
+    },
     getPersistedSnapshot: (snapshot) => snapshot,
-  }
+  })
 }
 
-/** Compares with its own copy, so that each object is added once, even if an event is repeated or a relist hides a deletion. */
-function applyDeltas(state: State, { deltas }: InformerCacheChanged): State {
+function parseFilter(resource: string, input: unknown, scope: AnyActorScope): WatchInput {
+  let filter: WatchInput
+  try {
+    filter = parseOptions(inputSchema, input ?? {}, 'input')
+  } catch (cause) {
+    throw createRefusal('fromWatch', scope, getErrorMessage(cause), { cause })
+  }
+  if (filter.namespace && findResourceByName(getNewestApiProfile(), resource)?.namespaced === false)
+    throw createRefusal('fromWatch', scope, `${resource} are not namespaced; omit the namespace`)
+  return filter
+}
+
+/** No retry can cure a bad selector. After a 404, in contrast, the test may still install the CRD. */
+function storeListError(state: WatchState, { code, message }: InitialListFailed, scope: AnyActorScope): WatchState {
+  const { labelSelector, fieldSelector } = state.filter
+  if (code === 400 && (labelSelector || fieldSelector))
+    throw createRefusal('fromWatch', scope, `the API server rejects the selector for ${state.resource}: ${message}`)
+  return { ...state, listError: message }
+}
+
+/** Compares with the actor's own copy, so that each object is added once, even if an event is repeated or a relist hides a deletion. */
+function applyDeltas(state: WatchState, { deltas }: InformerCacheChanged, scope: AnyActorScope): WatchState {
   let { byKey } = state
   const changes: WatchEvent[] = []
   for (const { key, current } of deltas) {
     const known = byKey.get(key)
     const isSame = known?.metadata.uid === current?.metadata.uid
+    hideSecrets(scope, [current])
     // The reflector shares its objects with etcd.
     const object = freezePayload(copyJson(current))
     if (known !== undefined && !isSame) changes.push({ type: 'DELETED', object: known })
     if (object !== undefined) changes.push({ type: isSame ? 'MODIFIED' : 'ADDED', object })
     byKey = object === undefined ? byKey.delete(key) : byKey.set(key, object)
   }
-  return { ...state, byKey, changes, objects: Object.freeze([...byKey.values()]), isSilent: false }
+  const objects = Object.freeze([...byKey.values()])
+  const isSilent = state.hasListed && changes.length === 0
+  return { ...state, byKey, objects, changes: Object.freeze(changes), hasListed: true, listError: undefined, isSilent }
 }

@@ -41,7 +41,7 @@ export interface ReconcileProgress {
 }
 
 export const SUSPENDED = new Error(
-  'The reconcile is waiting for a response. Catch only the errors that you expect, and rethrow this one.',
+  'The function is waiting for a response. Catch only the errors that you expect, and rethrow this one.',
 )
 
 /** @throws {UsageError} When the function is async or does not repeat its earlier requests. */

@@ -172,7 +172,8 @@ export const WARNINGS = {
   },
   'failing-code': {
     group: 'Setup',
-    meaning: 'Every call of a controller or a webhook function of yours threw.',
+    meaning:
+      'Every call of a controller or a webhook function of yours threw, or the API server rejected every list of a `fromWatch` actor.',
     cure: 'Fix the error that the warning shows.',
   },
   'unfinished-sync': {

@@ -9,6 +9,7 @@ import { listBodySecrets, listSecretSuffixes, listSentSecrets } from '#machines/
 import type { ApiRequest } from '#protocol/api'
 import type { KubectlCommand, KubectlInput } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
+import { deriveRandom, type Effect } from '#runtime/actor/contract'
 import type { ActorSystem, ExternalOperation } from '#runtime/actor-system/actor-system'
 import { SortedMap } from '#runtime/base/sorted-map'
 import { findTestRedactor, SecretRedactor, type SecretValues } from './redact.ts'
@@ -45,6 +46,7 @@ export function learnCluster(redactor: SecretRedactor, { system, options }: Clus
     if (value) redactor.learnObject(value as ApiObject)
   })
   progress.keys = keys
+  learnNotedSecrets(redactor, system)
   for (const { operation } of system.hasRecording ? system.recordedOperations : []) {
     if (!progress.operations.has(operation)) learnOperation(redactor, operation)
     progress.operations.add(operation)
@@ -57,6 +59,19 @@ export function learnOperation(redactor: SecretRedactor, operation: ExternalOper
     learnCommand(redactor, (operation.input as KubectlInput).command)
   if (operation.op === 'call' && operation.event.type === 'api.request')
     for (const secret of listRequestSecrets(operation.event as ApiRequest)) redactor.learnObject(secret)
+}
+
+const SECRET_TOPIC = 'actor-secret'
+
+/** Keeps a Secret that a user's actor has sent or seen. The actor may quote it although it is rejected or deleted. */
+export function noteSecret(secret: ApiObject): Effect {
+  const { data, stringData } = secret as SecretValues
+  const key = String(deriveRandom(0, JSON.stringify([data, stringData])))
+  return { do: 'note', topic: SECRET_TOPIC, key, value: secret }
+}
+
+export function learnNotedSecrets(redactor: SecretRedactor, { notes }: ActorSystem): void {
+  for (const secret of notes.get(SECRET_TOPIC)?.values() ?? []) redactor.learnObject(secret as ApiObject)
 }
 
 /** Learns the values that a command gives to a Secret, which an error or a dry run may print. */

@@ -8,13 +8,15 @@ import type { ClusterHosts } from '#cluster-core/topology/node-membership'
 import { PROGRAM_EXIT_TOPIC, type ProgramExitNote } from '#node/workload/node-process/observation'
 import type { Event } from '#protocol/objects'
 import { snapshotControlPlane } from '../recording/control-plane-snapshot.ts'
+import { getRedactor } from '../redaction/cluster-redactor.ts'
 import { describeOutages } from './control-plane-outages.ts'
+import { describeSpawnedActors } from './spawned-actors.ts'
 
 const MAX_LISTED_CRASHES = 3
 
 /**
- * Returns labelled lines: the outages of the control plane, and the crashes and abnormal exits of the user's programs.
- * A real cluster has none.
+ * Returns labelled lines: the outages of the control plane, the crashes and abnormal exits of the user's programs, and
+ * the troubles of spawned actors. A real cluster has none.
  *
  * @param shown The text of the report so far, whose facts are not repeated.
  */
@@ -26,8 +28,13 @@ export function describeFacts(cluster: ReadableCluster, shown = ''): string[] {
     ...addLabel('Outages', describeOutages(trace, trace.steps.length - 1).filter(isNew)),
     ...addLabel('Crashed', describeCrashes(cluster, shown)),
     ...addLabel('Exited', describeExits(cluster).filter(isNew)),
+    ...addLabel('Actors', describeActors(cluster).filter(isNew)),
   ]
 }
+
+/** An actor's error may quote a Secret. The report so far may be redacted already, so the lines are compared in that form. */
+const describeActors = (cluster: ClusterHosts): string[] =>
+  describeSpawnedActors(cluster.system).map((line) => getRedactor(cluster).redactText(line))
 
 function describeExits({ system, options, reader }: ReadableCluster): string[] {
   const notes = (system.notes.get(PROGRAM_EXIT_TOPIC)?.values() ?? []) as ProgramExitNote[]

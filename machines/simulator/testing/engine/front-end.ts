@@ -14,6 +14,7 @@ import {
   monitorTraffic,
   monitorUserCode,
 } from './monitors/monitors.ts'
+import { monitorActorLoops, monitorActorWatches } from './monitors/spawned-actors.ts'
 import { confirmConnection, endOnEarlierRefusal, finishRealTraffic } from './real-cluster.ts'
 import type { Monitor, RunContext } from './run-context.ts'
 import { createScriptScope } from './script/script-scope.ts'
@@ -52,6 +53,8 @@ export interface FrontEnd {
 export const USER_TEST: FrontEnd = {
   monitors: [
     monitorUserCode,
+    monitorActorLoops,
+    monitorActorWatches,
     monitorQueriedNames,
     monitorDeclarations,
     monitorTraffic,

@@ -3,42 +3,18 @@
  * fault is one that a search has injected, and its `hits` are the parts of the user's code that it has affected.
  */
 import type { Cluster } from '#cluster/cluster'
-import { readContext } from '#cluster-core/queries/actor-context'
 import { addLabel } from '#cluster-core/queries/read-log'
 import { canHit, isKilling } from '#faults/aim'
 import { CALL_FAULT_KINDS } from '#faults/program-calls'
 import type { RandomFaultKind } from '#faults/random'
 import { listScheduledFaults } from '#faults/schedule'
 import { listUserCode, type UserCode } from '#faults/user-code'
-import { listActorSubtree } from '#runtime/actor-system/lifecycle'
-import { getErrorMessage } from '#runtime/base/error-message'
-import { findXStateSnapshot } from '#runtime/engines/xstate/snapshot'
-import { listSpawnedActors } from '#runtime/handles/spawned'
 import { createRequirement, type RunResult } from '../verdict.ts'
 
 const MAX_LISTED = 5
 
 const formatNames = (names: readonly string[]): string =>
   names.slice(0, MAX_LISTED).join(', ') + (names.length > MAX_LISTED ? ', …' : '')
-
-/** Returns the lines of a failure's report about spawned actors: restarts, errors of children and watches without a list. */
-export function describeSpawnedActors({ system }: Cluster): string[] {
-  const { internals } = system
-  const describeMember = (address: string): string[] => {
-    const watch = system.machineId(address) === 'reflector' ? readContext<'reflector'>(system, address) : undefined
-    if (watch?.hasSynced === false) return [`${address} has not been able to list ${watch.resource}`]
-    const { lastError, value } = findXStateSnapshot(internals, address) ?? {}
-    if (lastError === undefined) return []
-    return [`${address} is in ${JSON.stringify(value)}; its last error: ${getErrorMessage(lastError.error)}`]
-  }
-  const lines = listSpawnedActors(system).flatMap((root) => {
-    if (system.peek(root) === undefined) return `${root} is not running`
-    const starts = internals.incarnations.get(root) ?? 1
-    const restarts = starts > 1 ? [`${root} has started ${starts} times, each time with a new context`] : []
-    return [...restarts, ...listActorSubtree(internals, root).flatMap(describeMember)]
-  })
-  return addLabel('Actors', lines.slice(0, MAX_LISTED))
-}
 
 const listFiredFaults = ({ system }: Cluster) =>
   listScheduledFaults(system).filter(({ owner, injected }) => owner === 'generated' && injected > 0)

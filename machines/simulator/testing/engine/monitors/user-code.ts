@@ -24,7 +24,7 @@ import { RunEndedError } from '../errors.ts'
 import type { WarningInput } from '../verdict.ts'
 import { UnfinishedSyncMonitor } from '../warnings/unfinished-syncs.ts'
 
-const MAX_SELF_TRIGGERED_RECONCILES = 100
+export const MAX_SELF_TRIGGERED_RECONCILES = 100
 
 /** The reconciles of one object by one controller. */
 interface ReconcileHistory {
@@ -77,13 +77,11 @@ class HotLoopMonitor {
   }
 
   /** Records a write once etcd confirms it. API responses would mislead: a no-op returns another write's version. */
-  private recordWrite({ request, current }: WriteRequestContext, response: EtcdResponse): void {
-    const writer = this.requests.get(getRequestId(request))
-    if (writer === undefined || !isTxnSuccessful(response)) return
+  private recordWrite(context: WriteRequestContext, response: EtcdResponse): void {
+    const writer = this.requests.get(getRequestId(context.request))
+    if (writer === undefined) return
     const write = { controller: writer.controller, depth: writer.depth }
-    this.writes.set(String(response.revision), write)
-    const isRemoval = (response.reply as TxnReply).replies.some((reply) => 'deleted' in reply)
-    if (isRemoval) this.writes.set(current?.metadata.uid ?? '', write)
+    for (const id of listChangeIds(context, response)) this.writes.set(id, write)
   }
 
   /** Notes which changes have enqueued each object, and throws when a reconcile starts that completes a hot loop. */
@@ -145,8 +143,15 @@ const getRequestId = ({ user, verb, resource, namespace, name }: ApiRequest): st
   [user.name, verb, resource, namespace, name].join(' ')
 
 /** Identifies a change by its resourceVersion, or a deletion by its UID, since the cache keeps no version for it. */
-const getChangeId = ({ previous, current }: CacheDelta): string =>
+export const getChangeId = ({ previous, current }: CacheDelta): string =>
   (current === undefined ? previous?.metadata.uid : current.metadata.resourceVersion) ?? ''
+
+/** Lists the IDs under which a write that etcd has answered will appear in caches. */
+export function listChangeIds({ current }: WriteRequestContext, response: EtcdResponse): readonly string[] {
+  if (!isTxnSuccessful(response)) return []
+  const isRemoval = (response.reply as TxnReply).replies.some((reply) => 'deleted' in reply)
+  return [String(response.revision), ...(isRemoval ? [current?.metadata.uid ?? ''] : [])]
+}
 
 const createHotLoopError = ({ name }: ControllerDefinition, object: string): RunEndedError =>
   new RunEndedError('failed', {

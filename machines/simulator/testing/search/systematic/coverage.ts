@@ -71,6 +71,8 @@ export interface WriteFindings {
   readonly referenceRun?: {
     /** The names of the controllers under test. */
     readonly chosen: readonly string[]
+    /** The addresses of the spawned actors that have written, except for stand-ins. */
+    readonly actors?: readonly string[]
     /** For each write by a controller under test, the name of that controller. */
     readonly writes: readonly string[]
     /** Every controller that writes. */

@@ -1,0 +1,90 @@
+/** What a report says about the user's spawned actors. Each line is a recorded fact, which need not be a cause. */
+import { isRecord } from '#base/collections/records'
+import type { Address } from '#runtime/actor/contract'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import { listActorSubtree } from '#runtime/actor-system/lifecycle'
+import { countRestarts, isSupervised } from '#runtime/actor-system/supervision'
+import { getErrorMessage } from '#runtime/base/error-message'
+import { formatVirtualTime } from '#runtime/base/options/duration'
+import type { ActorSnapshot } from '#runtime/engines/logic'
+import { findLogicKind } from '#runtime/engines/xstate/actor-kind'
+import { isXStateSnapshot } from '#runtime/engines/xstate/snapshot'
+import { isStandInActor, listSpawnedActors } from '#runtime/handles/spawned'
+import { formatStateValue } from '#runtime/statechart/state-value'
+import { abbreviateValue } from '../recording/abbreviate.ts'
+
+/** The limit applies to each sort of fact, so that many children with one error do not hide a restart. */
+const MAX_LISTED = 3
+
+/** What the snapshot of a `fromWatch` actor tells about its first list. */
+export interface WatchProgress {
+  readonly resource: string
+  readonly hasListed: boolean
+  /** The message with which the API server has last rejected the list. */
+  readonly listError?: string | undefined
+}
+
+/** Returns undefined unless the snapshot is that of a `fromWatch` actor. */
+export function findWatchProgress(snapshot: ActorSnapshot | undefined): WatchProgress | undefined {
+  const logic = isXStateSnapshot(snapshot) ? snapshot.identity.logic : undefined
+  return logic && findLogicKind(logic) === 'watch' ? (snapshot?.context as WatchProgress) : undefined
+}
+
+export const describeUnlistedWatch = (root: Address, { resource, listError }: WatchProgress): string =>
+  `a watch of ${root} has never listed ${resource}: ${listError ?? 'no response has arrived'}`
+
+/** Describes the watches without a list, the last errors of children, the restarts, and the actors that are down. */
+export function describeSpawnedActors(system: ActorSystem): string[] {
+  const roots = listSpawnedActors(system)
+  const sorts = [
+    roots.flatMap((root) => describeWatches(system, root)),
+    describeLastErrors(system, roots),
+    roots.flatMap((root) => describeRestarts(system, root)),
+    listSpawnedActors(system, 'stopped').map((root) =>
+      isSupervised(system.internals, root)
+        ? `${root} is down, and has not restarted yet`
+        : `${root} was ended by stop()`,
+    ),
+  ]
+  return sorts.flatMap((lines) =>
+    lines.length > MAX_LISTED ? [...lines.slice(0, MAX_LISTED), `… and ${lines.length - MAX_LISTED} more`] : lines,
+  )
+}
+
+const describeWatches = (system: ActorSystem, root: Address): string[] =>
+  listActorSubtree(system.internals, root).flatMap((address) => {
+    const watch = findWatchProgress(system.peek(address))
+    return watch?.hasListed === false ? describeUnlistedWatch(root, watch) : []
+  })
+
+/** The errors that no success has followed come first. */
+function describeLastErrors(system: ActorSystem, roots: readonly Address[]): string[] {
+  const errors = roots
+    .flatMap((root) => listActorSubtree(system.internals, root))
+    .flatMap((address) => {
+      const snapshot = system.peek(address)
+      if (!isXStateSnapshot(snapshot) || snapshot.lastError === undefined) return []
+      return { ...snapshot.lastError, address, state: formatStateValue(snapshot.value) }
+    })
+  errors.sort((a, b) => Number(a.hasSucceededSince) - Number(b.hasSucceededSince))
+  return errors.map(({ address, state, childName, error, atMs, hasSucceededSince }) => {
+    const actor = state === '' ? address : `${address} (now in ${state})`
+    const source = hasSucceededSince ? `${childName}, which has succeeded since` : childName
+    return `${actor} got its last error at ${formatVirtualTime(atMs)} from ${source}: ${formatError(error)}`
+  })
+}
+
+function formatError(error: unknown): string {
+  if (isRecord(error) && !(error instanceof Error)) return JSON.stringify(abbreviateValue(error))
+  return getErrorMessage(error)
+    .trim()
+    .replaceAll(/\s*\n\s*/g, ' ')
+}
+
+function describeRestarts(system: ActorSystem, root: Address): string[] {
+  const count = countRestarts(system.internals, root)
+  if (count === 0) return []
+  const fact = `${root} has restarted ${count === 1 ? 'once' : `${count} times`} from its input, without its earlier state and events.`
+  if (isStandInActor(system, root)) return [fact]
+  return [`${fact} If it only helps the test, spawn it with standIn: true, which generated faults spare.`]
+}

@@ -1,0 +1,389 @@
+import { describe, expect, expectTypeOf, test } from 'vitest'
+import { type AnyActorLogic, assign, createMachine, setup } from 'xstate'
+import { traceCluster } from '#cli/inspector/report'
+import { findActorOfChange } from '#cli/inspector/web/details/subject'
+import { REQUEST_TIMEOUT_MS } from '#client/requests'
+import type { Cluster } from '#cluster/cluster'
+import { runKubectl } from '#cluster/commands/run-kubectl'
+import { fromClient } from '#cluster/controller-runtime/from-client'
+import { fromWatch, type WatchSnapshot } from '#cluster/controller-runtime/from-watch'
+import type { ControllerClient, CustomObject } from '#cluster/controller-runtime/types'
+import { createCluster } from '#cluster/create'
+import { canHit, resolveAim } from '#faults/aim'
+import { FAULT_KINDS, type Fault, parseFault } from '#faults/kinds'
+import { listChanges } from '#inspection/changes/changes'
+import { ClusterTrace } from '#inspection/trace/trace'
+import type { ApiObject } from '#protocol/objects'
+import { tryCall } from '#runtime/base/try-call'
+import { formatDiagnostics } from '#testing/engine/verdict'
+import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
+import { checkScenario } from '#testing/search/seeds'
+import { exploreFaults } from '#testing/search/systematic/explore-faults'
+
+const base = createCluster({ nodes: 1 })
+const host = 'node-1'
+const brief = { stableFor: 0, lookAhead: 0 }
+const judge = (body: ScenarioBody) => runScenario(scenario('test', {}, body), { cluster: base.fork(), ...brief })
+const judgeActor = (logic: AnyActorLogic, isPassing = true) =>
+  judge(({ cluster, run, assert }) => {
+    cluster.spawn(logic, { host })
+    run('10s')
+    assert(isPassing)
+  })
+const configMap = (name: string, value: unknown = '') => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  metadata: { name, namespace: 'default', labels: { listed: 'yes' } },
+  data: { value: String(value) },
+})
+const LISTED = { namespace: 'default', labelSelector: 'listed' }
+
+const createWatcher = (resource = 'configmaps', input: object = LISTED) =>
+  setup({
+    types: { context: {} as { seen: WatchSnapshot<ApiObject>[] } },
+    actors: { objects: fromWatch<ApiObject>(resource) },
+  }).createMachine({
+    id: 'watcher',
+    context: { seen: [] },
+    initial: 'watching',
+    states: {
+      watching: {
+        invoke: {
+          src: 'objects',
+          input,
+          onSnapshot: { actions: assign({ seen: ({ context, event }) => [...context.seen, event.snapshot] }) },
+        },
+        on: { leave: 'idle' },
+      },
+      idle: {},
+    },
+  })
+const listSeen = (cluster: Cluster) =>
+  cluster
+    .actor<ReturnType<typeof createWatcher>>('watcher/node-1')
+    .getSnapshot()
+    .context.seen.map(({ changes }) => changes.map(({ type, object }) => `${type} ${object.metadata.name}`).join())
+
+const createCaller = (call: (client: ControllerClient) => unknown) =>
+  setup({ types: { context: {} as { result?: unknown } }, actors: { call: fromClient(call) } }).createMachine({
+    id: 'caller',
+    context: {},
+    initial: 'calling',
+    states: {
+      calling: {
+        invoke: {
+          src: 'call',
+          onDone: { target: 'idle', actions: assign({ result: ({ event }) => event.output }) },
+          onError: { target: 'failed', actions: assign({ result: ({ event }) => event.error }) },
+        },
+        on: { leave: 'idle' },
+      },
+      idle: {},
+      failed: { on: { retry: 'calling' } },
+    },
+  })
+const applyBoth = (client: ControllerClient) => ['a', 'b'].map((name) => client.apply(configMap(name)))
+
+function start(logic: AnyActorLogic, cluster = base.fork()) {
+  const actor = cluster.spawn(logic, { host })
+  cluster.run('1s')
+  return { cluster, actor }
+}
+
+describe('fromWatch', () => {
+  test('reports an empty list once, then each change, until its state is left', () => {
+    const { cluster, actor } = start(createWatcher())
+    for (const value of [1, 2]) cluster.apply(configMap('a', value))
+    cluster.kubectl('label configmap a listed-')
+    cluster.run('1s')
+    actor.send({ type: 'leave' })
+    cluster.apply(configMap('b'))
+    cluster.run('1s')
+    expect(listSeen(cluster)).toEqual(['', 'ADDED a', 'MODIFIED a', 'DELETED a'])
+    expect(Object.isFrozen(actor.getSnapshot().context.seen[1].objects[0].data)).toBe(true)
+    expect(cluster.system.addresses.filter((address) => address.startsWith(actor.id))).toEqual([actor.id])
+  })
+
+  test.each([
+    [{ kind: 'missed-event', address: 'watcher/node-1/objects-1/reflector' }, ['ADDED a', 'DELETED a,ADDED a']],
+    [{ kind: 'duplicate-events', process: 'watcher/node-1' }, ['ADDED a', 'DELETED a', 'ADDED a', 'MODIFIED a']],
+    [{ kind: 'stop', process: 'watcher/node-1' }, ['ADDED a']],
+  ] as const)('an object is replaced in a fork during %o', (fault, expected) => {
+    const cluster = base.fork()
+    cluster.apply(configMap('a'))
+    cluster.run('1s')
+    const fork = start(createWatcher(), cluster).cluster.fork()
+    fork.faults.inject({ ...fault, duration: '5s' })
+    fork.kubectl('delete configmap a')
+    fork.apply(configMap('a'))
+    fork.run('10s')
+    expect([cluster, fork, fork.rewind('-1s')].map(listSeen)).toEqual([['ADDED a'], expected, expected])
+  })
+
+  test('a quiet watch lets idle time be skipped', () => {
+    const [plain = 0, watched] = [base.fork(), start(createWatcher()).cluster].map((cluster) => {
+      const { delivered } = cluster.system.internals
+      cluster.run('24h')
+      return cluster.system.internals.delivered - delivered
+    })
+    expect(watched).toBeLessThan(plain * 1.2)
+  })
+
+  test.each([
+    ['podz', {}, 'unknown resource "podz"'],
+    ['pods', { labels: 'a' }, 'labels: unknown field'],
+    ['nodes', { namespace: 'default' }, 'nodes are not namespaced'],
+    ['pods', { labelSelector: 'a in b' }, 'rejects the selector for pods'],
+    ['pods', { fieldSelector: 'spec.node=a' }, 'field label not supported: spec.node'],
+  ])('refuses %s with %o', (resource, input, message) => {
+    expect(() => judgeActor(createWatcher(resource, input))).toThrow(message)
+  })
+
+  test.each([
+    [true, 'WARN'],
+    [false, 'Actors:'],
+  ])('a misspelt custom resource is reported if passing is %s', (isPassing, label) => {
+    const text = formatDiagnostics(judgeActor(createWatcher('databsaes.example.com'), isPassing))
+    expect(text).toMatch(
+      new RegExp(`${label} +a watch of watcher/node-1 has never listed databsaes.example.com: the server could not`),
+    )
+  })
+
+  test('a list that succeeds later is not reported', () => {
+    const verdict = judge(({ cluster, eventually }) => {
+      cluster.faults.inject({ kind: 'fail-request', user: 'orrery:actor', code: 404, times: 1 })
+      start(createWatcher(), cluster)
+      eventually('listed', () => listSeen(cluster).length > 0)
+    })
+    expect(formatDiagnostics(verdict)).toBe('')
+  })
+})
+
+describe('fromClient', () => {
+  test('each execution has a fresh input, and the same time and random numbers', () => {
+    const src = fromClient((client, input: { count: number }) => {
+      client.create(configMap('a', [++input.count, performance.now(), Date.now(), Math.random()]))
+      client.apply(configMap('b'))
+    })
+    const { cluster } = start(createMachine({ id: 'writer', invoke: { src, input: { count: 0 } } }))
+    expect(cluster.object('configmaps', 'a')?.data?.value).toContain(`1,${base.now},`)
+    expect(cluster.object('configmaps', 'b')?.metadata.managedFields).toMatchObject([{ manager: 'writer' }])
+  })
+
+  test.each([
+    ['a result', (client: ControllerClient) => applyBoth(client).length, 'idle', 2],
+    ['a result without a request', () => 7, 'idle', 7],
+    ['an ApiError', (client: ControllerClient) => client.update(configMap('a')), 'failed', { code: 404 }],
+  ])('the parent gets %s', (_, call, value, result) => {
+    expect(start(createCaller(call)).actor.getSnapshot()).toMatchObject({ value, context: { result } })
+  })
+
+  test('a request times out, and a report keeps the error after a success', () => {
+    const cluster = base.fork()
+    const fault = cluster.faults.inject({ kind: 'hold-request', user: 'orrery:actor', duration: '5m' })
+    const { actor } = start(createCaller(applyBoth), cluster)
+    cluster.run(REQUEST_TIMEOUT_MS - 1_100)
+    expect(actor.getSnapshot().value).toBe('calling')
+    cluster.run(200)
+    expect(actor.getSnapshot().context.result).toMatchObject({ code: 0, reason: 'RequestTimeout' })
+    fault.end()
+    cluster.run('1s')
+    actor.send({ type: 'retry' })
+    expect(() => cluster.runUntil(() => false, { within: '1s' })).toThrow('from call, which has succeeded since')
+  })
+
+  test('leaving the state abandons the function, but not its request', () => {
+    const cluster = base.fork()
+    cluster.spawn(createCaller(applyBoth)).send({ type: 'leave' })
+    cluster.run('1s')
+    expect(['a', 'b'].map((name) => cluster.exists('configmaps', name))).toEqual([true, false])
+  })
+
+  test.each([0, 1])('a TypeError after %i requests bypasses onError, and fails the test', (requests) => {
+    const verdict = judgeActor(
+      createCaller((client) => {
+        if (requests > 0) client.list('nodes')
+        throw new TypeError('no spec')
+      }),
+    )
+    expect(verdict.status).toBe('failed')
+    expect(formatDiagnostics(verdict)).toMatch(/caller\/node-1.* crashed .*no spec.*thrown at components.test.ts/s)
+  })
+
+  let counter = 0
+  test.each<[string, (client: ControllerClient) => unknown]>([
+    ['synchronous function', async () => 1],
+    ['synchronous', () => Promise.resolve()],
+    ['needs a namespace', (client) => client.get('pods', 'web')],
+    ['did not repeat "create configmaps"', (client) => client.create(configMap('a', counter++))],
+  ])('refuses a misuse: %s', (message, call) => {
+    expect(() => judgeActor(createCaller(call))).toThrow(message)
+  })
+
+  test('the inspector opens the machine that has made a call', () => {
+    const { cluster, actor } = start(createCaller(applyBoth))
+    const trace = new ClusterTrace().append(traceCluster(cluster))
+    const change = listChanges(trace).find(({ key }) => key === 'configmaps/default/b')
+    expect(change && findActorOfChange(trace, change)).toBe(actor.id)
+    expect(trace.actors.find(({ machine }) => machine === 'client-actor')?.address).toBe('caller/node-1/call-1')
+  })
+})
+
+test('snapshots, inputs and outputs have their types', () => {
+  const count = fromClient((client, namespace: string) => client.list('pods', { namespace }).length)
+  const sites = fromWatch<CustomObject<{ size: number }>>('sites.example.com')
+  setup({ actors: { pods: fromWatch('pods'), sites, count } }).createMachine({
+    invoke: [
+      {
+        src: 'pods',
+        onSnapshot: {
+          actions: ({ event }) =>
+            expectTypeOf(event.snapshot.objects[0]?.spec.nodeName).toEqualTypeOf<string | undefined>(),
+        },
+      },
+      {
+        src: 'sites',
+        onSnapshot: {
+          actions: ({ event }) =>
+            expectTypeOf(event.snapshot.changes[0]?.object.spec.size).toEqualTypeOf<number | undefined>(),
+        },
+      },
+      { src: 'count', input: 'shop', onDone: { actions: ({ event }) => expectTypeOf(event.output).toBeNumber() } },
+      // @ts-expect-error The input is a string.
+      { src: 'count', input: 1 },
+    ],
+  })
+})
+
+test.each([
+  ['fromClient', createCaller((client) => client.update(configMap('wbe')))],
+  ['runKubectl', createMachine({ invoke: { src: runKubectl, input: 'scale deploy/wbe --replicas=2', onError: {} } })],
+])('a failure gives the last error of %s', (_, machine) => {
+  expect(formatDiagnostics(judgeActor(machine, false))).toMatch(/Actors: .*got its last error at .*wbe/)
+})
+
+test.each(['stored', 'deleted', 'rejected'])('a Secret that is %s shows in no trace or report', (fate) => {
+  const password = `hunter2-${fate}`
+  const caller = createCaller((client) => {
+    const metadata = { name: fate === 'rejected' ? '!' : 'db', namespace: 'default' }
+    tryCall(() => {
+      const secret = client.create({ apiVersion: 'v1', kind: 'Secret', metadata, stringData: { password } })
+      if (fate === 'deleted') client.delete(secret)
+    })
+    throw `cannot log in with ${password}`
+  })
+  const cluster = base.fork()
+  const body: ScenarioBody = ({ assert }) => {
+    start(createWatcher('secrets', {}), cluster)
+    start(caller, cluster)
+    assert.fail()
+  }
+  const report = formatDiagnostics(runScenario(scenario('test', {}, body), { cluster, ...brief }))
+  for (const text of [report, JSON.stringify(traceCluster(cluster))]) {
+    expect(text.match(/cannot log in with [^"\\\s]+/)?.[0]).toBe('cannot log in with <redacted>')
+    expect([password, btoa(password)].filter((form) => text.includes(form))).toEqual([])
+  }
+})
+
+describe('an actor that writes what it watches', () => {
+  /** Notes each change, and writes when it is idle and has waited for `delayMs`, at most 120 times. */
+  const createRewriter = (getName: (count: number) => string, delayMs?: number) =>
+    setup({
+      types: { context: {} as { isDirty: boolean; count: number } },
+      actors: {
+        maps: fromWatch('configmaps'),
+        write: fromClient((client, count: number) => [
+          client.apply(configMap(getName(count), count)),
+          client.list('nodes'),
+        ]),
+      },
+    }).createMachine({
+      id: 'rewriter',
+      context: { isDirty: false, count: 0 },
+      invoke: { src: 'maps', input: LISTED, onSnapshot: { actions: assign({ isDirty: true }) } },
+      initial: 'idle',
+      states: {
+        idle: { always: { guard: ({ context }) => context.isDirty && context.count < 120, target: 'waiting' } },
+        waiting: delayMs === undefined ? { always: 'writing' } : { after: { [delayMs]: 'writing' } },
+        writing: {
+          entry: assign(({ context }) => ({ isDirty: false, count: context.count + 1 })),
+          invoke: { src: 'write', input: ({ context }) => context.count, onDone: 'idle' },
+        },
+      },
+    })
+
+  test.each([
+    ['fails in a loop', createRewriter(() => 'a'), /rewriter\/node-1 retriggered itself .* on ConfigMap\/default\/a/],
+    ['may write on a timer', createRewriter(() => 'a', 10), /^$/],
+    ['may write many objects', createRewriter((count) => `a-${count}`), /^$/],
+  ])('%s', (_, machine, expected) => {
+    expect(formatDiagnostics(judgeActor(machine))).toMatch(expected)
+  })
+})
+
+describe('generated faults', () => {
+  const aim = (cluster: Cluster, kind: string) => resolveAim(cluster, { kind, aim: 1, duration: 0 } as Fault)
+
+  test('every kind that can hit an actor starts', () => {
+    const { cluster } = start(createWatcher(), createCluster({ nodes: 1, controlPlanes: 3 }))
+    const kinds = FAULT_KINDS.filter((kind) => canHit(kind, { type: 'actor', name: '' }))
+    expect(kinds).toEqual(expect.arrayContaining(['stale-restart', 'resync']))
+    for (const kind of kinds) {
+      const { problem, startedAtMs } = cluster
+        .fork()
+        .faults.inject(parseFault(aim(cluster, kind)), { owner: 'generated' })
+      expect.soft({ problem, startedAtMs }, kind).toEqual({ startedAtMs: cluster.now })
+    }
+  })
+
+  test.each(['power', 'partition', 'stale-cache', 'resync'])(
+    '%s spares an actor on the workstation without a watch',
+    (kind) => {
+      const cluster = base.fork()
+      cluster.spawn(createMachine({}))
+      expect(aim(cluster, kind)).not.toHaveProperty('aim')
+    },
+  )
+
+  test('a request fault that aims at one actor spares another', () => {
+    const cluster = base.fork()
+    const actors = [false, true].map((standIn) => cluster.spawn(createCaller(applyBoth), { standIn }))
+    const { user } = aim(cluster, 'fail-request') as Fault<'fail-request'>
+    cluster.faults.inject({ kind: 'fail-request', user })
+    cluster.run('1s')
+    expect(actors.map((actor) => actor.getSnapshot().value)).toEqual(['failed', 'idle'])
+  })
+
+  const createInstallation = (isHasty: boolean) =>
+    scenario('installs', { nodes: 1 }, ({ cluster, eventually }) => {
+      cluster.apply(configMap('earlier'))
+      cluster.spawn(
+        createCaller((client) => (isHasty && client.get('configmaps', 'a', 'default')) || applyBoth(client)),
+        { host },
+      )
+      eventually('installed', (c) => c.exists('configmaps', 'b'), { within: '10s' })
+      cluster.apply(configMap('later'))
+    })
+
+  test('both searches find a crash between two writes', () => {
+    const options = { ...brief, faults: ['crash'] } as const
+    for (const { failures } of [
+      checkScenario(createInstallation(true), options),
+      exploreFaults(createInstallation(true), options),
+    ])
+      expect(failures[0]?.faults).toMatchObject([{ kind: 'crash', process: 'caller/node-1' }])
+  })
+
+  test('a careful actor passes, and gets no downtime before it exists', () => {
+    const { ok, coverage } = exploreFaults(createInstallation(false), {
+      ...brief,
+      faults: ['crash', 'downtime'],
+      depth: 1,
+    })
+    expect({ ok, ...coverage.singlesByKind }).toEqual({
+      ok: true,
+      crash: { run: 2, total: 2 },
+      downtime: { run: 1, total: 1 },
+    })
+  })
+})
