@@ -23,6 +23,8 @@ interface RuntimeProfile {
   createPullError(image: string, outcome: FailedPullOutcome): CriErrorResponse
   formatNetworkSetupError(sandboxId: string, reason: string): string
   formatSeccompError(path: string): string
+  /** @param name Such as `web_default_<pod UID>_<attempt>`, preceded by its own name for a container. */
+  formatNameConflict(kind: 'sandbox' | 'container', name: string, ownerId: string): string
   /** Set if CreateContainer already runs the OCI runtime, and so fails for a missing executable. */
   formatCreateError?(executable: string, isDenied: boolean): string
   /** @param message The error of containerd's task API. */
@@ -54,6 +56,8 @@ export const RUNTIME_PROFILES: Readonly<Record<ContainerRuntimeName, RuntimeProf
     cancelsStop: true,
     networkNotReadyMessage: 'Network plugin returns error: cni plugin not initialized',
     createPullError: createImagePullError,
+    formatNameConflict: (kind, name, id) =>
+      `failed to reserve ${kind} name "${name}": name "${name}" is reserved for "${id}"`,
     formatNetworkSetupError: (id, reason) => `failed to setup network for sandbox "${id}": ${reason}`,
     formatSeccompError: (path) =>
       `failed to create containerd container: cannot load seccomp profile "${path}": ${formatOpenError(path)}`,
@@ -64,6 +68,8 @@ export const RUNTIME_PROFILES: Readonly<Record<ContainerRuntimeName, RuntimeProf
     networkNotReadyMessage:
       'Network plugin returns error: no CNI configuration file in /etc/cni/net.d/. Has your network provider started?',
     createPullError: createCriOPullError,
+    formatNameConflict: (kind, name, id) =>
+      `error reserving ${kind === 'sandbox' ? 'pod' : 'ctr'} name k8s_${name} for id ${id}: name is reserved`,
     formatNetworkSetupError: (id, reason) => `failed to create pod network sandbox ${id}: ${reason}`,
     formatSeccompError: (path) => `setup seccomp: unable to load local profile "${path}": ${formatOpenError(path)}`,
     formatCreateError: (name, isDenied) =>
@@ -75,6 +81,8 @@ export const RUNTIME_PROFILES: Readonly<Record<ContainerRuntimeName, RuntimeProf
     liveRestore: false,
     networkNotReadyMessage: 'docker: network plugin is not ready: cni config uninitialized',
     createPullError: createDockerPullError,
+    formatNameConflict: (kind, name, id) =>
+      `Conflict. The container name "/k8s_${kind === 'sandbox' ? 'POD_' : ''}${name}" is already in use by container "${id}"`,
     formatNetworkSetupError: (id, reason) => `failed to set up sandbox container "${id}" network: ${reason}`,
     formatSeccompError: (path) =>
       `failed to generate seccomp security options for container: cannot load seccomp profile "${path}": ${formatOpenError(path)}`,

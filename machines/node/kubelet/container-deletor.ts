@@ -46,7 +46,7 @@ export const containerDeletorMachine = setup({
   states: {
     idle: { always: { guard: 'removal is queued', target: 'removing' } },
     removing: {
-      description: 'A failed removal is not retried until the kubelet restarts.',
+      description: 'A removal fails only while the runtime is down. Its return makes the kubelet look for leftovers.',
       entry: 'send next remove request',
       exit: 'dequeue removal',
       on: { 'cri.response': 'idle', 'cri.failed': 'idle', 'call.lost': 'idle' },

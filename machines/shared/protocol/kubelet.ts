@@ -130,7 +130,7 @@ export interface PodTerminated {
   readonly uid: string
 }
 
-/** A relist has found changes in a pod that ran before the kubelet started, and which may have no worker yet. */
+/** A relist has found changes in a pod, whose worker may not have started yet or may have finished. */
 export interface RuntimePodChanged {
   readonly type: 'runtime.podChanged'
   readonly changed: PodRuntimeState

@@ -14,6 +14,7 @@ import { kubeletActor } from '#protocol/kubelet'
 import type { ContainerInput, VolumeFile } from '#protocol/workload'
 import {
   type ActionResult,
+  type Effect,
   type EventDeliveryMetadata,
   monitor,
   send,
@@ -44,7 +45,6 @@ import {
   persistSandboxRecord,
   type SandboxRecord,
   toCriContainerStatus,
-  withDiskSync,
 } from './records.ts'
 import { CONTAINER_CREATE_MS } from './timings.ts'
 import { getVolumeKey, reportEarlierNestedFiles } from './volumes.ts'
@@ -84,9 +84,26 @@ export function createContainer(
     startedAt: 0,
     exit: undefined,
   }
-  const error = findCreateError(runtime, record, sandbox)
+  const error = findNameConflict(runtime, record, sandbox) ?? findCreateError(runtime, record, sandbox)
   if (error !== undefined) return [{}, failCriCall(delivery, 'Unknown', error)]
   return persistAndSpawnContainer(runtime, record, { ...sandbox, containers: [...sandbox.containers, id] }, delivery)
+}
+
+/**
+ * Refuses the retry of a start that has timed out but still takes effect. A real runtime also reserves the name of a
+ * container that was only created. That would block the simulated kubelet, which receives no event about it.
+ */
+function findNameConflict(runtime: ContainerdContext, { config, pod }: ContainerRecord, sandbox: SandboxRecord) {
+  const { name, attempt } = config.metadata
+  const ownerId = sandbox.containers.find((id) => {
+    const other = runtime.containers.get(id)
+    if (other === undefined || other.exit !== undefined) return false
+    const wasStarted = other.startedAt > 0 || runtime.waiting.has(`start ${id}`)
+    return wasStarted && other.config.metadata.name === name && other.config.metadata.attempt === attempt
+  })
+  if (ownerId === undefined) return undefined
+  const fullName = [name, pod.name, pod.namespace, pod.uid, attempt].join('_')
+  return RUNTIME_PROFILES[runtime.name].formatNameConflict('container', fullName, ownerId)
 }
 
 function findCreateError(runtime: ContainerdContext, record: ContainerRecord, sandbox: SandboxRecord) {
@@ -113,7 +130,8 @@ function persistAndSpawnContainer(
   return [
     change,
     [
-      ...withDiskSync(persistContainerRecord(record), persistSandboxRecord(sandbox)),
+      persistContainerRecord(record),
+      persistSandboxRecord(sandbox),
       spawnProcess(address, 'container', {
         ...buildContainerInput(runtime, record, sandbox, delivery.self),
         stopsWithRuntime: !RUNTIME_PROFILES[runtime.name].liveRestore,
@@ -223,8 +241,8 @@ export function handleContainerStarted(
     { containers: runtime.containers.set(id, record), waiting: runtime.waiting.delete(`start ${id}`) },
     [
       persistContainerRecord(record),
-      ...getPendingCriCallers(runtime, `start ${id}`).map((caller) => respondToCriCall(caller)),
       ...publishContainerEvent(runtime, toContainerEvent(runtime, record, 'CONTAINER_STARTED_EVENT')),
+      ...getPendingCriCallers(runtime, `start ${id}`).map((caller) => respondToCriCall(caller)),
     ],
   ]
 }
@@ -248,8 +266,9 @@ export function handleContainerExit(
       waiting: runtime.waiting.delete(`start ${id}`).delete(`stop ${id}`),
     },
     [
-      ...withDiskSync(persistContainerRecord(record)),
+      persistContainerRecord(record),
       release,
+      ...publishContainerEvent(runtime, toContainerEvent(runtime, record, 'CONTAINER_STOPPED_EVENT')),
       ...getPendingCriCallers(runtime, `start ${id}`).map((caller) =>
         failCriCall(
           caller,
@@ -258,7 +277,6 @@ export function handleContainerExit(
         ),
       ),
       ...getPendingCriCallers(runtime, `stop ${id}`).map((caller) => respondToCriCall(caller)),
-      ...publishContainerEvent(runtime, toContainerEvent(runtime, record, 'CONTAINER_STOPPED_EVENT')),
     ],
   ]
 }
@@ -313,6 +331,15 @@ export function cancelContainerStops(runtime: ContainerdContext): ActionResult<C
   ]
 }
 
+/** Ends the process of a container that is being removed. If the container still runs, it is killed first. */
+export function deleteContainerProcess(runtime: ContainerdContext, id: string): Effect[] {
+  const record = runtime.containers.get(id)
+  if (record === undefined || record.exit !== undefined) return []
+  const address = getContainerAddress(runtime, id)
+  const kill = record.startedAt > 0 ? [send(address, { type: 'container.stop', graceMs: 0 })] : []
+  return [...kill, send(address, { type: 'container.delete' })]
+}
+
 export function removeContainer(
   runtime: ContainerdContext,
   { containerId: id }: RemoveContainer,
@@ -327,7 +354,7 @@ export function removeContainer(
   return [
     { containers: runtime.containers.delete(id), sandboxes },
     [
-      ...(record.exit === undefined ? [send(getContainerAddress(runtime, id), { type: 'container.delete' })] : []),
+      ...deleteContainerProcess(runtime, id),
       ...(sandbox === undefined ? [] : [persistSandboxRecord(sandbox)]),
       deleteContainerdRecord('container', id),
       respondToCriCall(delivery),

@@ -63,6 +63,7 @@ export const getPendingCriCallers = ({ waiting }: ContainerdContext, operation: 
   waiting.get(operation) ?? NO_CALLERS
 const NO_CALLERS: readonly PendingCriCaller[] = []
 
+/** An event must precede the response to the call that caused it, or a relist after that call could miss the change. */
 export const publishContainerEvent = ({ streams }: ContainerdContext, event: ContainerEvent): readonly Effect[] =>
   streams.map((stream) => pushToStream(stream, { type: 'cri.events', events: [event] }))
 

@@ -15,7 +15,7 @@ import {
 } from './context.ts'
 import { type ImagePullFinishedEvent, type ImagePullInput, imagePullActor } from './image-pull.ts'
 import { doImagesFitOnDisk, reportImageUsage } from './image-usage.ts'
-import { persistImageRecord, withDiskSync } from './records.ts'
+import { persistImageRecord } from './records.ts'
 import { IMAGE_PULL_OVERHEAD_MS } from './timings.ts'
 
 /** Starts an image pull, or joins an in-flight pull of the same image. */
@@ -61,7 +61,7 @@ export function handleImagePullFinished(
     return [{ waiting }, [...failures, ...reportImageUsage(runtime, { hasFilledDisk: true })]]
   }
   const effects = [
-    ...withDiskSync(persistImageRecord(name, image)),
+    persistImageRecord(name, image),
     ...callers.map((caller) => respondToCriCall(caller, { image })),
     ...reportImageUsage(pulled),
   ]

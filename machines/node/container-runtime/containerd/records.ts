@@ -13,7 +13,7 @@ import type {
   PodSandboxStatus,
 } from '#protocol/cri'
 import type { ContainerExitStatus, VolumeFile } from '#protocol/workload'
-import { deriveRandom, type Effect, syncDisk, writeDisk } from '#runtime/actor/contract'
+import { deriveRandom, type Effect, writeDisk } from '#runtime/actor/contract'
 import { SortedMap } from '#runtime/base/sorted-map'
 import { type CniAttachments, EMPTY_CNI_ATTACHMENTS } from '../../cni/bridge.ts'
 import { RUNTIME_PROFILES } from '../profiles.ts'
@@ -76,22 +76,22 @@ export function loadContainerdRecords(disk: SortedMap<unknown> | undefined): Con
 }
 
 /**
- * Appends a disk sync so that the writes survive a power loss. Real containerd syncs every bolt transaction; the
- * simulation syncs only where it matters.
+ * Writes a record that survives a power loss, because a real runtime syncs each transaction before it responds. The
+ * write also succeeds on a full disk, so that the kubelet can still evict pods.
  */
-export const withDiskSync = (...effects: readonly Effect[]): readonly Effect[] => [...effects, syncDisk('records')]
+export const persistRecord = (key: string, value: unknown): Effect => ({ ...writeDisk(key, value), isDurable: true })
 
-export const persistSandboxRecord = (record: SandboxRecord): Effect => writeDisk(`sandbox/${record.id}`, record)
-export const persistContainerRecord = (record: ContainerRecord): Effect => writeDisk(`container/${record.id}`, record)
-export const persistImageRecord = (name: string, image: Image | undefined): Effect => writeDisk(`image/${name}`, image)
-export const persistIpAllocations = (allocations: CniAttachments): Effect => writeDisk('allocations', allocations)
+export const persistSandboxRecord = (record: SandboxRecord): Effect => persistRecord(`sandbox/${record.id}`, record)
+export const persistContainerRecord = (record: ContainerRecord): Effect =>
+  persistRecord(`container/${record.id}`, record)
+export const persistImageRecord = (name: string, image: Image | undefined): Effect =>
+  persistRecord(`image/${name}`, image)
+export const persistIpAllocations = (allocations: CniAttachments): Effect => persistRecord('allocations', allocations)
 /** A container does not wait for the disk, so a sync would complete after its `fsync` has returned. */
-export const persistVolumeFiles = (name: string, files: SortedMap<VolumeFile>): Effect => ({
-  ...writeDisk(`volume/${name}`, files),
-  isDurable: true,
-})
+export const persistVolumeFiles = (name: string, files: SortedMap<VolumeFile>): Effect =>
+  persistRecord(`volume/${name}`, files)
 export const deleteContainerdRecord = (kind: 'sandbox' | 'container', id: string): Effect =>
-  writeDisk(`${kind}/${id}`, undefined)
+  persistRecord(`${kind}/${id}`, undefined)
 
 /** Derives a container or sandbox ID of 64 hexadecimal digits from the seed and labels. */
 export const generateContainerdId = (seed: number, ...labels: readonly (string | number)[]): string =>

@@ -64,6 +64,11 @@ export const selectActiveContainers = ({ sandboxes, containers }: PodRuntimeStat
   containers: containers.filter(({ podSandboxId }) => podSandboxId === sandboxes[0]?.id),
 })
 
+export const selectPodRuntimeState = ({ sandboxes, containers }: PodRuntimeState, uid = ''): PodRuntimeState => ({
+  sandboxes: sandboxes.filter(({ metadata }) => metadata.uid === uid),
+  containers: containers.filter(({ pod }) => pod.uid === uid),
+})
+
 /** Returns whether the pod needs a new sandbox, and the attempt number to use (`PodSandboxChanged`). */
 export function checkPodSandboxChanged(runtimeState: PodRuntimeState): {
   readonly changed: boolean
@@ -71,7 +76,8 @@ export function checkPodSandboxChanged(runtimeState: PodRuntimeState): {
 } {
   const last = runtimeState.sandboxes[0]
   if (last === undefined) return { changed: true, attempt: 0 }
-  const usable = last.state === 'READY' && last.ips.length > 0
+  const readyCount = runtimeState.sandboxes.filter(({ state }) => state === 'READY').length
+  const usable = readyCount === 1 && last.state === 'READY' && last.ips.length > 0
   return { changed: !usable, attempt: usable ? last.metadata.attempt : last.metadata.attempt + 1 }
 }
 
@@ -106,6 +112,17 @@ export function getContainersToDeleteInPod(runtimeState: PodRuntimeState): strin
     if (seenNames.includes(metadata.name)) return [id]
     seenNames.push(metadata.name)
     return []
+  })
+}
+
+/**
+ * Lists the containers that were replaced without having exited, because the kubelet or the runtime restarted during
+ * their start. A real runtime cancels such a start, and the kubelet's garbage collector removes the container.
+ */
+export function listAbandonedContainerIds(runtimeState: PodRuntimeState): string[] {
+  return runtimeState.containers.flatMap(({ id, state, metadata, createdAt }) => {
+    const latest = findLatestContainer(runtimeState, metadata.name) as ContainerStatus
+    return state !== 'EXITED' && createdAt < latest.createdAt ? [id] : []
   })
 }
 

@@ -42,7 +42,9 @@ import {
   getContainersToDeleteInPod,
   getInitAndRegularContainers,
   isInitContainer,
+  listAbandonedContainerIds,
   mergePodRuntimeState,
+  selectPodRuntimeState,
 } from './runtime-state.ts'
 import { buildTokenRequest, getTokenKey, getTokenRefreshTime, listPodTokenProjections } from './tokens.ts'
 import {
@@ -57,19 +59,24 @@ import {
 
 type Context = PodWorkerContext
 
-/** Merges a relist into the pod's runtime state and requests removal of old exited containers. */
-export function handlePodRelisted(context: Context, { changed, isFullList }: PodRelisted): ActionResult<Context> {
-  const before = isFullList === true ? { sandboxes: [], containers: [] } : context.runtimeState
-  const runtimeState = mergePodRuntimeState(before, changed, context.removed)
-  const hasChanges = changed.containers.length + changed.sandboxes.length > 0 || isFullList === true
-  const obsoleteIds = getContainersToDeleteInPod(runtimeState)
-  const { syncRequested, removed } = context
-  if (obsoleteIds.length === 0) return [{ runtimeState, syncRequested: syncRequested || hasChanges }, []]
-  const event: ContainerCleanupRequest = { type: 'cleanup.request', containers: obsoleteIds, sandboxes: [] }
-  return [
-    { runtimeState, syncRequested: syncRequested || hasChanges, removed: [...removed, ...obsoleteIds] },
-    [send(context.parts.containerDeletor, event)],
-  ]
+/** Merges a relist into the pod's runtime state and requests removal of the containers that are no longer needed. */
+export function handlePodRelisted(context: Context, event: PodRelisted): ActionResult<Context> {
+  const { isFullList = false } = event
+  // A worker is addressed by the pod's name, which an earlier pod may have had.
+  const changed = selectPodRuntimeState(event.changed, context.pod.metadata.uid)
+  const before = isFullList ? EMPTY_POD_RUNTIME_STATE : context.runtimeState
+  const listed = mergePodRuntimeState(before, changed, context.removed)
+  const abandonedIds = listAbandonedContainerIds(listed)
+  const hasChanges = changed.containers.length + changed.sandboxes.length > 0 || isFullList
+  const change = {
+    runtimeState: mergePodRuntimeState(listed, EMPTY_POD_RUNTIME_STATE, abandonedIds),
+    syncRequested: context.syncRequested || hasChanges,
+    awaitsRelist: false,
+  }
+  const obsoleteIds = [...abandonedIds, ...getContainersToDeleteInPod(listed)]
+  if (obsoleteIds.length === 0) return [change, []]
+  const request: ContainerCleanupRequest = { type: 'cleanup.request', containers: obsoleteIds, sandboxes: [] }
+  return [{ ...change, removed: [...context.removed, ...obsoleteIds] }, [send(context.parts.containerDeletor, request)]]
 }
 
 /**
@@ -90,6 +97,8 @@ export function beginPodSync(context: Context, self: Address, at: number): Actio
   const change: Partial<Context> = {
     syncSnapshot,
     status,
+    isStatusCached: true,
+    mayHaveChangedRuntime: false,
     runtimeState: syncSnapshot,
     removed: [],
     pulledVolumes: [],
@@ -277,6 +286,16 @@ export const requestStopPodSandbox = (context: Context): Effect =>
     podSandboxId: getReadySandboxId(context) ?? '',
   })
 
+/** Notes the response to `requestStopPodSandbox`, so that the next request is for any other sandbox that is ready. */
+export function markSandboxStopped(context: Context): Partial<Context> {
+  const { syncSnapshot } = context
+  const stoppedId = getReadySandboxId(context)
+  const sandboxes = syncSnapshot.sandboxes.map((sandbox) =>
+    sandbox.id === stoppedId ? { ...sandbox, state: 'NOTREADY' as const } : sandbox,
+  )
+  return { syncSnapshot: { ...syncSnapshot, sandboxes }, sandbox: undefined }
+}
+
 export function requestRunPodSandbox(context: Context): Effect[] {
   const { pod, actions, syncSnapshot } = context
   const config = generatePodSandboxConfig(pod, actions.attempt)
@@ -318,11 +337,17 @@ export function toCriError(
 /** A failed sync is retried after 10 to 15 s, rounded up to the next tick of the sync loop. */
 const ERROR_BACKOFF_MS = 10_000
 const JITTER_MS = 5_000
-export function finishPodSync({ failed, parts }: Context, seed: number, at: number): Partial<Context> {
-  if (!failed) return { syncedAt: at, retryAt: 0 }
+export function finishPodSync(context: Context, seed: number, at: number): ActionResult<Context> {
+  const { failed, parts } = context
+  const change = { syncedAt: at, awaitsRelist: context.mayHaveChangedRuntime, retryAt: 0 }
+  if (!failed) return [change, []]
   const jitter = (deriveRandom(seed, 'retry', Math.floor(at / 1_000)) * JITTER_MS) / 2 ** 32
   const due = at + ERROR_BACKOFF_MS + jitter
-  return { syncedAt: at, retryAt: at + getDelayToKubeletTickAtOrAfterMs(parts.startedAt, due, at) }
+  return [
+    { ...change, retryAt: at + getDelayToKubeletTickAtOrAfterMs(parts.startedAt, due, at) },
+    // The PLEG reports every change unasked, but a failed call may have made none.
+    change.awaitsRelist ? [send(parts.pleg, { type: 'relist.awaited' })] : [],
+  ]
 }
 
 /** Lists the tokens, volume sources and image pull secrets that are not cached. They are fetched one at a time. */

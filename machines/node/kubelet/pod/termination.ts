@@ -22,7 +22,7 @@ type Context = PodWorkerContext
  */
 export function beginPodTermination(context: Context, at: number): ActionResult<Context> {
   const status = computeCurrentPodStatus(context, context.runtimeState, false, at)
-  const change = { status, syncSnapshot: context.runtimeState }
+  const change = { status, isStatusCached: true, syncSnapshot: context.runtimeState }
   return [change, context.removedFromApi ? [] : setPodStatus(context, status, { mayRun: true })]
 }
 

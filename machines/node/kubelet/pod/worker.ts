@@ -46,8 +46,10 @@ export interface PodWorkerContext {
   readonly runtimeState: PodRuntimeState
   /** IDs of containers queued for removal, which later relists ignore. */
   readonly removed: readonly string[]
-  /** The status last sent to the status manager. */
+  /** The status last sent to the status manager or, before the first, the one in the API. */
   readonly status: core.PodStatus
+  /** Whether the status manager has `status`. It can restore only a status that it has cached. */
+  readonly isStatusCached: boolean
   readonly resizeConditions: readonly core.PodCondition[]
   readonly probes: ProbeResults
   readonly probesStarted: boolean
@@ -64,6 +66,10 @@ export interface PodWorkerContext {
   readonly deferredProbeResults: readonly ProbeResultUpdate[]
   /** When the last sync ended; the next one needs a newer relist. */
   readonly syncedAt: number
+  /** Whether the latest sync has asked the runtime to create or stop something, whatever the outcome. */
+  readonly mayHaveChangedRuntime: boolean
+  /** Whether such a sync has ended, and no relist has arrived since. */
+  readonly awaitsRelist: boolean
   /** When to retry after a failed sync, in ms since the epoch. */
   readonly retryAt: number
   /** The runtime state at the start of the current sync. */
@@ -114,6 +120,7 @@ export function createPodWorkerContext(
     runtimeState,
     removed: [],
     status: pod.status ?? {},
+    isStatusCached: false,
     resizeConditions: pod.status?.conditions?.filter(isResizeCondition) ?? [],
     probes: Object.fromEntries(survivors.map(({ id }) => [id, { startup: 'success', readiness: 'unknown' } as const])),
     probesStarted: false,
@@ -125,6 +132,8 @@ export function createPodWorkerContext(
     isSyncLoopSuspended: false,
     deferredProbeResults: [],
     syncedAt: 0,
+    mayHaveChangedRuntime: false,
+    awaitsRelist: false,
     retryAt: 0,
     syncSnapshot: runtimeState,
     actions: NO_POD_ACTIONS,
@@ -154,9 +163,17 @@ export const isSourceCached = ({ pod, objects, volumeFiles }: PodWorkerContext, 
 export const shouldPodTerminate = ({ pod, removedFromApi, completed, killRequest }: PodWorkerContext): boolean =>
   removedFromApi || completed || killRequest !== undefined || isTerminating(pod)
 
-/** Each sync requires a relist newer than the end of the previous sync (`podCache.GetNewerThan`). */
-export const hasRelistedSinceLastSync = ({ parts, syncedAt }: PodWorkerContext, at: number): boolean =>
-  hasKubeletTickBetween(parts.startedAt, syncedAt, at)
+/**
+ * Each sync requires a relist newer than the end of the previous sync (`podCache.GetNewerThan`). After a sync that
+ * may have changed the runtime, that relist must really arrive, or the next sync would repeat the change. After any
+ * other sync, the passing of a tick stands for the relist: there is nothing to repeat, and a relist that finds a
+ * change starts a sync of its own.
+ */
+export function hasRelistedSinceLastSync({ parts, syncedAt, awaitsRelist }: PodWorkerContext, at: number): boolean {
+  if (awaitsRelist) return false
+  const wasClockSetBack = at < syncedAt
+  return wasClockSetBack || hasKubeletTickBetween(parts.startedAt, syncedAt, at)
+}
 
 export const recordPodEvent = (
   { pod, parts }: PodWorkerContext,
@@ -211,9 +228,9 @@ interface SetStatusOptions {
   /** Sends the status even if it is unchanged. */
   readonly force?: boolean
 }
-/** Sends a pod status to the status manager unless it is unchanged (`updateStatusInternal`). */
+/** Sends a pod status to the status manager unless it has cached the same one (`updateStatusInternal`). */
 export function setPodStatus(context: PodWorkerContext, status: core.PodStatus, options: SetStatusOptions): Effect[] {
-  if (options.force !== true && deepEqual(status, context.status)) return []
+  if (options.force !== true && context.isStatusCached && deepEqual(status, context.status)) return []
   const { mayRun, finished = false } = options
   const event: SetPodStatusRequest = {
     type: 'status.set',

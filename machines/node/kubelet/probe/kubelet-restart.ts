@@ -4,7 +4,10 @@ import type { KubeletDependencies } from '#protocol/kubelet'
 
 const KUBELET_RESTART_GRACE_MS = 10_000
 
-/** Whether a container that started at `startedAt` keeps its status, because it is older than the kubelet (KEP-4781). */
+/**
+ * Whether a container that started at `startedAt` keeps its status, because it is older than the kubelet (KEP-4781).
+ * Only whole seconds count, so that the pod worker agrees with the probe workers, which read the time from the status.
+ */
 export const keepsStatusAfterRestart = (startedAt: number, kubelet: KubeletDependencies, features: Features): boolean =>
-  startedAt < kubelet.startedAt - KUBELET_RESTART_GRACE_MS &&
+  Math.floor(startedAt / 1_000) * 1_000 < kubelet.startedAt - KUBELET_RESTART_GRACE_MS &&
   !isEnabled(features, 'ChangeContainerStatusOnKubeletRestart')

@@ -66,6 +66,16 @@ export const hasProbedContainerExited = ({ containerStatus, containerId, reporte
   containerStatus?.state?.running === undefined &&
   reportedResult !== 'failure'
 
+/**
+ * Whether the status claims a success that this worker has not seen, as the first status of a restarted kubelet does.
+ * Upstream records the initial result at every first tick. In all other cases the status already agrees with that
+ * result, so the ticks before the first probe can be skipped.
+ */
+export function isPassingUnprobed({ containerStatus, containerId, kind }: ProbeState & ProbeSelector): boolean {
+  if (kind === 'liveness' || containerId !== '') return false
+  return (kind === 'startup' ? containerStatus?.started : containerStatus?.ready) === true
+}
+
 /** Timers are rounded to microseconds, so one may fire just before its tick. */
 const ROUNDING_MS = 0.001
 

@@ -244,8 +244,12 @@ const withUnknownTermination = (status: core.ContainerStatus): core.ContainerSta
 /** Builds the Failed status, without conditions, of a pod that failed admission (`rejectPod` in kubelet.go). */
 export function buildRejectedPodStatus(pod: Pod, reason: string, message: string, at: number): core.PodStatus {
   const { conditions: _, ...status } = pod.status ?? {}
+  const { containerStatuses, initContainerStatuses } = status
   return {
     ...status,
+    // A pod has these only if a restarted kubelet rejects it, which also removes its containers.
+    ...(containerStatuses && { containerStatuses: containerStatuses.map(withUnknownTermination) }),
+    ...(initContainerStatuses && { initContainerStatuses: initContainerStatuses.map(withUnknownTermination) }),
     phase: 'Failed',
     reason,
     message: `Pod was rejected: ${message}`,

@@ -53,6 +53,7 @@ import {
   handlePodRelisted,
   handleProbeResult,
   listVolumeSourcesToFetch,
+  markSandboxStopped,
   notifyProbesOfExistingContainers,
   PROBE_KINDS,
   planPodSync,
@@ -147,7 +148,8 @@ export const podWorkerActions = {
       : [setTimer('deadline', ms, { type: 'deadline.passed' })]
   }),
   'mark pod completed': update((_, __, { at }) => ({ completed: true, syncedAt: at })),
-  'finish sync': update((context, _, { seed, at }) => finishPodSync(context, seed, at)),
+  'expect runtime change': update(() => ({ mayHaveChangedRuntime: true })),
+  'finish sync': updateWithEffects((context, _, { seed, at }) => finishPodSync(context, seed, at)),
   'queue volume sources': update((context, _, { at }) => ({
     mountAttempts: context.mountAttempts + 1,
     keysToFetch: [...listVolumeSourcesToFetch(context, at), ...listResourceClaimKeys(context)],
@@ -211,10 +213,7 @@ export const podWorkerActions = {
     reportResizeOutcome(context, toCriError(event, context.parts.runtime).error),
   ]),
   'stop the sandbox': effect(requestStopPodSandbox),
-  'mark sandbox stopped': update(({ actions }) => ({
-    actions: { ...actions, killPod: false },
-    sandbox: undefined,
-  })),
+  'mark sandbox stopped': update(markSandboxStopped),
   'purge init containers': updateWithEffects(purgeInitContainers),
   'create sandbox': effect(requestRunPodSandbox),
   'store sandbox': update('cri.response', (_, { reply }) => storeCreatedSandbox(reply as RunPodSandboxResponse)),

@@ -101,7 +101,7 @@ export const startingContainerState = podWorkerSetup.createStateConfig({
       },
     },
     creating: {
-      entry: 'create container',
+      entry: ['create container', 'expect runtime change'],
       on: {
         'cri.response': { target: 'starting', actions: 'store container ID' },
         'cri.failed': { target: 'selectingNextStep', actions: 'record CreateContainerError' },

@@ -56,11 +56,11 @@ export const podSyncingState = podWorkerSetup.createStateConfig({
       ],
     },
     killing: {
-      entry: 'kill containers',
+      entry: ['kill containers', 'expect runtime change'],
       always: { guard: 'all container kills finished', target: 'executingActions' },
     },
     stoppingSandbox: {
-      entry: 'stop the sandbox',
+      entry: ['stop the sandbox', 'expect runtime change'],
       on: {
         'cri.response': { target: 'executingActions', actions: 'mark sandbox stopped' },
         'cri.failed': { target: 'finishingSync', actions: 'fail the sync' },
@@ -69,7 +69,7 @@ export const podSyncingState = podWorkerSetup.createStateConfig({
       after: { 'runtime request timeout': { target: 'finishingSync', actions: 'fail the sync' } },
     },
     creatingSandbox: {
-      entry: ['purge init containers', 'create sandbox'],
+      entry: ['purge init containers', 'create sandbox', 'expect runtime change'],
       on: {
         'cri.response': { target: 'executingActions', actions: ['store sandbox', 'report sandbox ready'] },
         'cri.failed': { target: 'finishingSync', actions: 'record FailedCreatePodSandBox' },

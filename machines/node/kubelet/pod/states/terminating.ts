@@ -24,7 +24,11 @@ export const podTerminatingState = podWorkerSetup.createStateConfig({
     },
     stoppingSandbox: {
       entry: 'stop the sandbox',
-      on: { 'cri.response': 'listingContainers', 'cri.failed': 'backingOff', 'call.lost': 'backingOff' },
+      on: {
+        'cri.response': { target: 'containersStopped', actions: 'mark sandbox stopped' },
+        'cri.failed': 'backingOff',
+        'call.lost': 'backingOff',
+      },
       after: { 'runtime request timeout': 'backingOff' },
     },
     listingContainers: {
