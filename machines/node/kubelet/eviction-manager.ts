@@ -1,6 +1,7 @@
 /**
  * Evicts pods that exceed their storage limits, and one pod at a time while the node is short of memory or disk
- * (pkg/kubelet/eviction). The real manager checks every 10 s. The simulation skips checks that cannot find anything new.
+ * (pkg/kubelet/eviction). The real manager checks every 10 s. The simulation skips checks that cannot find anything new:
+ * containers, the runtime and the host report each change of usage, and repeat it for a restarted kubelet.
  * It also stands for the OOM watcher (pkg/kubelet/oom), which only records an Event.
  */
 import { setup } from 'xstate'
@@ -11,9 +12,9 @@ import { hostActor } from '#protocol/host'
 import { type EvictionManagerInput, type EvictionManagerProtocol, RUNTIME_REQUEST_TIMEOUT_MS } from '#protocol/kubelet'
 import {
   type ContainerUsageChanged,
+  type HostUsage,
   type ImageUsage,
   type KillPodRequest,
-  type MemoryAndDiskUsage,
   NO_MEMORY_OR_DISK_USAGE,
   type NodePressureChanged,
   type NodePressureCondition,
@@ -54,7 +55,7 @@ import { nodeStatusActor } from './node-status.ts'
 interface EvictionManagerContext extends EvictionManagerInput {
   /** Keyed by pod UID. */
   readonly stats: SortedMap<PodStats>
-  readonly hostUsage: MemoryAndDiskUsage
+  readonly hostUsage: HostUsage
   readonly images: readonly ImageUsage[]
   /** Whether a pull has run out of space since images were last collected. */
   readonly hasFilledDisk: boolean
@@ -172,11 +173,12 @@ const evictPods = (
 ]
 
 /** Blames the host's usage of a resource or, if the pods meet the threshold without that, the pod that uses most. */
-function blameConsumer({ pods, parts }: EvictionManagerContext, { field }: MetEvictionThreshold): Cause {
+function blameConsumer({ pods, parts, hostUsage }: EvictionManagerContext, { field }: MetEvictionThreshold): Cause {
   const thresholds = findMetThresholds(pods, NO_MEMORY_OR_DISK_USAGE, parts.capacity)
   const [largest] = pods.toSorted((a, b) => getPodUsageBytes(b, field) - getPodUsageBytes(a, field))
   if (largest && thresholds.some((each) => each.field === field)) return { queued: getUid(largest.pod) }
-  return { queued: field, queuedAt: hostActor.at(parts.node) }
+  const isFilled = field === 'diskBytes' && hostUsage.isDiskFull
+  return { queued: isFilled ? 'isDiskFull' : field, queuedAt: hostActor.at(parts.node) }
 }
 
 /** What a check finds is caused by the usage that it is about, not by the report that set the timer. */

@@ -1,6 +1,7 @@
 /**
  * Keeps the Node's status up to date (pkg/kubelet/kubelet_node_status.go). Changes are written at the next 10 s sync,
- * and an unchanged status every 5 minutes. Unlike the real kubelet, the simulation skips syncs that would do nothing.
+ * and an unchanged status every 5 minutes. Unlike the real kubelet, the simulation skips syncs that would do nothing:
+ * each input of the status, a foreign write and a failed report all mark it as stale.
  */
 
 import { setup } from 'xstate'

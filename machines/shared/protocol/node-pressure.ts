@@ -21,10 +21,14 @@ export interface ContainerUsageChanged {
   readonly container: string
   readonly usage: ContainerUsage
 }
+export interface HostUsage extends MemoryAndDiskUsage {
+  /** Whether no disk space is left, whatever `diskBytes` says and however much is reclaimed. */
+  readonly isDiskFull?: boolean
+}
 /** Sets what processes outside pods use. The host stores it and passes it to the eviction manager and the OOM killer. */
 export interface HostUsageChanged {
   readonly type: 'usage.hostChanged'
-  readonly usage: Partial<MemoryAndDiskUsage>
+  readonly usage: Partial<HostUsage>
 }
 /** A pulled image whose size was declared. */
 export interface ImageUsage {

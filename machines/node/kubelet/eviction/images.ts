@@ -1,13 +1,13 @@
 /** Image garbage collection under disk pressure (`DeleteUnusedImages` in pkg/kubelet/images/image_gc_manager.go). */
 import { parseImageName } from '#api/meta/image-name'
 import type { ContainerStatus } from '#protocol/cri'
-import type { ImageUsage, MemoryAndDiskUsage } from '#protocol/node-pressure'
+import type { HostUsage, ImageUsage, MemoryAndDiskUsage } from '#protocol/node-pressure'
 import type { Pod } from '#protocol/objects'
 import { getInitAndRegularContainers } from '../pod/runtime-state.ts'
 
-export const addImageUsage = (host: MemoryAndDiskUsage, images: readonly ImageUsage[]): MemoryAndDiskUsage => ({
+export const addImageUsage = (host: HostUsage, images: readonly ImageUsage[]): MemoryAndDiskUsage => ({
   ...host,
-  diskBytes: images.reduce((sum, { sizeBytes }) => sum + sizeBytes, host.diskBytes),
+  diskBytes: host.isDiskFull ? Infinity : images.reduce((sum, { sizeBytes }) => sum + sizeBytes, host.diskBytes),
 })
 
 /** Whether a pod has a container of the image, or names it for a volume or for a container that is yet to be created. */

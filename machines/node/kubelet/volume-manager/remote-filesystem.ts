@@ -35,7 +35,7 @@ export interface RemoteFilesystemInput {
 export interface RemoteFilesystemProtocol {
   readonly machine: 'remote-filesystem'
   readonly input: RemoteFilesystemInput
-  readonly events: { readonly type: 'filesystem.unmount' } | VolumeChanged
+  readonly events: { readonly type: 'filesystem.unmount'; readonly user: Address } | VolumeChanged
   readonly calls: Exchange<{ readonly type: 'filesystem.mount' }, FilesystemStatus>
 }
 export const remoteFilesystemActor = defineActor<RemoteFilesystemProtocol, [node: string, volumeId: string]>(
@@ -94,7 +94,9 @@ export const remoteFilesystemMachine = setup({
   actions: {
     'connect to storage': effect(({ volume }) => openStream(STORAGE_ADDRESS, { type: 'storage.connect', volume })),
     'add user': update(({ users = [] }, _, { from }) => ({ users: [...new Set([...users, from])] })),
-    'remove user': update(({ users = [] }, _, { from }) => ({ users: users.filter((user) => user !== from) })),
+    'remove user': update('filesystem.unmount', ({ users = [] }, { user }) => ({
+      users: users.filter((other) => other !== user),
+    })),
     'confirm mount': respondWithStatus(true),
     'defer mount': respondWithStatus(false),
     'buffer writes': update('volume.changed', ({ files, dirty, sequence }, event) => ({

@@ -68,18 +68,33 @@ const offsetSchema = v.custom<Offset>(
 export const toOffsetMs = (offset: Offset): number =>
   typeof offset === 'string' && offset.startsWith('-') ? -toMilliseconds(offset.slice(1)) : toMilliseconds(offset)
 
+const setUsage =
+  (host: string, usage: HostUsageChanged['usage']) =>
+  ({ system }: ClusterHosts): void => {
+    const event: HostUsageChanged = { type: 'usage.hostChanged', usage }
+    system.send(hostActor.at(host), event)
+  }
+
+/** Fails the host's disk syncs, and tells its kubelet if it has one. */
+function planFullDisk(host: string): FaultEffect {
+  const setDiskFull = (isDiskFull: boolean) => (cluster: ClusterHosts) => {
+    cluster.system.operate({ op: isDiskFull ? 'fillDisk' : 'freeDisk', host })
+    if (hasKubelet(cluster, host)) setUsage(host, { isDiskFull })(cluster)
+  }
+  const apply = setDiskFull(true)
+  const keptBy = { address: hostActor.at(host), restore: apply }
+  return { target: `disk space ${host}`, apply, revert: afterLastFault(setDiskFull(false)), keptBy }
+}
+
+const hasKubelet = (cluster: ClusterHosts, host: string): boolean =>
+  listUnitProcesses(cluster, host).includes(kubeletActor.at(host))
+
 function definePressure(
   resource: 'memory' | 'disk',
   field: keyof MemoryAndDiskUsage,
   summary: string,
   getRandomBytes: (random: RandomChoices, node: string) => number,
 ) {
-  const setUsage =
-    (host: string, bytes: number) =>
-    ({ system }: ClusterHosts): void => {
-      const event: HostUsageChanged = { type: 'usage.hostChanged', usage: { [field]: bytes } }
-      system.send(hostActor.at(host), event)
-    }
   return defineFault(
     { ...HOST_FIELDS, quantity: sizeSchema },
     {
@@ -88,15 +103,15 @@ function definePressure(
       isAnnounced: true,
       describe: ({ host, quantity }) => `consume ${quantity} of ${resource} on ${host}`,
       check({ host }, cluster) {
-        const nodes = cluster.system.hosts.filter((name) =>
-          listUnitProcesses(cluster, name).includes(kubeletActor.at(name)),
-        )
+        const nodes = cluster.system.hosts.filter((name) => hasKubelet(cluster, name))
         requireName('node with a kubelet', host, nodes)
       },
       plan({ host, quantity }) {
-        const apply = setUsage(host, parseQuantityValue(quantity))
+        const apply = setUsage(host, { [field]: parseQuantityValue(quantity) })
         const keptBy = { address: hostActor.at(host), restore: apply }
-        return [{ target: `${resource} ${host}`, apply, revert: toPreviousValue(setUsage(host, 0)), keptBy }]
+        return [
+          { target: `${resource} ${host}`, apply, revert: toPreviousValue(setUsage(host, { [field]: 0 })), keptBy },
+        ]
       },
       findRandomSkipReason: findWorkerSkipReason,
       pickRandom(random) {
@@ -193,17 +208,12 @@ export const HOST_FAULTS = {
   ),
 
   'fill-disk': defineFault(HOST_FIELDS, {
-    summary: "Fills a host's disk, so that a process crashes on its next disk sync.",
+    summary:
+      "Fills a host's disk. A process such as etcd crashes on its next disk sync, and a kubelet evicts its pods.",
     positional: ['host'],
     describe: ({ host }) => `fill the disk of ${host}`,
     check: checkHost,
-    plan: ({ host }) => [
-      {
-        target: `disk space ${host}`,
-        apply: operate({ op: 'fillDisk', host }),
-        revert: afterLastFault(operate({ op: 'freeDisk', host })),
-      },
-    ],
+    plan: ({ host }) => [planFullDisk(host)],
     pickRandom: ({ host }) => ({ host }),
   }),
 

@@ -47,6 +47,19 @@ test('notifies the pod worker of a container event at the next tick', () => {
   ])
 })
 
+test('tells the kubelet of a sandbox that becomes ready between the two lists', () => {
+  const sandbox = createSandboxStatus()
+  const actor = startPleg()
+    .on(criResponse({ sandboxes: [createSandboxStatus('NOTREADY')] }))
+    .on({ type: 'cri.events', events: [{ kind: 'CONTAINER_STARTED_EVENT', pod: sandbox.metadata, sandbox }] })
+    .on(criResponse({ containers: [] }))
+    .after('until the next relist')
+  expect(actor.effectsOfType('send')[0]?.event).toMatchObject({
+    type: 'runtime.podChanged',
+    changed: { sandboxes: [sandbox] },
+  })
+})
+
 test('notifies a waiting worker even if nothing changed', () => {
   const actor = startIdle().on({ type: 'relist.awaited' }, { from: 'pod-worker/node-1/default/other' })
   expect(actor.state).toBe('waitingForTick')

@@ -50,7 +50,31 @@ test("notifies the worker of a deletion but not of the kubelet's own status writ
   expect(echo).not.toContainEqual(expect.objectContaining({ event: expect.objectContaining({ type: 'pod.updated' }) }))
   const deleting = { ...web, metadata: { ...web.metadata, deletionTimestamp: 'x' } }
   expect(applyDelta(stateWithPod(), web, deleting)[1]).toMatchObject([{ event: { type: 'pod.updated' } }])
-  expect(podUpdateNeedsSync(web, { ...web, status: { conditions: [{ type: 'gate', status: 'True' }] } })).toBe(true)
+})
+test.each([
+  ['gate', true],
+  ['DisruptionTarget', false],
+])('only a readiness gate starts a sync: %s', (type, needsSync) => {
+  const pod = makePendingPod({ readinessGates: [{ conditionType: 'gate' }] })
+  expect(podUpdateNeedsSync(pod, { ...pod, status: { conditions: [{ type, status: 'True' }] } })).toBe(needsSync)
+})
+test('a pod that had finished before the kubelet started holds its name until its worker reports', () => {
+  const failed = { ...namedPod('web', 'u1'), status: { phase: 'Failed' } }
+  const [pods] = applyDelta(EMPTY_POD_MANAGER_STATE, undefined, failed)
+  expect(pods.used).toEqual(EMPTY_POD_MANAGER_STATE.used)
+  expect(applyDelta(pods, failed, namedPod('web', 'u2'))[1]).toMatchObject([
+    { event: { type: 'status.remove' } },
+    { event: { type: 'pod.removed' } },
+  ])
+})
+test('removes the stopped sandbox of an earlier pod with the same name', () => {
+  const listed = storeRuntimePods(EMPTY_POD_MANAGER_STATE, {
+    type: 'runtime.listed',
+    sandboxes: [createSandboxStatus('NOTREADY')],
+    containers: [],
+  })
+  const [pods] = applyDelta(listed, undefined, namedPod('web', 'u2'))
+  expect(killOrphanedPods(pods, KUBELET_DEPENDENCIES)[1]).toMatchObject([{ event: { sandboxes: ['s0'] } }])
 })
 test('forwards every observed status change to the status manager', () => {
   const ready = (status: string, podIP = ''): Pod => ({

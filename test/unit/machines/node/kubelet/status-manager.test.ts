@@ -57,6 +57,16 @@ test('does not patch an unchanged status', () => {
   ).toBe(IDLE)
 })
 
+test('stops reconciling once its own status has become the observed one', () => {
+  const pod = { ...makePendingPod(), status: RUNNING }
+  const differing = startStatusManager()
+    .on(setStatusEvent({ phase: 'Pending' }))
+    .on(apiSuccess(makePendingPod()))
+    .on({ type: 'status.observed', key: 'default/web', pod })
+  expect(differing.state).toBe(RETRY_PENDING)
+  expect(differing.on(setStatusEvent(RUNNING)).on(apiSuccess(pod)).state).toBe(IDLE)
+})
+
 test('withholds a terminal phase while containers may be running', () => {
   const actor = startStatusManager()
     .on(setStatusEvent({ phase: 'Failed', podIP: '10.0.0.1' }))

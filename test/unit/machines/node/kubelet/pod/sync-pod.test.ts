@@ -63,9 +63,9 @@ test('a full relist replaces the runtime state', () => {
   expect(change.runtimeState?.containers).toEqual([])
 })
 test('retries a failed sync after 10 to 15 s, rounded up to a tick', () => {
-  expect(finishPodSync(createContext(), 1, START_TIME_MS)).toEqual({ syncedAt: START_TIME_MS, retryAt: 0 })
+  expect(finishPodSync(createContext(), 1, START_TIME_MS)[0]).toMatchObject({ syncedAt: START_TIME_MS, retryAt: 0 })
   for (const seed of [1, 2, 3, 4, 5]) {
-    const { retryAt = 0 } = finishPodSync(createContext({ failed: true }), seed, START_TIME_MS + 300)
+    const [{ retryAt = 0 }] = finishPodSync(createContext({ failed: true }), seed, START_TIME_MS + 300)
     expect(retryAt % 1_000).toBe(0)
     expect(retryAt - START_TIME_MS).toBeGreaterThanOrEqual(11_000)
     expect(retryAt - START_TIME_MS).toBeLessThanOrEqual(16_000)

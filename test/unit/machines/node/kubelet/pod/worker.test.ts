@@ -49,8 +49,8 @@ test('the deadline counts from the start of the pod', () => {
   ).toBe(40_000)
   expect(getDelayToActiveDeadlineMs(createContext(makePendingPod(), { status }), START_TIME_MS)).toBeUndefined()
 })
-test('sends an unchanged status only when forced', () => {
-  const workerContext = createContext()
+test('sends a cached status again only when forced', () => {
+  const workerContext = createContext(makePendingPod(), { isStatusCached: true })
   expect(setPodStatus(workerContext, { phase: 'Pending' }, { mayRun: true })).toEqual([])
   expect(
     setPodStatus(workerContext, { phase: 'Pending' }, { mayRun: false, finished: true, force: true }),

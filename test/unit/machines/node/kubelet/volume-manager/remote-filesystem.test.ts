@@ -7,7 +7,7 @@ const runtime = 'containerd/node-1'
 const file = { kind: 'file', content: '', size: 0 }
 const [MOUNT, UNMOUNT, WRITE] = [
   { type: 'filesystem.mount' },
-  { type: 'filesystem.unmount' },
+  { type: 'filesystem.unmount', user: 'a' },
   { type: 'volume.changed', files: [{ path: '/new', file }] },
 ]
 const update = (acknowledged = 0) => ({

@@ -6,6 +6,7 @@ import { apiFailure, apiSuccess, callLostEvent, criFailure, makePendingPod } fro
 import {
   advancePastImageStatus,
   atSeconds,
+  EMPTY_RELIST,
   getEventMessages,
   getSentEvents,
   type PodWorkerHarness,
@@ -67,9 +68,9 @@ export default (): void => {
       expect(first.state).toBe('syncing.mounting.waitingForMount')
       const mounted = first.after('mount poll interval')
       expect(mounted.state).toBe('syncing.creatingSandbox')
-      expect(mounted.on(criFailure('no CNI')).on(podUpdatedEvent(podWithVolume), atSeconds(2)).state).toBe(
-        'syncing.creatingSandbox',
-      )
+      expect(
+        mounted.on(criFailure('no CNI')).on(EMPTY_RELIST).on(podUpdatedEvent(podWithVolume), atSeconds(2)).state,
+      ).toBe('syncing.creatingSandbox')
     })
     test('creates no container before Services have been listed', () => {
       const actor = startPodWorker(makePendingPod(), { services: undefined })
@@ -86,6 +87,7 @@ export default (): void => {
         .on(configMapResponse)
         .after('mount poll interval')
         .on(criFailure('no CNI'))
+        .on(EMPTY_RELIST)
         .on(
           { type: 'cache.changed', resource: 'configmaps', deltas: [{ key: 'default/m', current }] },
           { from: 'reflector/node-1/default/web/configmaps/m' },
@@ -93,24 +95,27 @@ export default (): void => {
       expect(actor.context.volumeFiles).toEqual({ v: {} })
       expect(actor.on({ type: 'sync.due' }, atSeconds(70)).context.volumeFiles).toEqual({ v: { k: 'new' } })
     })
-    test('keeps the old token if its refresh fails', () => {
+    test('keeps the old token if its refresh fails, and tries again if the clock was set back', () => {
       const sources = [{ serviceAccountToken: { path: 'token', expirationSeconds: 600 } }]
       const token = {
         metadata: { creationTimestamp: '1970-01-01T00:00:00Z' },
         spec: { expirationSeconds: 600 },
         status: { token: 'old' },
       }
-      const actor = startPodWorker(makePendingPod({ volumes: [{ name: 'v', projected: { sources } }] }))
+      const mounted = startPodWorker(makePendingPod({ volumes: [{ name: 'v', projected: { sources } }] }))
         .on(apiSuccess(token))
         .after('mount poll interval')
         .on(criFailure('no CNI'))
-        .on({ type: 'sync.due' }, atSeconds(600))
-        .on(callLostEvent('api'))
+        .on(EMPTY_RELIST)
+      const early = mounted.on({ type: 'sync.due' }, { at: 1_000 })
+      expect(early.effectsOfType('setTimer').map(({ key }) => key)).toContain('token refresh')
+      const actor = mounted.on({ type: 'sync.due' }, atSeconds(600)).on(callLostEvent('api'))
       expect([actor.state, actor.context.volumeFiles]).toEqual(['syncing.creatingSandbox', { v: { token: 'old' } }])
     })
     test('handles no retry or probe result while the sync loop is suspended', () => {
       const actor = startPodWorker()
         .on(criFailure('no CNI'))
+        .on(EMPTY_RELIST)
         .on({ type: 'syncLoop.suspended' })
         .on({ type: 'probe.result', containerId: 'c0', kind: 'liveness', result: 'failure' })
         .after('sync retry delay', atSeconds(15))

@@ -47,6 +47,7 @@ export const podRelistedEvent = (changed: object, overrides: object = {}) => ({
   changed,
   ...overrides,
 })
+export const EMPTY_RELIST = podRelistedEvent({ sandboxes: [], containers: [] })
 export const startRunningPod = (testPod: Pod = makePendingPod()) =>
   advancePastStartContainer(startPodWorker(testPod)).on(
     podRelistedEvent(createPodRuntimeState(createContainerStatus())),

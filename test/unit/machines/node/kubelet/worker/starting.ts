@@ -13,6 +13,7 @@ import {
   advancePastSandbox,
   advancePastStartContainer,
   atSeconds,
+  EMPTY_RELIST,
   getCriCalls,
   getEventMessages,
   getEventReasons,
@@ -111,15 +112,16 @@ export default (): void => {
       expect(actor.state).toBe('backingOff')
       expect(getEventReasons(actor)).toEqual(['FailedCreatePodSandBox'])
       expect(actor.context.retryAt - START_TIME_MS).toBeGreaterThanOrEqual(10_000)
+      expect(getSentEvents(actor.effects, 'relist.awaited')).toHaveLength(1)
       expect(actor.context.retryAt % 1_000).toBe(0)
-      const again = actor.after('sync retry delay', { at: actor.context.retryAt })
+      const again = actor.on(EMPTY_RELIST).after('sync retry delay', { at: actor.context.retryAt })
       expect(again.state).toBe('syncing.creatingSandbox')
     })
     test('backs off when RunPodSandbox times out', () => {
       expect(startPodWorker().after('runtime request timeout').state).toBe('backingOff')
     })
     test('an update during backoff starts a sync as soon as a newer relist exists', () => {
-      const actor = startPodWorker().on(criFailure('no CNI'))
+      const actor = startPodWorker().on(criFailure('no CNI')).on(EMPTY_RELIST)
       expect(actor.on(podUpdatedEvent(makePendingPod())).state).toBe('waitingForRelist')
       expect(actor.on(podUpdatedEvent(makePendingPod()), atSeconds(2)).state).toBe('syncing.creatingSandbox')
       expect(actor.on(podUpdatedEvent(withDeletionTimestamp()), atSeconds(2)).state).toBe(

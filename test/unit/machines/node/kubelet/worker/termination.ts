@@ -11,6 +11,7 @@ import {
   advancePastSandbox,
   advancePastStartContainer,
   atSeconds,
+  EMPTY_RELIST,
   getCriCalls,
   getEventMessages,
   getReportedPodStatus,
@@ -81,7 +82,7 @@ export default (): void => {
     test('fails a pod that exceeds activeDeadlineSeconds', () => {
       const actor = startPodWorker(makePendingPod({ activeDeadlineSeconds: 60 }))
       expect(actor.effectsOfType('setTimer').find(({ key }) => key === 'deadline')?.afterMs).toBe(60_000)
-      const late = advancePastStartContainer(actor).on({ type: 'deadline.passed' }, atSeconds(60))
+      const late = advancePastStartContainer(actor).on(EMPTY_RELIST).on({ type: 'deadline.passed' }, atSeconds(60))
       expect(late.context.status).toMatchObject({ phase: 'Failed', reason: 'DeadlineExceeded' })
       expect(late.state).toBe('terminating.waitingForRelist')
     })

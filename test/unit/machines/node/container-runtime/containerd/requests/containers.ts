@@ -150,11 +150,26 @@ export default (): void => {
         [],
       )
     })
+    test('reserve their name and attempt from their start', () => {
+      const created = withCreatedContainer()
+      const starting = created.on(criRequest('StartContainer', { containerId: getContainerId(created) }), FROM_KUBELET)
+      const retries = [created, starting, withRunningContainer()].map((actor) => withCreatedContainer(actor))
+      expect(retries.map(({ context }) => context.containers.size)).toEqual([2, 1, 1])
+    })
+    test('have their start published before the response to StartContainer', () => {
+      const { effects } = withRunningContainer(
+        withCreatedContainer().on(criRequest('GetContainerEvents'), FROM_KUBELET),
+      )
+      expect(effects.map((effect) => effect.do)).toEqual(['write', 'push', 'respond'])
+    })
     test('can be removed while running, and removal is idempotent', () => {
       const actor = withRunningContainer()
       const containerId = getContainerId(actor)
       const removed = actor.on(criRequest('RemoveContainer', { containerId }), FROM_KUBELET)
-      expect(removed.effectsOfType('send')[0]?.event).toEqual({ type: 'container.delete' })
+      expect(removed.effectsOfType('send').map(({ event }) => event.type)).toEqual([
+        'container.stop',
+        'container.delete',
+      ])
       expect(removed.context.sandboxes.values()[0]?.containers).toEqual([])
       expect(
         removed.on(criRequest('RemoveContainer', { containerId }), FROM_KUBELET).effectsOfType('respond'),

@@ -61,9 +61,18 @@ export default (): void => {
         reply: { conditions: [{}, { status: true }] },
       })
     })
+    test.each(['containerd', 'cri-o', 'docker'])('are unique for a pod and attempt in %s', (runtime) => {
+      const actor = withReadySandbox(startContainerd({}, undefined, runtime))
+      const run = (attempt: number) => {
+        const config = createSandboxConfig({ metadata: { ...createSandboxConfig().metadata, attempt } })
+        return actor.on(criRequest('RunPodSandbox', { config }), FROM_KUBELET)
+      }
+      expect(getResponses(run(0))).toMatchObject([{ error: expect.stringContaining('web_default_u1_0') }])
+      expect([run(0), run(1)].map(({ context }) => context.sandboxes.size)).toEqual([1, 2])
+    })
     test('fail when the pod CIDR is exhausted', () => {
       let actor = startContainerd({ podCIDR: '10.244.1.0/30' })
-      actor = withReadySandbox(actor)
+      actor = withReadySandbox(actor, { metadata: { ...createSandboxConfig().metadata, uid: 'other' } })
       const rejected = actor.on(criRequest('RunPodSandbox', { config: createSandboxConfig() }), FROM_KUBELET)
       expect(getResponses(rejected)[0]).toMatchObject({
         error: expect.stringContaining(
@@ -111,7 +120,11 @@ export default (): void => {
       const actor = withRunningContainer()
       const removed = actor.on(criRequest('RemovePodSandbox', { podSandboxId: getSandboxId(actor) }), FROM_KUBELET)
       expect(removed.context.containers.size + removed.context.sandboxes.size).toBe(0)
-      expect(removed.effectsOfType('send').map(({ event }) => event.type)).toEqual(['container.delete', 'sandbox.stop'])
+      expect(removed.effectsOfType('send').map(({ event }) => event.type)).toEqual([
+        'container.stop',
+        'container.delete',
+        'sandbox.stop',
+      ])
       expect(
         removed.on(criRequest('RemovePodSandbox', { podSandboxId: 'x' }), FROM_KUBELET).effectsOfType('respond'),
       ).toHaveLength(1)

@@ -1,0 +1,33 @@
+/**
+ * Lets a restarted kubelet release the mounts of its predecessor, also for pods that it never syncs because they are
+ * terminating or gone (pkg/kubelet/volumemanager/reconciler/reconstruct.go). The records stand for /var/lib/kubelet/pods.
+ */
+import { type ActorAddress, type Address, type Effect, send, writeDisk } from '#runtime/actor/contract'
+import type { SortedMap } from '#runtime/base/sorted-map'
+import type { RemoteFilesystemProtocol } from './remote-filesystem.ts'
+
+/** One pod volume's use of a remote file system. */
+export interface MountRecord {
+  /** The pod's `namespace/name`. */
+  readonly podKey: string
+  /** The `pod-volume` actor. */
+  readonly user: Address
+  readonly filesystem: ActorAddress<RemoteFilesystemProtocol>
+}
+
+const DISK_PREFIX = 'mounts/'
+
+const writeRecord = (user: Address, record: MountRecord | undefined): Effect => ({
+  ...writeDisk(DISK_PREFIX + user, record),
+  isDurable: true,
+})
+
+export const persistMount = (record: MountRecord): Effect => writeRecord(record.user, record)
+
+export const releaseMount = ({ user, filesystem }: MountRecord): Effect[] => [
+  send(filesystem, { type: 'filesystem.unmount', user }),
+  writeRecord(user, undefined),
+]
+
+export const loadMounts = (disk: SortedMap<unknown> | undefined): MountRecord[] =>
+  (disk?.entries() ?? []).flatMap(([key, record]) => (key.startsWith(DISK_PREFIX) ? [record as MountRecord] : []))
