@@ -9,6 +9,8 @@ export interface SendEffect {
   readonly do: 'send'
   readonly to: Address
   readonly event: EventObject
+  /** The key under which the runtime keeps the message. See {@link sendRetained}. */
+  readonly retainAs?: string
 }
 /** A request that expects one response. See {@link call}. */
 export interface CallEffect {
@@ -162,6 +164,18 @@ export const send = <E extends EventObject = AnyEventObject>(to: Recipient<E>, e
   to,
   event,
 })
+/**
+ * Sends state that the receiver cannot miss, like a retained message of MQTT. The runtime keeps the latest event for
+ * each receiver and `key`, even after the sender has ended. It delivers the event at once, and again whenever the
+ * receiver starts, so handling it must be idempotent. Faults of the network do not affect it.
+ *
+ * Use it only for what is no message in the real system, such as the wiring of a network or a configuration file.
+ */
+export const sendRetained = <E extends EventObject = AnyEventObject>(
+  to: Recipient<E>,
+  key: string,
+  event: NoInfer<E>,
+): SendEffect => ({ do: 'send', to, event, retainAs: key })
 /**
  * Sends a request that expects one response. If the connection fails, the caller receives `call.lost`.
  *

@@ -10,7 +10,6 @@ import {
   initialContext,
   type ProtocolEvent,
   pushToStream,
-  type SendRefusedEvent,
   type StreamClosedEvent,
   send,
   spawn,
@@ -27,8 +26,8 @@ interface BirdContext extends BirdInput {
   /** The sessions that peers have opened. */
   readonly streams: readonly CallId<BgpUpdate>[]
 }
-type Events = ProtocolEvent<BirdProtocol> | StreamClosedEvent | SendRefusedEvent
-const { update, effect, updateWithEffects } = createActionHelpers<BirdContext, Events, BirdProtocol>()
+type Events = ProtocolEvent<BirdProtocol> | StreamClosedEvent
+const { update, updateWithEffects } = createActionHelpers<BirdContext, Events, BirdProtocol>()
 
 const writeRoutes = (node: string, peer: string, prefixes: readonly string[]): Effect =>
   send(nodeNetworkActor.at(node), {
@@ -74,7 +73,6 @@ function reconcileSessions(
 
 export const birdMachine = setup({
   types: { context: {} as BirdContext, events: {} as Events, input: {} as BirdInput },
-  delays: { 'kernel scan time': 2_000 },
   actions: {
     'advertise own blocks': updateWithEffects('cache.changed', advertiseOwnBlocks),
     'reconcile sessions': updateWithEffects('cache.changed', reconcileSessions),
@@ -89,7 +87,6 @@ export const birdMachine = setup({
       { prefixes: context.prefixes.set(peer, prefixes) },
       writeRoutes(context.node, peer, prefixes),
     ]),
-    'write all routes': effect(({ node, prefixes }) => prefixes.entries().map((entry) => writeRoutes(node, ...entry))),
   },
 }).createMachine({
   id: 'bird',
@@ -103,13 +100,8 @@ export const birdMachine = setup({
     'bgp.open': { actions: 'accept session' },
     'bgp.update': { actions: 'write routes of peer' },
     'stream.closed': { actions: 'remove session' },
-    'send.refused': '.waitingForTables',
   },
   states: {
     routing: { description: 'The kernel has all learned routes. They stay there if BIRD exits.' },
-    waitingForTables: {
-      description: 'The routing table does not exist yet.',
-      after: { 'kernel scan time': { target: 'routing', actions: 'write all routes' } },
-    },
   },
 })

@@ -34,8 +34,7 @@ import {
   initialContext,
   type ProtocolEvent,
   type Recipient,
-  type SendRefusedEvent,
-  send,
+  sendRetained,
   spawn,
 } from '#runtime/actor/contract'
 import { birdActor } from './bgp-session.ts'
@@ -48,7 +47,7 @@ interface CalicoNodeContext extends CalicoNodeInput, Pick<CniAddressesAssigned, 
   readonly configuredBlocks: string
   readonly pendingRequests: number
 }
-type Events = ProtocolEvent<CalicoNodeProtocol> | ApiResponse | CallLostEvent | SendRefusedEvent
+type Events = ProtocolEvent<CalicoNodeProtocol> | ApiResponse | CallLostEvent
 const { update, effect, updateWithEffects, when } = createActionHelpers<CalicoNodeContext, Events, CalicoNodeProtocol>()
 
 const USER = toServiceAccountUser('kube-system', 'calico-node')
@@ -128,7 +127,7 @@ function configureRuntime({
   if (ipamBlocks.join() === configuredBlocks) return [{}, []]
   return [
     { configuredBlocks: ipamBlocks.join() },
-    send(runtime, { type: 'cni.configured', podCIDR: clusterCIDR, ipamBlocks }),
+    sendRetained(runtime, 'cni', { type: 'cni.configured', podCIDR: clusterCIDR, ipamBlocks }),
   ]
 }
 
@@ -156,7 +155,6 @@ export const calicoNodeMachine = setup({
     }),
     'store assigned addresses': update('cni.assigned', (_, { ipByPodUid }) => ({ ipByPodUid })),
     'pass blocks to the runtime': updateWithEffects(configureRuntime),
-    'mark runtime unconfigured': update(() => ({ configuredBlocks: '' })),
     'create IPAMBlock': updateWithEffects((context) => sendRequests(context, planBlockClaim(context))),
     'annotate pods': updateWithEffects((context) => sendRequests(context, planPodAnnotations(context))),
     'count response': update(({ pendingRequests }) => ({ pendingRequests: pendingRequests - 1 })),
@@ -177,7 +175,6 @@ export const calicoNodeMachine = setup({
   on: {
     'cache.changed': { actions: ['store cache', 'watch vendor policies', 'pass blocks to the runtime'] },
     'cni.assigned': { actions: 'store assigned addresses' },
-    'send.refused': { target: '.backingOff', actions: 'mark runtime unconfigured' },
   },
   states: {
     idle: {
@@ -211,9 +208,9 @@ export const calicoNodeMachine = setup({
       after: { 'watch delay': 'idle' },
     },
     backingOff: {
-      description: 'The API server or the container runtime is unavailable.',
+      description: 'The API server is unavailable.',
       entry: 'cancel requests',
-      after: { 'retry period': { target: 'idle', actions: 'pass blocks to the runtime' } },
+      after: { 'retry period': 'idle' },
     },
   },
 })

@@ -1,6 +1,9 @@
 /**
  * The network around the cluster. Nodes, flannel and load balancers announce their addresses to it, and it shares them
  * with every node, so packets between nodes do not pass through it. It also runs kindnet's policy agent.
+ *
+ * A real network has no such announcements, so they are retained messages, which no fault can lose (decision 78). A
+ * router that restarts receives them all again.
  */
 import { setup } from 'xstate'
 import { isIpInCidr } from '#base/net/ranges'
@@ -17,8 +20,8 @@ import {
   getAddressHost,
   type ProtocolEvent,
   send,
+  sendRetained,
   spawn,
-  writeDisk,
 } from '#runtime/actor/contract'
 import { SortedMap } from '#runtime/base/sorted-map'
 
@@ -28,7 +31,7 @@ interface RouterContext extends Pick<RouterInput, 'internalCIDRs'> {
   readonly apiserver: ApiServerAddress | undefined
 }
 type Events = ProtocolEvent<RouterProtocol>
-const { effect, updateWithEffects, when } = createActionHelpers<RouterContext, Events, RouterProtocol>()
+const { update, effect, updateWithEffects, when } = createActionHelpers<RouterContext, Events, RouterProtocol>()
 
 function routePacket({ routes, internalCIDRs }: RouterContext, packet: Packet): Effects {
   const { destinationIp, payload } = packet
@@ -51,15 +54,9 @@ function listNodes({ routes }: RouterContext): string[] {
 function distributeRoutes(context: RouterContext): Effects {
   const event: RoutesWritten = { type: 'routes.written', owner: 'router', routes: context.routes.values().flat() }
   const nodes = listNodes(context)
-  const writes = nodes.map((node) => send(nodeNetworkActor.at(node), event))
+  const writes = nodes.map((node) => sendRetained(nodeNetworkActor.at(node), event.owner, event))
   if (context.apiserver === undefined) return writes
   return [...writes, send(POLICY_AGENT_ADDRESS, { type: 'nodes.announced', nodes })]
-}
-
-function spawnPolicyAgent(context: RouterContext): Effects {
-  const { apiserver } = context
-  if (apiserver === undefined) return []
-  return spawn(POLICY_AGENT_ADDRESS, 'policy-agent', { apiserver, nodes: listNodes(context) })
 }
 
 export const routerMachine = setup({
@@ -67,34 +64,30 @@ export const routerMachine = setup({
   delays: { 'route propagation time': 100 },
   guards: { 'policy agent is disabled': when(({ apiserver }) => apiserver === undefined) },
   actions: {
-    'enable policy agent': updateWithEffects('policy.stored', (_, { apiserver }) => [
+    'start policy agent': updateWithEffects('policy.stored', (context, { apiserver }) => [
       { apiserver },
-      writeDisk('apiserver', apiserver),
+      spawn(POLICY_AGENT_ADDRESS, 'policy-agent', { apiserver, nodes: listNodes(context) }),
     ]),
-    'start policy agent if enabled': effect(spawnPolicyAgent),
-    'store routes': updateWithEffects('routes.written', (context, { owner, routes: announced }) => {
-      const routes = announced.length === 0 ? context.routes.delete(owner) : context.routes.set(owner, announced)
-      return [{ routes }, writeDisk('routes', routes)]
-    }),
+    'store routes': update('routes.written', ({ routes }, { owner, routes: announced }) => ({
+      routes: announced.length === 0 ? routes.delete(owner) : routes.set(owner, announced),
+    })),
     'send routes to all nodes': effect(distributeRoutes),
     'route packet': effect('packet', routePacket),
   },
 }).createMachine({
   id: 'router',
   description: 'Distributes routes between nodes, and carries traffic to and from the outside.',
-  context: contextFromInput(({ internalCIDRs, staticRoutes }: RouterInput, { disk }) => ({
-    internalCIDRs,
-    apiserver: disk?.get('apiserver') as ApiServerAddress | undefined,
-    routes: (disk?.get('routes') as RouteTable | undefined) ?? SortedMap.of([['static', staticRoutes]]),
-  })),
+  context: contextFromInput(
+    ({ internalCIDRs, staticRoutes }: RouterInput): RouterContext => ({
+      internalCIDRs,
+      apiserver: undefined,
+      routes: SortedMap.of([['static', staticRoutes]]),
+    }),
+  ),
   initial: 'converged',
-  entry: 'start policy agent if enabled',
   on: {
     packet: { actions: 'route packet' },
-    'policy.stored': {
-      guard: 'policy agent is disabled',
-      actions: ['enable policy agent', 'start policy agent if enabled'],
-    },
+    'policy.stored': { guard: 'policy agent is disabled', actions: 'start policy agent' },
   },
   states: {
     converged: {

@@ -10,7 +10,7 @@ import {
 } from '#protocol/cloud'
 import type { core } from '#protocol/objects'
 import { ROUTER_ADDRESS } from '#protocol/router'
-import { type Effect, send, spawn, stop } from '#runtime/actor/contract'
+import { type Effect, send, sendRetained, spawn, stop } from '#runtime/actor/contract'
 import type { SortedMap } from '#runtime/base/sorted-map'
 import { getLoadBalancerAddress } from './messages.ts'
 import type { LoadBalancerSpec } from './targets.ts'
@@ -95,7 +95,7 @@ function announceIngress(key: string, ingress: readonly core.LoadBalancerIngress
     ...(ip ? [`${ip}/32`] : []),
     ...(hostname ? [hostname] : []),
   ])
-  return send(ROUTER_ADDRESS, {
+  return sendRetained(ROUTER_ADDRESS, via, {
     type: 'routes.written',
     owner: via,
     routes: destinations.map((cidr) => ({ cidr, via })),

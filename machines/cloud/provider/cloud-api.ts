@@ -23,6 +23,7 @@ import {
   type RespondEffect,
   respond,
   send,
+  sendRetained,
   setTimer,
   spawn,
   syncDisk,
@@ -155,7 +156,10 @@ export const cloudApiMachine = setup({
     ),
     'store instance state': updateWithEffects('cloud.instanceChanged', (context, event) => {
       const resources = withInstance(context.resources, event.instance)
-      return [{ resources }, [...saveResources(resources), send(CLOUD_DISKS_ADDRESS, event)]]
+      return [
+        { resources },
+        [...saveResources(resources), sendRetained(CLOUD_DISKS_ADDRESS, event.instance.name, event)],
+      ]
     }),
     'mark zone down': updateWithEffects('cloud.failZone', (context, { zone }) => setZoneStatus(context, zone, true)),
     'mark zone up': updateWithEffects('cloud.restoreZone', (context, { zone }) => setZoneStatus(context, zone, false)),

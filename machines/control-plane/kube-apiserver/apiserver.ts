@@ -42,8 +42,6 @@ export const kubeApiserverMachine = kubeApiserverSetup.createMachine({
   ),
   initial: 'starting',
   on: {
-    'message.lost': { actions: 'retry policy agent at next write' },
-    'send.refused': { actions: 'retry policy agent at next write' },
     packet: { actions: 'accept connection', description: 'A pod connects. Its API requests follow as calls.' },
     'api.route': { actions: 'reset connection', description: 'Without a watch cache, no token can be verified.' },
     'api.discover': { actions: 'reset connection', description: 'Without a watch cache, the CRDs are unknown.' },

@@ -15,8 +15,6 @@ import { offerPacketToNextListener, type Packet, replyToPacket, type SocketBound
 import {
   type ActionResult,
   type Address,
-  type CallLostEvent,
-  call,
   createActionHelpers,
   defineActor,
   type Effect,
@@ -25,7 +23,6 @@ import {
   type ProtocolEvent,
   send,
   spawn,
-  spawnProcess,
 } from '#runtime/actor/contract'
 import {
   EMPTY_PROXY_CHANGE_TRACKER,
@@ -34,7 +31,6 @@ import {
   syncProxyRules,
   trackProxyChanges,
 } from './change-tracker.ts'
-import type { IpvsScheduler, KubeProxyMode, KubeProxySettings } from './config.ts'
 import type { ProxyNodeTopology } from './endpoints.ts'
 import {
   getHealthCheckResponse,
@@ -43,7 +39,7 @@ import {
   listHealthCheckPorts,
   PROXY_HEALTH_PORT,
 } from './health-check.ts'
-import { type NetfilterCheckResponse, netfilterActor, type ProxyRulesWrittenEvent } from './netfilter.ts'
+import { netfilterActor, type ProxyRulesWrittenEvent } from './netfilter.ts'
 import { EMPTY_PROXY_RULES, type ProxyRules } from './rules.ts'
 import {
   createProxySyncTokenBucket,
@@ -58,11 +54,6 @@ export interface KubeProxyInput {
   readonly node: string
   readonly nodeIP: string
   readonly apiserver: ApiServerAddress
-  readonly mode: KubeProxyMode
-  /** `clusterCIDR` defaults to 10.244.0.0/16 and `serviceCIDR` to 10.96.0.0/12. */
-  readonly clusterCIDR?: string
-  readonly serviceCIDR?: string
-  readonly settings?: KubeProxySettings & { readonly ipvsScheduler?: IpvsScheduler }
 }
 
 export interface KubeProxyProtocol {
@@ -86,7 +77,7 @@ interface KubeProxyContext extends KubeProxyInput {
   readonly nodeEligible: boolean
   readonly tokens: ProxySyncTokenBucket
 }
-type Events = ProtocolEvent<KubeProxyProtocol> | NetfilterCheckResponse | CallLostEvent
+type Events = ProtocolEvent<KubeProxyProtocol>
 const { update, effect, updateWithEffects, when, delay } = createActionHelpers<
   KubeProxyContext,
   Events,
@@ -160,7 +151,6 @@ export const kubeProxyMachine = setup({
   delays: {
     'rule write time': RULE_WRITE_MS,
     'remaining minSyncPeriod': delay(({ tokens }, _, { at }) => getProxySyncTokenWaitMs(tokens, at)),
-    'netfilter check timeout': 1_000,
   },
   guards: {
     'the Node changed': when('cache.changed', (_, { resource }) => resource === 'nodes'),
@@ -175,19 +165,6 @@ export const kubeProxyMachine = setup({
     'rate limit allows sync': when(({ tokens }, _, { at }) => getProxySyncTokenWaitMs(tokens, at) === 0),
   },
   actions: {
-    'check for netfilter tables': effect((context) =>
-      call(getNetfilterAddress(context), { type: 'tables.check' }, 'tables'),
-    ),
-    'create netfilter tables': effect((context) => {
-      const { mode, nodeIP, clusterCIDR = '10.244.0.0/16', serviceCIDR = '10.96.0.0/12' } = context
-      return spawnProcess(getNetfilterAddress(context), 'netfilter', {
-        ...context.settings,
-        mode,
-        nodeIP,
-        clusterCIDR,
-        serviceCIDR,
-      })
-    }),
     'start the reflectors': effect((context, _, { self }) =>
       WATCHED_RESOURCES.map((resource) => spawnReflector(context, self, resource)),
     ),
@@ -226,7 +203,7 @@ export const kubeProxyMachine = setup({
     nodeEligible: true,
     tokens: createProxySyncTokenBucket(at),
   })),
-  initial: 'findingTables',
+  initial: 'waitingForCaches',
   on: {
     'cache.changed': [
       { guard: 'the Node changed', actions: 'track Node changes' },
@@ -236,15 +213,6 @@ export const kubeProxyMachine = setup({
     packet: { actions: ['respond to health check', 'watch the Node'] },
   },
   states: {
-    findingTables: {
-      description: 'Netfilter tables survive a kube-proxy restart but not a reboot.',
-      entry: 'check for netfilter tables',
-      on: {
-        'tables.found': 'waitingForCaches',
-        'call.lost': { target: 'waitingForCaches', actions: 'create netfilter tables' },
-      },
-      after: { 'netfilter check timeout': 'waitingForCaches' },
-    },
     waitingForCaches: {
       description: 'Existing rules stay in effect until the Service and EndpointSlice caches have synced.',
       entry: 'start the reflectors',
@@ -280,7 +248,6 @@ export const kubeProxyMachine = setup({
         'synced > dirty': 'a Service or an endpoint changes',
         'dirty > syncing': 'when minSyncPeriod allows',
       },
-      sidePaths: ['findingTables'],
     },
   },
 })

@@ -1,6 +1,6 @@
 /**
- * A node's netfilter tables, which route connections by kube-proxy's rules. They survive a kube-proxy exit but not a
- * power loss.
+ * A node's netfilter tables, which route connections by kube-proxy's rules. They are part of the kernel, so they
+ * start with the host and end with its power.
  */
 
 import { setup } from 'xstate'
@@ -11,13 +11,12 @@ import { ROUTER_ADDRESS } from '#protocol/router'
 import {
   createActionHelpers,
   defineActor,
-  type Exchange,
   initialContext,
   monitor,
   type PeerLostEvent,
   type ProtocolEvent,
-  respond,
   send,
+  sendRetained,
 } from '#runtime/actor/contract'
 import { SortedMap } from '#runtime/base/sorted-map'
 import { EMPTY_BALANCER_STATE } from './balancer.ts'
@@ -34,13 +33,6 @@ export interface ProxyRulesWrittenEvent {
   readonly view: string
   readonly rules: ProxyRules
 }
-/** Sent by kube-proxy at startup. The response is `tables.found`; the call is refused if the host has just booted. */
-export interface NetfilterCheckRequest {
-  readonly type: 'tables.check'
-}
-export interface NetfilterCheckResponse {
-  readonly type: 'tables.found'
-}
 type Events = ProtocolEvent<NetfilterProtocol> | PeerLostEvent
 const { update, effect, updateWithEffects } = createActionHelpers<NodeNetwork, Events, NetfilterProtocol>()
 
@@ -55,7 +47,7 @@ export const netfilterMachine = setup({
   types: { context: {} as NodeNetwork, events: {} as Events, input: {} as NetfilterConfig },
   actions: {
     'announce node IP': effect(({ nodeIP }, _, { self }) =>
-      send(ROUTER_ADDRESS, {
+      sendRetained(ROUTER_ADDRESS, self, {
         type: 'routes.written',
         owner: self,
         routes: [{ cidr: `${nodeIP}/32`, via: self }],
@@ -83,9 +75,6 @@ export const netfilterMachine = setup({
     }),
     'close sockets': update('peer.lost', ({ sockets }, { address }) => ({ sockets: closeSockets(sockets, address) })),
     'replace proxy rules': update('rules.written', (_, { rules }) => ({ rules })),
-    'confirm tables exist': effect('tables.check', (_, __, { from, call }) =>
-      respond(from, call, { type: 'tables.found' }),
-    ),
   },
 }).createMachine({
   id: 'netfilter',
@@ -108,7 +97,6 @@ export const netfilterMachine = setup({
     'peer.lost': { actions: ['close sockets', 'remove conntrack entries of client'] },
     'connection.closed': { actions: 'remove conntrack entry' },
     'policy.written': { actions: 'replace policy rules' },
-    'tables.check': { actions: 'confirm tables exist' },
   },
   states: {
     empty: {
@@ -123,6 +111,5 @@ export interface NetfilterProtocol {
   readonly machine: 'netfilter'
   readonly input: NetfilterConfig
   readonly events: NodeNetworkProtocol['events'] | ProxyRulesWrittenEvent
-  readonly calls: Exchange<NetfilterCheckRequest, NetfilterCheckResponse>
 }
 export const netfilterActor = defineActor<NetfilterProtocol>(nodeNetworkActor.role)

@@ -1,5 +1,5 @@
 /** The protocol of the router that connects all hosts. */
-import { defineActor, type LossTracking } from '#runtime/actor/contract'
+import { defineActor } from '#runtime/actor/contract'
 import type { ApiServerAddress } from './api.ts'
 import type { NetworkRoute, Packet, RoutesWritten } from './packet.ts'
 
@@ -10,7 +10,7 @@ export interface RouterInput {
 }
 
 /** Makes the router start kindnet's policy agent, unless that runs already. */
-interface FirstPolicyStored extends LossTracking {
+interface FirstPolicyStored {
   readonly type: 'policy.stored'
   /** Where the agent reaches the API. */
   readonly apiserver: ApiServerAddress

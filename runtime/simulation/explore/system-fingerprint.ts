@@ -139,6 +139,10 @@ function normalizeEnvironment(state: ActorSystemState): unknown {
     }),
     paused: sortEntries(paused).map(([process, { timedOut, items }]) => [process, timedOut, items.map(normalizeItem)]),
     heldStreams: sortEntries(heldStreams).map(([address, items]) => [address, items.map(normalizeItem)]),
+    retained: sortEntries(state.retainedMessages).map(([address, messages]) => [
+      address,
+      messages.entries().map(([key, { from, event }]) => [key, from, new MachineData(event)]),
+    ]),
     pending: pendingChoices.map(({ address, key, options }) => [address, key, options]),
     // An empty disk is the same as none.
     disks: sortEntries(disks).flatMap(([process, { written, synced, unsynced }]) =>

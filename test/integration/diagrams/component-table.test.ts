@@ -14,9 +14,10 @@ const roots = new Map<string, string>()
 function observe(system: ActorSystem): void {
   system.observers.trace.subscribe(({ to, from, machine, before }, { process = to }) => {
     if (before !== undefined) return
-    // Containers, sandboxes and netfilter are processes of their own, and belong to the component that starts them.
+    // Containers and sandboxes are processes of their own, and belong to the component that starts them.
     const owner = process === to && !findComponentOfActor(to) ? (system.incarnation(from)?.process ?? '') : process
-    const name = findComponentOfActor(owner)?.name ?? ''
+    // The host starts netfilter, which the table lists with the component that programs it.
+    const name = machine === 'netfilter' ? 'kube-proxy' : (findComponentOfActor(owner)?.name ?? '')
     const machines = observed.get(name)
     // A scenario's scheduler plugin is the user's machine, although it runs in the scheduler.
     const isBuiltIn = builtInMachines.some(({ id }) => id === machine)

@@ -12,9 +12,6 @@ import { type Features, resolveFeatures } from '#api/versions/features'
 import { getOwnProperty } from '#base/collections/own-property'
 import { buildCreateRequest, toObjectRequestTarget } from '#client/requests'
 import { kubeApiserverActor } from '#control-plane/kube-apiserver/setup'
-import type { NetfilterConfig } from '#node/kube-proxy/config'
-import type { KubeProxyInput } from '#node/kube-proxy/kube-proxy'
-import { netfilterActor } from '#node/kube-proxy/netfilter'
 import { type AddonInstallerInput, addonInstallerActor } from '#protocol/addon-installer'
 import { type ContainerdInput, getRuntimeAddress } from '#protocol/container-runtimes'
 import { type CorednsInput, corednsActor } from '#protocol/dns'
@@ -34,7 +31,6 @@ interface Host {
 type Units = readonly HostUnitInput[]
 interface Processes {
   coredns(host: string): CorednsInput
-  kubeProxy(host: string): KubeProxyInput & Pick<NetfilterConfig, 'clusterCIDR' | 'serviceCIDR'>
 }
 
 const LOG_STORE: LogStoreInput = { maxRecords: 100_000 }
@@ -115,10 +111,7 @@ function withSystemPods(base: Units, node: string, options: ResolvedClusterOptio
   const { runtime } = options
   const features = resolveFeatures(options)
   const components = listSystemComponents(features.release)
-  const proxy = processes.kubeProxy(node)
   const units = [
-    // The kernel's network stack must exist before the first container, which starts before kube-proxy.
-    createUnit(netfilterActor.at(node), 'netfilter', { ...proxy, ...proxy.settings }),
     ...changeInput<ContainerdInput>(base, runtime, ({ images }) => ({
       images: [...listSystemImages(features.release), ...images],
     })),

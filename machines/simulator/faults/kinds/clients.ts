@@ -13,7 +13,7 @@ import {
   REQUEST_FILTER_FIELDS,
   WATCH_FILTER_FIELDS,
 } from '../definition.ts'
-import { checkRequestFilter, describeRequests, listAllUnitProcesses, matchesRequest, requireName } from '../targets.ts'
+import { checkRequestFilter, describeRequests, matchesRequest, requireUnitProcess } from '../targets.ts'
 import { THAW_AFTER_RESTART_MS } from './caches.ts'
 import { planStop, stopAtOnce } from './processes.ts'
 import { COUNT_FIELDS, FILTERED, findRevision, followResponses } from './requests.ts'
@@ -96,7 +96,7 @@ export const CLIENT_FAULTS = {
         checkRequestFilter(fault, cluster)
         if ((fault.process === undefined) === (fault.client === undefined))
           throw new UsageError('downtime: give either process or client')
-        if (fault.process !== undefined) requireName('process', fault.process, listAllUnitProcesses(cluster))
+        if (fault.process !== undefined) requireUnitProcess(cluster, fault.process)
       },
       plan: ({ process, client = '' }) => [
         process === undefined

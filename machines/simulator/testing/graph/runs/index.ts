@@ -22,10 +22,10 @@ import {
 import { runDataPathScenario } from './data-path.ts'
 import {
   NODE_BOOTSTRAP_OPTIONS,
+  runCalicoRestartScenario,
   runCloudRepairsScenario,
   runCloudScenario,
   runNetworkPolicyScenario,
-  runNetworkRestartScenario,
   runNodeBootstrapScenario,
   runNodePressureScenario,
   runStorageScenario,
@@ -123,5 +123,5 @@ export const BUILT_IN_SAMPLE_RUNS: readonly BuiltInSampleRun[] = [
   { machines: /disruption|drain/, options: { nodes: 1 }, run: runDisruptionScenario },
   { machines: /^host|node-(health|range)/, options: { nodes: 1, bootMs: 0 }, run: runSilentNodeScenario },
   { machines: /^cloud/, options: { nodes: 2, cloud: 'aws' }, run: runCloudRepairsScenario },
-  { machines: /felix|bird/, options: { nodes: 2, cni: 'calico' }, run: runNetworkRestartScenario },
+  { machines: /felix|bird/, options: { nodes: 2, cni: 'calico' }, run: runCalicoRestartScenario },
 ]

@@ -102,9 +102,6 @@ export function runNodePressureScenario(cluster: Cluster): void {
   cluster.faults.inject({ kind: 'consume-memory', pods: 'pod/node-1', quantity: '1Gi', duration: '1s' })
   cluster.faults.shutdown('node-2')
   cluster.run('40s')
-  cluster.faults.stop('docker/node-1')
-  cluster.faults.inject({ kind: 'restart', process: 'flanneld/node-1' })
-  cluster.run('1s')
 }
 
 export function runNetworkPolicyScenario(cluster: Cluster): void {
@@ -123,9 +120,7 @@ export function runSystemPodsScenario(cluster: Cluster): void {
   cluster.run('20s')
 }
 
-/** Restarts Calico while the node's packet filter is gone. */
-export function runNetworkRestartScenario(cluster: Cluster): void {
-  cluster.faults.crash('netfilter/node-1')
+export function runCalicoRestartScenario(cluster: Cluster): void {
   cluster.faults.inject({ kind: 'restart', process: 'calico-node/node-1' })
   cluster.run('5s')
 }

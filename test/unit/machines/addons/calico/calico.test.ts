@@ -19,7 +19,7 @@ const changed = (resource: string, ...items: ApiObject[]) => ({
   cache: { objects: byName(items), indexes: { node: SortedMap.of([['a', byName(items)]]) } },
   deltas: items.map((current) => ({ current })),
 })
-const [ownBlock, refused] = [block('a', '10.244.0.0/26'), { type: 'send.refused' }]
+const ownBlock = block('a', '10.244.0.0/26')
 const update = { type: 'bgp.update', peer: 'b', prefixes: ['10.244.0.64/26'] }
 
 describe('calico-node', () => {
@@ -51,10 +51,8 @@ describe('calico-node', () => {
     ])
       expect(failed.after('retry period').state).toBe('writing.claimingBlock')
   })
-  test('configures a runtime that was down', () => {
-    expect(start(ownBlock).on(refused).after('retry period').effectsOfType('send')).toMatchObject([
-      { event: { ipamBlocks: ['10.244.0.0/26'] } },
-    ])
+  test('passes its blocks to the runtime', () => {
+    expect(start(ownBlock).effectsOfType('send')).toMatchObject([{ event: { ipamBlocks: ['10.244.0.0/26'] } }])
   })
   test('annotates a pod with its assigned IP', () => {
     const actor = start(ownBlock)
@@ -82,15 +80,15 @@ test('a reused IP stays with its new pod when the old one is updated and deleted
   expect(deltas.reduce(indexPodByIp, SortedMap.of<Pod>()).values()).toEqual([reusing])
 })
 
-test('Felix writes rules once all caches have synced, after each change, and again if refused', () => {
+test('Felix writes rules once all caches have synced, and after each change', () => {
   const waiting = startMachine(felixMachine, { node: 'a' }).on(changed('pods')).on(changed('namespaces'))
   expect(waiting.state).toBe('waitingForCaches')
   const synced = waiting.on(changed('networkpolicies.networking.k8s.io')).after('rule write time')
-  for (const actor of [synced.on(changed('pods', pod('p'))), synced.on(refused).after('retry period')])
-    expect(actor.after('rule write time').effectsOfType('send')).toMatchObject([{ to: 'netfilter/a' }])
+  for (const actor of [synced, synced.on(changed('pods', pod('p'))).after('rule write time')])
+    expect(actor.effectsOfType('send')).toMatchObject([{ to: 'netfilter/a' }])
 })
 
-test('BIRD advertises its blocks to open sessions, and rewrites refused routes', () => {
+test('BIRD advertises its blocks to open sessions, and installs the routes of peers', () => {
   const opened = startMachine(birdMachine, { node: 'a' }).on({ type: 'bgp.open' }, { call: 7 })
   expect(opened.effectsOfType('push')).toEqual([])
   const blocks = changed(IPAM_BLOCKS, ownBlock, block('b', '10.244.0.64/26'), block('c', 'invalid'))
@@ -98,9 +96,7 @@ test('BIRD advertises its blocks to open sessions, and rewrites refused routes',
   const synced = opened.on(blocks)
   expect(synced.effectsOfType('push')).toMatchObject([{ stream: 7, event: { prefixes: ['10.244.0.0/26'] } }])
   expect(synced.context.peers).toEqual(['b'])
-  expect(synced.on(update).on(refused).after('kernel scan time').effectsOfType('send')).toMatchObject(
-    ['a', 'b'].map((node) => ({ event: { routes: [{ via: `netfilter/${node}` }] } })),
-  )
+  expect(synced.on(update).effectsOfType('send')).toMatchObject([{ event: { routes: [{ via: 'netfilter/b' }] } }])
 })
 
 test('a lost BGP session reconnects, and withdraws its routes only after the graceful restart time', () => {

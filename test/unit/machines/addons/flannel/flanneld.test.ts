@@ -36,14 +36,6 @@ describe('flanneld', () => {
     ])
     expect(actor.on(nodeChangedEvent('10.244.3.0/24')).effects).toEqual([])
   })
-
-  test('tries again every second while the runtime is down', () => {
-    const down = startFlanneld()
-      .on(nodeChangedEvent('10.244.3.0/24'))
-      .on({ type: 'send.refused', to: 'containerd/node-1', event: 'cni.configured' })
-    expect(down.state).toBe('runtimeIsDown')
-    expect(down.after('retry period').effectsOfType('send')[0]?.event.type).toBe('cni.configured')
-  })
 })
 
 expectFullCoverage(flanneldMachine)

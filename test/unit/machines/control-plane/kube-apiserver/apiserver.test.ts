@@ -375,7 +375,7 @@ describe('etcd watch recovery', () => {
   })
 })
 
-test('asks for the policy agent at the first NetworkPolicy, and again only if that fails', () => {
+test('asks for the policy agent once, at the first NetworkPolicy', () => {
   const input = { etcd: members, customResources: [], ip: '192.0.2.1', policyAgentEndpoint: 'load-balancer/lb' }
   const ready = startMachine(kubeApiserverMachine, input).on(rangeResponse(1)).on(rangeResponse(10))
   const policy = { ...nodeKv('p', 11), key: '/registry/networkpolicies/default/p', value: ingressPolicy() }
@@ -383,8 +383,6 @@ test('asks for the policy agent at the first NetworkPolicy, and again only if th
   const asked = ready.on(watchResponse(11, policy))
   const withoutKindnet = startReadyServer().on(watchResponse(11, policy))
   expect([ready, asked, asked.on(watchResponse(12)), withoutKindnet].map(countSends)).toEqual([0, 1, 0, 0])
-  for (const type of ['message.lost', 'send.refused'])
-    expect(countSends(asked.on({ type }).on(watchResponse(12)))).toBe(1)
 })
 
 expectFullCoverage(kubeApiserverMachine)

@@ -11,9 +11,6 @@ const input: KubeProxyInput = {
   node: 'node-1',
   nodeIP: '10.0.0.1',
   apiserver: 'load-balancer/lb',
-  mode: 'iptables',
-  clusterCIDR: '10.244.0.0/16',
-  serviceCIDR: '10.96.0.0/12',
 }
 const SLICES = 'endpointslices.discovery.k8s.io'
 const web = {
@@ -54,25 +51,11 @@ const emptyCacheEvent = (resource: string) => ({
 const startKubeProxy = () => startMachine(kubeProxyMachine, input, 'kube-proxy/node-1', { at })
 const startWithSyncedCaches = () =>
   startKubeProxy()
-    .on({ type: 'tables.found' })
     .on(cacheChangedEvent('services', 'a/web', undefined, web, true))
     .on(cacheChangedEvent(SLICES, 'a/web-1', undefined, slice('10.244.1.2'), true))
 
-test('creates the netfilter tables if they do not exist', () => {
-  const actor = startKubeProxy().on({ type: 'call.lost', channel: 'tables', reason: 'refused' })
-  expect(actor.effectsOfType('spawn').map(({ machine, process }) => [machine, process])).toEqual([
-    ['netfilter', true],
-    ['reflector', false],
-    ['reflector', false],
-  ])
-  expect(startKubeProxy().after('netfilter check timeout').state).toBe('waitingForCaches')
-})
-
 test('writes no rules until both caches have synced', () => {
-  const waiting = startKubeProxy()
-    .on({ type: 'tables.found' })
-    .on(emptyCacheEvent('services'))
-    .on(emptyCacheEvent('services'))
+  const waiting = startKubeProxy().on(emptyCacheEvent('services')).on(emptyCacheEvent('services'))
   expect(waiting.state).toBe('waitingForCaches')
   const syncing = waiting.on(emptyCacheEvent(SLICES))
   expect(syncing.state).toBe('syncing')

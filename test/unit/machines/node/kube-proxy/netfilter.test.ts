@@ -41,12 +41,6 @@ test('without rules, pod IPs are reachable and Service IPs are not', () => {
   expect(deliver(startNetfilter().on({ type: 'peer.lost', address: server }), '10.244.1.2')).toBe('unreachable')
 })
 
-test('confirms that the tables exist', () => {
-  expect(
-    startNetfilter().on({ type: 'tables.check' }, { from: client, call: 3 }).effectsOfType('respond'),
-  ).toMatchObject([{ event: { type: 'tables.found' } }])
-})
-
 test('serves node ports on the pod bridge', () => {
   expect(deliver(startNetfilter().on(rulesWritten(slice)), '10.244.1.1', 30_080)).toBe(server)
 })
