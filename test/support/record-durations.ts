@@ -1,7 +1,7 @@
 /** `npm run durations`: copies the times of the long test files from the reports of a whole `.ci/run`. */
 import { readFileSync, writeFileSync } from 'node:fs'
-import { relative } from 'node:path'
 import type { JsonTestResults } from 'vitest/reporters'
+import { toRepositoryPath } from './sequencer.ts'
 
 const MIN_SECONDS = 3
 
@@ -9,7 +9,10 @@ const readReport = (stage: string): JsonTestResults => JSON.parse(readFileSync(`
 
 const rows = ['integration', 'e2e', 'real-time']
   .flatMap((stage) => readReport(stage).testResults)
-  .map(({ name, startTime, endTime }) => [relative('.', name), Math.round((endTime - startTime) / 1_000)] as const)
+  .flatMap(({ name, startTime, endTime }) => {
+    const file = toRepositoryPath(name)
+    return file === undefined ? [] : [[file, Math.round((endTime - startTime) / 1_000)] as const]
+  })
   .filter(([, seconds]) => seconds >= MIN_SECONDS)
   .sort(([, a], [, b]) => b - a)
 writeFileSync('test/support/durations.json', `${JSON.stringify(Object.fromEntries(rows), undefined, 2)}\n`)
