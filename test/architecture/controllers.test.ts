@@ -70,6 +70,12 @@ test('every machine is exported under the name that kube-orrery/machines needs',
   await expect(renderMachineExports()).resolves.toContain('deploymentMachine')
 })
 
+test('the comment of each exported machine has its own description, and the file of its own code', async () => {
+  const comments = [...(await renderMachineExports()).matchAll(/^\/\*\*\n(.*?)Component:.*?Source: `(.*?)`/gms)]
+  expect(new Set(comments.map(([, description]) => description)).size).toBe(builtInMachines.length)
+  expect(comments.filter(([, , source]) => source?.includes('shared/client/controller/controller.ts'))).toEqual([])
+})
+
 test('every controller has a convergence fixture', () => {
   const names = CONTROLLERS_UNDER_TEST.map(({ descriptor }) => descriptor.name)
   const advice = 'Add a fixture to CONVERGENCE_FIXTURES in test/integration/convergence/fixtures.ts'

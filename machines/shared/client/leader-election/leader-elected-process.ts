@@ -74,6 +74,7 @@ export const leadingProcessMachine = setup({
   },
 }).createMachine({
   id: 'leading-process',
+  description: 'Starts the actors of a process when it becomes the leader, and exits when it loses the Lease.',
   context: contextFromInput((input: LeaderElectedProcessInput) => input),
   entry: ['start always-on actors', 'start leader elector'],
   initial: 'standby',
