@@ -87,6 +87,19 @@ describe('TypeScript', () => {
     expect(new DrivenProgram(await loadProgram(entry)).start().log).toEqual(['design:type String true'])
   })
 
+  test('says what to install if decorators meet TypeScript 7', async () => {
+    const { source } = await loadSource({
+      'empty.js': '',
+      'main.ts': '',
+      'tsconfig.json': '{ "compilerOptions": { "emitDecoratorMetadata": true } }',
+    })
+    mkdirSync(join(source.root, 'node_modules'))
+    symlinkSync(resolve('node_modules/typescript-7'), join(source.root, 'node_modules/typescript'), 'junction')
+    await expect(loadProgram(join(source.root, 'main.ts'))).rejects.toThrow(
+      /TypeScript 7.*install --save-dev typescript@6/s,
+    )
+  })
+
   test('finds neighbouring folders through paths and relative imports', async () => {
     const { log } = await run({
       'api/main.ts': "import { name } from '@shared/name'; console.log(name)",
