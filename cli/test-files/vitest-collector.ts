@@ -1,12 +1,14 @@
 /** Lets vitest itself collect the cases of a file in this thread. None of them runs, and neither does a hook. */
 import type { RunnerTask, RunnerTestFile } from 'vitest'
 import { listCases } from './tasks.ts'
+import { adaptAssertions, withoutTestHooks } from './vitest-assertions.ts'
 
 /** The minimal vitest configuration that collecting tests needs. */
 const VITEST_CONFIG = { root: '.', sequence: {}, setupFiles: [], tags: [], allowOnly: true }
+const WORKER_STATE = { environment: { name: 'node' }, config: VITEST_CONFIG, ctx: {} }
 
 export interface VitestCollector {
-  /** The real module. Its `describe` and `test` work until `finish` has returned. */
+  /** The module for the test file. Its `describe` and `test` work until `finish` has returned. */
   readonly vitest: typeof import('vitest')
   /** Evaluates the suites, and returns the cases in the order of the file. @throws {Error} When a suite throws. */
   finish(): Promise<RunnerTask[]>
@@ -18,8 +20,10 @@ export interface VitestCollector {
 export async function startVitestCollector(file: string): Promise<VitestCollector> {
   // Vitest expects this global of its workers: version 3 when it is imported, and version 5 when it collects.
   const globals = globalThis as Record<string, unknown>
-  globals['__vitest_worker__'] ??= { environment: { name: 'node' }, config: VITEST_CONFIG, ctx: {} }
+  globals['__vitest_worker__'] ??= WORKER_STATE
   const vitest = await import('vitest')
+  // Inside a real worker of vitest, other tests share these assertions.
+  if (globals['__vitest_worker__'] === WORKER_STATE) adaptAssertions(vitest)
   // This is `collectTests` of @vitest/runner. Vitest 5 bundles that package, and exports the function only here.
   const { collectTests } = await import('vitest/internal/browser')
   const hasHooks = await createHookDetector(vitest)
@@ -30,7 +34,7 @@ export async function startVitestCollector(file: string): Promise<VitestCollecto
           endImport()
           return cases
         }
-        resolve({ vitest, finish, hasHooks })
+        resolve({ vitest: withoutTestHooks(vitest), finish, hasHooks })
       })
     const cases = collectTests([file], { config: VITEST_CONFIG, importFile } as never).then(listCollectedCases)
     cases.catch(reject)

@@ -1,4 +1,5 @@
 /** `orrery test` on models, and on the files of vitest and `node:test`. */
+import { spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -229,4 +230,27 @@ test('a failure does not say that the faults spared the containers', async () =>
   const text = `${VITEST} scenarioTest('s', { nodes: 0 }, ({ assert }) => assert.equal(1, 2), { seeds: 1 })`
   const { out, code } = await runTests(text, '--faults', 'crash')
   expect([code, out.includes('To hit your containers')]).toEqual([1, false])
+})
+
+// This needs a process in which vitest runs no case.
+test('expect.soft gives a verdict, and what needs a running case of vitest is inconclusive', () => {
+  const file = write(`${VITEST} import { onTestFinished } from 'vitest'
+import { passes } from 'kube-orrery'
+const declare = (name, body) => scenarioTest(name, { nodes: 0 }, (t) => void body(t), { lookAhead: 0, seeds: 1 })
+declare('true', () => expect.soft(1).toBe(1))
+declare('false', () => expect.soft(1).toBe(2))
+declare('inline', () => expect(1).toMatchInlineSnapshot('1'))
+declare('wait', (t) => t.eventually('it matches', passes(() => expect.soft(1).toMatchSnapshot())))
+declare('hook', () => onTestFinished(() => {}))
+door.allowUnreached = ['lost']
+testModel({ ...door, assertions: { ajar: () => expect(1).toMatchFileSnapshot('one.txt') } })
+testModel({ ...door, assertions: { ajar: () => expect.poll(() => 1).toBe(1) } })`)
+  const args = ['--import', './test/support/strip-types.js', 'cli/main.ts', 'test', file, '--json', '--workers=0']
+  const { stdout } = spawnSync(process.execPath, args, { encoding: 'utf8' })
+  const refused = ['toMatchInlineSnapshot', 'toMatchSnapshot', 'onTestFinished', 'toMatchFileSnapshot', 'expect.poll']
+  expect(JSON.parse(stdout)).toMatchObject([
+    { status: 'passed' },
+    { status: 'failed', failures: [{ message: expect.stringContaining('expected 1 to be 2') }] },
+    ...refused.map((property) => ({ status: 'inconclusive', inconclusive: [{ property }] })),
+  ])
 })
