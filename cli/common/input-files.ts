@@ -1,10 +1,14 @@
-/** Tells the inspector which files a test depends on, so that it can load the test again when they change. */
+/** Says which files a test depends on. The inspector reloads the test when they change, and a queue compares them. */
 
 let listener: ((path: string) => void) | undefined
+let reloadsModules = false
 
-export function setInputFileListener(next: typeof listener): void {
+export function setInputFileListener(next: typeof listener, options = { reloadsModules: false }): void {
   listener = next
+  reloadsModules = options.reloadsModules
 }
+
+export const areModulesReloaded = (): boolean => reloadsModules
 
 export const areInputFilesWatched = (): boolean => listener !== undefined
 

@@ -6,7 +6,7 @@ import type { Queue, QueueEvents } from 'bullmq'
 import { getErrorMessage } from '#runtime/base/error-message'
 import { InvalidInputError } from '../common/errors.ts'
 import { printErrorLine } from '../output/terminal.ts'
-import { confineToCheckout, digestCodeFiles, getBuildVersion } from './checkout.ts'
+import { confineToCheckout, digestCodeFiles, findDifferentInput, getBuildVersion } from './checkout.ts'
 import {
   connectToRedis,
   getCheckKey,
@@ -17,7 +17,7 @@ import {
   type RedisConnection,
   WORKERS_KEY,
 } from './redis.ts'
-import type { Job, JobContext, JobExecutor, JobOutcome } from './types.ts'
+import type { InputDigests, Job, JobContext, JobExecutor, JobOutcome } from './types.ts'
 
 /** How long a command's jobs stay in Redis after the command is killed. */
 const JOB_DATA_TTL_MS = 60_000
@@ -35,6 +35,8 @@ class QueueClient implements JobExecutor {
   private readonly checkId = randomUUID()
   private readonly key = getCheckKey(this.checkId)
   private readonly storedContexts = new Set<string>()
+  /** The digests that are known to be those of this checkout, by path. */
+  private readonly verifiedInputs = new Map<string, string>()
   private readonly pending = new Map<
     string,
     { readonly label: string; complete(): void; fail(message: string): void }
@@ -105,7 +107,20 @@ class QueueClient implements JobExecutor {
   private async readOutcome(jobId: string): Promise<JobOutcome> {
     const bytes = await this.connection.redis.hgetBuffer(this.key, `outcome:${jobId}`)
     if (bytes === null) throw new Error('the data of this check is gone. Run it again.')
-    return deserialize(bytes) as JobOutcome
+    const outcome = deserialize(bytes) as JobOutcome
+    this.verifyInputs(outcome.inputs ?? {})
+    return outcome
+  }
+
+  /** @throws {InvalidInputError} When a worker has read a file or folder that differs in this checkout. */
+  private verifyInputs(inputs: InputDigests): void {
+    const unverified = Object.entries(inputs).filter(([path, digest]) => this.verifiedInputs.get(path) !== digest)
+    const different = findDifferentInput(Object.fromEntries(unverified))
+    if (different !== undefined)
+      throw new InvalidInputError(
+        `a worker's copy of ${different}, which the test reads, differs from the check's. Check out the same commit on both.`,
+      )
+    for (const [path, digest] of unverified) this.verifiedInputs.set(path, digest)
   }
 
   private checkHealth(): void {

@@ -6,7 +6,7 @@ import { LRUCache } from 'lru-cache'
 import { getErrorMessage } from '#runtime/base/error-message'
 import { describeError, InvalidInputError } from '../common/errors.ts'
 import { pluralize, printErrorLine, printLine } from '../output/terminal.ts'
-import { confineToCheckout, digestCodeFiles, getBuildVersion } from './checkout.ts'
+import { confineToCheckout, digestCodeFiles, findDifferentInput, getBuildVersion } from './checkout.ts'
 import {
   connectToRedis,
   getCheckKey,
@@ -18,7 +18,7 @@ import {
   WORKERS_KEY,
 } from './redis.ts'
 import { ThreadPool } from './thread-pool.ts'
-import type { Job, JobContext } from './types.ts'
+import type { InputDigests, Job, JobContext, JobOutcome } from './types.ts'
 
 /** How often a job may lose its worker before it fails. */
 const MAX_RETRIES = 3
@@ -31,6 +31,8 @@ class JobProcessor {
   private readonly contexts = new LRUCache<string, JobContext>({ max: 8 })
   /** The digest of each config or scenario file that the threads may have imported, by path. */
   private readonly loadedDigests = new Map<string, string>()
+  /** The oldest version of each other file that a thread has read. */
+  private loadedInputs: InputDigests = {}
 
   constructor(redis: RedisConnection['redis'], threads: number, operatorCommand: string | undefined) {
     this.operatorCommand = operatorCommand
@@ -56,10 +58,11 @@ class JobProcessor {
         () => {},
       )
     const timer = setInterval(stopIfCancelled, HEARTBEAT_MS / 4)
-    const outcome = await this.pool
+    const outcome: JobOutcome = await this.pool
       .execute(context, job, controller.signal)
       .catch((error) => ({ error: describeError(error) }))
     clearInterval(timer)
+    this.loadedInputs = { ...outcome.inputs, ...this.loadedInputs }
     // Writing unconditionally would recreate the hash of a finished check, without an expiry.
     const script =
       "if redis.call('hexists', KEYS[1], ARGV[1]) == 1 then redis.call('hset', KEYS[1], ARGV[2], ARGV[3]) end"
@@ -82,15 +85,20 @@ class JobProcessor {
           `its copy of ${file}, or of a module that it imports, differs from the check's. Check out the same commit on both.`,
         )
     // Threads cache imported modules, so they are replaced when a file is new or has changed.
-    if (this.loadedDigests.size > 0 && digests.some(([file, digest]) => this.loadedDigests.get(file) !== digest)) {
+    const hasOtherCode =
+      this.loadedDigests.size > 0 && digests.some(([file, digest]) => this.loadedDigests.get(file) !== digest)
+    if (hasOtherCode || findDifferentInput(this.loadedInputs) !== undefined) {
       void this.pool.drain()
       this.pool = new ThreadPool(this.pool.concurrency)
       this.loadedDigests.clear()
+      this.loadedInputs = {}
       this.contexts.clear()
     }
     for (const [file, digest] of digests) this.loadedDigests.set(file, digest)
-    this.contexts.set(contextId, context)
-    return context
+    // Without code of the user's, all manifests come through Redis.
+    const loaded = { ...context, reportsInputs: digests.length > 0 }
+    this.contexts.set(contextId, loaded)
+    return loaded
   }
 }
 

@@ -4,8 +4,10 @@ import { deserialize } from 'node:v8'
 import type { MessagePort } from 'node:worker_threads'
 import { LRUCache } from 'lru-cache'
 import { SecretRedactor } from '#inspection/redaction/redact'
+import type { InputWatcher } from '../input/input-watcher.ts'
 import { exportFilterState, withRedactor } from '../output/filter.ts'
 import { showLookAheadProgress } from '../output/look-ahead-progress.ts'
+import { listInputDigests, watchInputs } from './checkout.ts'
 import { JobHost, MAX_PREPARED_CONTEXTS } from './host.ts'
 import type { Job, JobContext, JobOutcome, ReportProgress } from './types.ts'
 
@@ -21,6 +23,7 @@ const host = new JobHost()
 /** A thread runs the jobs of several tests, each of which has its own context. */
 const redactors = new LRUCache<string, SecretRedactor>({ max: MAX_PREPARED_CONTEXTS })
 let context: JobContext | undefined
+let inputWatcher: InputWatcher | undefined
 let hasFailed = false
 let isRunning = false
 
@@ -42,6 +45,8 @@ async function executeTask(task: ThreadTask): Promise<JobOutcome> {
   reportProgress('')
   isRunning = true
   if (context?.id !== task.contextId) context = deserialize(task.contextBytes) as JobContext
+  if (context.reportsInputs) inputWatcher ??= watchInputs()
+  inputWatcher?.beginRun()
   const outcome = await host.execute(context, task.job, undefined, reportProgress)
   hasFailed ||= 'error' in outcome
   // Waits one tick, so that an assertion that the scenario has deferred throws before the result is returned.
@@ -50,5 +55,6 @@ async function executeTask(task: ThreadTask): Promise<JobOutcome> {
   // A scenario's console output is lost if the thread ends before the main thread has read it.
   for (const stream of [process.stdout, process.stderr])
     if (stream.writableLength > 0) await new Promise((resolve) => stream.write('', resolve))
-  return { ...outcome, filterState: exportFilterState() }
+  const inputs = context.reportsInputs && inputWatcher ? listInputDigests(inputWatcher) : undefined
+  return { ...outcome, filterState: exportFilterState(), inputs }
 }

@@ -17,8 +17,13 @@ export interface JobContext {
   readonly operatorCommand?: string | undefined
   /** The programs of `--program`, which the worker loads from its own disk. */
   readonly programs?: readonly ProgramReference[] | undefined
+  /** Whether each outcome has `inputs`. A queue worker asks for them, because its disk is not that of the check. */
+  readonly reportsInputs?: boolean
   readonly setup: unknown
 }
+
+/** The digests of files and folders, by their paths from the working directory. */
+export type InputDigests = Readonly<Record<string, string>>
 
 export interface Job {
   /** The name of the handler function that runs the job. */
@@ -33,6 +38,8 @@ export interface Job {
 export type JobOutcome = ({ readonly value: unknown } | { readonly error: ErrorDetails }) & {
   /** The Secret values that the worker thread has seen, so that the main thread can redact them too. */
   readonly filterState?: OutputFilterState
+  /** What the thread has read so far, since a module or a prepared cluster keeps what an earlier job has read. */
+  readonly inputs?: InputDigests | undefined
 }
 
 /** A failure that has not been shrunk yet. */

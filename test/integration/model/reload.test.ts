@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
 import { noteInputFiles } from '#cli/common/input-files'
-import { InputWatcher } from '#cli/inspector/input-watcher'
+import { InputWatcher } from '#cli/input/input-watcher'
 import { TestInspector } from '#cli/inspector/test-inspector'
 import { createTempDirectory } from '#test/support/cli'
 

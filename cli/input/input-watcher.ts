@@ -9,20 +9,35 @@ import { fileURLToPath } from 'node:url'
 import { tryCall } from '#runtime/base/try-call'
 import { setInputFileListener } from '../common/input-files.ts'
 import { PACKAGE_ROOT } from '../common/package-root.ts'
-import { isManifestFile, SKIPPED_NAME } from '../input/manifests.ts'
+import { isManifestFile, SKIPPED_NAME } from './manifests.ts'
 
 /** The kernel takes the times of files from a clock that lags by up to one tick. */
 const FILE_CLOCK_LAG_MS = 20
 
+interface WatcherOptions {
+  /** Returns a text that changes with a file. By default, it is made of the file's metadata. */
+  readonly identifyFile?: IdentifyFile
+  /** Whether JavaScript modules are loaded so that `forgetModules` applies to them. Default true. */
+  readonly reloadsModules?: boolean
+}
+type IdentifyFile = (path: string, stats: fs.Stats) => string
+
+const identifyByMetadata: IdentifyFile = (_, { ino, size, ctimeMs }) => `${ino} ${size} ${ctimeMs}`
+
 export class InputWatcher {
   /** The version of each file when it was read, by absolute path. */
-  private readonly versions = new Map<string, string>()
+  readonly versions = new Map<string, string>()
   private readonly restorers: readonly (() => void)[]
+  private readonly identifyFile: IdentifyFile
   private runStartMs = Infinity
 
-  constructor(paths: readonly string[]) {
+  constructor(
+    paths: readonly string[],
+    { identifyFile = identifyByMetadata, reloadsModules = true }: WatcherOptions = {},
+  ) {
+    this.identifyFile = identifyFile
     for (const path of paths) this.add(path)
-    setInputFileListener((path) => this.add(path))
+    setInputFileListener((path) => this.add(path), { reloadsModules })
     // A test may read a manifest itself, and pass the text to `apply`. Node.js has no hook for that.
     this.restorers = [this.observeReads(fs, 'readFileSync'), this.observeReads(fs.promises, 'readFile')]
     syncBuiltinESMExports()
@@ -37,7 +52,7 @@ export class InputWatcher {
   poll(): boolean {
     let hasChanged = false
     for (const [path, known] of this.versions) {
-      const version = readVersion(path)
+      const version = readVersion(path, this.identifyFile)
       hasChanged ||= version !== known
       this.versions.set(path, version)
     }
@@ -62,7 +77,7 @@ export class InputWatcher {
     if (isLibrary || this.versions.has(path)) return
     // Watching what the test writes would load it again and again.
     const isOutput = (findStats(path)?.ctimeMs ?? 0) >= this.runStartMs
-    if (!isOutput) this.versions.set(path, readVersion(path))
+    if (!isOutput) this.versions.set(path, readVersion(path, this.identifyFile))
   }
 
   private observeReads(module: object, name: string): () => void {
@@ -82,13 +97,16 @@ function findStats(path: string): fs.Stats | undefined {
 }
 
 /** The version of a folder is the list of its manifests and subfolders, so that an editor's backup changes nothing. */
-function readVersion(path: string): string {
+export function readVersion(path: string, identifyFile: IdentifyFile): string {
   const stats = findStats(path)
-  if (stats?.isFile()) return `${stats.ino} ${stats.size} ${stats.ctimeMs}`
+  if (stats?.isFile()) return identifyFile(path, stats)
   if (!stats?.isDirectory()) return 'missing'
   try {
     const entries = fs.readdirSync(path, { withFileTypes: true }).filter(({ name }) => !SKIPPED_NAME.test(name))
-    return entries.flatMap((entry) => (entry.isDirectory() || isManifestFile(entry.name) ? entry.name : [])).join('/')
+    return entries
+      .flatMap((entry) => (entry.isDirectory() || isManifestFile(entry.name) ? entry.name : []))
+      .sort()
+      .join('/')
   } catch {
     return 'unreadable'
   }
