@@ -2,8 +2,6 @@
 import type { EventObject } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import { getAddressHost } from '#runtime/actor/contract'
-import { EMPTY_DISK } from '#runtime/actor/disk'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import type { ActorStepSnapshots, TraceRecord, TraceSink } from '#runtime/actor-system/trace'
 import type { MachineLogic } from '#runtime/engines/logic'
@@ -44,7 +42,7 @@ export function recordSamples(run: SampleRun): RunSamples {
       if (before === undefined) historiesByAddress.set(to, [])
       const history = historiesByAddress.get(to)
       if (history === undefined || history.length > MAX_HISTORY_LENGTH || record.crash !== undefined) return
-      history.push(toStimulus(system, record, snapshots))
+      history.push(toStimulus(record, snapshots))
       const { type, code } = event as ModelEvent
       if (snapshots.delivery?.kind === 'respond' && (type.endsWith('.failed') || Number(code) >= 400))
         failures.set(`${type} ${code}`, event)
@@ -60,20 +58,12 @@ export function recordSamples(run: SampleRun): RunSamples {
   return { histories, failures }
 }
 
-function toStimulus(
-  system: ActorSystem,
-  { to, from, event, before }: TraceRecord,
-  { call = 0, process = to, delivery }: ActorStepSnapshots,
-): Stimulus {
-  const { kind, key, channel = '', seed = 0 } = delivery ?? {}
-  const disk =
-    before === undefined && process === to ? (system.internals.disks.get(to) ?? EMPTY_DISK).written : undefined
+function toStimulus({ event }: TraceRecord, { delivery, metadata }: ActorStepSnapshots): Stimulus {
+  const { kind, key, channel } = delivery ?? {}
   const localCause = kind === 'timer' || kind === 'synced' ? `${kind}:${key}` : undefined
-  const host = getAddressHost(process)
-  const skewMs = system.host(host)?.skewMs ?? 0
   return {
     event,
-    delivery: { self: to, at: system.clock(host), skewMs, from, seed, call, channel, disk },
+    delivery: metadata,
     cause: kind === 'respond' || kind === 'push' ? `channel:${channel}` : localCause,
     staysOpen: kind === 'push',
   }
