@@ -1,29 +1,15 @@
 /** Passes what vitest prints about a cluster through the output filter. */
-import { stripVTControlCharacters } from 'node:util'
 import type { TestContext } from 'vitest'
 import { Cluster } from '#cluster/cluster'
 import { getRedactor } from '#inspection/redaction/cluster-redactor'
-import { filterError, filterText, getOutputRedactor, withRedactor } from '../../output/filter.ts'
+import { filterText, getOutputRedactor, withRedactor } from '../../output/filter.ts'
+import { filterError } from '../../output/filter-error.ts'
 import { keepUserFrames } from '../user-frames.ts'
-
-const PRINTED_FIELDS = ['message', 'stack', 'diff', 'actual', 'expected']
 
 /** Filters a failed test's errors. It is a hook for `onTestFailed`, because vitest computes a diff after the throw. */
 export function filterTestErrors({ task }: Pick<TestContext, 'task'>): void {
-  for (const error of task.result?.errors ?? []) filterSerializedError(error)
-}
-
-function filterSerializedError(error: Record<string, unknown>): void {
-  for (const field of PRINTED_FIELDS) {
-    const text = error[field]
-    if (typeof text !== 'string') continue
-    // Colour codes can split a Secret value in a diff, so they are kept only if the filter changes nothing.
-    const plain = field === 'diff' ? stripVTControlCharacters(text) : text
-    const filtered = filterText(plain)
-    if (filtered !== plain) error[field] = filtered
-  }
-  const { cause } = error
-  if (typeof cause === 'object' && cause !== null) filterSerializedError(cause as Record<string, unknown>)
+  const errors = task.result?.errors ?? []
+  for (const [i, error] of errors.entries()) errors[i] = filterError(error)
 }
 
 type Matcher = (this: never, ...args: never[]) => { pass: boolean; message: () => string }

@@ -10,7 +10,8 @@ import {
   type TestModelOptions,
 } from '#testing/model/test-model'
 import { planModelTest } from '#testing/model/test-plan'
-import { filterError, withRedactor } from '../../output/filter.ts'
+import { withRedactor } from '../../output/filter.ts'
+import { filterError } from '../../output/filter-error.ts'
 import { createRealModelRunner } from '../../real-cluster/run-model.ts'
 import { findSessionOfEnvironment } from '../../real-cluster/session.ts'
 import { awaitWithinTimeout } from '../../runs/model-timeout.ts'

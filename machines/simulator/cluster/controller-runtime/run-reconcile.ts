@@ -7,6 +7,7 @@ import { assertSynchronousResult, isProgrammingError } from '#cluster-core/condi
 import { createExternalClient, type ExternalClientRequest } from '#cluster-core/external-systems/client'
 import { requireExternalSystem } from '#cluster-core/external-systems/state'
 import type { Manifest } from '#cluster-core/queries/resource-types'
+import { printLog } from '#inspection/redaction/log'
 import type { ApiResponse } from '#protocol/api'
 import type { InformerCaches, RecordEventMessage } from '#protocol/cache'
 import type { ExternalResponse } from '#protocol/external-system'
@@ -60,8 +61,7 @@ export function runReconcile(reconciler: Reconciler, key: string, history: Recon
   // Earlier executions have run the code before the last response, and a later one runs that after the next.
   const isFirstExecution = (): boolean => requests.length === exchanges.length
   const log = (...values: unknown[]): void => {
-    // oxlint-disable-next-line no-restricted-globals -- The user asks for the output, and the run cannot depend on it.
-    if (isFirstExecution()) console.log(...values)
+    if (isFirstExecution()) printLog(values)
   }
   const recordEvent = (type: RecordEventMessage['kind'], reason: string, message: string): void => {
     if (isFirstExecution()) events.push(buildEvent(object, type, reason, message))

@@ -99,7 +99,10 @@ export interface ReconcileContext {
    * @throws {Error} When `dependent` has another controller, or is outside the namespace of a namespaced owner.
    */
   setControllerReference(dependent: Manifest): Manifest
-  /** Like `console.log`, but prints once, although the function is run again after each API response. */
+  /**
+   * Like `console.log`, but prints once, although the function is run again after each API response. In Node.js, the
+   * values of Secrets are redacted.
+   */
   log(...values: unknown[]): void
   /** Records an Event about the reconciled object. */
   recordEvent(type: 'Normal' | 'Warning', reason: string, message: string): void

@@ -60,8 +60,9 @@ export class WaitTimeoutError extends Error {
     // A test lists the facts itself, so they are only in the message.
     const facts = isCluster(cluster) ? describeFacts(cluster, details.join('\n')) : []
     super(redactor.redactText([heading, ...details, ...facts].join('\n  ')))
-    this.summary = summary
-    this.details = details
+    // Some reporters print the fields of an error too.
+    this.summary = redactor.redactText(summary)
+    this.details = details.map(redactor.redactText)
     this.object = object
     this.isInconclusive = isInconclusive
     this.reads = reads

@@ -34,8 +34,8 @@ const MIN_SEARCHED_LENGTH = MIN_INDEXED_LENGTH
 const LITERAL = /^(true|false|null|undefined)$/i
 /** Names that the simulator prints in any cluster. It fills the Secrets that it assumes with `placeholder`, and says so. */
 const BUILT_IN_NAMES = ['placeholder', 'default', 'Pending', 'Running', 'Succeeded', 'Failed', 'Unknown']
-/** Where Chai, vitest, node:assert or `util.inspect` has shortened a string. The last puts its quote first. */
-const ELLIPSIS = /…|['"`]\.{3}(?= \d+ more character)|\.{3}/g
+/** Where Chai, vitest, node:assert, `util.inspect` or `JSON.parse` has shortened a string. The last two quote the rest. */
+const ELLIPSIS = /…|['"`]\.{3}(?= \d+ more character| is not valid JSON)|(?<=, )\.{3}"|\.{3}/g
 /** Beside an ellipsis, a part from the middle or the end of a value must have this length, or it is a coincidence. */
 const MIN_FRAGMENT_LENGTH = 8
 /** A value such as `test` is not searched for inside longer words, such as `latest`. */

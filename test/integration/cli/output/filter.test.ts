@@ -1,21 +1,27 @@
 import assert from 'node:assert'
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { inspect } from 'node:util'
 import { gunzipSync } from 'node:zlib'
-import { beforeEach, expect, test } from 'vitest'
+import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { checkCommand } from '#cli/commands/check'
 import { runCommand } from '#cli/commands/run'
+import { filterTestErrors } from '#cli/library/vitest/filter'
 import {
   filterDocument,
-  filterError,
   filterText,
   registerManifestWithFilter,
   resetFilter,
   toSanitizedJson,
+  withRedactor,
 } from '#cli/output/filter'
+import { filterError } from '#cli/output/filter-error'
 import { getResultPath, saveResultFile } from '#cli/output/results'
 import { LiveSession } from '#cluster/control/live-session'
 import { createCluster } from '#cluster/create'
+import { WaitTimeoutError } from '#cluster/waits/checked-waits'
+import { SecretRedactor } from '#inspection/redaction/redact'
+import { defineController } from '#machines/index'
 import type { ApiObject } from '#protocol/objects'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
 import { createSymbolicLink, expectFileMode } from '#test/support/prerequisites'
@@ -240,4 +246,67 @@ test('a custom resource and its API group stay readable if a Secret holds a part
   expect(filterText('examplemqs.examplemq.io examplemq.io/v1 examplemq')).toBe(
     'examplemqs.examplemq.io examplemq.io/v1 <redacted>',
   )
+})
+
+const CANARY = 'Zq7xK29-4417-walnut-plum-cherry'
+const withFields = (fields: object) => Object.assign(new Error('failed'), fields)
+
+function catchError(action: () => unknown): unknown {
+  try {
+    return action()
+  } catch (error) {
+    return error
+  }
+}
+
+test.each<[string, unknown]>([
+  ['a nested field', withFields({ response: { lines: [CANARY] } })],
+  ['a key', withFields({ [CANARY]: { [CANARY]: 1 } })],
+  ['a Map', withFields({ headers: new Map([['key', CANARY]]) })],
+  ['a name', withFields({ name: CANARY })],
+  ['a cause that is text', new Error('failed', { cause: CANARY })],
+  ['an AggregateError', new AggregateError([new Error(CANARY)])],
+  ['a frozen error', Object.freeze(new Error(CANARY))],
+  ['a DOMException', new DOMException(CANARY)],
+  ['a thrown string', CANARY],
+  ['the start that JSON.parse quotes', catchError(() => JSON.parse(CANARY.repeat(2)))],
+  ['the end that JSON.parse quotes', catchError(() => JSON.parse(`["${CANARY.repeat(2)}",]`))],
+])('a Secret is hidden in %s', (_, error) => {
+  learnSecret(CANARY)
+  const printed = inspect(filterError(error), { depth: null })
+  expect(printed).toContain('<redacted>')
+  expect(printed).not.toMatch(/Zq7x|cherry/)
+})
+
+test("the fields of vitest's errors are filtered despite a cycle, and the test's own data stays as it is", () => {
+  learnSecret(CANARY, 'message')
+  const data = { text: CANARY, self: {} }
+  data.self = data
+  const result = { errors: [{ message: 'failed', data }] }
+  filterTestErrors({ task: { result } } as never)
+  expect(result.errors).toMatchObject([{ message: 'failed', data: { self: { text: '<redacted>' } } }])
+  expect(data.text).toBe(CANARY)
+})
+
+test('the fields of a timeout are redacted outside a runner', () => {
+  const cluster = createCluster({ nodes: 0 })
+  cluster.apply(toSecret({ key: CANARY }))
+  const error = new WaitTimeoutError(CANARY, cluster, { details: [CANARY] })
+  expect(error).toMatchObject({ summary: '<redacted>', details: ['<redacted>'] })
+})
+
+test("a controller's log is filtered, even if its Secret was stored before the test", () => {
+  const print = vi.spyOn(console, 'log').mockImplementation(() => undefined)
+  onTestFinished(() => print.mockRestore())
+  const controller = defineController({
+    for: { group: 'example.com', kind: 'Mailer' },
+    reconcile: (_, { log }) => log('::error::%s', CANARY, { key: btoa(CANARY) }),
+  })
+  const cluster = createCluster({ nodes: 0, controllers: [controller] })
+  cluster.apply(toSecret({ key: CANARY }))
+  withRedactor(new SecretRedactor(), () => {
+    cluster.apply({ apiVersion: 'example.com/v1', kind: 'Mailer', metadata: { name: 'news' } })
+    cluster.run('5s')
+  })
+  expect(print.mock.calls).toEqual([["\\u003a:error::<redacted> { key: '<redacted>' }"]])
 })

@@ -6,7 +6,7 @@ const toPath = (types: readonly string[], payload = {}): PlannedPath =>
   ['init', ...types].map(
     (type) => ({ event: { type, ...payload }, key: type + JSON.stringify(payload) }) as PlannedStep,
   )
-const LONG = { text: 'x'.repeat(80) }
+const LONG = { ['x'.repeat(80)]: 1 }
 
 test.each([
   [['a'.repeat(80)], {}, /^a{80}$/],
@@ -15,6 +15,9 @@ test.each([
   [[...'abcde'], LONG, /^a → b → 2 more → e #\w{8}$/],
   [['a'], { n: 1 }, /^a {"n":1}$/],
   [['a'], { n: [1] }, /^a {"n":\[1]} #\w{8}$/],
+  [['a'], { image: 'nginx:1.27', on: 'node-1', cpu: '500m' }, /^a {"image":"nginx:1.27","on":"node-1","cpu":"500m"}$/],
+  [['a'], { value: 'hunter2' }, /^a {"value":"…"} #\w{8}$/],
+  [['a'], { key: 'abc', passwords: ['plum'] }, /^a {"key":"abc","passwords":\["…"]} #\w{8}$/],
 ])('names path %#', (types, payload, name) => {
   expect(listPathNames([toPath(types, payload)])[0]).toMatch(name)
 })

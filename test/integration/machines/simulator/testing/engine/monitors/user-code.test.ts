@@ -401,5 +401,5 @@ test('log prints each line of a reconcile once', () => {
     }
     log('done')
   })
-  expect(print.mock.calls).toEqual([['applying', 'a'], ['applying', 'b'], ['done']])
+  expect(print.mock.calls.map((values) => values.join(' '))).toEqual(['applying a', 'applying b', 'done'])
 })
