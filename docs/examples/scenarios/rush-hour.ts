@@ -40,7 +40,7 @@ export const autoscalingScenario = scenario(
     runUntil(() => getDesiredReplicas() === MIN_REPLICAS, { within: '20m' })
     eventually(
       'the Deployment stays at minReplicas',
-      () => getDesiredReplicas() === MIN_REPLICAS && cluster.get('pods').length === MIN_REPLICAS,
+      () => getDesiredReplicas() === MIN_REPLICAS && cluster.deployment('web').activePods.length === MIN_REPLICAS,
     )
   },
 )

@@ -25,8 +25,8 @@ metadata: { name: shop }
 spec: { selector: { app: shop }, ports: [{ port: 80 }] }`
 
 function runs(cluster: Cluster, image: string): boolean {
-  const { rolledOut, pods } = cluster.deployment('shop')
-  return rolledOut && pods.length === 2 && pods.every((pod) => pod.spec.containers[0]?.image === image)
+  const { rolledOut, activePods } = cluster.deployment('shop')
+  return rolledOut && activePods.length === 2 && activePods.every((pod) => pod.spec.containers[0]?.image === image)
 }
 
 testModel({

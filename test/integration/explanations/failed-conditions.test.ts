@@ -285,3 +285,29 @@ test('a condition that advances time is not called again for its report', () => 
   expect(log.describeFailure().join()).toContain('exists = true')
   expect(cluster.now).toBe(now)
 })
+
+test('a finished pod stays in pods but not in activePods, and a failure counts it', () => {
+  const verdict = run(({ cluster, faults, eventually }) => {
+    faults.inject({ kind: 'shutdown', host: cluster.deployment('web').pods[0]?.spec.nodeName ?? '', duration: '30s' })
+    cluster.run('1m')
+    eventually('two active pods', (c) => c.deployment('web').activePods.length === 2)
+    eventually('two pods', (c) => c.deployment('web').pods.length === 2, { within })
+  })
+  expect(formatDiagnostics(verdict)).toContain('web: pods.length = 3 (1 finished, which activePods leaves out)')
+})
+
+test('a terminating pod is not active', () => {
+  const cluster = base.fork()
+  const name = cluster.deployment('web').pods[0]?.metadata.name
+  cluster.kubectl(`delete pod ${name} --wait=false`)
+  const { pods, activePods } = cluster.deployment('web')
+  expect(pods.filter((pod) => !activePods.includes(pod))).toMatchObject([{ metadata: { name } }])
+})
+
+test('an invariant about the active pods of a deleted workload is inconclusive', () => {
+  const verdict = run(({ always, kubectl }) => {
+    always('at most two pods', (c) => c.deployment('web').activePods.length <= 2)
+    kubectl('delete deployment web')
+  })
+  expect(verdict.inconclusive).toMatchObject([{ message: expect.stringContaining('had been removed') }])
+})

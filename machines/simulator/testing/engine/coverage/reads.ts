@@ -9,7 +9,13 @@ import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
 import { ReadLog } from '#cluster-core/queries/read-log'
-import { type FieldRead, type ObjectRead, RELEASE_RESOURCE, type ViewTarget } from '#cluster-core/queries/reads'
+import {
+  type FieldRead,
+  type ObjectRead,
+  POD_LIST_FIELDS,
+  RELEASE_RESOURCE,
+  type ViewTarget,
+} from '#cluster-core/queries/reads'
 import { toReleaseSecretName } from '#cluster-core/queries/release-view'
 import type { Workload } from '#cluster-core/queries/workloads'
 import { BlindSpots } from '#runtime/handles/blind-spots'
@@ -32,7 +38,7 @@ const isUpdatedByControllerManager = ({ group, kind }: ResourceInfo): boolean =>
   group === '' ? CONTROLLER_MANAGER_CORE_KINDS.test(kind) : CONTROLLER_MANAGER_API_GROUPS.includes(group)
 
 /** Whether a field is a number or a pod list, which the view of a missing object gives as 0 or as empty. */
-const isCount = ({ field, value }: FieldRead): boolean => typeof value === 'number' || field === 'pods'
+const isCount = ({ field, value }: FieldRead): boolean => typeof value === 'number' || POD_LIST_FIELDS.includes(field)
 
 /** The objects and fields that one condition has read. */
 export class Reads extends ReadLog {
@@ -99,7 +105,7 @@ export class Reads extends ReadLog {
 
   /** Whether the last evaluation has read the pods of a view, as in `deployment('web').pods`. */
   get readsViewPods(): boolean {
-    return this.fields.some(({ field }) => field === 'pods')
+    return this.fields.some(({ field }) => POD_LIST_FIELDS.includes(field))
   }
 
   /** Notes a query of the object `id`, or else of a list. After an existence test, its absence is not vacuous. */

@@ -24,7 +24,13 @@ const BROKEN_IMAGE = 'registry.invalid/web'
 
 test('follows the latest revision and the workloads of its own release', () => {
   const cluster = empty.fork()
-  expect({ ...cluster.release('shop') }).toEqual({ status: undefined, revision: 0, ready: false, pods: [] })
+  expect({ ...cluster.release('shop') }).toEqual({
+    status: undefined,
+    revision: 0,
+    ready: false,
+    pods: [],
+    activePods: [],
+  })
   const other = deployment('other', BROKEN_IMAGE, 'staging')
   cluster.apply([revision(9, 'superseded'), revision(10, 'deployed'), deployment('web', 'nginx'), other])
   expect(cluster.release('shop').ready).toBe(false)
