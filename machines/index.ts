@@ -101,6 +101,7 @@ export type {
 export type { AdmissionRequest, AdmissionResponse, WebhookFunctions } from './shared/protocol/webhook.ts'
 export type { ImageBehaviour } from './shared/protocol/workload.ts'
 export type { Cluster } from './simulator/cluster/cluster.ts'
+export type { ClientLogic } from './simulator/cluster/commands/actor-connection.ts'
 export type { EtcdMaintenance, EtcdRestoreOptions, EtcdSnapshot } from './simulator/cluster/commands/etcd.ts'
 export type { Kubectl } from './simulator/cluster/commands/kubectl.ts'
 export { KubectlError, type KubectlResult } from './simulator/cluster/commands/kubectl-result.ts'
@@ -108,7 +109,12 @@ export type { ContainerOptions, ExecResult, LogOptions } from './simulator/clust
 export { type RunKubectlInput, runKubectl } from './simulator/cluster/commands/run-kubectl.ts'
 export { defineController } from './simulator/cluster/controller-runtime/define-controller.ts'
 export { fromClient } from './simulator/cluster/controller-runtime/from-client.ts'
-export { fromWatch, type WatchInput, type WatchSnapshot } from './simulator/cluster/controller-runtime/from-watch.ts'
+export {
+  fromWatch,
+  type WatchInput,
+  type WatchLogic,
+  type WatchSnapshot,
+} from './simulator/cluster/controller-runtime/from-watch.ts'
 export * from './simulator/cluster/controller-runtime/types.ts'
 export { createCluster, listSchedulingAttempts } from './simulator/cluster/create.ts'
 export type { Helm } from './simulator/cluster/helm/helm.ts'

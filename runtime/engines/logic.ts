@@ -23,7 +23,7 @@ export interface MachineStepResult {
 /** The parts of an actor system that a machine with children needs: other actors' snapshots and the registry. */
 export interface StepEnvironment {
   /** The processes that a test has spawned with a supervisor, by host. */
-  readonly hosts?: ReadonlyMap<string, { readonly supervised?: ReadonlyMap<Address, unknown> }>
+  readonly hosts?: ReadonlyMap<string, { readonly supervised?: ReadonlyMap<string, unknown> }>
   readonly actors: ReadonlyMap<
     string,
     {

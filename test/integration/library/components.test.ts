@@ -1,7 +1,6 @@
 import { describe, expect, expectTypeOf, test } from 'vitest'
 import { type AnyActorLogic, assign, createMachine, setup } from 'xstate'
 import { traceCluster } from '#cli/inspector/report'
-import { findActorOfChange } from '#cli/inspector/web/details/subject'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import type { Cluster } from '#cluster/cluster'
 import { runKubectl } from '#cluster/commands/run-kubectl'
@@ -12,6 +11,7 @@ import { createCluster } from '#cluster/create'
 import { canHit, resolveAim } from '#faults/aim'
 import { FAULT_KINDS, type Fault, parseFault } from '#faults/kinds'
 import { listChanges } from '#inspection/changes/changes'
+import { findDecidingActor } from '#inspection/trace/deciding-actor'
 import { ClusterTrace } from '#inspection/trace/trace'
 import type { ApiObject } from '#protocol/objects'
 import { tryCall } from '#runtime/base/try-call'
@@ -224,7 +224,7 @@ describe('fromClient', () => {
     const { cluster, actor } = start(createCaller(applyBoth))
     const trace = new ClusterTrace().append(traceCluster(cluster))
     const change = listChanges(trace).find(({ key }) => key === 'configmaps/default/b')
-    expect(change && findActorOfChange(trace, change)).toBe(actor.id)
+    expect(change && findDecidingActor(trace, change.decisionStep)).toBe(actor.id)
     expect(trace.actors.find(({ machine }) => machine === 'client-actor')?.address).toBe('caller/node-1/call-1')
   })
 })
@@ -273,10 +273,11 @@ test.each(['stored', 'deleted', 'rejected'])('a Secret that is %s shows in no tr
     throw `cannot log in with ${password}`
   })
   const cluster = base.fork()
-  const body: ScenarioBody = ({ assert }) => {
+  const body: ScenarioBody = ({ assert, run }) => {
     start(createWatcher('secrets', {}), cluster)
     start(caller, cluster)
-    assert.fail()
+    run('1s')
+    assert.equal(1, 2)
   }
   const report = formatDiagnostics(runScenario(scenario('test', {}, body), { cluster, ...brief }))
   for (const text of [report, JSON.stringify(traceCluster(cluster))]) {
@@ -372,6 +373,20 @@ describe('generated faults', () => {
       exploreFaults(createInstallation(true), options),
     ])
       expect(failures[0]?.faults).toMatchObject([{ kind: 'crash', process: 'caller/node-1' }])
+  })
+
+  test('a watch that starts after a write gets no fault at that write', () => {
+    const states = {
+      writing: { invoke: { src: fromClient(applyBoth), onDone: 'watching' } },
+      watching: { invoke: { src: fromWatch('configmaps') } },
+    }
+    const lateWatch = scenario('late watch', { nodes: 1 }, ({ cluster, eventually }) => {
+      start(createMachine({ initial: 'writing', states }), cluster)
+      cluster.apply(configMap('later'))
+      eventually('installed', (c) => c.exists('configmaps', 'b'))
+    })
+    const { coverage } = exploreFaults(lateWatch, { ...brief, faults: ['stale-cache'], compareFinalState: false })
+    expect(coverage).toMatchObject({ writes: { 'machine/node-1': 2 }, singles: { total: 0 } })
   })
 
   test('a careful actor passes, and gets no downtime before it exists', () => {

@@ -9,6 +9,7 @@ import { getComponentStatus, isInstalled } from '#inspection/summaries/component
 import { findReportedSyncFailure, type SyncFailure } from '#inspection/summaries/failed-sync'
 import { getProgram, listProcesses, listReplicas } from '#inspection/summaries/processes'
 import { explainRun, findDefaultSelection } from '#inspection/summaries/summary'
+import { findDecidingActor } from '#inspection/trace/deciding-actor'
 import type { ClusterTrace } from '#inspection/trace/trace'
 import { findComponentOfActor } from '#machines/components'
 import type { FrameProps } from '../frame.tsx'
@@ -28,17 +29,6 @@ const isByComponent = ({ kind, component, host }: Change): boolean =>
 
 const findOnHost = ({ actors }: ClusterTrace, machine: string, host: string | undefined): string | undefined =>
   actors.find((actor) => actor.machine === machine && actor.host === host)?.address
-
-/** The charts of `fromClient`, `fromWatch` and `runKubectl`, which show nothing but a status. */
-const API_LOGIC_CHARTS = ['client-actor', 'watch-actor', 'kubectl-actor']
-
-/** Returns the actor that took a step. For an API call of a user's machine, it returns that machine. */
-function findDecidingActor({ actors, steps }: ClusterTrace, step: number): string | undefined {
-  const acting = actors[steps[step]?.actor ?? -1]
-  for (let actor = acting; actor !== undefined && actor.address !== actor.process; actor = actors[actor.parent])
-    if (API_LOGIC_CHARTS.includes(actor.machine)) return (actors[actor.parent] ?? actor).address
-  return acting?.address
-}
 
 /** Returns the actor that decided on a change, or the one that a fault strikes. */
 export function findActorOfChange(trace: ClusterTrace, change: Change): string | undefined {

@@ -1,5 +1,5 @@
 /** What `runKubectl`, `fromClient` and `fromWatch` share: how they reach the API, report a mistake and hide Secrets. */
-import type { AnyActorScope } from 'xstate'
+import type { ActorLogic, AnyActorScope, EventObject, Snapshot } from 'xstate'
 import { notifyStorageWriteListeners } from '#control-plane/kube-apiserver/storage/write-listeners'
 import { noteSecret } from '#inspection/redaction/cluster-redactor'
 import type { UserInfo } from '#protocol/api'
@@ -8,6 +8,9 @@ import type { ApiObject } from '#protocol/objects'
 import type { Address } from '#runtime/actor/contract'
 import { ActorUsageError } from '#runtime/base/options/usage-error'
 import { getRootAddress } from '#runtime/handles/spawned'
+
+/** The type of `runKubectl` and of the result of `fromClient`. It lets the compiler declare a machine that you export. */
+export interface ClientLogic<Output, Input = undefined> extends ActorLogic<Snapshot<Output>, EventObject, Input> {}
 
 type LogicName = 'runKubectl' | 'fromClient' | 'fromWatch'
 

@@ -1,5 +1,5 @@
 /** The actor logic with which a user's machine calls Kubernetes. Its child runs kubectl's own statechart. */
-import type { ActorLogic, AnyActorScope, EventObject, Snapshot } from 'xstate'
+import type { AnyActorScope, Snapshot } from 'xstate'
 import type { Manifests } from '#cluster-core/queries/resource-types'
 import { getRedactor } from '#inspection/redaction/cluster-redactor'
 import { redactCommandLine } from '#inspection/redaction/redact-command-line'
@@ -8,7 +8,7 @@ import { listSentSecrets } from '#machines/kubectl/secret-data'
 import { getChildCommandAddress, type KubectlCommandLine, type KubectlFinished } from '#protocol/kubectl'
 import { spawn } from '#runtime/actor/contract'
 import { withLogicKind } from '#runtime/engines/xstate/actor-kind'
-import { createRefusal, getConnection, hideSecrets } from './actor-connection.ts'
+import { type ClientLogic, createRefusal, getConnection, hideSecrets } from './actor-connection.ts'
 import { createCommandLine } from './kubectl-line.ts'
 import { createCommandError, toResult } from './kubectl-result.ts'
 
@@ -32,7 +32,7 @@ type CommandSnapshot = Snapshot<string> & { readonly command: KubectlCommandLine
  * @example
  * scaling: { invoke: { src: runKubectl, input: 'scale deployment/web --replicas=5', onDone: 'idle', onError: 'backingOff' } }
  */
-export const runKubectl = withLogicKind<ActorLogic<Snapshot<string>, EventObject, RunKubectlInput>>('kubectl', {
+export const runKubectl = withLogicKind<ClientLogic<string, RunKubectlInput>>('kubectl', {
   getInitialSnapshot(scope, input): CommandSnapshot {
     const command = parseInput(scope, input)
     getConnection('runKubectl', scope)

@@ -1,5 +1,5 @@
 /** The actor logic with which a user's machine calls the client of `reconcile`. */
-import type { ActorLogic, AnyActorScope, EventObject, Snapshot } from 'xstate'
+import type { AnyActorScope, EventObject, Snapshot } from 'xstate'
 import { getNewestApiProfile } from '#api/versions/profile'
 import { semanticEqual } from '#base/collections/equality'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
@@ -19,7 +19,7 @@ import { ActorUsageError, UsageError } from '#runtime/base/options/usage-error'
 import { withLogicKind } from '#runtime/engines/xstate/actor-kind'
 import { throwFatalError } from '#runtime/engines/xstate/step'
 import { getStepElapsedMs, type VirtualGlobals, withVirtualGlobals } from '#runtime/engines/xstate/virtual-globals'
-import { createRefusal, getConnection, hideSecrets } from '../commands/actor-connection.ts'
+import { type ClientLogic, createRefusal, getConnection, hideSecrets } from '../commands/actor-connection.ts'
 import { type ClientRequest, copyJson, createControllerClient } from './client.ts'
 import { toTransportError } from './machine.ts'
 import { SUSPENDED } from './run-reconcile.ts'
@@ -52,17 +52,17 @@ const TIMEOUT = 'request timeout'
  */
 export function fromClient<Output, Input = undefined>(
   run: (client: ControllerClient, input: Input) => Output,
-): ActorLogic<Snapshot<Output>, EventObject, Input> {
+): ClientLogic<Output, Input> {
   if (Object.prototype.toString.call(run) !== '[object Function]')
     throw new UsageError('fromClient takes a synchronous function. Client calls need no await.')
   type Waiting = Snapshot<Output> & History<Input>
-  return withLogicKind<ActorLogic<Snapshot<Output>, EventObject, Input>>('client', {
+  return withLogicKind<ClientLogic<Output, Input>>('client', {
     getInitialSnapshot(scope, input) {
       const globals = { clockMs: delivery.at, elapsedMs: getStepElapsedMs(), seed: delivery.seed }
       return advance(run, { input, globals, requests: [], responses: [] }, scope)
     },
     start: (snapshot, scope) => sendLastRequest(snapshot as Waiting, scope),
-    transition(snapshot, event, scope) {
+    transition(snapshot, event, scope: AnyActorScope) {
       const response = toResponse(event)
       if (response === undefined) return snapshot
       scope.emit({ type: 'effects', effects: [cancelTimer(TIMEOUT), closeChannel('')] })

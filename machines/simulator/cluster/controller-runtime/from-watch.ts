@@ -38,7 +38,9 @@ export type WatchSnapshot<T> = Snapshot<undefined> & {
   readonly changes: readonly WatchEvent<T>[]
 }
 
-type WatchLogic<T> = ActorLogic<WatchSnapshot<T>, EventObject, WatchInput | undefined>
+/** The result of `fromWatch`. */
+export interface WatchLogic<T> extends ActorLogic<WatchSnapshot<T>, EventObject, WatchInput | undefined> {}
+
 type WatchState = WatchSnapshot<ApiObject> &
   WatchProgress & {
     readonly filter: WatchInput
@@ -86,7 +88,7 @@ export function fromWatch(name: string): WatchLogic<ApiObject> {
       hasListed: false,
       isSilent: true,
     }),
-    start(snapshot, scope) {
+    start(snapshot, scope: AnyActorScope) {
       const { sessionId: self } = scope
       const { filter } = snapshot as WatchState
       const listeners = { subscribers: [{ to: self }], errorHandler: self }

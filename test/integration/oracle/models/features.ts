@@ -91,7 +91,7 @@ function createSignals({ parent, left, right }: FeatureOf<'signals'>): Region {
         high: { type: 'parallel', states: { left: {}, right: {} }, on: { lower: 'low' } },
       },
     },
-    setup: (cluster) => (actor = cluster.spawn(ticker)),
+    setup: (cluster) => (actor = cluster.spawn(ticker, { standIn: true })),
     events: { raise: () => actor.send({ type: 'start' }), lower: () => actor.send({ type: 'stop' }) },
     states: {
       'signals.low': { condition: () => getTick() < 0 },
@@ -173,7 +173,7 @@ function createLamp({ bug, delayMs }: FeatureOf<'lamp'>): Region {
     chart: createToggle('dark', 'light', 'lit', 'dim'),
     setup(cluster) {
       lastSeen = 'off'
-      actor = cluster.spawn(lamp)
+      actor = cluster.spawn(lamp, { standIn: true })
       actor.subscribe(({ value }) => (lastSeen = value))
     },
     events: { light: flip, dim: flip },
