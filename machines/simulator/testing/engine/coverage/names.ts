@@ -22,6 +22,7 @@ import type { FaultState } from '#faults/schedule'
 import { PROGRAM_START_TOPIC } from '#node/workload/node-process/observation'
 import { type ApiObject, type Secret, toNamespacedKey } from '#protocol/objects'
 import type { Address } from '#runtime/actor/contract'
+import { Emitter } from '#runtime/actor-system/observers'
 import { findSimilarName } from '#runtime/base/nearest'
 import { USED_STUB_TOPIC } from '#runtime/engines/xstate/stub'
 import type { RequirementProblem } from '../verdict.ts'
@@ -80,7 +81,7 @@ export class NameTracker implements QueryListener<Cluster> {
 
   /** The tracker of an enclosing test, such as the scenario that calls a matcher. Queries are forwarded to it. */
   private readonly outer: QueryListener<Cluster> | undefined
-  private onNewCluster: ((cluster: Cluster) => void) | undefined
+  private readonly newClusters = new Emitter<[Cluster]>()
 
   constructor(cluster: Cluster) {
     this.outer = cluster.queries.listener
@@ -89,7 +90,7 @@ export class NameTracker implements QueryListener<Cluster> {
 
   /** Calls `listener` with the tested cluster, and later with each fork, so that a monitor can observe them all. */
   forEachCluster(listener: (cluster: Cluster) => void): void {
-    this.onNewCluster = listener
+    this.newClusters.subscribe(listener)
     for (const cluster of this.clusters) listener(cluster)
   }
 
@@ -107,7 +108,7 @@ export class NameTracker implements QueryListener<Cluster> {
     const stopObserving = cluster.addObserver(keepHistory)
     cluster.queries.listener = this
     this.clusters.push(cluster)
-    this.onNewCluster?.(cluster)
+    this.newClusters.emit(cluster)
     // A compaction is no write, so the last one may not have called the observer.
     this.cleanups.push(keepHistory, stopObserving, () => {
       cluster.queries.listener = previous
