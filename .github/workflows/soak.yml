@@ -23,6 +23,7 @@ jobs:
           - determinism,nodes,clone,peers,packages,data-dir
           - schedules,differential,model-check
           - faults
+          - recovery
           - convergence,machine-models
           - fuzz,causes,pictures
           - oracle

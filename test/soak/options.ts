@@ -1,14 +1,22 @@
 /** The flags of `npm run soak`. */
 import { parseArgs } from 'node:util'
 
+/** No part uses more seeds than this by default. */
+const SEEDS_PER_DAY = 10_000
+const DAY_MS = 86_400_000
+
+/** Returns the first seed of the full soak, which gets new seeds each day. */
+export const getFirstSeedOfDay = (unixMs: number): number => Math.floor(unixMs / DAY_MS) * SEEDS_PER_DAY + 1
+
 /** The defaults of the numeric flags. The quick soak starts after the seeds and cases that CI runs. */
 const DEFAULTS = {
-  from: { full: 1, quick: 101 },
-  batch: { full: 1, quick: 101 },
+  from: { full: getFirstSeedOfDay(Date.now()), quick: 101 },
+  batch: { full: getFirstSeedOfDay(Date.now()), quick: 101 },
   runs: { full: 1_000, quick: 1 },
   schedules: { full: 10_000, quick: 6 },
   sequences: { full: 510, quick: 5 },
   seeds: { full: 200, quick: 1 },
+  'recovery-seeds': { full: 2_500, quick: 7 },
   cases: { full: 100_000, quick: 100 },
   'real-cases': { full: 50_000, quick: 200 },
   'real-sequences': { full: 100, quick: 3 },
@@ -70,6 +78,13 @@ export function parseSoakOptions(args: string[], knownNames: Record<NameFlag, re
   }
   return { isQuick, context: values['context']?.toString(), shouldRecord: values['record'] === true, numbers, names }
 }
+
+/** Returns the command that runs one part again with the same arguments and seeds. A later flag overrides an earlier one. */
+export const formatRepeatCommand = (
+  args: readonly string[],
+  { from, batch }: SoakOptions['numbers'],
+  part: string,
+): string => ['npm run soak --', ...args, `--only ${part} --from ${from} --batch ${batch}`].join(' ')
 
 /** Returns `count` consecutive items, wrapping around. Each increment of `turn` selects the next ones. */
 export function takeTurn<T>(items: readonly T[], count: number, turn: number): readonly T[] {

@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { createTempDirectory } from '#test/support/cli'
-import { parseSoakOptions, takeTurn } from './options.ts'
+import { formatRepeatCommand, getFirstSeedOfDay, parseSoakOptions, takeTurn } from './options.ts'
 import { runParts, type SoakPart } from './run-parts.ts'
 import { listSoakOnlyTestsByFile } from './soak-only-tests.ts'
 
@@ -15,6 +15,20 @@ describe('the flags of the soak', () => {
   test('--quick changes the defaults, and a flag overrides them', () => {
     expect(parse()).toMatchObject({ isQuick: false, numbers: { cases: 100_000, kills: 200 } })
     expect(parse('--quick', '--kills=7')).toMatchObject({ isQuick: true, numbers: { cases: 100, kills: 7 } })
+  })
+
+  test('the seeds of one night do not overlap those of the next', () => {
+    const { from, schedules } = parse().numbers
+    const tonight = getFirstSeedOfDay(Date.parse('2026-03-01T02:17Z'))
+    expect(getFirstSeedOfDay(Date.parse('2026-03-02T02:17Z'))).toBeGreaterThanOrEqual(tonight + schedules)
+    expect(from).toBeGreaterThan(getFirstSeedOfDay(0))
+  })
+
+  test('the command that repeats a part keeps the seeds and the other flags', () => {
+    const args = ['--only=oracle,fuzz', '--cases=300']
+    const numbers = { ...parse(...args).numbers, from: 7, batch: 8 }
+    const repeated = formatRepeatCommand(args, numbers, 'fuzz').replace('npm run soak -- ', '')
+    expect(parse(...repeated.split(' '))).toMatchObject({ numbers, names: { only: ['fuzz'] } })
   })
 
   test('names are separated by commas', () => {
@@ -53,7 +67,11 @@ describe('the summary of the soak', () => {
 
   async function run(parts: readonly SoakPart[], isQuick = false) {
     const lines: string[] = []
-    const hasPassed = await runParts(parts, isQuick, (line: string) => lines.push(line))
+    const hasPassed = await runParts(parts, {
+      isQuick,
+      formatRepeat: (part) => `soak ${part}`,
+      log: (line) => lines.push(line),
+    })
     return { hasPassed, output: lines.join('\n') }
   }
 
@@ -62,6 +80,11 @@ describe('the summary of the soak', () => {
     expect(hasPassed).toBe(false)
     expect(output).toContain('FAIL: throwing: Error: no such file')
     expect(output).toMatch(/\n1 passed, 1 failed$/)
+  })
+
+  test('says how to repeat the parts that failed', async () => {
+    const { output } = await run([throwing, passing])
+    expect(output.match(/Repeat: .*/g)).toEqual(['Repeat: soak throwing'])
   })
 
   test('names a part that checked nothing, which alone is no pass', async () => {

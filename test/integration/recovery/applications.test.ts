@@ -1,0 +1,23 @@
+import { expect, test } from 'vitest'
+import { formatDiagnostics, runScenario } from '#machines/testing'
+import { jobApplication } from '#test/support/recovery/applications'
+import { APPLICATIONS, planRecoveryRun } from '#test/support/recovery/plan'
+import { runSearch } from '#testing/search/search'
+
+const runs = APPLICATIONS.map((_, i) => planRecoveryRun(i + 1))
+
+test.each(runs)('a correct application recovers: $title', ({ runner }) => {
+  const verdict = runner.withStrategy(runSearch)
+  expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
+})
+
+test('an application that has recovered still fails if its cluster has not', () => {
+  const { failures } = runScenario({
+    ...jobApplication,
+    body(context) {
+      jobApplication.body(context)
+      context.faults.stop('kubelet/node-1')
+    },
+  })
+  expect(JSON.stringify(failures)).toContain('Node node-1 is not ready')
+})
