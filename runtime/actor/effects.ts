@@ -304,6 +304,11 @@ export const cancelTimer = (key: string): CancelTimerEffect => ({ do: 'cancel', 
  * until it is synced. A value of `undefined` deletes the key.
  */
 export const writeDisk = (key: string, value: unknown): WriteDiskEffect => ({ do: 'write', key, value })
+/** Like `writeDisk`, but the write survives a power loss at once, so the same step may acknowledge it. */
+export const writeDiskDurably = (key: string, value: unknown): WriteDiskEffect => ({
+  ...writeDisk(key, value),
+  isDurable: true,
+})
 /** Flushes the disk, like fsync. The actor receives `disk.synced` with `key` once all earlier writes are durable. */
 export const syncDisk = (key = ''): SyncDiskEffect => ({ do: 'sync', key })
 /**

@@ -8,8 +8,11 @@ import { listAllStateNodes } from '../statechart/nodes.ts'
 import type { SetTimerEffect } from './effects.ts'
 import type { PeriodicOptions, TimerDeclaration } from './timer-declaration.ts'
 
-/** Computes `idleForMs` or `roundMs` when the timer is set. `at` is the host's time in milliseconds since the epoch. */
-type ComputeTime<Context> = (context: Context, at: number) => number
+/**
+ * Computes `idleForMs` or `roundMs` when the timer is set. `at` is the host's time in milliseconds since the epoch, of
+ * which `skewMs` is the offset of its clock.
+ */
+type ComputeTime<Context> = (context: Context, at: number, skewMs: number) => number
 type Delay<Args> = (args: Args) => number
 
 /**

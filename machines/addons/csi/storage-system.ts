@@ -20,8 +20,7 @@ import {
   respond,
   type StreamClosedEvent,
   setTimer,
-  syncDisk,
-  writeDisk,
+  writeDiskDurably,
 } from '#runtime/actor/contract'
 import { SortedMap } from '#runtime/base/sorted-map'
 
@@ -162,9 +161,8 @@ export const storageSystemMachine = setup({
     })),
     'write files': updateWithEffects('storage.write', (context, write, { from }) => writeFiles(context, write, from)),
     'persist state': effect(({ volumes, attachments }) => [
-      writeDisk('volumes', volumes),
-      writeDisk('attachments', attachments),
-      syncDisk(),
+      writeDiskDurably('volumes', volumes),
+      writeDiskDurably('attachments', attachments),
     ]),
   },
 }).createMachine({

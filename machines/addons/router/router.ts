@@ -46,6 +46,17 @@ function routePacket({ routes, internalCIDRs }: RouterContext, packet: Packet): 
   return isInternal || isFromOutside ? drop(`no route to ${destination}`) : respondAsExternalHost(packet)
 }
 
+/** A removed node cannot withdraw its pod CIDR, so the route gives way when another node is assigned that range. */
+function replaceRoutes(table: RouteTable, { owner, routes }: RoutesWritten): RouteTable {
+  const claimed = new Set(routes.map(({ cidr }) => cidr))
+  let result = table
+  table.forEach((owned, other) => {
+    const kept = owned.filter(({ cidr }) => !claimed.has(cidr))
+    if (kept.length < owned.length) result = result.set(other, kept)
+  })
+  return routes.length === 0 ? result.delete(owner) : result.set(owner, routes)
+}
+
 function listNodes({ routes }: RouterContext): string[] {
   const nextHops = new Set(routes.values().flatMap((owned) => owned.map(({ via }) => via)))
   return [...nextHops].filter((via) => nodeNetworkActor.matches(via)).map(getAddressHost)
@@ -68,9 +79,7 @@ export const routerMachine = setup({
       { apiserver },
       spawn(POLICY_AGENT_ADDRESS, 'policy-agent', { apiserver, nodes: listNodes(context) }),
     ]),
-    'store routes': update('routes.written', ({ routes }, { owner, routes: announced }) => ({
-      routes: announced.length === 0 ? routes.delete(owner) : routes.set(owner, announced),
-    })),
+    'store routes': update('routes.written', ({ routes }, event) => ({ routes: replaceRoutes(routes, event) })),
     'send routes to all nodes': effect(distributeRoutes),
     'route packet': effect('packet', routePacket),
   },

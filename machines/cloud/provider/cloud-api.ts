@@ -26,8 +26,7 @@ import {
   sendRetained,
   setTimer,
   spawn,
-  syncDisk,
-  writeDisk,
+  writeDiskDurably,
 } from '#runtime/actor/contract'
 import { SortedMap } from '#runtime/base/sorted-map'
 import { type CloudResources, executeCloudCall, spawnLoadBalancer } from './calls.ts'
@@ -86,7 +85,7 @@ function setZoneStatus(
 }
 
 /** Resources are kept on disk, so they outlive a crash of the API. */
-const saveResources = (resources: CloudResources) => [writeDisk('resources', resources), syncDisk()]
+const saveResources = (resources: CloudResources) => writeDiskDurably('resources', resources)
 
 /** The channel of a forwarded call names its caller, so no state is needed to relay the response. */
 function parseCaller(channel: string): { from: Address; call: CallId<CloudResponse | CloudErrorResponse> } {
@@ -103,7 +102,7 @@ const executeCall = (getProvider: (name: string) => CloudProvider) =>
     if (change === undefined) return [{}, response]
     const resources = { ...context.resources, ...change }
     const timer = setTimer<SlowCallFinished>(`call ${caller.call}`, durationMs, { type: 'call.finished', response })
-    return [{ resources }, [...effects, ...saveResources(resources), durationMs > 0 ? timer : response]]
+    return [{ resources }, [...effects, saveResources(resources), durationMs > 0 ? timer : response]]
   })
 
 export const cloudApiMachine = setup({
@@ -113,6 +112,10 @@ export const cloudApiMachine = setup({
       ({ throttle }, _, { at }) => throttle !== undefined && !tryTakeToken(throttle.bucket, throttle.rate, at),
     ),
     'zone of the call is down': when('cloud.request', ({ failedZones }, { zone }) => failedZones.includes(zone ?? '')),
+    'instance is new': when(
+      'cloud.createInstance',
+      ({ resources }, { instance }) => !resources.instances.has(instance.name),
+    ),
     'call is for a disk': when('cloud.request', (_, request) => CLOUD_DISK_CALLS.some((name) => name === request.call)),
   },
   actions: {
@@ -156,10 +159,7 @@ export const cloudApiMachine = setup({
     ),
     'store instance state': updateWithEffects('cloud.instanceChanged', (context, event) => {
       const resources = withInstance(context.resources, event.instance)
-      return [
-        { resources },
-        [...saveResources(resources), sendRetained(CLOUD_DISKS_ADDRESS, event.instance.name, event)],
-      ]
+      return [{ resources }, [saveResources(resources), sendRetained(CLOUD_DISKS_ADDRESS, event.instance.name, event)]]
     }),
     'mark zone down': updateWithEffects('cloud.failZone', (context, { zone }) => setZoneStatus(context, zone, true)),
     'mark zone up': updateWithEffects('cloud.restoreZone', (context, { zone }) => setZoneStatus(context, zone, false)),
@@ -195,7 +195,7 @@ export const cloudApiMachine = setup({
     'cloud.response': { actions: 'relay response' },
     'cloud.error': { actions: 'relay response' },
     'call.lost': { actions: 'report block storage unavailable' },
-    'cloud.createInstance': { actions: 'create instance' },
+    'cloud.createInstance': { guard: 'instance is new', actions: 'create instance' },
     'cloud.controlInstance': { actions: 'forward to instance' },
     'cloud.instanceChanged': { actions: 'store instance state' },
     'cloud.failZone': { actions: 'mark zone down' },

@@ -19,6 +19,22 @@ export type CloudCommand =
   | { readonly type: 'cloud.throttleApi'; readonly perSecond: number }
   | { readonly type: 'cloud.restoreApi' }
 
+/** Names the state that a command sets. A command replaces the earlier one with the same key. */
+export function getCloudCommandKey(command: CloudCommand): string {
+  switch (command.type) {
+    case 'cloud.createInstance':
+      return `creation ${command.instance.name}`
+    case 'cloud.controlInstance':
+      if (command.command === 'instance.stop' || command.command === 'instance.start') return `power ${command.name}`
+      return `${command.command} ${command.name}`
+    case 'cloud.failZone':
+    case 'cloud.restoreZone':
+      return `zone ${command.zone}`
+    default:
+      return 'rate limit'
+  }
+}
+
 /** Describes a command for timelines. Returns undefined for any other event. */
 export function formatCloudCommand(event: { readonly type: string }): string | undefined {
   const command = event as CloudCommand

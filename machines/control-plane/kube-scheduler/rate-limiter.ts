@@ -1,3 +1,5 @@
+import { getMonotonicTime, type HostClock } from '#runtime/actor/contract'
+
 /**
  * The token bucket of the scheduler's API client (client-go `flowcontrol.NewTokenBucketRateLimiter`). With default
  * settings, it limits scheduling throughput more than the algorithm does.
@@ -5,7 +7,7 @@
 export interface SchedulerRateLimiter {
   readonly qps: number
   readonly burst: number
-  /** The time at which the most recently reserved token becomes available. */
+  /** The monotonic time at which the most recently reserved token becomes available. */
   readonly lastTokenAt: number
 }
 export const createSchedulerRateLimiter = (qps = 50, burst = 100): SchedulerRateLimiter => ({
@@ -17,8 +19,9 @@ export const createSchedulerRateLimiter = (qps = 50, burst = 100): SchedulerRate
 /** Reserves a token for one request. Returns the time to wait and the updated limiter. */
 export function reserveRateLimitToken(
   { qps, burst, lastTokenAt: last }: SchedulerRateLimiter,
-  at: number,
+  clock: HostClock,
 ): readonly [waitMs: number, limit: SchedulerRateLimiter] {
+  const at = getMonotonicTime(clock)
   const msPerToken = 1_000 / qps
   const lastTokenAt = Math.max(last, at - burst * msPerToken) + msPerToken
   return [Math.max(0, lastTokenAt - at), { qps, burst, lastTokenAt }]

@@ -19,6 +19,7 @@ import {
   defineActor,
   type Effect,
   type EventDeliveryMetadata,
+  getMonotonicTime,
   initialContext,
   type ProtocolEvent,
   send,
@@ -120,7 +121,7 @@ function writeRules(
   ]
   if (syncs === 0 || ports.join() !== listHealthCheckPorts(writtenRules).join())
     events.push({ type: 'socket.bound', ip: nodeIP, ports, anyPort: false })
-  const tokens = finishProxySync(context.tokens, delivery.at, getFeatures(delivery))
+  const tokens = finishProxySync(context.tokens, getMonotonicTime(delivery), getFeatures(delivery))
   return [
     { syncs: syncs + 1, syncedAt: delivery.at, writtenRules: rules, tokens },
     events.map((event) => send(getNetfilterAddress(context), event)),
@@ -150,7 +151,9 @@ export const kubeProxyMachine = setup({
   types: { context: {} as KubeProxyContext, events: {} as Events, input: {} as KubeProxyInput },
   delays: {
     'rule write time': RULE_WRITE_MS,
-    'remaining minSyncPeriod': delay(({ tokens }, _, { at }) => getProxySyncTokenWaitMs(tokens, at)),
+    'remaining minSyncPeriod': delay(({ tokens }, _, clock) =>
+      getProxySyncTokenWaitMs(tokens, getMonotonicTime(clock)),
+    ),
   },
   guards: {
     'the Node changed': when('cache.changed', (_, { resource }) => resource === 'nodes'),
@@ -162,7 +165,9 @@ export const kubeProxyMachine = setup({
     ),
     'informer caches synced': when(({ syncedResources }) => syncedResources.length === WATCHED_RESOURCES.length),
     'services or endpoints changed': when(({ tracker }) => tracker.dirty.size > 0),
-    'rate limit allows sync': when(({ tokens }, _, { at }) => getProxySyncTokenWaitMs(tokens, at) === 0),
+    'rate limit allows sync': when(
+      ({ tokens }, _, clock) => getProxySyncTokenWaitMs(tokens, getMonotonicTime(clock)) === 0,
+    ),
   },
   actions: {
     'start the reflectors': effect((context, _, { self }) =>
@@ -181,27 +186,27 @@ export const kubeProxyMachine = setup({
           ? [...syncedResources, event.resource]
           : syncedResources,
     })),
-    'compute proxy rules': update((context, _, { at }) => {
+    'compute proxy rules': update((context, _, clock) => {
       const [rules, tracker] = syncProxyRules(context.rules, context.tracker, getTopology(context))
-      return { rules, tracker, tokens: takeProxySyncToken(context.tokens, at) }
+      return { rules, tracker, tokens: takeProxySyncToken(context.tokens, getMonotonicTime(clock)) }
     }),
     'write proxy rules': updateWithEffects(writeRules),
   },
 }).createMachine({
   id: 'kube-proxy',
   description: 'Makes services reachable on one node.',
-  context: initialContext((input: KubeProxyInput, { at }) => ({
+  context: initialContext((input: KubeProxyInput, clock) => ({
     ...input,
     tracker: EMPTY_PROXY_CHANGE_TRACKER,
     syncedResources: [],
     rules: EMPTY_PROXY_RULES,
     syncs: 0,
-    syncedAt: at,
+    syncedAt: clock.at,
     writtenRules: EMPTY_PROXY_RULES,
     watchesNode: false,
     zone: undefined,
     nodeEligible: true,
-    tokens: createProxySyncTokenBucket(at),
+    tokens: createProxySyncTokenBucket(getMonotonicTime(clock)),
   })),
   initial: 'waitingForCaches',
   on: {

@@ -3,6 +3,7 @@
  *
  * Modelled on `BoundedFrequencyRunner`. Up to 1.33 (pkg/util/async), it is a token bucket with `burstSyncs` 2. Since
  * 1.34 (pkg/proxy/runner), it waits a whole period after each sync, which is the same as emptying the bucket then.
+ * All times are monotonic.
  */
 import { type Features, isEnabled } from '#api/versions/features'
 

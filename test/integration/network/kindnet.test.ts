@@ -92,7 +92,8 @@ test.each(['node-1', 'cp-1'])(
     cluster.apply(ingressPolicy())
     cluster.run('3m')
     cluster.faults.heal(host, 'network')
-    cluster.run('5s')
+    // The informers of an agent that could not reach the API server back off for up to a minute.
+    cluster.run(host === 'cp-1' ? '1m' : '5s')
     expect(findFailedHop(cluster)).toBe('network-policy')
   },
 )

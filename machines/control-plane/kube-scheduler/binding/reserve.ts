@@ -1,5 +1,5 @@
 /** The steps after node selection: reserving the node, starting the binding cycle and handling its result. */
-import { type Address, type Effect, getAddressHost, spawn, stop } from '#runtime/actor/contract'
+import { type Address, type Effect, getAddressHost, type HostClock, spawn, stop } from '#runtime/actor/contract'
 import { assumePod, forgetAssumedPod } from '../cache/cache.ts'
 import type { ExistingNodeInfo } from '../cache/node-info.ts'
 import { moveAllToActiveOrBackoffQueue } from '../event-handlers.ts'
@@ -32,11 +32,11 @@ export function reserveSelectedNode({ cache, attempt }: SchedulerContext): Parti
 export function startBindingCycle(
   { apiserver, user, recorder, attempt, client, extenders }: SchedulerContext,
   self: Address,
-  at: number,
+  clock: HostClock,
 ): readonly [Partial<SchedulerContext>, readonly Effect[]] {
   const { key, pod, node, writes, profile, permits } = attempt as SchedulingAttempt
   const binder = findBindingExtender(extenders, pod.pod)
-  const [waitMs, limiter] = binder === undefined ? reserveRateLimitToken(client, at) : [0, client]
+  const [waitMs, limiter] = binder === undefined ? reserveRateLimitToken(client, clock) : [0, client]
   const address = bindingCycleActor.at(getAddressHost(self), key)
   const input: BindingCycleInput = {
     pod: pod.pod,

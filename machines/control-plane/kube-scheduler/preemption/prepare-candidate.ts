@@ -1,5 +1,5 @@
 /** Carries out a preemption: selects a candidate node, evicts its victims and finds the nominations to clear. */
-import { type Address, deriveRandom, type Effect, getAddressHost, spawn } from '#runtime/actor/contract'
+import { type Address, deriveRandom, type Effect, getAddressHost, type HostClock, spawn } from '#runtime/actor/contract'
 import { reserveRateLimitToken } from '../rate-limiter.ts'
 import type { SchedulerContext, SchedulingAttempt } from '../scheduling-cycle.ts'
 import { createUnschedulableFailure } from '../scheduling-cycle.ts'
@@ -26,17 +26,17 @@ export function selectPreemptionCandidate(attempt: SchedulingAttempt, seed: numb
 export function startVictimEvictions(
   { apiserver, user, recorder, attempt, client }: SchedulerContext,
   self: Address,
-  at: number,
+  clock: HostClock,
 ): readonly [Partial<SchedulerContext>, readonly Effect[]] {
   const { pod, node, postFiltered } = attempt as SchedulingAttempt
   const { victims } = postFiltered?.best.find((candidate) => candidate.node === node) as PreemptionCandidate
   const effects: Effect[] = []
   let limiter = client
   for (const { pod: victim, key } of victims) {
-    const [patchWaitMs, afterPatch] = reserveRateLimitToken(limiter, at)
-    const [deleteWaitMs, afterDelete] = reserveRateLimitToken(afterPatch, at)
+    const [patchWaitMs, afterPatch] = reserveRateLimitToken(limiter, clock)
+    const [deleteWaitMs, afterDelete] = reserveRateLimitToken(afterPatch, clock)
     limiter = afterDelete
-    const sendTimes = [at + patchWaitMs, at + deleteWaitMs] as const
+    const sendTimes = [clock.at + patchWaitMs, clock.at + deleteWaitMs] as const
     const input: VictimEvictionInput = {
       victim,
       key,

@@ -143,18 +143,20 @@ export const schedulerActions = {
   'select preemption candidate': update(({ attempt }, _, { seed }) => ({
     attempt: selectPreemptionCandidate(attempt as SchedulingAttempt, seed),
   })),
-  'evict preemption victims': updateWithEffects((context, _, { self, at }) => startVictimEvictions(context, self, at)),
+  'evict preemption victims': updateWithEffects((context, _, delivery) =>
+    startVictimEvictions(context, delivery.self, delivery),
+  ),
   'record eviction result': update('eviction.finished', ({ attempt }, event) => ({
     attempt: recordEvictionResult(attempt as SchedulingAttempt, event),
   })),
   'record preemption failure': update(({ attempt }) => ({
     attempt: recordPreemptionFailure(attempt as SchedulingAttempt),
   })),
-  'clear nominatedNodeName': updateWithEffects(({ apiserver, user, attempt, client }, _, { at }) => {
+  'clear nominatedNodeName': updateWithEffects(({ apiserver, user, attempt, client }, _, clock) => {
     const { nominationsToClear } = attempt as SchedulingAttempt
     const [pod, ...remaining] = nominationsToClear
     const next = {
-      client: reserveRateLimitToken(client, at)[1],
+      client: reserveRateLimitToken(client, clock)[1],
       attempt: { ...(attempt as SchedulingAttempt), nominationsToClear: remaining },
     }
     return [next, pod === undefined ? [] : call(apiserver, buildClearNominationPatch(user, pod), 'nomination')]
@@ -166,7 +168,9 @@ export const schedulerActions = {
     attempt: scoreAndSelectHost(attempt as SchedulingAttempt, seed),
   })),
   'assume the pod on its node': update(reserveSelectedNode),
-  'start the binding cycle': updateWithEffects((context, _, { self, at }) => startBindingCycle(context, self, at)),
+  'start the binding cycle': updateWithEffects((context, _, delivery) =>
+    startBindingCycle(context, delivery.self, delivery),
+  ),
   'requeue pod': updateWithEffects((context, _, { at }) => {
     const { pod, failure } = context.attempt as SchedulingAttempt
     return [
@@ -174,17 +178,17 @@ export const schedulerActions = {
       send(context.recorder, createFailedSchedulingEvent(pod.pod, failure?.message ?? '')),
     ]
   }),
-  'set PodScheduled condition': updateWithEffects(({ apiserver, user, attempt, client }, _, { at, environment }) => {
+  'set PodScheduled condition': updateWithEffects(({ apiserver, user, attempt, client }, _, delivery) => {
     const { pod, failure, nominate } = attempt as SchedulingAttempt
     const request = buildSchedulingFailurePatch(
       user,
       pod.pod,
       failure as SchedulingFailure,
       nominate,
-      at,
-      getFeatures({ environment }),
+      delivery.at,
+      getFeatures(delivery),
     )
-    return [{ client: reserveRateLimitToken(client, at)[1] }, call(apiserver, request, 'condition')]
+    return [{ client: reserveRateLimitToken(client, delivery)[1] }, call(apiserver, request, 'condition')]
   }),
   'clear scheduling attempt': update(() => ({ attempt: undefined })),
   'flush backoff queue': update(({ queue }, _, { at }) => ({ queue: flushBackoffQueue(queue, at) })),

@@ -31,7 +31,7 @@ export const schedulerSetup = withCreateStateConfig(
         const nodes = numFeasibleNodesToFind(cache.order.positions.size, percentageOfNodesToScore)
         return ATTEMPT_BASE_MS + ATTEMPT_PER_NODE_MS * nodes
       }),
-      'client rate limit': delay(({ client }, _, { at }) => reserveRateLimitToken(client, at)[0]),
+      'client rate limit': delay(({ client }, _, clock) => reserveRateLimitToken(client, clock)[0]),
       'request timeout': REQUEST_TIMEOUT_MS,
       'backoff queue flush interval': delay(({ startedAt }, _, { at }) =>
         getMsUntilNextTick(startedAt, at, BACKOFF_FLUSH_INTERVAL_MS),

@@ -4,7 +4,7 @@ import type { Lease } from '#protocol/objects'
 
 export interface ObservedLeaseRecord {
   readonly lease: Lease | undefined
-  /** The local time at which this record was first observed. */
+  /** The monotonic time at which this record was first observed. */
   readonly at: number
 }
 export const NO_OBSERVED_LEASE: ObservedLeaseRecord = { lease: undefined, at: 0 }

@@ -56,6 +56,20 @@ test.each<[Fault, RegExp]>([
   expect(() => forkCluster().faults.inject(fault)).toThrow(message)
 })
 
+test('a resync does not put an old version after a change that is about to arrive', () => {
+  const cluster = forkCluster()
+  applyNamespace(cluster, 'a')
+  cluster.run('1s')
+  const hold = cluster.faults.inject({ kind: 'stale-cache', address: REFLECTOR })
+  applyNamespace(cluster, 'b')
+  cluster.run('1s')
+  const steps = observeSteps(cluster)
+  hold.end()
+  cluster.faults.inject({ kind: 'resync', address: CONTROLLER })
+  cluster.run(10)
+  expect(steps).toEqual(['a', 'b'])
+})
+
 test('a resync reaches a controller from its own informers only', () => {
   const cluster = forkCluster()
   cluster.run('1s')

@@ -267,6 +267,8 @@ test.each<[unknown, string]>([
   [{ kind: 'skew', host, offset: '--1s' }, 'such as 90s or -2m'],
   [{ kind: 'consume-memory', host, quantity: '-1Gi' }, 'not a valid size'],
   [{ kind: 'consume-memory', host: 'network', quantity: '1Gi' }, 'no node with a kubelet "network"'],
+  [{ kind: 'crash', process: 'netfilter/node-1' }, 'is part of the kernel'],
+  [{ kind: 'stop', process: 'netfilter/node-1' }, 'is part of the kernel'],
   [{ kind: 'zone-outage', zone: 'x' }, 'there is no zone "x"'],
   [{ kind: 'stop-instance', node: host }, 'needs a cloud'],
   [{ kind: 'fail-request', code: 399 }, 'from 400 to 599'],

@@ -182,14 +182,25 @@ test('stale-list serves the past until its revision is compacted', () => {
   create('a')
   const fault = inject({ kind: 'stale-list' })
   create('b')
-  expect(list()).toEqual(['shop/a'])
+  expect(list({ resourceVersion: '0' })).toEqual(['shop/a'])
   expect(send({ verb: 'get', name: 'b' })).toEqual(['200'])
   expect(list({ resourceVersion: String(cluster.revision), resourceVersionMatch: 'Exact' })).toEqual(['shop/a,shop/b'])
   const event = { type: 'etcd.Compact', revision: cluster.revision }
   cluster.system.operate({ op: 'call', from: ADDRESS, to: 'etcd/cp-1', event })
   cluster.run(50)
-  expect(list()).toEqual(['shop/a,shop/b'])
+  expect(list({ resourceVersion: '0' })).toEqual(['shop/a,shop/b'])
   expect(fault).toMatchObject({ injected: 1, status: 'ended' })
+})
+
+test('stale-list gives a component nothing older than it has asked for', () => {
+  const { cluster, inject, create, list } = start()
+  create('a')
+  const revision = Number(cluster.revision)
+  inject({ kind: 'stale-list', revision })
+  create('b')
+  expect(list()).toEqual(['shop/a,shop/b'])
+  expect(list({ resourceVersion: String(revision + 1) })).toEqual(['shop/a,shop/b'])
+  expect(list({ resourceVersion: String(revision) })).toEqual(['shop/a'])
 })
 
 test('a streaming list counts as a list: it is stale, and it is not held', () => {
@@ -200,7 +211,7 @@ test('a streaming list counts as a list: it is stale, and it is not held', () =>
   create('b')
   send({ verb: 'delete', name: 'a' })
   const options = { labelSelector: 'test', sendInitialEvents: true, resourceVersionMatch: 'NotOlderThan' } as const
-  const events = send({ verb: 'watch', options })
+  const events = send({ verb: 'watch', options, userAgent: 'operator' })
   expect(events).toEqual(['a'])
   expect(fault.injected).toBe(1)
   hold.end()

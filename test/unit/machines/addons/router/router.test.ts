@@ -27,6 +27,10 @@ test.each([
 ])('without a route, the outcome for %s is %s', (ip, kind) => {
   expect(getPacketOutcome(start().on(createTestPacket(ip)))?.kind).toBe(kind)
 })
+test('a range that is assigned again leads to its new node', () => {
+  const router = start().on(announce('netfilter/node-10', '10.244.1.0/24'))
+  expect(router.on(createTestPacket('10.244.1.2')).effectsOfType('send').at(-1)?.to).toBe('netfilter/node-10')
+})
 test('starts the policy agent once, and tells it of the nodes', () => {
   const stored = { type: 'policy.stored', apiserver: 'api/cp' }
   const nodes = ['node-1', 'node-2']

@@ -49,7 +49,7 @@ test('each victim uses two rate limiter tokens', () => {
   const [change, effects] = startVictimEvictions(
     { ...createSchedulerContext(input, 0), attempt: selected },
     'scheduler/cp',
-    1_000_000,
+    { at: 1_000_000, skewMs: 0 },
   )
   const sendTimes = effects.map((effect) => (effect as unknown as { input: VictimEvictionInput }).input.sendTimes)
   expect(sendTimes.flat().map((time) => time - 1_000_000)).toEqual([0, 20, 40, 60])

@@ -52,6 +52,13 @@ describe('a candidate', () => {
     expect(waits.after('jittered retry period').state).toBe('acquiring.gettingLease')
   })
 
+  test('does not take over a lease because its own clock has jumped', () => {
+    const response = okResponse(buildLease('cp-2_b'))
+    const clock = { at: T0 + 33_000, skewMs: 30_000 }
+    const actor = candidate().on(response).after('jittered retry period', clock).on(response, clock)
+    expect(actor.state).toBe('acquiring.waiting')
+  })
+
   test('takes over a lease observed unchanged for 15 s, regardless of its timestamps', () => {
     const oldLease = buildLease('cp-2_b', 0)
     let actor = candidate().on(okResponse(oldLease))

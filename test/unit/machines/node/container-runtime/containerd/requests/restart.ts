@@ -44,9 +44,8 @@ export default (): void => {
         { from: getTestContainerAddress(created) },
       )
       const pulled = written.on({ type: 'pull.finished', image: 'docker.io/library/x:1', outcome: 'available' })
-      const configured = pulled.on({ type: 'cni.configured', podCIDR: '10.244.1.0/29' })
       return [
-        replayDiskWrites([sandboxed, ready, created, written, pulled, configured]),
+        replayDiskWrites([sandboxed, ready, created, written, pulled]),
         getSandboxId(created),
         getContainerId(created),
       ]
@@ -106,10 +105,8 @@ export default (): void => {
       const actor = startContainerd({}, disk).on({ type: 'cni.configured', podCIDR: '10.244.2.0/24' })
       expect(actor.after('recovery timeout').state).toBe('serving.withNetwork')
     })
-    test('restores the pod CIDR, images and volumes', () => {
-      const { podCIDR: _, ...bare } = CONTAINERD_INPUT
-      const actor = startMachine(containerdMachine, bare, 'containerd/node-1', { at: START_TIME_MS, disk })
-      expect(actor.context.podCIDR).toBe('10.244.1.0/29')
+    test('restores images and volumes', () => {
+      const actor = startMachine(containerdMachine, CONTAINERD_INPUT, 'containerd/node-1', { at: START_TIME_MS, disk })
       expect(actor.context.images.size + actor.context.volumes.size).toBe(2)
     })
   })

@@ -18,7 +18,7 @@ const NOW_MS = 1_000_000
 /** @param context The fields that the delay's declaration reads. */
 function computeIdleForMs(machine: AnyStateMachine, delay: string, context: object): number | undefined {
   const [, declaration] = [...getDeclaredDelays(machine)].find(([key]) => key.includes(delay)) ?? []
-  return declaration?.class === 'periodic' ? declaration.idleForMs?.(context, NOW_MS) : undefined
+  return declaration?.class === 'periodic' ? declaration.idleForMs?.(context, NOW_MS, 0) : undefined
 }
 
 test.for([
