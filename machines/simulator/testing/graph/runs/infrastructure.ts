@@ -121,6 +121,8 @@ export function runSystemPodsScenario(cluster: Cluster): void {
 }
 
 export function runCalicoRestartScenario(cluster: Cluster): void {
+  // The BGP sessions must be established first.
+  cluster.run('6s')
   cluster.faults.inject({ kind: 'restart', process: 'calico-node/node-1' })
   cluster.run('5s')
 }
