@@ -143,6 +143,8 @@ test('storage and the cloud keep what they have acknowledged through a power los
 
 test('kube-proxy does not wait for a clock that was set back', () => {
   const cluster = base.fork()
+  cluster.kubectl('expose pod web --name=first --port=80')
+  cluster.run('3s')
   cluster.faults.inject({ kind: 'skew', host: 'node-1', offset: '-30s' })
   cluster.kubectl('expose pod web --name=second --port=80')
   cluster.run('3s')
