@@ -114,7 +114,6 @@ const CASES: readonly Case[] = [
   { fault: { kind: 'shutdown', host: 'node-1' } },
   { fault: { kind: 'slow-disk', host: 'cp-1', latency: '20s' }, target: MANAGER, seconds: 15, line: 'slow disk cp-1' },
   { fault: { kind: 'fill-disk', host: 'cp-1' }, target: 'etcd/cp-1', line: 'fill disk cp-1' },
-  { fault: { kind: 'fill-disk', host: 'node-1' }, seconds: 20, line: 'fill disk node-1' },
   { fault: { kind: 'consume-memory', host: 'node-1', quantity: '500Gi' }, seconds: 20 },
   { fault: { kind: 'consume-disk', host: 'node-1', quantity: '5000Gi' }, seconds: 20 },
   { fault: { kind: 'partition', from: 'node-1', to: 'cp-1' }, ...LOST_NODE, line: 'node-1 was partitioned from cp-1' },
@@ -246,6 +245,10 @@ test.for(byForm(CASES))('why names the fault %s', ([form, each], { skip }) => {
   skip(form === 'reset in pods' && !runsPrograms, 'this host cannot run programs')
   const text = explain(each)
   expect(text, text).toContain(getLine(each))
+})
+
+test('why names the full disk that has evicted a pod', () => {
+  expect(explain({ fault: { kind: 'fill-disk', host: 'node-1' }, seconds: 20 })).toContain('fill disk node-1')
 })
 
 test.each(byForm(UNLINKED))('the changes of a trace include the fault %s', (_, each) => {

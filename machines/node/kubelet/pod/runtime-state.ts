@@ -122,7 +122,9 @@ export function getContainersToDeleteInPod(runtimeState: PodRuntimeState): strin
 export function listAbandonedContainerIds(runtimeState: PodRuntimeState): string[] {
   return runtimeState.containers.flatMap(({ id, state, metadata, createdAt }) => {
     const latest = findLatestContainer(runtimeState, metadata.name) as ContainerStatus
-    return state !== 'EXITED' && createdAt < latest.createdAt ? [id] : []
+    if (id === latest.id || state === 'EXITED') return []
+    // Attempts begin again after a purge of init containers, so a running container with a lower one may be the newer.
+    return state === 'CREATED' || createdAt < latest.createdAt ? [id] : []
   })
 }
 

@@ -73,7 +73,11 @@ export function handlePodRelisted(context: Context, event: PodRelisted): ActionR
     syncRequested: context.syncRequested || hasChanges,
     awaitsRelist: false,
   }
-  const obsoleteIds = [...abandonedIds, ...getContainersToDeleteInPod(listed)]
+  // A full list follows an outage of the runtime, during which a removal may have failed.
+  const unremovedIds = isFullList
+    ? changed.containers.map(({ id }) => id).filter((id) => context.removed.includes(id))
+    : []
+  const obsoleteIds = [...unremovedIds, ...abandonedIds, ...getContainersToDeleteInPod(listed)]
   if (obsoleteIds.length === 0) return [change, []]
   const request: ContainerCleanupRequest = { type: 'cleanup.request', containers: obsoleteIds, sandboxes: [] }
   return [{ ...change, removed: [...context.removed, ...obsoleteIds] }, [send(context.parts.containerDeletor, request)]]

@@ -49,6 +49,22 @@ export default (): void => {
       ])
       expect(getCriCalls(second.on(criResponse()))).toEqual([nextCall])
     })
+    test('removes a replaced container that was created while the clock was ahead', () => {
+      const created = createContainerStatus({ state: 'CREATED', createdAt: START_TIME_MS + 60_000 })
+      const actor = startPodWorker().on(
+        podRelistedEvent(createPodRuntimeState(created, createContainerStatus({ attempt: 1 }))),
+      )
+      expect(getSentEvents(actor.effects, 'cleanup.request')).toMatchObject([{ containers: ['c0'] }])
+    })
+    test('repeats a purge of init containers that the runtime has missed', () => {
+      const pod = makePendingPod({ initContainers: [{ name: 'init', image: 'nginx:1' }] })
+      const runtimeState = {
+        sandboxes: [createSandboxStatus('NOTREADY')],
+        containers: [createContainerStatus({ name: 'init', state: 'EXITED' })],
+      }
+      const actor = startPodWorker(pod, { runtimeState }).on(podRelistedEvent(runtimeState, { isFullList: true }))
+      expect(getSentEvents(actor.effects, 'cleanup.request')).toMatchObject([{ containers: ['init0'] }])
+    })
     test('removes a container that was replaced during its start', () => {
       const replacement = createContainerStatus({ attempt: 1, createdAt: START_TIME_MS + 50 })
       const actor = startRunningPod().on(podRelistedEvent(createPodRuntimeState(replacement)), atSeconds(2))
