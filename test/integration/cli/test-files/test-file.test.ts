@@ -241,13 +241,24 @@ declare('true', () => expect.soft(1).toBe(1))
 declare('false', () => expect.soft(1).toBe(2))
 declare('inline', () => expect(1).toMatchInlineSnapshot('1'))
 declare('wait', (t) => t.eventually('it matches', passes(() => expect.soft(1).toMatchSnapshot())))
+declare('actor', (t) => {
+  t.cluster.spawn(createMachine({ after: { 5: { actions: () => expect(1).matchSnapshot() } } }), { host: 'cp-1' })
+  t.run('1s')
+})
 declare('hook', () => onTestFinished(() => {}))
 door.allowUnreached = ['lost']
 testModel({ ...door, assertions: { ajar: () => expect(1).toMatchFileSnapshot('one.txt') } })
 testModel({ ...door, assertions: { ajar: () => expect.poll(() => 1).toBe(1) } })`)
   const args = ['--import', './test/support/strip-types.js', 'cli/main.ts', 'test', file, '--json', '--workers=0']
   const { stdout } = spawnSync(process.execPath, args, { encoding: 'utf8' })
-  const refused = ['toMatchInlineSnapshot', 'toMatchSnapshot', 'onTestFinished', 'toMatchFileSnapshot', 'expect.poll']
+  const refused = [
+    'toMatchInlineSnapshot',
+    'toMatchSnapshot',
+    'matchSnapshot',
+    'onTestFinished',
+    'toMatchFileSnapshot',
+    'expect.poll',
+  ]
   expect(JSON.parse(stdout)).toMatchObject([
     { status: 'passed' },
     { status: 'failed', failures: [{ message: expect.stringContaining('expected 1 to be 2') }] },
