@@ -33,6 +33,7 @@ export type { TrafficOutage } from './node/workload/network/outages.ts'
 export type { RequestFailure, RequestResult } from './node/workload/network/types.ts'
 export type { SimulatorAssumption } from './shared/api/assumptions/assumption.ts'
 export type { CustomResourceOptions } from './shared/api/schema/custom-resource.ts'
+export type { ControllerRegistration } from './shared/client/controller/registration.ts'
 export {
   isAlreadyExists,
   isConflict,
@@ -41,7 +42,7 @@ export {
   isNotFound,
   isUnavailable,
 } from './shared/client/errors.ts'
-export type { Status } from './shared/protocol/api.ts'
+export type { ApiRequest, ApiResponse, Status, UserInfo } from './shared/protocol/api.ts'
 export type { CloudInstance, CloudProvider } from './shared/protocol/cloud.ts'
 export type {
   PermitAllowed,

@@ -11,7 +11,6 @@ export default {
     'cli/library/vitest/index.ts',
     'cli/library/node-test.ts',
     'cli/library/node.ts',
-    'machines/shared/client/index.ts',
     'runtime/index.ts',
   ].map((file) => `../../../${file}`),
   tsconfig: '../../../tsconfig.build.json',

@@ -1,7 +1,10 @@
 /** A controller that gives each Lighthouse one keeper pod and reports its state in `status.phase`. */
-import { ApiError, defineController, isReady } from 'kube-orrery'
-import { isPodActive } from 'kube-orrery/controller'
+import { ApiError, defineController, isReady, type Pod } from 'kube-orrery'
 import { type Lighthouse, lighthouseResource } from './lighthouse.ts'
+
+/** Whether the pod has neither finished nor been deleted. */
+export const isPodActive = ({ metadata, status }: Pod): boolean =>
+  metadata.deletionTimestamp === undefined && status?.phase !== 'Succeeded' && status?.phase !== 'Failed'
 
 /** How keeper pods are named. `generated` is the deliberate bug that README.md describes. */
 export type PodNamingStrategy = 'generated' | 'fixed'

@@ -1,7 +1,6 @@
 /** Creates and updates Lighthouses, and checks that none ever has two keeper pods. */
 import { type Scenario, scenario } from 'kube-orrery'
-import { isPodActive } from 'kube-orrery/controller'
-import { createLighthouseController, type PodNamingStrategy } from './controller.ts'
+import { createLighthouseController, isPodActive, type PodNamingStrategy } from './controller.ts'
 import { createLighthouse, LIGHTHOUSE_RESOURCE_NAME, type Lighthouse } from './lighthouse.ts'
 
 const NAMES = ['alder', 'birch', 'cedar', 'dune']

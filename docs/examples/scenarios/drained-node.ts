@@ -4,7 +4,6 @@
  */
 
 import { type Cluster, isReady, type Node, type Pod, scenario } from 'kube-orrery'
-import type { InformerCache } from 'kube-orrery/controller'
 import { createEvictionBudgetCheck, createWebDisruptionBudget, getDisruptionsAllowed } from './budget.ts'
 import { createWebDeployment } from './web.ts'
 
@@ -65,7 +64,7 @@ const isUnschedulable = (node: Node | undefined): boolean => node?.spec?.unsched
 /** Returns the node from the scheduler's informer cache, which can lag after an API server crash. */
 function getNodeFromSchedulerCache(cluster: Cluster): Node | undefined {
   const reflector = cluster.system.snapshot('reflector/cp-1/kube-scheduler/nodes')?.context
-  return (reflector as { readonly cache: InformerCache<Node> } | undefined)?.cache.objects.get('node-1')
+  return (reflector as { cache: { objects: { get(name: string): Node | undefined } } } | undefined)?.cache.objects.get('node-1')
 }
 const schedulerSeesCordon = (cluster: Cluster): boolean => isUnschedulable(getNodeFromSchedulerCache(cluster))
 /** Whether the scheduler sees the node as Ready, uncordoned and untainted. */

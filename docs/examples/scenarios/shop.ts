@@ -5,7 +5,6 @@
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { type Cluster, type Pod, scenario } from 'kube-orrery'
-import { isPodActive } from 'kube-orrery/controller'
 
 const MANIFESTS = new URL('../shop/', import.meta.url)
 const DEPLOYMENTS = ['cart', 'api', 'web']
@@ -38,7 +37,8 @@ export const shopDemoScenario = scenario(
 const listRunningPods = (cluster: Cluster, app: string): readonly Pod[] =>
   cluster
     .get<Pod>('pods', 'shop')
-    .filter((pod) => pod.metadata.labels?.['app'] === app && isPodActive(pod) && pod.status?.phase === 'Running')
+    .filter((pod) => pod.metadata.labels?.['app'] === app)
+    .filter((pod) => pod.status?.phase === 'Running' && pod.metadata.deletionTimestamp === undefined)
 
 const getApiImages = (cluster: Cluster): ReadonlySet<string | undefined> =>
   new Set(listRunningPods(cluster, 'api').map(({ spec }) => spec.containers[0]?.image))

@@ -6,6 +6,7 @@ import type { Features } from '#api/versions/features'
 import { createControllerMachine } from './controller.ts'
 import type { ControllerDefinition, ControllerDescriptor } from './definition.ts'
 
+/** A controller for the `controllers` option of a cluster, as `defineController` returns it. */
 export interface ControllerRegistration {
   readonly descriptor: ControllerDescriptor
   /** The machines to register with the runtime: `<name>-controller` and those it spawns. */

@@ -175,12 +175,6 @@ export const WARNINGS = {
     meaning: 'Every call of a controller or a webhook function of yours threw.',
     cure: 'Fix the error that the warning shows.',
   },
-  'unfinished-sync': {
-    group: 'Setup',
-    meaning: "A controller's machine never finished a sync, which still occupies one of its workers.",
-    cure: 'Call `finishSync` on every path from `sync.requested`.',
-    subject: 'the name of the controller',
-  },
   'unfired-fault': {
     group: 'Setup',
     meaning: 'A fault of the script never fired, for example because its target was already down.',

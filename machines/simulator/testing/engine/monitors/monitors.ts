@@ -16,35 +16,22 @@ const requireAtEnd = ({ diagnostics }: RunContext, listChecks: () => readonly Co
   },
 })
 
-/**
- * Fails a controller that keeps triggering itself, and warns of syncs that never finish. Also warns of controllers and
- * webhook functions that were never called.
- */
+/** Fails a controller that keeps triggering itself, and warns of controllers and webhooks that were never called. */
 export function monitorUserCode(run: RunContext): Monitor {
   const monitor = observeUserCode(run)
-  return {
-    finish() {
-      for (const { id, problem } of monitor.checkCalls()) run.diagnostics.require(id, problem)
-      for (const warning of monitor.listUnfinishedSyncs()) run.warn(warning)
-    },
-  }
+  return requireAtEnd(run, () => monitor.checkCalls())
 }
 
 /** Like `monitorUserCode`, but accepts code that was never called, because a matcher's run is only a part of a test. */
-export function monitorControllerProgress(run: RunContext): Monitor {
-  const monitor = observeUserCode(run)
-  return {
-    finish() {
-      for (const warning of monitor.listUnfinishedSyncs()) run.warn(warning)
-    },
-  }
+export function monitorControllerProgress(run: RunContext): undefined {
+  observeUserCode(run)
 }
 
 /** Follows the steps of the user's controllers and webhooks, on the tested cluster and its forks, until the run ends. */
 function observeUserCode(run: RunContext): UserCodeMonitor {
   const monitor = new UserCodeMonitor(run.cluster.options)
   run.names.forEachCluster(({ system }) => {
-    const sink = monitor.createSink(system)
+    const sink = monitor.createSink()
     if (sink !== undefined) run.onFinish(system.observers.trace.subscribe(run.guard(sink)))
   })
   return monitor

@@ -17,12 +17,9 @@ import type { CacheDelta, InformerCacheChanged, RecordEventMessage, SyncFinished
 import type { EtcdResponse, TxnReply } from '#protocol/etcd'
 import { isExternalRequest } from '#protocol/external-system'
 import type { Address } from '#runtime/actor/contract'
-import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import type { ActorStepSnapshots, TraceRecord, TraceSink } from '#runtime/actor-system/trace'
 import type { CoverageCheck } from '../coverage/names.ts'
 import { RunEndedError } from '../errors.ts'
-import type { WarningInput } from '../verdict.ts'
-import { UnfinishedSyncMonitor } from '../warnings/unfinished-syncs.ts'
 
 const MAX_SELF_TRIGGERED_RECONCILES = 100
 
@@ -162,8 +159,6 @@ const createHotLoopError = ({ name }: ControllerDefinition, object: string): Run
 /** Monitors the controllers and webhook functions of a cluster and of its forks. */
 export class UserCodeMonitor {
   private readonly controllers: readonly ControllerDefinition[]
-  private readonly registrations: ResolvedClusterOptions['controllers']
-  private readonly syncMonitors: UnfinishedSyncMonitor[] = []
   private readonly webhooks: readonly string[]
   /** Whether each external system has been called, by name. */
   private readonly externalSystems: Map<string, boolean>
@@ -174,7 +169,6 @@ export class UserCodeMonitor {
 
   constructor({ controllers, webhooks, externalSystems }: ResolvedClusterOptions) {
     this.externalSystems = new Map(externalSystems.map(({ name }) => [name, false]))
-    this.registrations = controllers
     this.controllers = controllers
       .map(({ descriptor }) => descriptor)
       .filter((descriptor): descriptor is ControllerDefinition => 'mapToKeys' in descriptor)
@@ -183,21 +177,14 @@ export class UserCodeMonitor {
   }
 
   /** Returns a trace observer that throws when a controller hot-loops, or undefined if there is no user code. */
-  createSink(system: ActorSystem): TraceSink | undefined {
+  createSink(): TraceSink | undefined {
     if (this.controllers.length === 0 && this.webhooks.length === 0) return undefined
     const hotLoops = new HotLoopMonitor(this.controllers)
-    const syncs = new UnfinishedSyncMonitor(system, this.registrations)
-    this.syncMonitors.push(syncs)
     return (record, snapshots) => {
       if (isExternalRequest(record.event)) this.externalSystems.set(record.event.system, true)
       this.recordCall(record, snapshots)
-      syncs.observe(record)
       hotLoops.observe(record, snapshots)
     }
-  }
-
-  listUnfinishedSyncs(): readonly WarningInput[] {
-    return this.syncMonitors.flatMap((monitor) => monitor.listWarnings())
   }
 
   /** Checks that each controller, webhook and external system was called, and that no function always threw. */
