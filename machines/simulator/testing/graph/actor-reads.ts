@@ -58,6 +58,14 @@ function refuseRead(machineId: string, actorId: string): never {
   )
 }
 
+/** Refuses a method of XState's system, which would answer as if the machine's children and peers did not exist. */
+export function refuseSystemMethod(name: string): never {
+  refuse(
+    `${reader ?? 'a child of the model'}: an action calls system.${name}(), but a model runs no other actor, so it has no system to ask. ` +
+      "Keep the actors or their names in the machine's context.",
+  )
+}
+
 /** Prepares a child whose constructor is running. Its own first step may read what it likes: no path depends on that. */
 export function adoptChild(child: AnnouncedChild): void {
   const { logic } = child

@@ -3,9 +3,16 @@ import type { AnyMachineSnapshot, EventObject } from 'xstate'
 import { createEventKeys, formatValue } from '../graph/identity.ts'
 import { startMachine } from '../graph/machine-model.ts'
 import { listRuntimeStimuli, type SearchSettings } from '../graph/search.ts'
-import { handlesEventType, listHandledEventTypes, type ModelNode } from '../graph/step.ts'
+import { handlesEventType, listHandledEventTypes, type ModelNode, matchesEventType } from '../graph/step.ts'
 import { LazyModel } from './lazy-model.ts'
-import { formatModelEvent, formatSnapshot, type PathSource, type PlannedStep, removeRepeatedPaths } from './path.ts'
+import {
+  formatModelEvent,
+  formatSnapshot,
+  isTimerEvent,
+  type PathSource,
+  type PlannedStep,
+  removeRepeatedPaths,
+} from './path.ts'
 
 interface GivenStep {
   readonly event: EventObject
@@ -20,7 +27,7 @@ export type GivenPath = { readonly steps: readonly GivenStep[] } | readonly Even
  * Computes the model's state after each event of the user's paths.
  *
  * @param reject Called with the reason when the model cannot follow a path. It must throw.
- * @param allowsUnhandled Whether a path may have an event that no active state handles.
+ * @param allowsUnhandled Whether a hand-written path, like a generated one, may have an event that no active state handles.
  */
 export function followGivenPaths(
   settings: SearchSettings,
@@ -42,6 +49,13 @@ export function followGivenPaths(
     const timer = listRuntimeStimuli(model.getNode(from)).find((stimulus) => getKey(stimulus.event) === key)
     return model.step(from, timer ?? { event }, { key }, mayBeIgnored)
   }
+  const takeStep = (from: PlannedStep, step: GivenStep): PlannedStep | undefined => {
+    const { event } = step
+    const isNoOp = isGeneratedNoOp(from.state, step)
+    if (isNoOp && from.state.status === 'done') return { key: getKey(event), event, state: from.state, isIgnored: true }
+    // A path may have an event that a guard refuses, to test that the event changes nothing.
+    return send(from, event, allowsUnhandled || isNoOp || handlesEventType(from.state, event.type))
+  }
   const follow = ([first, ...steps]: readonly GivenStep[], index: number): PlannedStep[] => {
     const start = model.root.state
     if (first?.state !== undefined && !isSameState(start, first.state))
@@ -49,10 +63,13 @@ export function followGivenPaths(
         `paths[${index}] starts in ${formatSnapshot(first.state)}, but the test starts in ${formatSnapshot(start)}. ${SINGLE_START_ADVICE}`,
       )
     const path = [model.root]
-    for (const { event, state } of steps) {
+    for (const step of steps) {
+      const { event, state } = step
       const from = path.at(-1) as PlannedStep
-      // A path may have an event that a guard refuses, to test that the event changes nothing.
-      const edge = send(from, event, allowsUnhandled || handlesEventType(from.state, event.type))
+      // No action can fire a timer that is not running.
+      const isStoppedTimer = isTimerEvent(event) && !handlesEventType(from.state, event.type)
+      if (isStoppedTimer && isGeneratedNoOp(from.state, step)) continue
+      const edge = takeStep(from, step)
       const problem = edge ? findStateMismatch(edge.state, state) : describeRejectedEvent(settings, from.state, event)
       if (problem !== undefined)
         reject(`paths[${index}], event ${path.length} (${formatModelEvent(event)}): ${problem}`)
@@ -83,6 +100,15 @@ const SINGLE_START_ADVICE = 'All paths share one setup, so write a separate test
 function listSteps(path: GivenPath): readonly GivenStep[] {
   const steps = 'steps' in path ? path.steps : path.map((event) => ({ event }))
   return steps[0]?.event.type === 'xstate.init' ? steps : [{ event: { type: 'xstate.init' } }, ...steps]
+}
+
+/**
+ * Whether `@xstate/graph` has sent one of the machine's events without any effect. Given a list of `events`, it sends
+ * each in every state, even in a final one. An event that no state handles is more likely to be misspelt.
+ */
+function isGeneratedNoOp(from: AnyMachineSnapshot, { event, state }: GivenStep): boolean {
+  if (state === undefined || !from.matches(state.value)) return false
+  return from.machine.events.some((descriptor: string) => matchesEventType(descriptor, event.type))
 }
 
 /** Returns the start node. It starts the machine if possible, so that transient initial states count as covered. */

@@ -68,6 +68,11 @@ test.for<[string, object]>([
   expect(Actor.prototype.getSnapshot).toBe(getSnapshot)
 })
 
+test.for(['getAll', 'getSnapshot'] as const)('a model is refused if it calls system.%s', (method) => {
+  const machine = defineBrewer(checkWith(({ system }) => 'boiler' in system[method]()))
+  expect(() => createMachineModel(machine)).toThrow(`brewer: an action calls system.${method}(), but a model runs no`)
+})
+
 test('the refusal names the actor, and the machine still draws', async () => {
   const machine = defineBrewer(guardWith(readContext))
   expect(() => createMachineModel(machine)).toThrow('the snapshot of the actor "boiler"')

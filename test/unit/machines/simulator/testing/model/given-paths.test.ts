@@ -58,6 +58,35 @@ describe.each([
     expect(await run(order, { paths })).toMatchObject({ status: 'passed', runs })
   })
 
+  it('send the listed events that a state does not handle, even a final one', async () => {
+    const paths = createTestModel(order).getShortestPaths({ events: toEvents('add cancel') })
+    const runs = paths.map(({ steps }) =>
+      steps
+        .slice(1)
+        .map(({ event }) => event.type)
+        .join(' '),
+    )
+    expect(runs).toEqual(expect.arrayContaining(['add add', 'add cancel add']))
+    expect(await run(order, { paths })).toMatchObject({ status: 'passed', runs })
+  })
+
+  it.each(['cart', 'cancelled'])('fail a system that acts on an event that %s ignores', async (state) => {
+    const paths = createTestModel(order).getShortestPaths({ events: toEvents('add cancel') })
+    const states = { '*': () => true, [state]: (log: string[]) => log.indexOf('add') === log.lastIndexOf('add') }
+    expect((await run(order, { paths, states })).status).toBe('failed')
+  })
+
+  it('skip a listed timer where it is not running', async () => {
+    const lamp = createMachine({
+      id: 'lamp',
+      initial: 'dark',
+      states: { dark: { on: { press: 'lit' } }, lit: { after: { 10: 'dark' } } },
+    })
+    const timer = 'xstate.after.10.lamp.lit'
+    const paths = getPathsFromEvents(lamp, toEvents(`${timer} press ${timer}`))
+    expect(await run(lamp, { paths })).toMatchObject({ status: 'passed', runs: [`press ${timer}`] })
+  })
+
   it('bring their input', async () => {
     const paths = getShortestPaths(counter, { input: { count: 1 }, stopWhen: ({ context }) => context.count !== 1 })
     expect(await run(counter, { paths })).toMatchObject({ status: 'passed', runs: ['', 'add', 'reset'] })
