@@ -64,7 +64,9 @@ const isUnschedulable = (node: Node | undefined): boolean => node?.spec?.unsched
 /** Returns the node from the scheduler's informer cache, which can lag after an API server crash. */
 function getNodeFromSchedulerCache(cluster: Cluster): Node | undefined {
   const reflector = cluster.system.snapshot('reflector/cp-1/kube-scheduler/nodes')?.context
-  return (reflector as { cache: { objects: { get(name: string): Node | undefined } } } | undefined)?.cache.objects.get('node-1')
+  return (reflector as { cache: { objects: { get(name: string): Node | undefined } } } | undefined)?.cache.objects.get(
+    'node-1',
+  )
 }
 const schedulerSeesCordon = (cluster: Cluster): boolean => isUnschedulable(getNodeFromSchedulerCache(cluster))
 /** Whether the scheduler sees the node as Ready, uncordoned and untainted. */

@@ -2,13 +2,13 @@
 import * as v from 'valibot'
 import { type ApiProfile, findResourceByName } from '#api/schema/schema'
 import { closedObject, mapOf, oneOf, openObject, stringSchema, wholeNumber } from '#base/schema'
-import { isControlledBy } from '#client/controller/owner-references'
+import { type AccessLog, matchesQuery } from '#cluster-core/diagnosis/missed-changes'
 import { isPlainObject } from '#cluster-core/external-systems/copy-data'
 import { newFailureStatus } from '#control-plane/kube-apiserver/statuses'
 import { toApiObject } from '#manifests/typed-objects'
 import type { ApiRequest, ApiResponse, RequestOptions } from '#protocol/api'
 import type { InformerCaches } from '#protocol/cache'
-import { type ApiObject, toNamespacedKey } from '#protocol/objects'
+import { type ApiObject, objectKey, toNamespacedKey } from '#protocol/objects'
 import { parseOptions } from '#runtime/base/options/parse'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { resolveObjectResource, resolveResourceName } from './resource-mapper.ts'
@@ -22,6 +22,8 @@ interface ClientOptions {
   readonly fieldManager: string
   readonly defaultNamespace: string | undefined
   readonly send: (request: ClientRequest) => ApiResponse
+  /** The client appends its reads and writes to this log, from which a failure is explained. */
+  readonly accessLog?: AccessLog
 }
 
 /** Copies a value as the wire would, which also drops undefined fields. */
@@ -54,6 +56,7 @@ export function createControllerClient({
   fieldManager,
   defaultNamespace,
   send,
+  accessLog,
 }: ClientOptions): ControllerClient {
   const request = (message: ClientRequest): ApiResponse => {
     const response = send(copyJson(message))
@@ -73,7 +76,10 @@ export function createControllerClient({
       apiVersion: object.apiVersion,
     }
     const body = fields.body === undefined ? undefined : toApiBody(fields.body, object)
-    return copyJson(request({ ...target, options: { fieldManager }, ...fields, body }).object as T)
+    const message = { ...target, options: { fieldManager }, ...fields, body }
+    const result = request(message).object
+    if (accessLog !== undefined) logWrite(accessLog, message, result)
+    return copyJson(result as T)
   }
   // As in controller-runtime, the argument can be written again without a conflict.
   const modify: typeof write = (object, fields) => Object.assign(object, write(object, fields))
@@ -95,20 +101,21 @@ export function createControllerClient({
         throw new UsageError("client.get: the namespace must be a string, as in get('pods', 'web', 'shop')")
       const scope = toObjectScope(profile, resolveResourceName(profile, resource), name, namespace ?? defaultNamespace)
       const cached = caches[scope.resource]?.objects
-      if (cached === undefined) return copyJson(request({ ...scope, name, verb: 'get' }).object)
-      return copyJson(cached.get(toNamespacedKey(scope.namespace, name)) ?? cached.get(name))
+      const object =
+        cached === undefined
+          ? request({ ...scope, name, verb: 'get' }).object
+          : (cached.get(toNamespacedKey(scope.namespace, name)) ?? cached.get(name))
+      accessLog?.reads.push({ ...scope, name, objects: object === undefined ? [] : [object] })
+      return copyJson(object)
     },
     list(resource: string, options?: ListOptions) {
       const { namespace, matchingLabels, controlledBy } = parseOptions(listOptionsSchema, options ?? {}, 'client.list')
       const scope = toScope(profile, resolveResourceName(profile, resource), namespace ?? defaultNamespace)
-      const objects = (caches[scope.resource] ?? request({ ...scope, verb: 'list' }).list)?.objects.values() ?? []
-      return objects
-        .filter(({ metadata }) => !scope.namespace || !metadata.namespace || metadata.namespace === scope.namespace)
-        .filter(({ metadata }) =>
-          Object.entries(matchingLabels).every(([key, value]) => metadata.labels?.[key] === value),
-        )
-        .filter((object) => controlledBy === undefined || isControlledBy(object, controlledBy))
-        .map(copyJson)
+      const all = (caches[scope.resource] ?? request({ ...scope, verb: 'list' }).list)?.objects.values() ?? []
+      const query = { ...scope, matchingLabels, controllerUid: controlledBy && (controlledBy.metadata.uid ?? '') }
+      const objects = all.filter((object) => matchesQuery(query, object))
+      accessLog?.reads.push({ ...query, objects })
+      return objects.map(copyJson)
     },
     create: (body) => write(body as ApiObject, { verb: 'create', body }),
     apply: (body) =>
@@ -136,6 +143,15 @@ export function createControllerClient({
     addFinalizer: (object, finalizer) => setFinalizer(object, finalizer, true),
     removeFinalizer: (object, finalizer) => setFinalizer(object, finalizer, false),
   })
+}
+
+function logWrite({ writes }: AccessLog, request: ClientRequest, result: ApiObject | undefined): void {
+  const { verb, resource, subresource, namespace, name = '' } = request
+  // The responses to these two do not have the pod.
+  if (subresource === 'eviction' || subresource === 'binding') return
+  const isRemoved = verb === 'delete' && result?.metadata?.deletionTimestamp === undefined
+  if (isRemoved) writes.push({ resource, key: toNamespacedKey(namespace, name), object: undefined })
+  else if (result !== undefined) writes.push({ resource, key: objectKey(result), object: result })
 }
 
 const listOptionsSchema = closedObject({

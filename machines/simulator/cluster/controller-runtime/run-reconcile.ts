@@ -4,6 +4,7 @@ import { semanticEqual } from '#base/collections/equality'
 import { newControllerRef } from '#client/controller/owner-references'
 import { buildEvent } from '#client/controller/sync'
 import { assertSynchronousResult, isProgrammingError } from '#cluster-core/condition'
+import type { AccessLog } from '#cluster-core/diagnosis/missed-changes'
 import { createExternalClient, type ExternalClientRequest } from '#cluster-core/external-systems/client'
 import { requireExternalSystem } from '#cluster-core/external-systems/state'
 import type { Manifest } from '#cluster-core/queries/resource-types'
@@ -36,6 +37,8 @@ export interface ReconcileProgress {
   readonly outcome: 'waiting' | 'done' | 'failed' | 'gone'
   readonly request?: ReconcileRequest
   readonly requeueAfterMs?: number
+  /** Set once the function has returned or thrown. */
+  readonly accessLog?: AccessLog
   /** The Events recorded since the last response. */
   readonly events: readonly RecordEventMessage[]
 }
@@ -66,7 +69,11 @@ export function runReconcile(reconciler: Reconciler, key: string, history: Recon
   const recordEvent = (type: RecordEventMessage['kind'], reason: string, message: string): void => {
     if (isFirstExecution()) events.push(buildEvent(object, type, reason, message))
   }
+  const { metadata } = object
+  const argument = { resource, namespace: metadata.namespace, name: metadata.name, objects: [object] }
+  const accessLog: AccessLog = { reads: [argument], writes: [] }
   const client = createControllerClient({
+    accessLog,
     profile,
     caches,
     fieldManager: name,
@@ -103,7 +110,7 @@ export function runReconcile(reconciler: Reconciler, key: string, history: Recon
       `reconcile of ${key} is not deterministic: when run again, it did not repeat "${describeRequest(changed)}". Use nowMs instead of Date.now, generateName instead of Math.random, and keep state in objects instead of variables.`,
     )
   const request = requests[exchanges.length]
-  return request === undefined ? { ...end, events } : { outcome: 'waiting', request, events }
+  return request === undefined ? { ...end, events, accessLog } : { outcome: 'waiting', request, events }
 }
 
 const describeRequest = (request: ReconcileRequest): string =>

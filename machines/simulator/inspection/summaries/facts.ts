@@ -1,5 +1,6 @@
 /** What a report says about a live cluster, whatever its test has checked. These facts need not be causes. */
 
+import { describeMissedChanges } from '#cluster-core/diagnosis/missed-changes'
 import { describeProgramExits } from '#cluster-core/diagnosis/program-exits'
 import type { ReadableCluster } from '#cluster-core/queries/object-reader'
 import { describeProgramCrash, formatCrashCause, listProgramCrashes } from '#cluster-core/queries/programs'
@@ -14,7 +15,7 @@ const MAX_LISTED_CRASHES = 3
 
 /**
  * Returns labelled lines: the outages of the control plane, and the crashes and abnormal exits of the user's programs.
- * A real cluster has none.
+ * They begin with the changes that the user's controllers have missed. A real cluster has none.
  *
  * @param shown The text of the report so far, whose facts are not repeated.
  */
@@ -23,6 +24,7 @@ export function describeFacts(cluster: ReadableCluster, shown = ''): string[] {
   const isNew = (line: string): boolean => !shown.includes(line)
   const trace = snapshotControlPlane(cluster)
   return [
+    ...addLabel('Unwatched', describeMissedChanges(cluster).filter(isNew)),
     ...addLabel('Outages', describeOutages(trace, trace.steps.length - 1).filter(isNew)),
     ...addLabel('Crashed', describeCrashes(cluster, shown)),
     ...addLabel('Exited', describeExits(cluster).filter(isNew)),
