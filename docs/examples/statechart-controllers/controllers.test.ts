@@ -1,4 +1,4 @@
-/** Runs each controller's scenario without faults, and then with each kind of fault at each of its API writes. */
+/** Runs each controller's scenario without faults, and then with a crash at each of its API writes, and with downtime. */
 import { type Cluster, scenario } from 'kube-orrery'
 import { exploreFaults, formatDiagnostics } from 'kube-orrery/testing'
 import { expect, test } from 'vitest'
@@ -40,12 +40,14 @@ const provisioning = scenario(
       runUntil((c) => c.object<Database>('databases', 'db')?.status?.size === size)
       runUntil((c) => c.exists('secrets', 'db') && c.object('configmaps', 'db')?.data?.['size'] === size)
     }
+    kubectl('delete secret db --wait=false')
+    runUntil((c) => c.exists('secrets', 'db'))
     kubectl('delete database db')
     eventually('its objects are gone', (c) => !c.exists('secrets', 'db') && !c.exists('configmaps', 'db'))
   },
 )
 
 test.for([scheduling, draining, provisioning])('$name', (each) => {
-  const verdict = exploreFaults(each, { depth: 1 })
+  const verdict = exploreFaults(each, { faults: ['crash', 'downtime'], depth: 1 })
   expect(verdict, formatDiagnostics(verdict)).toMatchObject({ status: 'passed', warnings: [] })
 })

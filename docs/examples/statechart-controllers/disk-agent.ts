@@ -1,4 +1,4 @@
-import { fromClient, fromWatch, type Node, type Pod } from 'kube-orrery'
+import { ApiError, fromClient, fromWatch, type Node, type Pod } from 'kube-orrery'
 import { and, assign, not, or, setup } from 'xstate'
 
 export interface AgentContext {
@@ -10,16 +10,22 @@ export interface AgentContext {
 
 const TAINT = { key: 'bad-disk', effect: 'NoSchedule' }
 
-const setTaint = fromClient((client, input: { nodeName: string; isTainted: boolean }) => {
-  const node = client.get('nodes', input.nodeName)
+const setTaint = fromClient((client, { node, isTainted }: { node: Node | undefined; isTainted: boolean }) => {
   if (node === undefined) return
   const others = node.spec?.taints?.filter(({ key }) => key !== TAINT.key) ?? []
-  const taints = input.isTainted ? [...others, TAINT] : others
-  client.update({ ...node, spec: { ...node.spec, taints } })
+  // If the watch lags, this fails with a conflict, so the agent does not act on an outdated label.
+  client.update({ ...node, spec: { ...node.spec, taints: isTainted ? [...others, TAINT] : others } })
 })
 
 const evictPods = fromClient((client, pods: readonly Pod[]) => {
-  for (const pod of pods) client.evict(pod, { preconditions: { uid: pod.metadata.uid } })
+  for (const pod of pods) {
+    try {
+      client.evict(pod, { preconditions: { uid: pod.metadata.uid } })
+    } catch (error) {
+      // A refusal must not hold up the other pods. This one remains, and is therefore tried again.
+      if (!(error instanceof ApiError)) throw error
+    }
+  }
 })
 
 const listRemainingPods = ({ pods = [] }: AgentContext) => pods.filter((pod) => !pod.metadata.deletionTimestamp)
@@ -63,7 +69,7 @@ export const diskAgent = setup({
     tainting: {
       invoke: {
         src: 'setTaint',
-        input: ({ context }) => ({ nodeName: context.nodeName, isTainted: true }),
+        input: ({ context }) => ({ node: context.nodes?.[0], isTainted: true }),
         onDone: 'evicting',
         onError: 'pausing',
       },
@@ -79,7 +85,7 @@ export const diskAgent = setup({
     untainting: {
       invoke: {
         src: 'setTaint',
-        input: ({ context }) => ({ nodeName: context.nodeName, isTainted: false }),
+        input: ({ context }) => ({ node: context.nodes?.[0], isTainted: false }),
         onDone: 'pausing',
         onError: 'pausing',
       },

@@ -21,23 +21,41 @@ const provision = fromClient((client, database: Database) => {
   const metadata = { name, namespace, ownerReferences: [{ apiVersion, kind, name, uid, controller: true }] }
   client.apply({ apiVersion: 'v1', kind: 'Secret', metadata })
   client.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { size: spec.size } })
-  client.updateStatus({ ...database, status: { size: spec.size } })
+  if (database.status?.size !== spec.size) client.updateStatus({ ...database, status: { size: spec.size } })
 })
 
-/** Gives one Database its Secret and ConfigMap. */
+const selectDependent = ({ metadata: { name, namespace = 'default' } }: Database) => ({
+  namespace,
+  fieldSelector: `metadata.name=${name}`,
+})
+
+/** Gives one Database its Secret and ConfigMap, and restores them if they are changed or deleted. */
 export const databaseMachine = setup({
   types: {
     input: {} as Database,
     context: {} as { database: Database; needsSync: boolean },
     events: {} as { type: 'database.changed'; database: Database },
   },
-  actors: { provision },
+  actors: { provision, watchSecret: fromWatch('secrets'), watchConfigMap: fromWatch('configmaps') },
+  actions: { 'request sync': assign({ needsSync: true }) },
   guards: {
     'database needs a sync': ({ context }) => context.needsSync && !context.database.metadata.deletionTimestamp,
   },
 }).createMachine({
   id: 'database',
   context: ({ input }) => ({ database: input, needsSync: true }),
+  invoke: [
+    {
+      src: 'watchSecret',
+      input: ({ context }) => selectDependent(context.database),
+      onSnapshot: { actions: 'request sync' },
+    },
+    {
+      src: 'watchConfigMap',
+      input: ({ context }) => selectDependent(context.database),
+      onSnapshot: { actions: 'request sync' },
+    },
+  ],
   // A change does not interrupt `provisioning`, whose abandoned write could arrive late and overwrite a newer one.
   on: { 'database.changed': { actions: assign({ database: ({ event }) => event.database, needsSync: true }) } },
   initial: 'idle',
@@ -47,7 +65,7 @@ export const databaseMachine = setup({
       entry: assign({ needsSync: false }),
       invoke: { src: 'provision', input: ({ context }) => context.database, onDone: 'idle', onError: 'backingOff' },
     },
-    backingOff: { entry: assign({ needsSync: true }), after: { 5000: 'idle' } },
+    backingOff: { entry: 'request sync', after: { 5000: 'idle' } },
   },
 })
 
