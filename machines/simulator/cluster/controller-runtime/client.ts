@@ -50,14 +50,38 @@ function toObjectScope(profile: ApiProfile, resource: string, name: string, name
   return toScope(profile, resource, namespace)
 }
 
-export function createControllerClient({
-  profile,
-  caches,
-  fieldManager,
-  defaultNamespace,
-  send,
-  accessLog,
-}: ClientOptions): ControllerClient {
+/** controller-runtime's `client.Reader`: it reads a watched resource from its cache, and any other with `request`. */
+function createReader(
+  { profile, caches, defaultNamespace, accessLog }: ClientOptions,
+  request: ClientOptions['send'],
+): Pick<ControllerClient, 'get' | 'list'> {
+  return {
+    get(resource: string, name: string, namespace?: string) {
+      if (typeof (namespace ?? '') !== 'string')
+        throw new UsageError("client.get: the namespace must be a string, as in get('pods', 'web', 'shop')")
+      const scope = toObjectScope(profile, resolveResourceName(profile, resource), name, namespace ?? defaultNamespace)
+      const cached = caches[scope.resource]?.objects
+      const object =
+        cached === undefined
+          ? request({ ...scope, name, verb: 'get' }).object
+          : (cached.get(toNamespacedKey(scope.namespace, name)) ?? cached.get(name))
+      accessLog?.reads.push({ ...scope, name, objects: object === undefined ? [] : [object] })
+      return copyJson(object)
+    },
+    list(resource: string, options?: ListOptions) {
+      const { namespace, matchingLabels, controlledBy } = parseOptions(listOptionsSchema, options ?? {}, 'client.list')
+      const scope = toScope(profile, resolveResourceName(profile, resource), namespace ?? defaultNamespace)
+      const all = (caches[scope.resource] ?? request({ ...scope, verb: 'list' }).list)?.objects.values() ?? []
+      const query = { ...scope, matchingLabels, controllerUid: controlledBy && (controlledBy.metadata.uid ?? '') }
+      const objects = all.filter((object) => matchesQuery(query, object))
+      accessLog?.reads.push({ ...query, objects })
+      return objects.map(copyJson)
+    },
+  }
+}
+
+export function createControllerClient(clientOptions: ClientOptions): ControllerClient {
+  const { profile, caches, fieldManager, defaultNamespace, send, accessLog } = clientOptions
   const request = (message: ClientRequest): ApiResponse => {
     const response = send(copyJson(message))
     const { code, status } = response
@@ -96,27 +120,7 @@ export function createControllerClient({
     write(pod, { verb: 'create', subresource, body: { ...fields, metadata } })
   }
   return rejectExtraOptions({
-    get(resource: string, name: string, namespace?: string) {
-      if (typeof (namespace ?? '') !== 'string')
-        throw new UsageError("client.get: the namespace must be a string, as in get('pods', 'web', 'shop')")
-      const scope = toObjectScope(profile, resolveResourceName(profile, resource), name, namespace ?? defaultNamespace)
-      const cached = caches[scope.resource]?.objects
-      const object =
-        cached === undefined
-          ? request({ ...scope, name, verb: 'get' }).object
-          : (cached.get(toNamespacedKey(scope.namespace, name)) ?? cached.get(name))
-      accessLog?.reads.push({ ...scope, name, objects: object === undefined ? [] : [object] })
-      return copyJson(object)
-    },
-    list(resource: string, options?: ListOptions) {
-      const { namespace, matchingLabels, controlledBy } = parseOptions(listOptionsSchema, options ?? {}, 'client.list')
-      const scope = toScope(profile, resolveResourceName(profile, resource), namespace ?? defaultNamespace)
-      const all = (caches[scope.resource] ?? request({ ...scope, verb: 'list' }).list)?.objects.values() ?? []
-      const query = { ...scope, matchingLabels, controllerUid: controlledBy && (controlledBy.metadata.uid ?? '') }
-      const objects = all.filter((object) => matchesQuery(query, object))
-      accessLog?.reads.push({ ...query, objects })
-      return objects.map(copyJson)
-    },
+    ...createReader(clientOptions, request),
     create: (body) => write(body as ApiObject, { verb: 'create', body }),
     apply: (body) =>
       write(body as ApiObject, { verb: 'patch', patchType: 'apply', body, options: { fieldManager, force: true } }),

@@ -92,7 +92,7 @@ test('a stale cache is not taken for a missing watch', () => {
 test('a failure names the change once', () => {
   const failing = scenario('site', options, ({ cluster, runUntil }) => {
     act(cluster, 'missing', [CREATE])
-    runUntil((c) => c.object('sites', 'missing')?.status !== undefined, { within: '1s' })
+    runUntil((c) => c.object<CustomObject>('sites', 'missing')?.status !== undefined, { within: '1s' })
   })
   expect(formatDiagnostics(runScenario(failing)).match(/Secret default.*/g)).toEqual([
     'Secret default/new has been created since the last reconcile of Site default/missing looked for it.',
