@@ -8,6 +8,7 @@ import type { AccessLog } from '#cluster-core/diagnosis/missed-changes'
 import { createExternalClient, type ExternalClientRequest } from '#cluster-core/external-systems/client'
 import { requireExternalSystem } from '#cluster-core/external-systems/state'
 import type { Manifest } from '#cluster-core/queries/resource-types'
+import { printLog } from '#inspection/redaction/log'
 import type { ApiResponse } from '#protocol/api'
 import type { InformerCaches, RecordEventMessage } from '#protocol/cache'
 import type { ExternalResponse } from '#protocol/external-system'
@@ -44,7 +45,7 @@ export interface ReconcileProgress {
 }
 
 export const SUSPENDED = new Error(
-  'The reconcile is waiting for a response. Catch only the errors that you expect, and rethrow this one.',
+  'The function is waiting for a response. Catch only the errors that you expect, and rethrow this one.',
 )
 
 /** @throws {UsageError} When the function is async or does not repeat its earlier requests. */
@@ -63,8 +64,7 @@ export function runReconcile(reconciler: Reconciler, key: string, history: Recon
   // Earlier executions have run the code before the last response, and a later one runs that after the next.
   const isFirstExecution = (): boolean => requests.length === exchanges.length
   const log = (...values: unknown[]): void => {
-    // oxlint-disable-next-line no-restricted-globals -- The user asks for the output, and the run cannot depend on it.
-    if (isFirstExecution()) console.log(...values)
+    if (isFirstExecution()) printLog(values)
   }
   const recordEvent = (type: RecordEventMessage['kind'], reason: string, message: string): void => {
     if (isFirstExecution()) events.push(buildEvent(object, type, reason, message))
