@@ -2,10 +2,9 @@
 import type { ActorLogic, AnyActorScope, EventObject, Snapshot } from 'xstate'
 import { notifyStorageWriteListeners } from '#control-plane/kube-apiserver/storage/write-listeners'
 import { noteSecret } from '#inspection/redaction/cluster-redactor'
-import type { UserInfo } from '#protocol/api'
+import type { ApiServerAddress, UserInfo } from '#protocol/api'
 import { CONTROL_PLANE_SYSTEM_ID, toActorUser } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
-import type { Address } from '#runtime/actor/contract'
 import { ActorUsageError } from '#runtime/base/options/usage-error'
 import { getRootAddress } from '#runtime/handles/spawned'
 
@@ -26,7 +25,7 @@ export const createRefusal = (
 export function getConnection(
   logic: LogicName,
   scope: AnyActorScope,
-): { readonly apiserver: Address; readonly user: UserInfo } {
+): { readonly apiserver: ApiServerAddress; readonly user: UserInfo } {
   const endpoint = scope.system.get(CONTROL_PLANE_SYSTEM_ID)
   if (endpoint === undefined)
     throw createRefusal(logic, scope, 'there is no cluster. Start the machine with cluster.spawn')

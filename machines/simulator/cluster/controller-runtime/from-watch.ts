@@ -7,7 +7,7 @@ import { closedObject, stringSchema } from '#base/schema'
 import type { ResourceTypes } from '#cluster-core/queries/resource-types'
 import type { WatchEvent } from '#cluster-core/queries/watch'
 import type { WatchProgress } from '#inspection/summaries/spawned-actors'
-import type { InformerCacheChanged, InitialListFailed } from '#protocol/cache'
+import { getChildReflectorAddress, type InformerCacheChanged, type InitialListFailed } from '#protocol/cache'
 import type { ApiObject } from '#protocol/objects'
 import { spawn } from '#runtime/actor/contract'
 import { getErrorMessage } from '#runtime/base/error-message'
@@ -93,7 +93,7 @@ export function fromWatch(name: string): WatchLogic<ApiObject> {
       const { filter } = snapshot as WatchState
       const listeners = { subscribers: [{ to: self }], errorHandler: self }
       const input = { ...getConnection('fromWatch', scope), ...filter, ...listeners, resource, indexes: [] }
-      scope.emit({ type: 'effects', effects: [spawn(`${self}/reflector`, 'reflector', input)] })
+      scope.emit({ type: 'effects', effects: [spawn(getChildReflectorAddress(self), 'reflector', input)] })
     },
     transition(snapshot, event, scope): WatchState {
       const state = snapshot as WatchState

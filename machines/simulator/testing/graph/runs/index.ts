@@ -97,6 +97,7 @@ export const BUILT_IN_SAMPLE_RUNS: readonly BuiltInSampleRun[] = [
     options: { nodes: 2, runtime: 'docker', proxyMode: 'nftables' },
     run: runNodePressureScenario,
   },
+  { machines: /bird/, options: { nodes: 2, cni: 'calico' }, run: runCalicoRestartScenario },
   {
     machines: /^(cni|logging|coredns)|addon-installer|pod-unit|mirror-pod|\/container$/,
     options: { nodes: 1, systemPods: true, logging: true, cni: 'calico', runtime: 'cri-o', proxyMode: 'ipvs' },
@@ -123,5 +124,4 @@ export const BUILT_IN_SAMPLE_RUNS: readonly BuiltInSampleRun[] = [
   { machines: /disruption|drain/, options: { nodes: 1 }, run: runDisruptionScenario },
   { machines: /^host|node-(health|range)/, options: { nodes: 1, bootMs: 0 }, run: runSilentNodeScenario },
   { machines: /^cloud/, options: { nodes: 2, cloud: 'aws' }, run: runCloudRepairsScenario },
-  { machines: /felix|bird/, options: { nodes: 2, cni: 'calico' }, run: runCalicoRestartScenario },
 ]
