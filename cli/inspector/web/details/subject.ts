@@ -9,6 +9,7 @@ import { getComponentStatus, isInstalled } from '#inspection/summaries/component
 import { findReportedSyncFailure, type SyncFailure } from '#inspection/summaries/failed-sync'
 import { getProgram, listProcesses, listReplicas } from '#inspection/summaries/processes'
 import { explainRun, findDefaultSelection } from '#inspection/summaries/summary'
+import { findDecidingActor } from '#inspection/trace/deciding-actor'
 import type { ClusterTrace } from '#inspection/trace/trace'
 import { findComponentOfActor } from '#machines/components'
 import type { FrameProps } from '../frame.tsx'
@@ -32,7 +33,7 @@ const findOnHost = ({ actors }: ClusterTrace, machine: string, host: string | un
 /** Returns the actor that decided on a change, or the one that a fault strikes. */
 export function findActorOfChange(trace: ClusterTrace, change: Change): string | undefined {
   const { outage, affected, step, decisionStep } = change
-  if (isByComponent(change)) return trace.actors[trace.steps[decisionStep]?.actor ?? -1]?.address
+  if (isByComponent(change)) return findDecidingActor(trace, decisionStep)
   const onHosts =
     outage?.hosts.flatMap((host) => [findOnHost(trace, 'kube-apiserver', host), findOnHost(trace, 'kubelet', host)]) ??
     []
@@ -163,7 +164,8 @@ function findActing(props: PanelProps): Subject | undefined {
   const change = isByMessage(props) ? undefined : findCurrentChange(props)
   const failure = change && findReportedSyncFailure(trace, change)
   const step = failure?.step ?? change?.decisionStep ?? props.step
-  const address = trace.actors[trace.steps[step]?.actor ?? -1]?.address ?? (change && findActorOfChange(trace, change))
+  const acting = change ? findDecidingActor(trace, step) : trace.actors[trace.steps[step]?.actor ?? -1]?.address
+  const address = acting ?? (change && findActorOfChange(trace, change))
   return address === undefined ? undefined : { address, step, failure }
 }
 
