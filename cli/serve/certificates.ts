@@ -3,6 +3,7 @@
 import 'reflect-metadata'
 import { KeyObject, webcrypto } from 'node:crypto'
 import * as x509 from '@peculiar/x509'
+import { readRealTimeMs } from '#runtime/engines/xstate/virtual-date'
 
 export interface PemCertificateAndKey {
   readonly certificate: string
@@ -44,7 +45,10 @@ const SERVER_NAMES = [
  * Returns PEM certificates that are valid for a year and pass strict RFC 5280 verification, which Python 3.13 requires.
  * @param client The user name and group that the client certificate authenticates.
  */
-export async function generateClusterCertificates(client: Subject, now = new Date()): Promise<ClusterCertificates> {
+export async function generateClusterCertificates(
+  client: Subject,
+  now = new Date(readRealTimeMs()),
+): Promise<ClusterCertificates> {
   const authorityKeys = await generateKeys()
   const issue = async (
     subject: Subject,

@@ -1,5 +1,6 @@
 import type { ClusterOptions } from '#cluster-core/options/options'
 import type { SimulationPace } from '#runtime/actor-system/drivers/pacing'
+import { readRealTimeMs } from '#runtime/engines/xstate/virtual-date'
 
 /** The approximate virtual time from power-on until the cluster is ready. */
 const BOOT_DURATIONS_MS = { apiOnly: 500, default: 7_000, systemPods: 17_000 }
@@ -10,6 +11,6 @@ const BOOT_DURATIONS_MS = { apiOnly: 500, default: 7_000, systemPods: 17_000 }
  */
 export function toLiveClusterOptions(options: ClusterOptions, speed: SimulationPace): ClusterOptions {
   const bootMs = BOOT_DURATIONS_MS[options.apiOnly ? 'apiOnly' : options.systemPods ? 'systemPods' : 'default']
-  const epochMs = Math.floor((Date.now() - bootMs) / 1_000) * 1_000
+  const epochMs = Math.floor((readRealTimeMs() - bootMs) / 1_000) * 1_000
   return { strict: false, ...(speed === 'lockstep' ? {} : { epochMs }), ...options }
 }

@@ -5,6 +5,7 @@ import type { AddressInfo, Socket } from 'node:net'
 import type { Cluster } from '#cluster/cluster'
 import { getControlPlaneEndpoint } from '#cluster-core/topology/topology'
 import { LOCKSTEP_CLIENT_IDLE_MS, type SimulationPace } from '#runtime/actor-system/drivers/pacing'
+import { readRealTimeMs } from '#runtime/engines/xstate/virtual-date'
 import { InvalidInputError } from '../common/errors.ts'
 import { ApiHttpHandlers } from './api-handlers.ts'
 import type { ClusterCertificates, ServingCertificates } from './certificates.ts'
@@ -147,7 +148,7 @@ const MAX_STARTUP_LAG_MS = 120_000
 
 /** Returns how far the boot has left the cluster behind the wall clock. */
 function measureStartupLagMs({ options, now }: Cluster): number {
-  const lagMs = Date.now() - options.epochMs - now
+  const lagMs = readRealTimeMs() - options.epochMs - now
   return lagMs > 0 && lagMs < MAX_STARTUP_LAG_MS ? lagMs : 0
 }
 

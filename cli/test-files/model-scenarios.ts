@@ -4,7 +4,7 @@ import type { AnyStateMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { mergeWarningLevels } from '#cluster/options/warnings'
 import { UsageError } from '#runtime/base/options/usage-error'
-import { withScriptDate } from '#runtime/engines/xstate/virtual-globals'
+import { withRealClock } from '#runtime/engines/xstate/script-clock'
 import { inspectTask, isPromiseLike, runTaskSync, toTaskFunction } from '#testing/engine/task'
 import {
   createRequirement,
@@ -46,7 +46,7 @@ export const isModel = (value: unknown): value is ModelTest<AnyStateMachine, unk
 export function listPathScenarios<M extends AnyStateMachine, S>(model: ModelTest<M, S>): PathScenario[] {
   const { test: planned, paths, gaps, warnings, coverage } = planModelTest(model)
   // The operator is attached only after `setup`, whose `Date` must be real like that of the actions.
-  const test = { ...planned, setup: () => withScriptDate(undefined, planned.setup) }
+  const test = { ...planned, setup: () => withRealClock(planned.setup) }
   if (gaps.length > 0) throw new UsageError(gaps.map(({ message }) => message).join('\n'))
   if (test.overlap)
     throw new UsageError('overlap needs virtual time, but an operator runs in real time. Remove the option.')

@@ -10,6 +10,9 @@ interface ObserverTimer {
 const ROUNDING_ERROR_MS = 0.000_1
 
 export class ObserverTimers {
+  /** Whether the system keeps pace with something in real time, so that its observers have the real clock by default. */
+  hasRealTimePeer = (): boolean => false
+  firedCount = 0
   private readonly state: ActorSystemState
   /** Earliest first, and in the order of their creation if they are due together. */
   private timers: ObserverTimer[] = []
@@ -24,6 +27,16 @@ export class ObserverTimers {
 
   get isEmpty(): boolean {
     return this.timers.length === 0
+  }
+
+  /** The virtual time in ms at which the next timer fires, or Infinity. */
+  get nextDueMs(): number {
+    return this.timers[0]?.dueMs ?? Infinity
+  }
+
+  /** The timers that have yet to fire, earliest first. */
+  get pending(): readonly { readonly dueMs: number }[] {
+    return this.timers
   }
 
   /** The virtual time in ms. A callback never reads a time before its own. */
@@ -67,6 +80,7 @@ export class ObserverTimers {
       this.timers.shift()
       state.now = Math.max(state.now, Math.min(timer.dueMs, limitMs))
       this.firing = timer
+      this.firedCount++
       try {
         timer.callback()
       } finally {

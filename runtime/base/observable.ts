@@ -26,18 +26,19 @@ export function withSynchronousErrors<T>(notify: () => T): T {
   throw outcome?.error
 }
 
-/** An Observable whose `subscribe` throws if the subscriber fails on a value that is emitted at once. */
-export class SynchronousObservable<T> extends Observable<T> {
-  private readonly onError: (error: unknown) => void
+type SubscribeWrapper = (subscribe: () => Subscription) => Subscription
 
-  /** @param onError Receives the exception before `subscribe` throws it. */
-  constructor(onError: (error: unknown) => void, subscribe?: ConstructorParameters<typeof Observable<T>>[0]) {
+/** An Observable that makes each subscription inside a call of `wrap`, including that of the operators in its pipe. */
+export class WrappedObservable<T> extends Observable<T> {
+  private readonly wrap: SubscribeWrapper
+
+  constructor(wrap: SubscribeWrapper, subscribe?: ConstructorParameters<typeof Observable<T>>[0]) {
     super(subscribe)
-    this.onError = onError
+    this.wrap = wrap
   }
 
   override lift<R>(operator?: Operator<T, R>): Observable<R> {
-    return Object.assign(new SynchronousObservable<R>(this.onError), { source: this, operator })
+    return Object.assign(new WrappedObservable<R>(this.wrap), { source: this, operator })
   }
 
   override subscribe(
@@ -45,11 +46,6 @@ export class SynchronousObservable<T> extends Observable<T> {
     error?: ((error: unknown) => void) | null,
     complete?: (() => void) | null,
   ): Subscription {
-    try {
-      return withSynchronousErrors(() => super.subscribe(observer as (value: T) => void, error, complete))
-    } catch (exception) {
-      this.onError(exception)
-      throw exception
-    }
+    return this.wrap(() => super.subscribe(observer as (value: T) => void, error, complete))
   }
 }

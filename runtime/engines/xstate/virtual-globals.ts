@@ -1,13 +1,12 @@
 /**
- * Gives a user's machine the virtual clock and seeded randomness, and a test's script the virtual `Date`. The globals
- * are replaced only during a synchronous call, so no other code sees the replacements.
- * See docs/decisions/0074-scripts-have-the-virtual-date.md.
+ * Gives a user's machine the virtual clock and seeded randomness. The globals are replaced only during a step, so no
+ * other code sees the replacements.
  */
 /* oxlint-disable no-restricted-globals, no-restricted-properties -- This module replaces those globals. */
 
-import { isInsideStep } from '../../actor/with-delivery.ts'
 import { deriveRandom } from '../../base/random.ts'
 import { refuse } from '../reentry.ts'
+import { withVirtualDate } from './virtual-date.ts'
 
 export type GlobalName = 'Date' | 'performance.now' | 'Math.random' | 'crypto.randomUUID'
 
@@ -28,21 +27,8 @@ export interface VirtualGlobals {
   readonly reads: GlobalName[]
 }
 
-/** Returns the virtual time in ms since the Unix epoch, or undefined while `Date` is to be real. */
-export type ScriptClock = () => number | undefined
-
-interface ScriptScope {
-  clock: ScriptClock | undefined
-  /** The `Date` of the code around the outermost script, which a test's fake timers may have replaced. */
-  readonly outsideDate: DateConstructor
-  readonly takesOffers: boolean
-}
-
 let current: VirtualGlobals | undefined
-let script: ScriptScope | undefined
-let virtualDate: DateConstructor | undefined
 let replacements: ReturnType<typeof createReplacements> | undefined
-const NativeDate = Date
 const nativeRandom = Math.random
 
 /**
@@ -53,62 +39,17 @@ const nativeRandom = Math.random
 export function withVirtualGlobals<T>(globals: VirtualGlobals, step: () => T): T {
   const outer = current
   const restore = outer === undefined ? replaceGlobals() : undefined
+  const readDate = (): number => {
+    globals.reads.push('Date')
+    return globals.clockMs
+  }
   current = globals
   try {
-    return step()
+    return withVirtualDate(readDate, step)
   } finally {
     current = outer
     restore?.()
   }
-}
-
-/** Calls `code` with a `Date` that follows `clock`, or else is real. No other global changes. */
-export const withScriptDate = <T>(clock: ScriptClock | undefined, code: () => T): T => runInScope(clock, false, code)
-
-/**
- * Calls a function that creates the system under test. `Date` is real until `offerScriptClock` is called, because that
- * system may turn out to be real. Inside `withScriptDate`, the outer call decides.
- */
-export function withOfferedDate<T>(setup: () => T): T {
-  return script === undefined ? runInScope(undefined, true, setup) : setup()
-}
-
-/** Announces the clock of a simulated system that the user has just created. See `withOfferedDate`. */
-export function offerScriptClock(clock: ScriptClock): void {
-  if (!script?.takesOffers) return
-  script.clock = clock
-  installDate(getVirtualDate())
-}
-
-function runInScope<T>(clock: ScriptClock | undefined, takesOffers: boolean, code: () => T): T {
-  const outer = script
-  const savedDate = Date
-  const savedConstructor = NativeDate.prototype.constructor
-  // Fake timers that were installed during a script put the replacement back when they end.
-  const outsideDate = outer?.outsideDate ?? (savedDate === virtualDate ? NativeDate : savedDate)
-  const scope: ScriptScope = { clock, outsideDate, takesOffers }
-  script = scope
-  if (clock !== undefined) installDate(getVirtualDate())
-  try {
-    return code()
-  } finally {
-    script = outer
-    // Without a clock nothing was replaced, and fake timers that the code has installed must stay.
-    if (scope.clock !== undefined) installDate(savedDate, savedConstructor)
-  }
-}
-
-/** Libraries recognize a date by `value.constructor === Date`, so both change together. */
-function installDate(date: DateConstructor, dateConstructor: Date['constructor'] = date): void {
-  globalThis.Date = date
-  NativeDate.prototype.constructor = dateConstructor
-}
-
-function readScriptClock(): number {
-  if (script === undefined) return NativeDate.now()
-  // A step, such as that of a reconcile function, must not depend on its caller, because a replay has no script.
-  const clockMs = isInsideStep() ? undefined : script.clock?.()
-  return clockMs === undefined ? script.outsideDate.now() : Math.floor(clockMs)
 }
 
 /** Each global has its own statement, because a loop over their names would cost more than a step. */
@@ -116,9 +57,7 @@ function replaceGlobals(): () => void {
   replacements ??= createReplacements()
   const virtual = replacements
   const { performancePrototype, cryptoPrototype } = virtual
-  const savedConstructor = NativeDate.prototype.constructor
   const saved = {
-    Date,
     setTimeout,
     setInterval,
     random: Math.random,
@@ -134,26 +73,7 @@ function replaceGlobals(): () => void {
     cryptoPrototype.randomUUID = values.randomUUID
   }
   install(virtual)
-  installDate(virtual.Date)
-  return () => {
-    install(saved)
-    installDate(saved.Date, savedConstructor)
-  }
-}
-
-/** A script needs only this replacement, so it also runs where the other globals do not exist. */
-function getVirtualDate(): DateConstructor {
-  virtualDate ??= createVirtualDate()
-  return virtualDate
-}
-
-function createVirtualDate(): DateConstructor {
-  const readClock = virtualize('Date', ({ clockMs }) => Math.floor(clockMs), readScriptClock)
-  return new Proxy(NativeDate, {
-    apply: () => new NativeDate(readClock()).toString(),
-    construct: (target, args, subclass) => Reflect.construct(target, args.length > 0 ? args : [readClock()], subclass),
-    get: (target, key) => (key === 'now' ? readClock : Reflect.get(target, key)),
-  })
+  return () => install(saved)
 }
 
 /** Runs on first use, because Node.js loads `crypto` and `performance` only when they are read. */
@@ -163,7 +83,6 @@ function createReplacements() {
   return {
     performancePrototype,
     cryptoPrototype,
-    Date: getVirtualDate(),
     setTimeout: createRefusedTimer('setTimeout'),
     setInterval: createRefusedTimer('setInterval'),
     random: virtualize('Math.random', drawFraction, nativeRandom),

@@ -5,6 +5,7 @@ import { getErrorMessage } from '../../base/error-message.ts'
 import { parseOptions } from '../../base/options/parse.ts'
 import { closedObject, expecting, functionSchema, listOf, mapOf, wholeNumber } from '../../base/options/schema.ts'
 import { UsageError } from '../../base/options/usage-error.ts'
+import { withVirtualDate } from '../../engines/xstate/virtual-date.ts'
 import { withCheck } from '../../handles/current-check.ts'
 import { freezeContexts } from '../../handles/freeze.ts'
 import {
@@ -200,12 +201,13 @@ export class StateSpaceSearch {
   private check({ system, path }: State, option: 'always' | 'atEnd'): Violation | undefined {
     const { internals } = this.simulation.system
     const kind = option === 'always' ? 'always' : 'eventually'
+    const readDate = (): number => system.wallClockMs
     const original = { ...internals }
     Object.assign(internals, system.internals)
     try {
       for (const [property, holds] of Object.entries(this.options[option])) {
         const progress = describeProgress(this.simulation.system)
-        const reason = findFailureReason(() => holds(this.simulation))
+        const reason = withVirtualDate(readDate, () => findFailureReason(() => holds(this.simulation)))
         if (describeProgress(this.simulation.system) !== progress)
           throw new UsageError(
             `exploreStateSpace: "${property}" changed the simulation, but a property may only read it`,

@@ -7,13 +7,13 @@ const create = (cluster: Cluster) => cluster.kubectl.attempt('create configmap a
 const hasSettled = (cluster: Cluster) =>
   Date.now() - Date.parse(cluster.object('configmaps', 'a')?.metadata.creationTimestamp ?? '') >= 4_000
 
-function runChain(answers: { readonly first?: number; readonly second?: boolean }, overlap = false) {
+function runChain(answers: { readonly first: number; readonly second?: boolean }, overlap = false) {
   return runModel({
     machine: createMachine({
       initial: 'none',
       states: {
         none: { on: { first: { target: 'one', meta: { answer: answers.first } } } },
-        one: { on: { second: { target: 'two', meta: { answer: answers.second } } } },
+        one: { on: { second: { target: 'two', meta: 'second' in answers ? { answer: answers.second } : {} } } },
         two: {},
       },
     }),

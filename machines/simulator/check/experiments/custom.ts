@@ -17,6 +17,7 @@ import { getErrorMessage } from '#runtime/base/error-message'
 import { parseOptions } from '#runtime/base/options/parse'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { isClusterError } from '#testing/engine/errors'
+import { createScriptScope } from '#testing/engine/script/script-scope'
 import type { DeployedApplication } from '../deployed-application.ts'
 import type { TolerableHarm } from '../observation/observation.ts'
 import type { Experiment, ExperimentRun, RunPlan } from './run.ts'
@@ -73,7 +74,8 @@ function planRuns(
     return running.length > 0 ? [{ description: `the experiment ${name}`, affected: running }] : []
   return callUserCode(name, 'plan', () => {
     // The user's function gets a fork, so that its writes cannot affect other experiments.
-    const result = plan({ cluster: cluster.fork(), running })
+    const fork = cluster.fork()
+    const result = createScriptScope(fork)(() => plan({ cluster: fork, running }))
     const plans = parseOptions(plansSchema, result, 'its result')
     const known = [...workloads.map(({ id }) => id), ...objects.map(getId)]
     const unknown = plans.flatMap(({ affected }) => affected).find(({ id }) => !known.includes(id))

@@ -208,7 +208,7 @@ export const WARNINGS = {
     group: 'Models',
     meaning:
       'A path passes even if the action of one of its steps does nothing, or no condition shows that a timer fired.',
-    cure: 'Give the target state a condition that is false before the step.',
+    cure: 'Give the target state a condition that is false before the step, or an event that it answers differently from the source.',
     subject: 'the type of the event',
   },
   'state-lapse': {

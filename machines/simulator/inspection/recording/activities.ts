@@ -5,8 +5,8 @@
 
 import { deepEqual } from '#base/collections/equality'
 import { formatDuration } from '#base/time/duration'
-import { findSchedulingDecision } from '#cluster-core/queries/explain-scheduling'
-import { explainScheduling, type NodeFitExplanation } from '#control-plane/kube-scheduler/explain'
+import { explainAttempt, findSchedulingDecision } from '#cluster-core/queries/explain-scheduling'
+import type { NodeFitExplanation } from '#control-plane/kube-scheduler/explain'
 import type { SchedulerContext } from '#control-plane/kube-scheduler/scheduling-cycle'
 import { formatEndpoint } from '#node/kube-proxy/endpoints'
 import type { NodeNetwork } from '#node/kube-proxy/forward'
@@ -38,12 +38,13 @@ export function listActivities(
   record: TraceRecord,
   { before, after }: ActorStepSnapshots,
   findPodKey: (uid: string) => string | undefined,
+  epochMs: number,
 ): Activity[] {
   if (after === undefined) return []
   const { context } = after
   switch (record.machine) {
     case 'scheduler':
-      return listScheduling(record, before?.context as SchedulerContext)
+      return listScheduling(record, before?.context as SchedulerContext, epochMs)
     case 'container':
       return listSignals(record, findPodKey((context as ContainerInput).podUid))
     case 'container-killer':
@@ -68,13 +69,13 @@ function describeNodeFit({ node, filter, total }: NodeFitExplanation): string {
   return total === undefined ? `${node} fits` : `${node} scores ${total}`
 }
 
-function listScheduling(record: TraceRecord, state: SchedulerContext): Activity[] {
+function listScheduling(record: TraceRecord, state: SchedulerContext, epochMs: number): Activity[] {
   const decision = findSchedulingDecision(record, () => state)
   if (decision === undefined) return []
   const key = getPodKey(decision.pod)
   const label = decision.node === undefined ? 'find no node' : 'filter and score nodes'
   if (state.cache.nodes.size > MAX_EXPLAINED_NODES) return [{ type: 'scheduling', key, label }]
-  const { nodes, best } = explainScheduling(state, decision.pod)
+  const { nodes, best } = explainAttempt(decision, epochMs)
   // An extender can overrule the plugins.
   const isDecisive = decision.node === undefined ? !nodes.some(({ fits }) => fits) : best.includes(decision.node)
   const isExplained =

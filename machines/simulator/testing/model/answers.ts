@@ -1,8 +1,10 @@
 /** Compares what an action returns with the `meta.answer` of the transition that its step takes. */
 
-import type { AnyStateMachine, AnyTransitionDefinition } from 'xstate'
+import { distance } from 'fastest-levenshtein'
+import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode, AnyTransitionDefinition, EventObject } from 'xstate'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
+import { formatStatePath, listStateNodes } from '#runtime/statechart/coverage'
 import { RunEndedError } from '../engine/errors.ts'
 import { isDeepEqual } from '../engine/script/assertions.ts'
 import { formatData } from './changed-context.ts'
@@ -24,6 +26,53 @@ export function answersEveryEvent(machine: AnyStateMachine): boolean {
   return transitions.length > 0 && transitions.every(hasAnswer)
 }
 
+/** Describes an answer that would never be checked, because it is undefined, misplaced or misspelled. */
+export function findInvalidAnswer(machine: AnyStateMachine): string | undefined {
+  for (const state of listStateNodes(machine)) {
+    const { meta, initial, invoke } = state.config
+    const places = [state.config, meta, initial, Object(initial).meta, invoke].flat()
+    if (places.some((place) => 'answer' in Object(place)))
+      return `${describeState(state)} has an answer, which belongs to the transition of an event; write on: { event: { meta: { answer } } }`
+  }
+  for (const transition of listTransitionDefinitions(machine)) {
+    const problem = findAnswerProblem(transition)
+    if (problem !== undefined)
+      return `the transition "${transition.eventType || 'always'}" of ${describeState(transition.source)} has ${problem}`
+  }
+  return undefined
+}
+
+const describeState = (state: AnyStateNode): string =>
+  state.parent ? `the state "${formatStatePath(state)}"` : 'the machine'
+
+function findAnswerProblem(transition: AnyTransitionDefinition): string | undefined {
+  const misplaced = Object.keys(transition).find(resemblesAnswer)
+  if (misplaced !== undefined) return `"${misplaced}" outside its meta; write meta: { answer }`
+  if (hasAnswer(transition)) return undefined
+  const key = Object.keys(transition.meta ?? {}).find(resemblesAnswer)
+  if (key === 'answer')
+    return 'answer: undefined, which would check nothing. Remove it, or write answer: () => undefined to expect that value'
+  return key && `meta.${key}, which would check nothing. Did you mean meta.answer?`
+}
+
+/** Other keys belong to the user, so only the case, one edit or two swapped letters may differ. */
+function resemblesAnswer(key: string): boolean {
+  const name = key.toLowerCase()
+  const hasSameLetters = [...name].sort().join() === [...'answer'].sort().join()
+  return distance(name, 'answer') <= (hasSameLetters ? 2 : 1)
+}
+
+/** Returns the answers of the transitions that `event` takes from a snapshot. */
+export function computeAnswers(
+  transitions: readonly AnyTransitionDefinition[],
+  { context }: AnyMachineSnapshot,
+  event: EventObject,
+): unknown[] {
+  return transitions
+    .filter(hasAnswer)
+    .map(({ meta }) => (typeof meta.answer === 'function' ? meta.answer({ context, event }) : meta.answer))
+}
+
 /**
  * Returns the answer of the last step of `path`, or undefined if the model gives none.
  *
@@ -36,9 +85,7 @@ export function findExpectedAnswer(test: ParsedModelTest, path: PlannedPath): Ex
   if (from === undefined || step.overlap !== undefined) return undefined
 
   const { event } = step
-  const compute = ({ meta }: AnyTransitionDefinition): unknown =>
-    typeof meta.answer === 'function' ? meta.answer({ context: from.state.context, event }) : meta.answer
-  const values = listStepTransitions(test.machine, from, step).filter(hasAnswer).map(compute)
+  const values = computeAnswers(listStepTransitions(test.machine, from, step), from.state, event)
   if (values.length === 0) return undefined
 
   if (!Object.hasOwn(test.events, event.type))

@@ -23,6 +23,7 @@ import { createClusterUnderTest } from '../search/systematic/system-under-test.t
 import type { PlannedPath } from './path.ts'
 import { findCluster, type PathOutcome } from './path-run.ts'
 import { addPathToDiagnostics, runPath, withTeardown } from './run-path.ts'
+import { withNewSystem } from './system-date.ts'
 import type { ParsedModelTest } from './test-options.ts'
 
 type SimulatedOutcome = PathOutcome & { readonly cluster: Cluster }
@@ -173,9 +174,8 @@ export class PathSearch {
  * @throws {UsageError} When the system has no simulated cluster.
  */
 export function* forkAfterSetup(test: ParsedModelTest, feature: string): Task<Cluster> {
-  const system = yield test.setup()
-  const forkCluster = toTaskFunction(() => findCluster(system)?.forkUnfrozen())
-  const fork = yield* withTeardown(test, system, forkCluster())
+  const forkCluster = toTaskFunction((system: unknown) => findCluster(system)?.forkUnfrozen())
+  const fork = yield* withNewSystem(test.setup, (system) => withTeardown(test, system, forkCluster(system)))
   if (fork !== undefined) return fork
   throw new UsageError(`${feature}: setup must return a simulated cluster, or an object with a "cluster" field`)
 }

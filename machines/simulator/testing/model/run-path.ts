@@ -27,7 +27,7 @@ import {
 import { findCluster, findSimulation, type PathOutcome, type PathRun, selectActive } from './path-run.ts'
 import { SimulatedRun, type SimulatedRunOptions } from './simulated-run.ts'
 import type { LoggedStep } from './step-log.ts'
-import { withSystemDate } from './system-date.ts'
+import { withNewSystem } from './system-date.ts'
 import type { ParsedModelTest } from './test-options.ts'
 
 /** Follows a run step by step, and may extend its path, as the clicks in the inspector do. An exception ends the run. */
@@ -50,7 +50,6 @@ export interface PathOptions extends SimulatedRunOptions {
  */
 export function* runPath(test: ParsedModelTest, path: PlannedPath, options: PathOptions = {}): Task<PathOutcome> {
   const overlapDelayMs = yield* measureOverlapDelay(test, path)
-  const system = yield test.setup()
   const { omission } = options
   let actedIndex = -1
   let lastAsyncIndex = -1
@@ -64,10 +63,11 @@ export function* runPath(test: ParsedModelTest, path: PlannedPath, options: Path
     throw new RunAbandonedError()
   }
   const onActionEnd = (): void => void actedIndex++
-  const steps = runSteps(test, system, path, { ...options, overlapDelayMs, onActionEnd })
-  let task = inspectTask(withTeardown(test, system, steps, addTeardownError), notePromise)
-  if (omission !== undefined) task = wrapTask(task, withoutSoftAssertions)
-  const outcome = yield* withSystemDate(system, task)
+  const outcome = yield* withNewSystem(test.setup, (system) => {
+    const steps = runSteps(test, system, path, { ...options, overlapDelayMs, onActionEnd })
+    const task = inspectTask(withTeardown(test, system, steps, addTeardownError), notePromise)
+    return omission === undefined ? task : wrapTask(task, withoutSoftAssertions)
+  })
   return { ...outcome, lastAsyncIndex }
 }
 

@@ -1,16 +1,36 @@
-/** Decides which `Date` the functions of a model see. See docs/decisions/0074-scripts-have-the-virtual-date.md. */
-import { withScriptDate } from '#runtime/engines/xstate/virtual-globals'
-import { createScriptScope } from '../engine/script/script-scope.ts'
+/** Decides which clock the functions of a model have. See docs/decisions/0074-scripts-have-the-virtual-date.md. */
+import { findScriptClock } from '#runtime/actor-system/rxjs-scheduler'
+import { withRefusalListener } from '#runtime/engines/reentry'
+import { runInClockScope } from '#runtime/engines/xstate/script-clock'
+import { createClockFinder } from '../engine/script/script-scope.ts'
 import { type Task, wrapTask } from '../engine/task.ts'
 import { findRealClock } from './external-run.ts'
+import { PathClock } from './path-clock.ts'
 import { findCluster, findSimulation } from './path-run.ts'
 
-/** Gives each synchronous stretch of a task the time of `system`, if that is simulated. */
-export function withSystemDate<T>(system: unknown, task: Task<T>): Task<T> {
+/** Calls `setup`, and runs a task on the system that it returns. Both have the time of that system, if it is simulated. */
+export function* withNewSystem<T>(setup: () => unknown, use: (system: unknown) => Task<T>): Task<T> {
+  const clock = new PathClock()
+  try {
+    const system = yield runInClockScope(clock, setup)
+    followSystem(clock, system)
+    const cluster = findCluster(system)
+    let task = wrapTask(use(system), (part) => runInClockScope(clock, part))
+    if (cluster !== undefined) task = wrapTask(task, (part) => withRefusalListener(cluster.clock.reportError, part))
+    const result = yield* task
+    clock.assertOneClock()
+    return result
+  } finally {
+    clock.stop()
+  }
+}
+
+function followSystem(clock: PathClock, system: unknown): void {
   const cluster = findCluster(system)
-  if (cluster !== undefined) return wrapTask(task, createScriptScope(cluster))
+  if (cluster !== undefined) return clock.follow(createClockFinder(cluster))
   const simulation = findSimulation(system)
   // The limits of a system with a wall clock are measured with that clock, which may well read `Date`.
-  if (simulation === undefined || findRealClock(system) !== undefined) return task
-  return wrapTask(task, (stretch) => withScriptDate(() => simulation.system.wallClockMs, stretch))
+  clock.forcesRealTime = findRealClock(system) !== undefined
+  if (simulation === undefined || clock.forcesRealTime) clock.stop()
+  else clock.follow(() => findScriptClock(simulation.system))
 }

@@ -21,8 +21,8 @@ import { GRAPH_OPTIONS } from '../graph/search.ts'
 import { isWildcard } from '../graph/step.ts'
 import { type CheckScenarioOptions, checkScenarioEntries } from '../search/seeds.ts'
 import { type ExploreFaultsOptions, exploreFaultsEntries } from '../search/systematic/explore-faults.ts'
-import { followCreatedSystem, keepRealDateIfAsync } from './callback-dates.ts'
 import type { GivenPath } from './given-paths.ts'
+import { bindToPathClock } from './path-clock.ts'
 import type { PayloadArbitrary } from './payloads.ts'
 import { type DelayName, expandTimerNames } from './timer-names.ts'
 
@@ -175,7 +175,7 @@ export interface ModelTest<M extends AnyStateMachine, S>
 
 type Callback = (...args: unknown[]) => unknown
 const functionSchema = v.custom<Callback>((value) => typeof value === 'function', expecting('a function'))
-const callbackSchema = v.pipe(functionSchema, v.transform(keepRealDateIfAsync))
+const callbackSchema = v.pipe(functionSchema, v.transform(bindToPathClock))
 const conditionWithOptionsSchema = closedObject({ condition: callbackSchema, ...waitEntries })
 const bareConditionSchema = v.pipe(
   callbackSchema,
@@ -203,7 +203,7 @@ const givenPathsSchema = v.pipe(
 const modelTestSchema = closedObject({
   machine: v.custom<AnyStateMachine>(() => true),
   fromState: v.optional(v.custom<SnapshotFrom<AnyStateMachine>>(() => true)),
-  setup: v.pipe(functionSchema, v.transform(followCreatedSystem)),
+  setup: callbackSchema,
   teardown: v.optional(callbackSchema),
   events: mapOf(callbackSchema),
   states: v.optional(
@@ -222,7 +222,7 @@ const modelTestSchema = closedObject({
   sendIgnoredEvents: v.optional(booleanSchema),
   traversal: v.optional(
     openObject<TraversalOptions<AnyStateMachine>>({
-      toState: v.optional(callbackSchema),
+      toState: v.optional(functionSchema),
       limit: v.optional(wholeNumber(1)),
     }),
     {},
@@ -233,7 +233,7 @@ const modelTestSchema = closedObject({
   ...v.omit(v.object(checkScenarioEntries), ['settles']).entries,
   ...v.pick(v.object(exploreFaultsEntries), SYSTEMATIC_OPTIONS).entries,
   systematic: v.optional(booleanSchema),
-  test: v.optional(callbackSchema),
+  test: v.optional(functionSchema),
   timeoutMs: v.optional(wholeNumber(0)),
 })
 type ValidModelTest = v.InferOutput<typeof modelTestSchema>
@@ -305,6 +305,9 @@ function moveSamplesToTraversal({ payloads = {}, ...test }: ValidModelTest, sour
       : samples.concat(given)
   return { ...parsed, traversal: { ...test.traversal, events } }
 }
+
+export const hasConditionOrAssertion = ({ states, assertions }: ParsedModelTest, key: string): boolean =>
+  Object.hasOwn(states, key) || Object.hasOwn(assertions, key)
 
 export const hasFaults = ({ faults, systematic = false }: ParsedModelTest): boolean =>
   faults === undefined ? systematic : faults !== 'none'

@@ -13,7 +13,8 @@ import { createMachineModel, type MachineModelOptions, resolveSettings, startMac
 import type { SearchSettings } from '../graph/search.ts'
 import { handlesEventType, isWildcard, listHandledEventTypes, matchesEventType } from '../graph/step.ts'
 import { chooseTimerOrder } from '../graph/timer-order.ts'
-import { answersEveryEvent } from './answers.ts'
+import { answersEveryEvent, findInvalidAnswer, hasAnswers } from './answers.ts'
+import { SequencePlanner } from './distinguishing-sequences.ts'
 import { enumeratePaths } from './enumerated-paths.ts'
 import { followGivenPaths } from './given-paths.ts'
 import { IgnoredEvents } from './ignored-events.ts'
@@ -28,7 +29,13 @@ import {
   type PlannedStep,
 } from './path.ts'
 import { generateRandomPaths, type WalkOptions } from './random-paths.ts'
-import { LIST_TRAVERSAL_OPTIONS, type ModelTest, type ParsedModelTest, parseModelTest } from './test-options.ts'
+import {
+  hasConditionOrAssertion,
+  LIST_TRAVERSAL_OPTIONS,
+  type ModelTest,
+  type ParsedModelTest,
+  parseModelTest,
+} from './test-options.ts'
 
 export interface ModelPlan extends PathSource {
   readonly test: ParsedModelTest
@@ -49,7 +56,9 @@ export function planModelTest<M extends AnyStateMachine, S>(input: ModelTest<M, 
   const reject: ThrowIfProblem = (problem) => {
     if (problem !== undefined) throw new UsageError(`${name}: ${problem}`)
   }
-  const source = planPaths(test, reject)
+  const planned = planPaths(test, reject)
+  reject(findInvalidAnswer(test.machine))
+  const source = addDistinguishingSequences(test, planned)
   const { paths, takenEvents } = source
   if (paths.length === 0) reject('no path ends in traversal.toState, so nothing would be tested')
   const steps = [...new Set(paths.flat())]
@@ -70,6 +79,15 @@ export function planModelTest<M extends AnyStateMachine, S>(input: ModelTest<M, 
   )
   if (overlaps.length === 0) reject('overlap: no two events follow each other, apart from timers. Remove the option.')
   return { ...plan, paths: [...plan.paths, ...overlaps] }
+}
+
+function addDistinguishingSequences(test: ParsedModelTest, source: PlannedSource): PlannedSource {
+  if (!hasAnswers(test.machine)) return source
+  const needsNoConditions = answersEveryEvent(test.machine)
+  const canRun = ({ event, state }: PlannedStep): boolean =>
+    Object.hasOwn(test.events, event.type) && (needsNoConditions || hasCheck(test, state))
+  const { paths, warnings } = new SequencePlanner(test, source, canRun).plan()
+  return { ...source, paths, warnings: [...source.warnings, ...warnings] }
 }
 
 /** Adds the paths of `sendIgnoredEvents`, or a warning if that option is off and guards refuse events. */
@@ -380,6 +398,3 @@ const findTransitions = ({ machine }: ParsedModelTest, type: string) =>
 /** Whether a condition, an assertion or an answer checks each step that leads to a snapshot. */
 export const hasCheck = (test: ParsedModelTest, snapshot: AnyMachineSnapshot): boolean =>
   listActiveKeys(snapshot).some((key) => hasConditionOrAssertion(test, key)) || answersEveryEvent(test.machine)
-
-const hasConditionOrAssertion = ({ states, assertions }: ParsedModelTest, key: string): boolean =>
-  Object.hasOwn(states, key) || Object.hasOwn(assertions, key)

@@ -40,6 +40,13 @@ export function getMaxSteps(elapsedMs: number, { limit, hasGeneratedFaults, maxS
   return MAX_STEPS
 }
 
+/**
+ * Returns how many steps the RxJS timers that have fired count as. They are free in the first period, which
+ * `interval(1)` would otherwise cut short with a warning.
+ */
+export const countRxjsSteps = (elapsedMs: number, firedCount: number): number =>
+  elapsedMs < FIRST_PERIOD.durationMs ? 0 : firedCount
+
 interface LookAheadEnd {
   readonly isOutOfSteps: boolean
   readonly elapsedMs: number

@@ -14,12 +14,16 @@ import type { CronJob } from '#protocol/objects'
 import type { EventQueueItem, PendingTimer } from '#runtime/actor-system/actor-system'
 import { toMilliseconds } from '#runtime/base/options/duration'
 import type { LookAheadResult, UnreachedTimer } from '../verdict.ts'
-import { type BudgetOptions, type BudgetUsage, getMaxSteps, isCutShort } from './budget.ts'
+import { type BudgetOptions, type BudgetUsage, countRxjsSteps, getMaxSteps, isCutShort } from './budget.ts'
 import { reportLookAheadProgress } from './progress.ts'
 
 const DEFAULT_LIMIT = '24h'
 const POLL_INTERVAL_MS = 1_000
 const MAX_REPORTED_TIMERS = 100
+const RXJS_TIMER = { object: null, description: 'an RxJS timer fires' }
+
+/** A timer of RxJS is no event of the system, and so has only its time. */
+type Timer = Partial<PendingTimer> & Pick<PendingTimer, 'dueMs'>
 
 export interface LookAheadOptions extends BudgetOptions {
   /** How far to go within the limit and the budget even if no timer is left, in milliseconds. Default 0. */
@@ -42,18 +46,18 @@ export const canLookAhead = ({ clock }: Cluster): boolean => clock.peer === unde
 export function lookAhead(cluster: Cluster, options: LookAheadOptions = {}): LookAheadResult {
   const limitMs = toMilliseconds(options.limit ?? DEFAULT_LIMIT)
   const startMs = cluster.now
-  const timersAtStart = cluster.system.idle.listPendingTimers()
+  const timersAtStart = listTimers(cluster)
   const mayAdvance = limitMs > 0 && canLookAhead(cluster)
   const isOutOfSteps = mayAdvance && advanceThroughTimers(cluster, limitMs, options)
-  const timers = cluster.system.idle.listPendingTimers().filter(({ timer }) => !isRequestTimeout(cluster, timer))
-  const describe = ({ timer, dueMs }: PendingTimer): UnreachedTimer => ({
-    ...describeTimer(cluster, timer),
+  const timers = listTimers(cluster).filter(({ timer }) => timer === undefined || !isRequestTimeout(cluster, timer))
+  const describe = ({ timer, dueMs }: Timer): UnreachedTimer => ({
+    ...(timer === undefined ? RXJS_TIMER : describeTimer(cluster, timer)),
     atMs: Math.round(dueMs),
   })
   const pending = timers.slice(0, MAX_REPORTED_TIMERS).map(describe)
   // A retry sets new timers for ever, so only a timer that was pending from the start counts as missed.
   const dueTimesAtStart = new Set(timersAtStart.map(({ dueMs }) => dueMs))
-  const wasExpected = ({ dueMs }: PendingTimer): boolean => dueTimesAtStart.has(dueMs) && dueMs <= startMs + limitMs
+  const wasExpected = ({ dueMs }: Timer): boolean => dueTimesAtStart.has(dueMs) && dueMs <= startMs + limitMs
   // Few look-aheads last until a nightly CronJob runs, so that is reported as an assumption, and not as a missed timer.
   const missedTimer = timers.findLast((each) => wasExpected(each) && !isCronJobTimer(cluster, each))
   const elapsedMs = cluster.now - startMs + (options.earlierUsage?.virtualMs ?? 0)
@@ -63,8 +67,11 @@ export function lookAhead(cluster: Cluster, options: LookAheadOptions = {}): Loo
   return { endMs: Math.round(cluster.now), pending, isOutOfSteps, isCutShort: isShort, ...missed, assumptions }
 }
 
-const isCronJobTimer = ({ system }: Cluster, { timer }: PendingTimer): boolean =>
-  isRequeue(timer) && system.machineId(timer.to) === 'cronjob-controller'
+const listTimers = ({ system }: Cluster): Timer[] =>
+  [...system.idle.listPendingTimers(), ...system.observerTimers.pending].sort((a, b) => a.dueMs - b.dueMs)
+
+const isCronJobTimer = ({ system }: Cluster, { timer }: Timer): boolean =>
+  timer !== undefined && isRequeue(timer) && system.machineId(timer.to) === 'cronjob-controller'
 
 /** Returns a note for the report, called an assumption, for each active CronJob that has never run and so is untested. */
 function listUnrunCronJobs({ reader }: Cluster): SimulatorAssumption[] {
@@ -81,13 +88,13 @@ function listUnrunCronJobs({ reader }: Cluster): SimulatorAssumption[] {
  */
 function advanceThroughTimers(cluster: Cluster, limitMs: number, options: LookAheadOptions): boolean {
   const { system, clock } = cluster
-  const { follows = () => true, isDone = () => false, earlierUsage = { virtualMs: 0, steps: 0 } } = options
+  const { follows, isDone = () => false } = options
   const startMs = clock.now
-  const startSteps = system.internals.steps - earlierUsage.steps
+  const isOutOfSteps = startBudget(cluster, options)
   // A condition can also turn false without such a timer, if it reads the clock or an Event that expires.
-  const runsToLimit = options.limit !== undefined && options.follows === undefined
+  const runsToLimit = options.limit !== undefined && follows === undefined
   // The script's last action may have effects too, but a wait for certain timers ends at once if there is none.
-  let lastTimerSeenMs = options.follows === undefined ? startMs : -Infinity
+  let lastTimerSeenMs = follows === undefined ? startMs : -Infinity
   const earliestEndMs = startMs + (options.minMs ?? 0)
   let areTimersDone = false
   let nextPollMs = startMs
@@ -102,15 +109,15 @@ function advanceThroughTimers(cluster: Cluster, limitMs: number, options: LookAh
     nextPollMs = clock.now + POLL_INTERVAL_MS
     reportProgress()
     if (runsToLimit) return
-    const next = system.idle.listPendingTimers().find(follows)
+    const next = follows === undefined ? listTimers(cluster)[0] : system.idle.listPendingTimers().find(follows)
     if (next !== undefined) lastTimerSeenMs = clock.now
     areTimersDone = next === undefined && haveEffectsShown(cluster, clock.now - lastTimerSeenMs)
     // No time is skipped after the last timer, so that the look-ahead ends as soon as the cluster is idle.
     wakeAtMs = next?.dueMs ?? clock.now
     if (clock.now < earliestEndMs) wakeAtMs = areTimersDone ? earliestEndMs : Math.min(wakeAtMs, earliestEndMs)
   }
-  const isOutOfSteps = (): boolean =>
-    system.internals.steps - startSteps >= getMaxSteps(earlierUsage.virtualMs + clock.now - startMs, options)
+  // An RxJS timer would fire within skipped time too, but no condition would see what it has done.
+  const getSkipLimitMs = (): number => Math.min(wakeAtMs, system.observerTimers.nextDueMs)
 
   reportProgress()
   let isComplete = false
@@ -119,9 +126,22 @@ function advanceThroughTimers(cluster: Cluster, limitMs: number, options: LookAh
     isComplete = isDone() || (areTimersDone && clock.now >= earliestEndMs)
     return isComplete || isOutOfSteps()
   }
-  clock.advance(shouldEnd, { withinMs: limitMs, every: 'step', wakeAtMs: () => wakeAtMs })
+  clock.advance(shouldEnd, { withinMs: limitMs, every: 'step', wakeAtMs: getSkipLimitMs })
   // The budget drops after the first period, which must not count against a look-ahead that is complete by then.
   return !isComplete && isOutOfSteps()
+}
+
+/** Returns a function that tells whether a look-ahead that begins now has used up its steps. */
+function startBudget({ system, clock }: Cluster, options: LookAheadOptions): () => boolean {
+  const { earlierUsage = { virtualMs: 0, steps: 0 } } = options
+  const startMs = clock.now
+  const startSteps = system.internals.steps - earlierUsage.steps
+  const startFiredCount = system.observerTimers.firedCount
+  return () => {
+    const elapsedMs = earlierUsage.virtualMs + clock.now - startMs
+    const rxjsSteps = countRxjsSteps(elapsedMs, system.observerTimers.firedCount - startFiredCount)
+    return system.internals.steps - startSteps + rxjsSteps >= getMaxSteps(elapsedMs, options)
+  }
 }
 
 /**

@@ -1,16 +1,22 @@
 import type { Cluster } from '#cluster/cluster'
+import { findScriptClock } from '#runtime/actor-system/rxjs-scheduler'
 import { withRefusalListener } from '#runtime/engines/reentry'
-import { withScriptDate } from '#runtime/engines/xstate/virtual-globals'
+import { type ClockScope, withScriptClock } from '#runtime/engines/xstate/script-clock'
 
 /**
- * Returns a function that calls a part of a test. Meanwhile `Date` is the cluster's virtual clock, unless the cluster
- * is real or has an external operator. A call that the simulator forbids ends the run, even if the test catches the
- * error.
+ * Returns a function that calls a part of a test. Meanwhile `Date` and RxJS have the cluster's virtual clock, unless the
+ * cluster is real or has an external operator. A call that the simulator forbids ends the run, even if the test catches
+ * the error.
  */
-export function createScriptScope({ system, clock }: Cluster): <T>(code: () => T) => T {
+export function createScriptScope(cluster: Cluster): <T>(code: () => T) => T {
+  const findClock = createClockFinder(cluster)
+  return (code) => withRefusalListener(cluster.clock.reportError, () => withScriptClock(findClock, code))
+}
+
+/** Returns a function that gives the clock of a test on `cluster`, or undefined while that test has the real time. */
+export function createClockFinder({ system, clock }: Cluster): ClockScope['findClock'] {
   // Conditions also run on forks, whose time they must see, as they do through a handle.
   const findTestedSystem = system.lineage.createResolver()
   // The script itself attaches an operator, so the peer is looked up at each read.
-  const readClock = () => (clock.peer === undefined ? findTestedSystem().wallClockMs : undefined)
-  return (code) => withRefusalListener(clock.reportError, () => withScriptDate(readClock, code))
+  return () => (clock.peer === undefined ? findScriptClock(findTestedSystem()) : undefined)
 }

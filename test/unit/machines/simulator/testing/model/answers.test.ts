@@ -147,3 +147,25 @@ test.each([
   const { transitions } = describeStatechart(createMachine({ on: { ask: { meta: { answer } } } }))
   expect(transitions).toMatchObject([{ answer: text }])
 })
+
+test.each<[string, object, string]>([
+  ['undefined', { on: { ask: { meta: { answer: undefined } } } }, '"ask" of the state "idle" has answer: undefined'],
+  ['beside the target', { on: { ask: { target: 'idle', answer: 1 } } }, '"answer" outside its meta'],
+  ['beside the target of a timer', { after: { 5: { answer: 1 } } }, '"answer" outside its meta'],
+  ['beside the event', { on: { ask: {}, meta: { answer: 1 } } }, '"answer" outside its meta'],
+  ['on a state', { answer: 1 }, 'the state "idle" has an answer'],
+  ['in the meta of a state', { meta: { answer: 1 } }, 'the state "idle" has an answer'],
+  ...['Answer', 'answers', 'anwser', 'anser'].map((key): [string, object, string] => [
+    `spelled ${key}`,
+    { on: { ask: { meta: { [key]: 1 } } } },
+    `has meta.${key}, which would check nothing`,
+  ]),
+])('an answer is refused if it is %s', async (_, idle, message) => {
+  const machine = createMachine({ initial: 'idle', states: { idle: { on: { ask: {} }, ...idle } } })
+  await expect(runMachine(machine, { ask: () => 2 })).rejects.toThrow(message)
+})
+
+test('the other keys of meta belong to the user', async () => {
+  const machine = createMachine({ on: { ask: { meta: { answeredBy: 'api', owner: 'me', assert: 1, user: 2 } } } })
+  expect((await runMachine(machine, { ask: () => 2 })).status).toBe('passed')
+})

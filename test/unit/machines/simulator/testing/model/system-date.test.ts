@@ -1,19 +1,26 @@
+import assert from 'node:assert/strict'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { BehaviorSubject, debounceTime, firstValueFrom, Subject, timer } from 'rxjs'
 import { afterEach, expect, test, vi } from 'vitest'
 import { createMachine } from 'xstate'
 import { runModel } from '#machines/testing'
-import { createSimulation } from '#runtime/simulation/simulation'
+import { createSimulation, type Simulation } from '#runtime/simulation/simulation'
 
 const EPOCH_MS = Date.UTC(2026, 0, 1)
 const RealDate = Date
+const realNow = Date.now
 const machine = createMachine({ initial: 'idle', states: { idle: { on: { go: 'gone' } }, gone: {} } })
 
-afterEach(() => vi.useRealTimers())
+afterEach(() => {
+  vi.useRealTimers()
+  vi.restoreAllMocks()
+})
 
 /** Notes by name the virtual time in ms that `Date` shows, or that it is real. */
 function createLog() {
   const seen: Record<string, number | 'real'> = {}
   const note = (name: string): true => {
-    const isReal = Math.abs(Date.now() - RealDate.now()) < 1_000
+    const isReal = Math.abs(Date.now() - realNow()) < 1_000
     seen[name] = isReal ? 'real' : new Date().getTime() - EPOCH_MS
     return true
   }
@@ -45,31 +52,133 @@ test('the synchronous functions of a model have the time of its simulation', asy
   expect([Date, new Date().constructor]).toEqual([RealDate, RealDate])
 })
 
-test('an async function has the real time throughout, and so has other code while it waits', async () => {
+const runAction = (go: (simulation: Simulation) => unknown) =>
+  runModel({
+    machine,
+    paths: [[{ type: 'go' }]],
+    setup: () => createSimulation(),
+    events: { go },
+    states: { '*': () => true },
+  })
+
+test('async functions have the virtual time after an await, until their path ends', async () => {
   const { seen, note } = createLog()
+  const end = new Subject<void>()
+  const noteLater = async (name: string) => sleep(1).then(() => note(name))
+  let leftover: Promise<unknown> | undefined
   await runModel({
     machine,
+    paths: [[{ type: 'go' }]],
     async setup() {
+      await noteLater('before creation')
       const simulation = createSimulation()
-      note('setup')
+      await noteLater('setup')
+      leftover = firstValueFrom(end).then(() => note('leftover'))
       return simulation
     },
     events: {
-      async go() {
-        note('before await')
-        await Promise.resolve().then(() => note('other code'))
-        note('after await')
+      go(simulation) {
+        simulation.run('1s')
+        return noteLater('action')
       },
     },
-    states: { '*': () => note('condition') },
+    states: { '*': async () => noteLater('condition') },
+    teardown: async () => noteLater('teardown'),
   })
-  expect(seen).toEqual({
-    setup: 'real',
-    'before await': 'real',
-    'other code': 'real',
-    'after await': 'real',
-    condition: 0,
+  await runAction(async () => {
+    end.next()
+    await leftover
   })
+  const afterAction = { action: 1_000, condition: 1_000, teardown: 1_000 }
+  expect(seen).toEqual({ 'before creation': 'real', setup: 0, ...afterAction, leftover: 'real' })
+  expect([Date, new Date().constructor]).toEqual([RealDate, RealDate])
+})
+
+test.for(['never', 'before', 'meanwhile'])(
+  'concurrent models and their test each have a clock (fake timers: %s)',
+  async (when) => {
+    const { seen, note } = createLog()
+    const useFakeTimers = () => vi.useFakeTimers({ now: EPOCH_MS + 7, toFake: ['Date'] })
+    const gate = new Subject<void>()
+    if (when === 'before') useFakeTimers()
+    const runs = (['1s', '2s'] as const).map((duration) =>
+      runAction(async (simulation) => {
+        simulation.run(duration)
+        await firstValueFrom(gate)
+        note(duration)
+      }),
+    )
+    await sleep(1)
+    if (when === 'meanwhile') useFakeTimers()
+    note('during')
+    gate.next()
+    await Promise.all(runs)
+    note('after')
+    vi.useRealTimers()
+    note('restored')
+    const outside = when === 'never' ? 'real' : 7
+    expect(seen).toEqual({ '1s': 1_000, '2s': 2_000, during: outside, after: outside, restored: 'real' })
+    // The fake timers have put back the Date that they found, which the end of any path removes.
+    await runAction(() => undefined)
+    expect(Date).toBe(RealDate)
+  },
+)
+
+test('a loop that polls Date in real time ends with an error, unless it advances the clock', async () => {
+  const poll = (stepMs: number) =>
+    runAction(async (simulation) => {
+      while (Date.now() < EPOCH_MS + 22) {
+        await sleep(155)
+        simulation.run(stepMs)
+      }
+    })
+  const advancing = poll(1)
+  await expect(poll(0)).rejects.toThrow('Date is the virtual clock')
+  expect((await advancing).status).toBe('passed')
+})
+
+test('without AsyncLocalStorage, only a read after an await is refused', async () => {
+  vi.spyOn(process, 'getBuiltinModule').mockReturnValue(undefined)
+  expect((await runAction(async () => assert.equal(Date.now(), EPOCH_MS))).status).toBe('passed')
+  await expect(runAction(() => Promise.resolve().then(() => Date.now()))).rejects.toThrow(
+    'cannot have the virtual clock',
+  )
+})
+
+test('RxJS has the time of a simulation in setup and in a synchronous action', async () => {
+  const seen: number[] = []
+  const note = () => seen.push(Date.now() - EPOCH_MS)
+  await runModel({
+    machine,
+    paths: [[{ type: 'go' }]],
+    setup() {
+      const simulation = createSimulation()
+      timer(10_000).subscribe(note)
+      return simulation
+    },
+    events: { go: (simulation) => [timer(new Date(EPOCH_MS + 20_000)).subscribe(note), simulation.run('1m')] },
+    states: { '*': () => true },
+  })
+  expect(seen).toEqual([10_000, 20_000])
+})
+
+test('only an async function can wait for RxJS in real time', async () => {
+  const wait = () => firstValueFrom(new BehaviorSubject(1).pipe(debounceTime(5)))
+  expect((await runAction(async () => wait())).status).toBe('passed')
+  await expect(runAction(wait)).rejects.toThrow('declare the function async')
+})
+
+test.for<[string, () => unknown]>([
+  ['a spy', () => vi.spyOn(Date, 'now').mockReturnValue(5)],
+  ['an assignment', () => Object.assign(Date, { now: () => 5 })],
+])('%s that stubs Date.now ends with its path', async ([, stub]) => {
+  const seen: number[] = []
+  await runAction(() => [stub(), seen.push(Date.now())])
+  expect(Date.now).toBe(realNow)
+  vi.restoreAllMocks()
+  expect(Date.now).toBe(realNow)
+  await runAction(() => seen.push(Date.now()))
+  expect(seen).toEqual([5, EPOCH_MS])
 })
 
 test.for<[string, () => object]>([

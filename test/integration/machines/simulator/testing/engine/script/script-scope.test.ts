@@ -1,16 +1,22 @@
+import { bufferTime, debounceTime, delay, firstValueFrom, interval, timer } from 'rxjs'
+import { AsyncAction } from 'rxjs/internal/scheduler/AsyncAction'
+import { AsyncScheduler } from 'rxjs/internal/scheduler/AsyncScheduler'
 import { expect, test } from 'vitest'
 import { type AnyActorRef, createMachine } from 'xstate'
 import { MATCHER } from '#cli/library/vitest/front-end'
-import { createCluster } from '#cluster/create'
+import { createCluster, listSchedulingAttempts } from '#cluster/create'
+import { defineController, defineExternalSystem } from '#machines/index'
 import { runModel } from '#machines/testing'
 import { withEventDeliveryMetadata } from '#runtime/actor/with-delivery'
-import { runTest } from '#testing/engine/run'
+import { runTest, type TestRun } from '#testing/engine/run'
+import { judge } from '#testing/engine/verdict'
 import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
 
 const RealDate = Date
+const realNow = Date.now
 const OPTIONS = { nodes: 0 }
 const run = (body: ScenarioBody) => runScenario(scenario('clock', OPTIONS, body))
-const isDateReal = (): boolean => Math.abs(Date.now() - RealDate.now()) < 1_000
+const isDateReal = (): boolean => Math.abs(Date.now() - realNow()) < 1_000
 
 test('a script has the Date of its machines, also after their steps, and no other global', () => {
   const listOthers = () => [setTimeout, setInterval, Math.random, performance.now, crypto.randomUUID]
@@ -83,4 +89,107 @@ test('a script ends with the refusal of a late send, even if a listener catches 
     expect(() => listeners[0]?.send({ type: 'late' })).toThrow('outside')
   }
   expect(() => run(body)).toThrow('was used outside an action or guard')
+})
+
+test('a script that stubs and restores Date.now leaves the real function alone', () => {
+  run(() => {
+    const original = Date.now
+    Date.now = () => 5
+    Date.now = original
+  })
+  expect(Date.now).toBe(realNow)
+})
+
+const WEBHOOK = `
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingWebhookConfiguration
+metadata: { name: clock }
+webhooks:
+  - name: clock.example.com
+    admissionReviewVersions: [v1]
+    sideEffects: None
+    clientConfig: { url: 'https://clock.example.com' }
+    rules: [{ apiGroups: [''], apiVersions: [v1], resources: [secrets], operations: [CREATE] }]`
+
+test('the functions that a cluster calls have its Date, even in a plain test', () => {
+  const seen = new Set<string>()
+  const note = <T>(name: string, result: T): T => {
+    seen.add(`${name} ${new Date().toISOString().slice(0, 13)}`)
+    return result
+  }
+  const vault = defineExternalSystem({ name: 'vault', state: {}, calls: { read: () => note('call', { result: 1 }) } })
+  const controller = defineController({
+    for: 'secrets',
+    watches: { pods: () => note('watches', []) },
+    reconcile: (_, { external }) => void note('reconcile', external(vault).read()),
+  })
+  const cluster = createCluster({
+    nodes: 1,
+    controllers: [controller],
+    externalSystems: [vault],
+    schedulerPlugins: [{ name: 'Clock', filter: () => note('plugin', undefined) }],
+    webhooks: { admission: { 'clock.example.com': () => note('webhook', { allowed: true }) } },
+  })
+  cluster.apply(WEBHOOK)
+  cluster.kubectl('run web --image=nginx')
+  cluster.run('2s')
+  cluster.kubectl('create secret generic key')
+  cluster.run('2s')
+  cluster.explain('pod/web')
+  listSchedulingAttempts(cluster, 'pod/web')
+  const names = ['call', 'plugin', 'reconcile', 'watches', 'webhook']
+  expect([...seen].sort()).toEqual(names.map((name) => `${name} 2026-01-01T00`))
+})
+
+test('the pipes of a plain test follow their own fork, and other timers the real clock', async () => {
+  const left = createCluster(OPTIONS)
+  const seen: string[] = []
+  for (const [name, cluster] of Object.entries({ left, right: left.fork() })) {
+    const secrets$ = cluster.watch$('secrets', 'default')
+    secrets$.pipe(delay(2_000)).subscribe(() => seen.push(`${name} delay`))
+    secrets$.pipe(bufferTime(3_000)).subscribe(() => seen.push(`${name} buffer`))
+    cluster.trace$.pipe(bufferTime(4_000)).subscribe(() => seen.push(`${name} trace`))
+    cluster.kubectl('create secret generic key')
+  }
+  left.run('5s')
+  expect(seen).toEqual(['left delay', 'left buffer', 'left trace'])
+  expect(await firstValueFrom(timer(1))).toBe(0)
+})
+
+test('a pipe has the real clock if its cluster has a peer', async () => {
+  const cluster = createCluster(OPTIONS)
+  cluster.clock.peer = { synchronize: () => false, awaitLateWork: () => false }
+  expect(await firstValueFrom(cluster.watch$('namespaces').pipe(debounceTime(1)))).toMatchObject({ type: 'ADDED' })
+})
+
+test('the scheduler of a second copy of RxJS is refused, even if the subscriber ignores errors', () => {
+  const delayed$ = createCluster(OPTIONS)
+    .watch$('namespaces')
+    .pipe(delay(1, new AsyncScheduler(AsyncAction)))
+  expect(() => delayed$.subscribe({ error: () => undefined })).toThrow('two copies of rxjs')
+})
+
+test.for([
+  ['by default', {}, 'failed'],
+  ['within its limit', { lookAhead: '3h' }, 'failed'],
+  ['but not beyond its limit', { lookAhead: '1h' }, 'passed'],
+] as const)('the look-ahead sees what an RxJS timer does for a second, %s', ([, options, status]) => {
+  const script = ({ conditions }: TestRun) => {
+    let hasLapsed = false
+    conditions.always('it never lapses', () => !hasLapsed)
+    timer(7_200_000).subscribe(() => (hasLapsed = true))
+    timer(7_201_000).subscribe(() => (hasLapsed = false))
+  }
+  expect(judge([runTest(createCluster(OPTIONS), script, options).result]).status).toBe(status)
+})
+
+test('an interval ends the look-ahead through its budget, without a warning', () => {
+  let ticks = 0
+  const verdict = run(({ always }) => {
+    always('the namespace exists', (c) => c.exists('namespaces', 'default'))
+    interval(5).subscribe(() => ticks++)
+  })
+  expect(verdict).toMatchObject({ status: 'passed', warnings: [] })
+  expect(ticks * 5).toBeGreaterThanOrEqual(600_000)
+  expect(ticks * 5).toBeLessThan(900_000)
 })

@@ -1,0 +1,172 @@
+/**
+ * Gives the functions of a model the time of their path's system, also after an `await`.
+ * See docs/decisions/0074-scripts-have-the-virtual-date.md.
+ */
+/* oxlint-disable no-restricted-globals -- Real time only ends a loop that would otherwise hang. */
+import type { Subscription } from 'rxjs'
+import { UsageError } from '#runtime/base/options/usage-error'
+import {
+  type ClockScope,
+  findClockScope,
+  holdClocks,
+  runInClockScope,
+  type ScriptClock,
+  setAsyncScopeSource,
+} from '#runtime/engines/xstate/script-clock'
+import { isPromiseLike } from '../engine/task.ts'
+
+type Callback = (...args: unknown[]) => unknown
+
+/** The part of Node's `AsyncLocalStorage` that a path needs. */
+interface ScopeStorage {
+  run<T>(scope: ClockScope, code: () => T): T
+  getStore(): ClockScope | undefined
+}
+
+/** Reads of `Date` that are closer in real time count as one poll, so a loop has at least three seconds. */
+const MIN_POLL_INTERVAL_MS = 150
+const MAX_POLLS = 20
+/** It is bound now, because a test's fake timers may replace it. */
+const readStopwatchMs = performance.now.bind(performance)
+
+const POLLING_MESSAGE =
+  'a function of the model keeps reading Date while it waits in real time. Date is the virtual clock of the simulated system, which stands still meanwhile. Advance it with run(), or measure real time with performance.now().'
+const VIRTUAL_TIMER_MESSAGE =
+  'a function of the model set an RxJS timer on the virtual clock and returned a promise, but that clock stands still while a promise is awaited. To wait in real time, declare the function async.'
+const UNKNOWN_READER_MESSAGE =
+  "Date was read while the model awaited a promise. Without the AsyncLocalStorage of Node.js, that read cannot have the virtual clock. Read Date before the first await, or use the system's now."
+
+let sharedStorage: ScopeStorage | undefined
+let unknownReadCount = 0
+
+/** Without a storage, code after an `await` cannot be told from code outside the path, so the reads of both count. */
+const UNKNOWN_SCOPE: ClockScope = { findClock: () => void unknownReadCount++, stubs: {}, hasRealTimers: true }
+
+/** Returns undefined in a browser, which could not resolve an import of the module. */
+function findStorage(): ScopeStorage | undefined {
+  const host = globalThis as { process?: { getBuiltinModule?(id: string): unknown } }
+  const hooks = host.process?.getBuiltinModule?.('node:async_hooks')
+  if (hooks === undefined) return undefined
+  sharedStorage ??= new (hooks as { AsyncLocalStorage: new () => ScopeStorage }).AsyncLocalStorage()
+  return sharedStorage
+}
+
+/** A call of one of the model's functions that has not returned, or whose promise has not settled. */
+class PendingCall {
+  readonly timers: Subscription[] = []
+  reject: ((error: UsageError) => void) | undefined
+  private dateMs: number | undefined
+  private lastPollMs = 0
+  private pollCount = 0
+
+  /** Ends the call if it keeps reading the same virtual time while real time passes. */
+  noteRead(dateMs: number): void {
+    const realMs = readStopwatchMs()
+    const hasAdvanced = dateMs !== this.dateMs
+    if (!hasAdvanced && realMs - this.lastPollMs < MIN_POLL_INTERVAL_MS) return
+    this.pollCount = hasAdvanced ? 0 : this.pollCount + 1
+    this.dateMs = dateMs
+    this.lastPollMs = realMs
+    // An exception in a timer's callback would end the process, so only a loop that never yields gets one.
+    if (this.pollCount === MAX_POLLS) this.reject?.(new UsageError(POLLING_MESSAGE))
+    if (this.pollCount > MAX_POLLS) throw new UsageError(POLLING_MESSAGE)
+  }
+}
+
+/** The clock of one path. Until `follow` is called, it is that of the last system that `setup` has created or forked. */
+export class PathClock implements ClockScope {
+  readonly stubs = {}
+  forcesRealTime = false
+  private readonly storage = findStorage()
+  private readonly earlierUnknownReads = unknownReadCount
+  /** RxJS keeps the real clock here, so that `await firstValueFrom(timer(5))` returns. */
+  private readonly asyncScope: ClockScope = Object.create(this, { hasRealTimers: { value: true } })
+  private findSystemClock: ClockScope['findClock'] | undefined
+  private isSettingUp = true
+  private pendingCall: PendingCall | undefined
+  private release: (() => void) | undefined
+
+  constructor() {
+    const { storage } = this
+    setAsyncScopeSource(() => (storage === undefined ? UNKNOWN_SCOPE : storage.getStore()))
+    if (storage === undefined) this.release = holdClocks()
+  }
+
+  readonly findClock = (): ScriptClock | undefined => {
+    const clock = this.findSystemClock?.()
+    if (clock === undefined) return undefined
+    const readDate = (): number => {
+      const dateMs = clock.readDate()
+      this.pendingCall?.noteRead(dateMs)
+      return dateMs
+    }
+    return { ...clock, readDate }
+  }
+
+  readonly onOffer = (clock: ScriptClock): void => {
+    if (!this.isSettingUp) return
+    this.findSystemClock = () => clock
+    this.release ??= holdClocks()
+  }
+
+  readonly onTimer = (timer: Subscription): void => void this.pendingCall?.timers.push(timer)
+
+  /** Follows the simulated system that `setup` has returned. */
+  follow(findClock: ClockScope['findClock']): void {
+    this.isSettingUp = false
+    this.findSystemClock = findClock
+    this.release ??= holdClocks()
+  }
+
+  /** Returns the path, and any work that it has left behind, to the real time. */
+  stop(): void {
+    this.isSettingUp = false
+    this.findSystemClock = undefined
+    this.release?.()
+    this.release = undefined
+  }
+
+  /** @throws {UsageError} When a function of a simulated path may have read the real time. */
+  assertOneClock(): void {
+    const hasUnknownRead = unknownReadCount > this.earlierUnknownReads
+    if (hasUnknownRead && this.findClock() !== undefined) throw new UsageError(UNKNOWN_READER_MESSAGE)
+  }
+
+  /** Calls one of the model's functions. The work that it starts keeps this clock. */
+  readonly call = (code: () => unknown, isAsync: boolean): unknown => {
+    const run = () => runInClockScope(isAsync ? this.asyncScope : this, () => this.watchCall(code))
+    return this.storage === undefined ? run() : this.storage.run(this.asyncScope, run)
+  }
+
+  private watchCall(code: () => unknown): unknown {
+    const outer = this.pendingCall
+    const call = new PendingCall()
+    let result: unknown
+    this.pendingCall = call
+    try {
+      result = code()
+    } finally {
+      this.pendingCall = outer
+    }
+    if (!isPromiseLike(result)) return result
+
+    const promise = result
+    this.pendingCall = call
+    return new Promise((resolve, reject) => {
+      call.reject = reject
+      if (call.timers.some(({ closed }) => !closed)) reject(new UsageError(VIRTUAL_TIMER_MESSAGE))
+      promise.then(resolve, reject)
+    }).finally(() => {
+      if (this.pendingCall === call) this.pendingCall = undefined
+    })
+  }
+}
+
+/** Wraps a function of a model, so that it has the clock of the path that calls it. */
+export function bindToPathClock(callback: Callback): Callback {
+  const isAsync = Object.prototype.toString.call(callback) === '[object AsyncFunction]'
+  return (...args) => {
+    const scope = findClockScope()
+    return scope instanceof PathClock ? scope.call(() => callback(...args), isAsync) : callback(...args)
+  }
+}
