@@ -26,8 +26,8 @@ interface ScopeStorage {
 /** Reads of `Date` that are closer in real time count as one poll, so a loop has at least three seconds. */
 const MIN_POLL_INTERVAL_MS = 150
 const MAX_POLLS = 20
-/** It is bound now, because a test's fake timers may replace it. */
-const readStopwatchMs = performance.now.bind(performance)
+/** The real function is saved now, because paths and fake timers replace it. */
+const readStopwatchMs = Date.now
 
 const POLLING_MESSAGE =
   'a function of the model keeps reading Date while it waits in real time. Date is the virtual clock of the simulated system, which stands still meanwhile. Advance it with run(), or measure real time with performance.now().'
@@ -78,11 +78,11 @@ export class PathClock implements ClockScope {
   readonly stubs = {}
   forcesRealTime = false
   private readonly storage = findStorage()
-  private readonly earlierUnknownReads = unknownReadCount
   /** RxJS keeps the real clock here, so that `await firstValueFrom(timer(5))` returns. */
   private readonly asyncScope: ClockScope = Object.create(this, { hasRealTimers: { value: true } })
   private findSystemClock: ClockScope['findClock'] | undefined
   private isSettingUp = true
+  private hasUnknownRead = false
   private pendingCall: PendingCall | undefined
   private release: (() => void) | undefined
 
@@ -128,8 +128,7 @@ export class PathClock implements ClockScope {
 
   /** @throws {UsageError} When a function of a simulated path may have read the real time. */
   assertOneClock(): void {
-    const hasUnknownRead = unknownReadCount > this.earlierUnknownReads
-    if (hasUnknownRead && this.findClock() !== undefined) throw new UsageError(UNKNOWN_READER_MESSAGE)
+    if (this.hasUnknownRead && this.findClock() !== undefined) throw new UsageError(UNKNOWN_READER_MESSAGE)
   }
 
   /** Calls one of the model's functions. The work that it starts keeps this clock. */
@@ -151,12 +150,14 @@ export class PathClock implements ClockScope {
     if (!isPromiseLike(result)) return result
 
     const promise = result
+    const earlierUnknownReads = unknownReadCount
     this.pendingCall = call
     return new Promise((resolve, reject) => {
       call.reject = reject
       if (call.timers.some(({ closed }) => !closed)) reject(new UsageError(VIRTUAL_TIMER_MESSAGE))
       promise.then(resolve, reject)
     }).finally(() => {
+      this.hasUnknownRead ||= unknownReadCount > earlierUnknownReads
       if (this.pendingCall === call) this.pendingCall = undefined
     })
   }
