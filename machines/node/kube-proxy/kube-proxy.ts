@@ -15,17 +15,15 @@ import { offerPacketToNextListener, type Packet, replyToPacket, type SocketBound
 import {
   type ActionResult,
   type Address,
-  type CallLostEvent,
-  call,
   createActionHelpers,
   defineActor,
   type Effect,
   type EventDeliveryMetadata,
+  getMonotonicTime,
   initialContext,
   type ProtocolEvent,
   send,
   spawn,
-  spawnProcess,
 } from '#runtime/actor/contract'
 import {
   EMPTY_PROXY_CHANGE_TRACKER,
@@ -34,7 +32,6 @@ import {
   syncProxyRules,
   trackProxyChanges,
 } from './change-tracker.ts'
-import type { IpvsScheduler, KubeProxyMode, KubeProxySettings } from './config.ts'
 import type { ProxyNodeTopology } from './endpoints.ts'
 import {
   getHealthCheckResponse,
@@ -43,7 +40,7 @@ import {
   listHealthCheckPorts,
   PROXY_HEALTH_PORT,
 } from './health-check.ts'
-import { type NetfilterCheckResponse, netfilterActor, type ProxyRulesWrittenEvent } from './netfilter.ts'
+import { netfilterActor, type ProxyRulesWrittenEvent } from './netfilter.ts'
 import { EMPTY_PROXY_RULES, type ProxyRules } from './rules.ts'
 import {
   createProxySyncTokenBucket,
@@ -58,11 +55,6 @@ export interface KubeProxyInput {
   readonly node: string
   readonly nodeIP: string
   readonly apiserver: ApiServerAddress
-  readonly mode: KubeProxyMode
-  /** `clusterCIDR` defaults to 10.244.0.0/16 and `serviceCIDR` to 10.96.0.0/12. */
-  readonly clusterCIDR?: string
-  readonly serviceCIDR?: string
-  readonly settings?: KubeProxySettings & { readonly ipvsScheduler?: IpvsScheduler }
 }
 
 export interface KubeProxyProtocol {
@@ -86,7 +78,7 @@ interface KubeProxyContext extends KubeProxyInput {
   readonly nodeEligible: boolean
   readonly tokens: ProxySyncTokenBucket
 }
-type Events = ProtocolEvent<KubeProxyProtocol> | NetfilterCheckResponse | CallLostEvent
+type Events = ProtocolEvent<KubeProxyProtocol>
 const { update, effect, updateWithEffects, when, delay } = createActionHelpers<
   KubeProxyContext,
   Events,
@@ -129,7 +121,7 @@ function writeRules(
   ]
   if (syncs === 0 || ports.join() !== listHealthCheckPorts(writtenRules).join())
     events.push({ type: 'socket.bound', ip: nodeIP, ports, anyPort: false })
-  const tokens = finishProxySync(context.tokens, delivery.at, getFeatures(delivery))
+  const tokens = finishProxySync(context.tokens, getMonotonicTime(delivery), getFeatures(delivery))
   return [
     { syncs: syncs + 1, syncedAt: delivery.at, writtenRules: rules, tokens },
     events.map((event) => send(getNetfilterAddress(context), event)),
@@ -159,8 +151,9 @@ export const kubeProxyMachine = setup({
   types: { context: {} as KubeProxyContext, events: {} as Events, input: {} as KubeProxyInput },
   delays: {
     'rule write time': RULE_WRITE_MS,
-    'remaining minSyncPeriod': delay(({ tokens }, _, { at }) => getProxySyncTokenWaitMs(tokens, at)),
-    'netfilter check timeout': 1_000,
+    'remaining minSyncPeriod': delay(({ tokens }, _, clock) =>
+      getProxySyncTokenWaitMs(tokens, getMonotonicTime(clock)),
+    ),
   },
   guards: {
     'the Node changed': when('cache.changed', (_, { resource }) => resource === 'nodes'),
@@ -172,22 +165,11 @@ export const kubeProxyMachine = setup({
     ),
     'informer caches synced': when(({ syncedResources }) => syncedResources.length === WATCHED_RESOURCES.length),
     'services or endpoints changed': when(({ tracker }) => tracker.dirty.size > 0),
-    'rate limit allows sync': when(({ tokens }, _, { at }) => getProxySyncTokenWaitMs(tokens, at) === 0),
+    'rate limit allows sync': when(
+      ({ tokens }, _, clock) => getProxySyncTokenWaitMs(tokens, getMonotonicTime(clock)) === 0,
+    ),
   },
   actions: {
-    'check for netfilter tables': effect((context) =>
-      call(getNetfilterAddress(context), { type: 'tables.check' }, 'tables'),
-    ),
-    'create netfilter tables': effect((context) => {
-      const { mode, nodeIP, clusterCIDR = '10.244.0.0/16', serviceCIDR = '10.96.0.0/12' } = context
-      return spawnProcess(getNetfilterAddress(context), 'netfilter', {
-        ...context.settings,
-        mode,
-        nodeIP,
-        clusterCIDR,
-        serviceCIDR,
-      })
-    }),
     'start the reflectors': effect((context, _, { self }) =>
       WATCHED_RESOURCES.map((resource) => spawnReflector(context, self, resource)),
     ),
@@ -204,29 +186,29 @@ export const kubeProxyMachine = setup({
           ? [...syncedResources, event.resource]
           : syncedResources,
     })),
-    'compute proxy rules': update((context, _, { at }) => {
+    'compute proxy rules': update((context, _, clock) => {
       const [rules, tracker] = syncProxyRules(context.rules, context.tracker, getTopology(context))
-      return { rules, tracker, tokens: takeProxySyncToken(context.tokens, at) }
+      return { rules, tracker, tokens: takeProxySyncToken(context.tokens, getMonotonicTime(clock)) }
     }),
     'write proxy rules': updateWithEffects(writeRules),
   },
 }).createMachine({
   id: 'kube-proxy',
   description: 'Makes services reachable on one node.',
-  context: initialContext((input: KubeProxyInput, { at }) => ({
+  context: initialContext((input: KubeProxyInput, clock) => ({
     ...input,
     tracker: EMPTY_PROXY_CHANGE_TRACKER,
     syncedResources: [],
     rules: EMPTY_PROXY_RULES,
     syncs: 0,
-    syncedAt: at,
+    syncedAt: clock.at,
     writtenRules: EMPTY_PROXY_RULES,
     watchesNode: false,
     zone: undefined,
     nodeEligible: true,
-    tokens: createProxySyncTokenBucket(at),
+    tokens: createProxySyncTokenBucket(getMonotonicTime(clock)),
   })),
-  initial: 'findingTables',
+  initial: 'waitingForCaches',
   on: {
     'cache.changed': [
       { guard: 'the Node changed', actions: 'track Node changes' },
@@ -236,15 +218,6 @@ export const kubeProxyMachine = setup({
     packet: { actions: ['respond to health check', 'watch the Node'] },
   },
   states: {
-    findingTables: {
-      description: 'Netfilter tables survive a kube-proxy restart but not a reboot.',
-      entry: 'check for netfilter tables',
-      on: {
-        'tables.found': 'waitingForCaches',
-        'call.lost': { target: 'waitingForCaches', actions: 'create netfilter tables' },
-      },
-      after: { 'netfilter check timeout': 'waitingForCaches' },
-    },
     waitingForCaches: {
       description: 'Existing rules stay in effect until the Service and EndpointSlice caches have synced.',
       entry: 'start the reflectors',
@@ -280,7 +253,6 @@ export const kubeProxyMachine = setup({
         'synced > dirty': 'a Service or an endpoint changes',
         'dirty > syncing': 'when minSyncPeriod allows',
       },
-      sidePaths: ['findingTables'],
     },
   },
 })

@@ -247,6 +247,10 @@ test.for(byForm(CASES))('why names the fault %s', ([form, each], { skip }) => {
   expect(text, text).toContain(getLine(each))
 })
 
+test('why names the full disk that has evicted a pod', () => {
+  expect(explain({ fault: { kind: 'fill-disk', host: 'node-1' }, seconds: 20 })).toContain('fill disk node-1')
+})
+
 test.each(byForm(UNLINKED))('the changes of a trace include the fault %s', (_, each) => {
   const sentences = listChanges(record({ ...each, seconds: 0.1 })).map(({ sentence }) => sentence)
   expect(sentences).toContainEqual(expect.stringContaining(`fault: ${getLine(each)}`))
