@@ -33,6 +33,7 @@ export type { TrafficOutage } from './node/workload/network/outages.ts'
 export type { RequestFailure, RequestResult } from './node/workload/network/types.ts'
 export type { SimulatorAssumption } from './shared/api/assumptions/assumption.ts'
 export type { CustomResourceOptions } from './shared/api/schema/custom-resource.ts'
+export type { ControllerRegistration } from './shared/client/controller/registration.ts'
 export {
   isAlreadyExists,
   isConflict,
@@ -41,7 +42,7 @@ export {
   isNotFound,
   isUnavailable,
 } from './shared/client/errors.ts'
-export type { Status } from './shared/protocol/api.ts'
+export type { ApiRequest, ApiResponse, Status, UserInfo } from './shared/protocol/api.ts'
 export type { CloudInstance, CloudProvider } from './shared/protocol/cloud.ts'
 export type {
   PermitAllowed,
@@ -101,12 +102,20 @@ export type {
 export type { AdmissionRequest, AdmissionResponse, WebhookFunctions } from './shared/protocol/webhook.ts'
 export type { ImageBehaviour } from './shared/protocol/workload.ts'
 export type { Cluster } from './simulator/cluster/cluster.ts'
+export type { ClientLogic } from './simulator/cluster/commands/actor-connection.ts'
 export type { EtcdMaintenance, EtcdRestoreOptions, EtcdSnapshot } from './simulator/cluster/commands/etcd.ts'
 export type { Kubectl } from './simulator/cluster/commands/kubectl.ts'
 export { KubectlError, type KubectlResult } from './simulator/cluster/commands/kubectl-result.ts'
 export type { ContainerOptions, ExecResult, LogOptions } from './simulator/cluster/commands/pod-commands.ts'
 export { type RunKubectlInput, runKubectl } from './simulator/cluster/commands/run-kubectl.ts'
 export { defineController } from './simulator/cluster/controller-runtime/define-controller.ts'
+export { fromClient } from './simulator/cluster/controller-runtime/from-client.ts'
+export {
+  fromWatch,
+  type WatchInput,
+  type WatchLogic,
+  type WatchSnapshot,
+} from './simulator/cluster/controller-runtime/from-watch.ts'
 export * from './simulator/cluster/controller-runtime/types.ts'
 export { createCluster, listSchedulingAttempts } from './simulator/cluster/create.ts'
 export type { Helm } from './simulator/cluster/helm/helm.ts'

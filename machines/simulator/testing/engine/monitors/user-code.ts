@@ -17,14 +17,11 @@ import type { CacheDelta, InformerCacheChanged, RecordEventMessage, SyncFinished
 import type { EtcdResponse, TxnReply } from '#protocol/etcd'
 import { isExternalRequest } from '#protocol/external-system'
 import type { Address } from '#runtime/actor/contract'
-import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import type { ActorStepSnapshots, TraceRecord, TraceSink } from '#runtime/actor-system/trace'
 import type { CoverageCheck } from '../coverage/names.ts'
 import { RunEndedError } from '../errors.ts'
-import type { WarningInput } from '../verdict.ts'
-import { UnfinishedSyncMonitor } from '../warnings/unfinished-syncs.ts'
 
-const MAX_SELF_TRIGGERED_RECONCILES = 100
+export const MAX_SELF_TRIGGERED_RECONCILES = 100
 
 /** The reconciles of one object by one controller. */
 interface ReconcileHistory {
@@ -77,13 +74,11 @@ class HotLoopMonitor {
   }
 
   /** Records a write once etcd confirms it. API responses would mislead: a no-op returns another write's version. */
-  private recordWrite({ request, current }: WriteRequestContext, response: EtcdResponse): void {
-    const writer = this.requests.get(getRequestId(request))
-    if (writer === undefined || !isTxnSuccessful(response)) return
+  private recordWrite(context: WriteRequestContext, response: EtcdResponse): void {
+    const writer = this.requests.get(getRequestId(context.request))
+    if (writer === undefined) return
     const write = { controller: writer.controller, depth: writer.depth }
-    this.writes.set(String(response.revision), write)
-    const isRemoval = (response.reply as TxnReply).replies.some((reply) => 'deleted' in reply)
-    if (isRemoval) this.writes.set(current?.metadata.uid ?? '', write)
+    for (const id of listChangeIds(context, response)) this.writes.set(id, write)
   }
 
   /** Notes which changes have enqueued each object, and throws when a reconcile starts that completes a hot loop. */
@@ -145,8 +140,15 @@ const getRequestId = ({ user, verb, resource, namespace, name }: ApiRequest): st
   [user.name, verb, resource, namespace, name].join(' ')
 
 /** Identifies a change by its resourceVersion, or a deletion by its UID, since the cache keeps no version for it. */
-const getChangeId = ({ previous, current }: CacheDelta): string =>
+export const getChangeId = ({ previous, current }: CacheDelta): string =>
   (current === undefined ? previous?.metadata.uid : current.metadata.resourceVersion) ?? ''
+
+/** Lists the IDs under which a write that etcd has answered will appear in caches. */
+export function listChangeIds({ current }: WriteRequestContext, response: EtcdResponse): readonly string[] {
+  if (!isTxnSuccessful(response)) return []
+  const isRemoval = (response.reply as TxnReply).replies.some((reply) => 'deleted' in reply)
+  return [String(response.revision), ...(isRemoval ? [current?.metadata.uid ?? ''] : [])]
+}
 
 const createHotLoopError = ({ name }: ControllerDefinition, object: string): RunEndedError =>
   new RunEndedError('failed', {
@@ -162,8 +164,6 @@ const createHotLoopError = ({ name }: ControllerDefinition, object: string): Run
 /** Monitors the controllers and webhook functions of a cluster and of its forks. */
 export class UserCodeMonitor {
   private readonly controllers: readonly ControllerDefinition[]
-  private readonly registrations: ResolvedClusterOptions['controllers']
-  private readonly syncMonitors: UnfinishedSyncMonitor[] = []
   private readonly webhooks: readonly string[]
   /** Whether each external system has been called, by name. */
   private readonly externalSystems: Map<string, boolean>
@@ -174,7 +174,6 @@ export class UserCodeMonitor {
 
   constructor({ controllers, webhooks, externalSystems }: ResolvedClusterOptions) {
     this.externalSystems = new Map(externalSystems.map(({ name }) => [name, false]))
-    this.registrations = controllers
     this.controllers = controllers
       .map(({ descriptor }) => descriptor)
       .filter((descriptor): descriptor is ControllerDefinition => 'mapToKeys' in descriptor)
@@ -183,21 +182,14 @@ export class UserCodeMonitor {
   }
 
   /** Returns a trace observer that throws when a controller hot-loops, or undefined if there is no user code. */
-  createSink(system: ActorSystem): TraceSink | undefined {
+  createSink(): TraceSink | undefined {
     if (this.controllers.length === 0 && this.webhooks.length === 0) return undefined
     const hotLoops = new HotLoopMonitor(this.controllers)
-    const syncs = new UnfinishedSyncMonitor(system, this.registrations)
-    this.syncMonitors.push(syncs)
     return (record, snapshots) => {
       if (isExternalRequest(record.event)) this.externalSystems.set(record.event.system, true)
       this.recordCall(record, snapshots)
-      syncs.observe(record)
       hotLoops.observe(record, snapshots)
     }
-  }
-
-  listUnfinishedSyncs(): readonly WarningInput[] {
-    return this.syncMonitors.flatMap((monitor) => monitor.listWarnings())
   }
 
   /** Checks that each controller, webhook and external system was called, and that no function always threw. */
