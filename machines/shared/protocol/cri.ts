@@ -113,7 +113,11 @@ export interface CriEvents {
 }
 
 export interface ContainerEvent {
-  readonly kind: 'CONTAINER_STARTED_EVENT' | 'CONTAINER_STOPPED_EVENT' | 'CONTAINER_DELETED_EVENT'
+  readonly kind:
+    | 'CONTAINER_CREATED_EVENT'
+    | 'CONTAINER_STARTED_EVENT'
+    | 'CONTAINER_STOPPED_EVENT'
+    | 'CONTAINER_DELETED_EVENT'
   /** The sandbox metadata, which identifies the pod. */
   readonly pod: PodSandboxMetadata
   /** Set for container events. */

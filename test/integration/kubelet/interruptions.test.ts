@@ -4,7 +4,9 @@ import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { ContainerdContext } from '#node/container-runtime/containerd/context'
 import type { PodWorkerContext } from '#node/kubelet/pod/worker'
+import type { podWorkerMachine } from '#node/kubelet/pod-worker'
 import type { core } from '#protocol/objects'
+import { isInState } from '#protocol/states'
 import { forcePodSyncs } from '#test/support/recovery/force-pod-syncs'
 import { createSingleNodeCluster, getPodStatus, listEvents, makeSleepingPod } from './helpers.ts'
 
@@ -130,6 +132,22 @@ describe('the runtime', () => {
   test('has no unsynced record that a power loss could erase', () => {
     const disk = startServer().system.internals.disks.get('containerd/node-1')
     expect(disk?.unsynced).toEqual([])
+  })
+
+  test('keeps one container after it has hung in CreateContainer', () => {
+    const cluster = createSingleNodeCluster()
+    cluster.apply(makeServer())
+    const { system } = cluster
+    system.run(cluster.now + 10_000, () =>
+      isInState<typeof podWorkerMachine>(
+        system.peek('pod-worker/node-1/default/web')?.value,
+        'syncing.startingContainer.creating',
+      ),
+    )
+    cluster.faults.inject({ kind: 'pause', process: 'containerd/node-1', duration: '150s' })
+    cluster.run('4m')
+    expect(cluster.pod('web').ready).toBe(true)
+    expect(getRuntime(cluster).containers.values()).toMatchObject([{ config: { metadata: { attempt: 1 } } }])
   })
 
   test('loses a sandbox whose removal it has missed', () => {

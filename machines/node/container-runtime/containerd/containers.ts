@@ -89,17 +89,13 @@ export function createContainer(
   return persistAndSpawnContainer(runtime, record, { ...sandbox, containers: [...sandbox.containers, id] }, delivery)
 }
 
-/**
- * Refuses the retry of a start that has timed out but still takes effect. A real runtime also reserves the name of a
- * container that was only created. That would block the simulated kubelet, which receives no event about it.
- */
+/** A container reserves its name and attempt, so the retry of a call that has timed out cannot add a second. */
 function findNameConflict(runtime: ContainerdContext, { config, pod }: ContainerRecord, sandbox: SandboxRecord) {
   const { name, attempt } = config.metadata
   const ownerId = sandbox.containers.find((id) => {
     const other = runtime.containers.get(id)
     if (other === undefined || other.exit !== undefined) return false
-    const wasStarted = other.startedAt > 0 || runtime.waiting.has(`start ${id}`)
-    return wasStarted && other.config.metadata.name === name && other.config.metadata.attempt === attempt
+    return other.config.metadata.name === name && other.config.metadata.attempt === attempt
   })
   if (ownerId === undefined) return undefined
   const fullName = [name, pod.name, pod.namespace, pod.uid, attempt].join('_')
@@ -141,6 +137,7 @@ function persistAndSpawnContainer(
       }),
       ...reportEarlierNestedFiles(runtime, record.config),
       monitor(address),
+      ...publishContainerEvent(runtime, toContainerEvent(runtime, record, 'CONTAINER_CREATED_EVENT')),
       setTimer(`create ${id}`, CONTAINER_CREATE_MS, { type: 'container.prepared', id }),
     ],
   ]

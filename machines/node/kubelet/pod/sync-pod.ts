@@ -59,6 +59,10 @@ import {
 
 type Context = PodWorkerContext
 
+/** A container that was only created updates the pod's runtime state, but starts no sync (`ContainerChanged`). */
+const countLifecycleEvents = ({ containers, sandboxes }: PodRelisted['changed']): number =>
+  containers.filter(({ state }) => state !== 'CREATED').length + sandboxes.length
+
 /** Merges a relist into the pod's runtime state and requests removal of the containers that are no longer needed. */
 export function handlePodRelisted(context: Context, event: PodRelisted): ActionResult<Context> {
   const { isFullList = false } = event
@@ -67,7 +71,7 @@ export function handlePodRelisted(context: Context, event: PodRelisted): ActionR
   const before = isFullList ? EMPTY_POD_RUNTIME_STATE : context.runtimeState
   const listed = mergePodRuntimeState(before, changed, context.removed)
   const abandonedIds = listAbandonedContainerIds(listed)
-  const hasChanges = changed.containers.length + changed.sandboxes.length > 0 || isFullList
+  const hasChanges = countLifecycleEvents(changed) > 0 || isFullList
   const change = {
     runtimeState: mergePodRuntimeState(listed, EMPTY_POD_RUNTIME_STATE, abandonedIds),
     syncRequested: context.syncRequested || hasChanges,
@@ -89,8 +93,8 @@ export function handlePodRelisted(context: Context, event: PodRelisted): ActionR
  */
 export const doesRelistRaceWithSync = (event: { readonly type: string }, seed: number, at: number): boolean => {
   if (event.type !== 'pod.relisted') return false
-  const { containers, sandboxes } = (event as PodRelisted).changed
-  return containers.length + sandboxes.length > 1 && deriveRandom(seed, 'half heard', Math.floor(at / 1_000)) % 4 === 0
+  const { changed } = event as PodRelisted
+  return countLifecycleEvents(changed) > 1 && deriveRandom(seed, 'half heard', Math.floor(at / 1_000)) % 4 === 0
 }
 
 /** Takes the snapshot of runtime state that this sync will use, and reports the resulting pod status. */

@@ -21,6 +21,7 @@ export function runContainerFailuresScenario(cluster: Cluster): void {
     buildPod('client', { image: 'client' }),
     buildPod('same-port', {}, { containers }),
     buildPod('paused'),
+    buildPod('never-pulled', { image: 'absent', imagePullPolicy: 'Never' }, { activeDeadlineSeconds: 5 }),
   ])
   cluster.run('20s')
   cluster.faults.inject({ kind: 'pause', pods: 'pod/paused' })

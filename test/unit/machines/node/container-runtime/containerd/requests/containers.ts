@@ -150,11 +150,11 @@ export default (): void => {
         [],
       )
     })
-    test('reserve their name and attempt from their start', () => {
-      const created = withCreatedContainer()
-      const starting = created.on(criRequest('StartContainer', { containerId: getContainerId(created) }), FROM_KUBELET)
-      const retries = [created, starting, withRunningContainer()].map((actor) => withCreatedContainer(actor))
-      expect(retries.map(({ context }) => context.containers.size)).toEqual([2, 1, 1])
+    test('reserve their name and attempt', () => {
+      const retries = [0, 1].map((attempt) =>
+        withCreatedContainer(withCreatedContainer(), { metadata: { name: 'c', attempt } }),
+      )
+      expect(retries.map(({ context }) => context.containers.size)).toEqual([1, 2])
     })
     test('have their start published before the response to StartContainer', () => {
       const { effects } = withRunningContainer(
