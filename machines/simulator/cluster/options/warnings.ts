@@ -172,14 +172,9 @@ export const WARNINGS = {
   },
   'failing-code': {
     group: 'Setup',
-    meaning: 'Every call of a controller or a webhook function of yours threw.',
+    meaning:
+      'Every call of a controller or a webhook function of yours threw, or the API server rejected every list of a `fromWatch` actor.',
     cure: 'Fix the error that the warning shows.',
-  },
-  'unfinished-sync': {
-    group: 'Setup',
-    meaning: "A controller's machine never finished a sync, which still occupies one of its workers.",
-    cure: 'Call `finishSync` on every path from `sync.requested`.',
-    subject: 'the name of the controller',
   },
   'unfired-fault': {
     group: 'Setup',

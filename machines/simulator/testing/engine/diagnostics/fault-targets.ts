@@ -9,31 +9,12 @@ import { CALL_FAULT_KINDS } from '#faults/program-calls'
 import type { RandomFaultKind } from '#faults/random'
 import { listScheduledFaults } from '#faults/schedule'
 import { listUserCode, type UserCode } from '#faults/user-code'
-import { listSpawnedActors } from '#runtime/handles/spawned'
-import { createRequirement, createWarning, type RunResult, type Warning } from '../verdict.ts'
+import { createRequirement, type RunResult } from '../verdict.ts'
 
 const MAX_LISTED = 5
 
 const formatNames = (names: readonly string[]): string =>
   names.slice(0, MAX_LISTED).join(', ') + (names.length > MAX_LISTED ? ', …' : '')
-
-/** Returns a line for the report of a failure that names the user's spawned actors that have stopped, if any. */
-export function describeStoppedActors({ system }: Cluster): string[] {
-  const stopped = listSpawnedActors(system, 'stopped')
-  if (stopped.length === 0) return []
-  return addLabel('Stopped', [
-    `${formatNames(stopped)}. After a crash, a power cut or stop(), an actor stays stopped until you spawn it again.`,
-  ])
-}
-
-/** Returns a warning if the user has spawned actors, which a search with `faultsLabel` seems to test but never hits. */
-export function warnOfUntargetedActors({ system }: Cluster, faultsLabel: string): Warning[] {
-  const actors = listSpawnedActors(system)
-  if (actors.length === 0) return []
-  const advice = 'Use random pause faults, or call cluster.faults.crash(actor.id) and spawn the actor again.'
-  const message = `${faultsLabel} do not target spawned actors (${formatNames(actors)}). ${advice}`
-  return [createWarning({ id: 'spared-code', property: 'spawned actors', message })]
-}
 
 const listFiredFaults = ({ system }: Cluster) =>
   listScheduledFaults(system).filter(({ owner, injected }) => owner === 'generated' && injected > 0)
