@@ -1,8 +1,7 @@
 /** Applies a model's `timeoutMs` in real time, which the runner of its paths cannot read. */
 import { RunEndedError } from '#testing/engine/errors'
 import { isPromiseLike } from '#testing/engine/task'
-import { DEFAULT_STEP_TIMEOUT_MS } from '#testing/model/test-model'
-import type { ParsedModelTest } from '#testing/model/test-options'
+import { DEFAULT_STEP_TIMEOUT_MS, type ParsedModelTest } from '#testing/model/test-options'
 
 const TICK_MS = 100
 /** A test may install fake timers later. */
@@ -33,7 +32,7 @@ export async function withModelTimeout<T>(
       if (idleMs > limitMs) resolve()
     }, TICK_MS)
   })
-  const message = `the model's code did not finish within ${limitMs} ms. Look for a promise that never settles, or raise timeoutMs.`
+  const message = `the model's code did not finish within ${limitMs} ms. Look for a promise that never settles or a loop that waits for the virtual Date, or raise timeoutMs.`
   try {
     return await Promise.race([value, expired.then(() => fail(message))])
   } finally {

@@ -23,14 +23,11 @@ interface ScopeStorage {
   getStore(): ClockScope | undefined
 }
 
-/** Reads of `Date` that are closer in real time count as one poll, so a loop has at least three seconds. */
-const MIN_POLL_INTERVAL_MS = 150
-const MAX_POLLS = 20
 /** The real function is saved now, because paths and fake timers replace it. */
 const readStopwatchMs = Date.now
 
-const POLLING_MESSAGE =
-  'a function of the model keeps reading Date while it waits in real time. Date is the virtual clock of the simulated system, which stands still meanwhile. Advance it with run(), or measure real time with performance.now().'
+const describePolling = (timeoutMs: number): string =>
+  `a function of the model has read the same Date for over ${timeoutMs} ms of real time. Date is the virtual clock of the simulated system, which stands still meanwhile. Advance it with run(), measure real time with performance.now(), or raise timeoutMs.`
 const VIRTUAL_TIMER_MESSAGE =
   'a function of the model set an RxJS timer on the virtual clock and returned a promise, but that clock stands still while a promise is awaited. To wait in real time, declare the function async.'
 const UNKNOWN_READER_MESSAGE =
@@ -56,20 +53,21 @@ class PendingCall {
   readonly timers: Subscription[] = []
   reject: ((error: UsageError) => void) | undefined
   private dateMs: number | undefined
-  private lastPollMs = 0
-  private pollCount = 0
+  private firstReadMs = 0
 
-  /** Ends the call if it keeps reading the same virtual time while real time passes. */
-  noteRead(dateMs: number): void {
+  /** Ends the call if it has read the same virtual time for more than `timeoutMs` of real time. */
+  noteRead(dateMs: number, timeoutMs: number): void {
     const realMs = readStopwatchMs()
-    const hasAdvanced = dateMs !== this.dateMs
-    if (!hasAdvanced && realMs - this.lastPollMs < MIN_POLL_INTERVAL_MS) return
-    this.pollCount = hasAdvanced ? 0 : this.pollCount + 1
+    if (dateMs !== this.dateMs) this.firstReadMs = realMs
     this.dateMs = dateMs
-    this.lastPollMs = realMs
+    if (realMs - this.firstReadMs <= timeoutMs) return
+
+    const error = new UsageError(describePolling(timeoutMs))
     // An exception in a timer's callback would end the process, so only a loop that never yields gets one.
-    if (this.pollCount === MAX_POLLS) this.reject?.(new UsageError(POLLING_MESSAGE))
-    if (this.pollCount > MAX_POLLS) throw new UsageError(POLLING_MESSAGE)
+    if (this.reject === undefined) throw error
+    this.reject(error)
+    this.reject = undefined
+    this.firstReadMs = realMs
   }
 }
 
@@ -77,6 +75,7 @@ class PendingCall {
 export class PathClock implements ClockScope {
   readonly stubs = {}
   forcesRealTime = false
+  private readonly timeoutMs: number
   private readonly storage = findStorage()
   /** RxJS keeps the real clock here, so that `await firstValueFrom(timer(5))` returns. */
   private readonly asyncScope: ClockScope = Object.create(this, { hasRealTimers: { value: true } })
@@ -86,7 +85,9 @@ export class PathClock implements ClockScope {
   private pendingCall: PendingCall | undefined
   private release: (() => void) | undefined
 
-  constructor() {
+  /** @param timeoutMs The model's limit in real time, or 0 for none. */
+  constructor(timeoutMs: number) {
+    this.timeoutMs = timeoutMs || Infinity
     const { storage } = this
     setAsyncScopeSource(() => (storage === undefined ? UNKNOWN_SCOPE : storage.getStore()))
     if (storage === undefined) this.release = holdClocks()
@@ -97,7 +98,7 @@ export class PathClock implements ClockScope {
     if (clock === undefined) return undefined
     const readDate = (): number => {
       const dateMs = clock.readDate()
-      this.pendingCall?.noteRead(dateMs)
+      this.pendingCall?.noteRead(dateMs, this.timeoutMs)
       return dateMs
     }
     return { ...clock, readDate }

@@ -175,7 +175,7 @@ export class PathSearch {
  */
 export function* forkAfterSetup(test: ParsedModelTest, feature: string): Task<Cluster> {
   const forkCluster = toTaskFunction((system: unknown) => findCluster(system)?.forkUnfrozen())
-  const fork = yield* withNewSystem(test.setup, (system) => withTeardown(test, system, forkCluster(system)))
+  const fork = yield* withNewSystem(test, (system) => withTeardown(test, system, forkCluster(system)))
   if (fork !== undefined) return fork
   throw new UsageError(`${feature}: setup must return a simulated cluster, or an object with a "cluster" field`)
 }

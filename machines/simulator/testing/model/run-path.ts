@@ -63,7 +63,7 @@ export function* runPath(test: ParsedModelTest, path: PlannedPath, options: Path
     throw new RunAbandonedError()
   }
   const onActionEnd = (): void => void actedIndex++
-  const outcome = yield* withNewSystem(test.setup, (system) => {
+  const outcome = yield* withNewSystem(test, (system) => {
     const steps = runSteps(test, system, path, { ...options, overlapDelayMs, onActionEnd })
     const task = inspectTask(withTeardown(test, system, steps, addTeardownError), notePromise)
     return omission === undefined ? task : wrapTask(task, withoutSoftAssertions)

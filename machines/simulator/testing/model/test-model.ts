@@ -8,7 +8,7 @@ import { formatPath, getPathKey, type PlannedPath } from './path.ts'
 import { listPathNames } from './path-names.ts'
 import { type CaseAttempt, endRepeatedCase, type RepeatedFailure, ReportedFailures } from './repeated-failures.ts'
 import { type JudgedPaths, ModelRunner } from './run-model.ts'
-import type { ModelTest } from './test-options.ts'
+import { DEFAULT_STEP_TIMEOUT_MS, type ModelTest } from './test-options.ts'
 import { type ModelPlan, planModelTest } from './test-plan.ts'
 
 /** Registers a test case, like `test` of vitest. */
@@ -160,6 +160,5 @@ export function listCaseNames(plan: ModelPlan): string[] {
   return [...listPathNames(listCasePaths(plan)), summary].map((name) => `${test.machine.id}: ${name}`)
 }
 
-export const DEFAULT_STEP_TIMEOUT_MS = 600_000
 /** The longest delay that JavaScript timers accept. */
 export const MAX_TIMEOUT_MS = 2 ** 31 - 1

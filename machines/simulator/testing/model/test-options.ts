@@ -173,6 +173,8 @@ export interface ModelTest<M extends AnyStateMachine, S>
   readonly until?: CheckScenarioOptions['until']
 }
 
+export const DEFAULT_STEP_TIMEOUT_MS = 600_000
+
 type Callback = (...args: unknown[]) => unknown
 const functionSchema = v.custom<Callback>((value) => typeof value === 'function', expecting('a function'))
 const callbackSchema = v.pipe(functionSchema, v.transform(bindToPathClock))

@@ -52,8 +52,9 @@ test('the synchronous functions of a model have the time of its simulation', asy
   expect([Date, new Date().constructor]).toEqual([RealDate, RealDate])
 })
 
-const runAction = (go: (simulation: Simulation) => unknown) =>
+const runAction = (go: (simulation: Simulation) => unknown, options = {}) =>
   runModel({
+    ...options,
     machine,
     paths: [[{ type: 'go' }]],
     setup: () => createSimulation(),
@@ -124,17 +125,37 @@ test.for(['never', 'before', 'meanwhile'])(
   },
 )
 
-test('a loop that polls Date in real time ends with an error, unless it advances the clock', async () => {
-  const poll = (stepMs: number) =>
-    runAction(async (simulation) => {
-      while (Date.now() < EPOCH_MS + 22) {
-        await sleep(155)
-        simulation.run(stepMs)
-      }
-    })
-  const advancing = poll(1)
-  await expect(poll(0)).rejects.toThrow('Date is the virtual clock')
-  expect((await advancing).status).toBe('passed')
+const isEarly = (): boolean => Date.now() < EPOCH_MS + 10
+const poll = (stepMs: number) => async (simulation: Simulation) => {
+  while (isEarly()) {
+    await sleep(10)
+    simulation.run(stepMs)
+  }
+}
+function spin(): void {
+  while (isEarly()) {}
+}
+
+test.for<[string, (simulation: Simulation) => unknown]>([
+  ['sleeps', poll(0)],
+  ['never yields', spin],
+  ['never yields after an await', () => sleep(1).then(spin)],
+])('a loop that waits for a later Date and %s ends after timeoutMs', async ([, action]) => {
+  await expect(runAction(action, { timeoutMs: 20 })).rejects.toThrow(
+    'over 20 ms of real time. Date is the virtual clock',
+  )
+})
+
+test('a loop may poll Date for longer than timeoutMs if it advances the clock', async () => {
+  expect((await runAction(poll(1), { timeoutMs: 20 })).status).toBe('passed')
+})
+
+test.concurrent.for([undefined, 0])('a slow function may log many timestamps (timeoutMs: %s)', async (timeoutMs) => {
+  const log: number[] = []
+  const work = async () => {
+    while (log.push(Date.now()) < 22) await sleep(155)
+  }
+  assert.equal((await runAction(work, { timeoutMs })).status, 'passed')
 })
 
 test('without AsyncLocalStorage, only a read after an await is refused', async () => {
