@@ -18,8 +18,6 @@ export class ObserverTimers {
   private timers: ObserverTimer[] = []
   private firing: ObserverTimer | undefined
   private interruptions = 0
-  private isCatchingUp = false
-  private catchUp: (() => void) | undefined
 
   constructor(state: ActorSystemState) {
     this.state = state
@@ -53,18 +51,9 @@ export class ObserverTimers {
     }
   }
 
-  /**
-   * Must be called before the system is changed, advanced or copied, because a callback may be the caller.
-   *
-   * @returns Whether the system had to catch up with the time of that callback.
-   */
-  interrupt(): boolean {
-    if (this.firing === undefined) return false
-    this.interruptions++
-    const { catchUp } = this
-    this.catchUp = undefined
-    catchUp?.()
-    return catchUp !== undefined
+  /** Must be called before the system is changed, advanced or copied, because a callback may be the caller. */
+  interrupt(): void {
+    if (this.firing !== undefined) this.interruptions++
   }
 
   /**
@@ -73,8 +62,6 @@ export class ObserverTimers {
    * @returns False as soon as a callback has acted on the system, whose next event may now be a different one.
    */
   fireUntil(limitMs: number): boolean {
-    // Other timers of the same instant wait for the callback that is about to act.
-    if (this.isCatchingUp) return true
     const { state, firing, interruptions } = this
     for (let timer = this.timers[0]; timer && timer.dueMs <= limitMs + ROUNDING_ERROR_MS; timer = this.timers[0]) {
       this.timers.shift()
@@ -89,32 +76,5 @@ export class ObserverTimers {
       if (this.interruptions !== interruptions) return false
     }
     return true
-  }
-
-  /**
-   * Calls the timers within idle time that is about to be skipped, and puts the clock back, so that the skip is the
-   * same as without them. If a callback acts, `advanceTo` first brings the system to the time of that callback.
-   *
-   * @returns Whether the skip can still be made.
-   */
-  fireBeforeSkip(toMs: number, advanceTo: (atMs: number) => void): boolean {
-    const { state } = this
-    const fromMs = state.now
-    this.catchUp = () => {
-      const atMs = state.now
-      state.now = fromMs
-      this.isCatchingUp = true
-      try {
-        advanceTo(atMs)
-      } finally {
-        this.isCatchingUp = false
-      }
-    }
-    try {
-      return this.fireUntil(toMs)
-    } finally {
-      if (this.catchUp !== undefined) state.now = fromMs
-      this.catchUp = undefined
-    }
   }
 }

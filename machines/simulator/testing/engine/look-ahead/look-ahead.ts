@@ -116,8 +116,6 @@ function advanceThroughTimers(cluster: Cluster, limitMs: number, options: LookAh
     wakeAtMs = next?.dueMs ?? clock.now
     if (clock.now < earliestEndMs) wakeAtMs = areTimersDone ? earliestEndMs : Math.min(wakeAtMs, earliestEndMs)
   }
-  // An RxJS timer would fire within skipped time too, but no condition would see what it has done.
-  const getSkipLimitMs = (): number => Math.min(wakeAtMs, system.observerTimers.nextDueMs)
 
   reportProgress()
   let isComplete = false
@@ -126,7 +124,7 @@ function advanceThroughTimers(cluster: Cluster, limitMs: number, options: LookAh
     isComplete = isDone() || (areTimersDone && clock.now >= earliestEndMs)
     return isComplete || isOutOfSteps()
   }
-  clock.advance(shouldEnd, { withinMs: limitMs, every: 'step', wakeAtMs: getSkipLimitMs })
+  clock.advance(shouldEnd, { withinMs: limitMs, every: 'step', wakeAtMs: () => wakeAtMs })
   // The budget drops after the first period, which must not count against a look-ahead that is complete by then.
   return !isComplete && isOutOfSteps()
 }

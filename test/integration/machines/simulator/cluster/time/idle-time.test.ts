@@ -1,4 +1,4 @@
-import { interval, timer } from 'rxjs'
+import { timer } from 'rxjs'
 import { describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
@@ -166,7 +166,6 @@ describe('the same run', () => {
     ['an observer that reads the time and the Leases', (c) => c.addObserver(() => void [c.now, c.get('leases')])],
     ['watch$', (c) => c.watch$('nodes').subscribe(() => undefined)],
     ['trace$', (c) => c.trace$.subscribe(() => undefined)],
-    ['an RxJS interval', (c) => interval(700, c.rxjsScheduler).subscribe(() => void c.now)],
     ['a trace recorder', (c) => new TraceRecorder(c)],
   ])('%s does not change the skips', ([, observe]) => {
     const expected = loseNode(startIdleCluster())
@@ -183,6 +182,16 @@ describe('the same run', () => {
     const fork = cluster.fork()
     for (const each of [cluster, fork]) each.run('20m')
     expect(listSkips(fork)).toEqual(listSkips(cluster))
+  })
+
+  test('an RxJS timer ends a skip, and a wait for it', () => {
+    const cluster = startIdleCluster()
+    const startMs = cluster.now
+    let hasFired = false
+    timer(600_000, cluster.rxjsScheduler).subscribe(() => (hasFired = true))
+    cluster.clock.advance(() => hasFired, { withinMs: 1_200_000 })
+    expect(cluster.now).toBeCloseTo(startMs + 600_000)
+    expect(cluster.system.idle.skippedMs).toBeGreaterThan(500_000)
   })
 
   test.for([true, false])('an RxJS timer gives a command in idle time, which replays (observed: %s)', (isObserved) => {

@@ -183,6 +183,17 @@ test.for([
   expect(judge([runTest(createCluster(OPTIONS), script, options).result]).status).toBe(status)
 })
 
+test.for([4_100, 600_000])('a wait sees what an RxJS timer does for a millisecond after %i ms', (delayMs) => {
+  const verdict = run(({ always, cluster }) => {
+    let hasLapsed = false
+    always('it never lapses', () => !hasLapsed)
+    timer(delayMs).subscribe(() => (hasLapsed = true))
+    timer(delayMs + 1).subscribe(() => (hasLapsed = false))
+    cluster.run('20m')
+  })
+  expect(verdict.status).toBe('failed')
+})
+
 test('an interval ends the look-ahead through its budget, without a warning', () => {
   let ticks = 0
   const verdict = run(({ always }) => {
