@@ -10,7 +10,7 @@ import { forcePodSyncs } from './force-pod-syncs.ts'
 import { forceResyncs } from './force-resyncs.ts'
 
 /** Returns one sentence for each problem that it finds. */
-export type ClusterCheck = (cluster: Cluster) => Iterable<string>
+type ClusterCheck = (cluster: Cluster) => Iterable<string>
 
 /** Returns the problems of a cluster that should be at rest. It leaves the cluster unchanged. */
 export function listProblemsAtRest(cluster: Cluster): string[] {
@@ -23,7 +23,7 @@ export function listProblemsAtRest(cluster: Cluster): string[] {
 }
 
 /** These add up to 20 minutes, which is more than any back-off or toleration. */
-const WAITS = ['25s', '20s', '45s', '90s', '3m', '5m', '9m']
+const WAITS = ['25s', '20s', '45s', '90s', '3m', '5m', '9m'] as const
 
 /** Runs the cluster until it passes `check` and the checks at rest. Returns the problems that are left after 20 minutes. */
 export function runToRest(cluster: Cluster, check: ClusterCheck = () => []): string[] {

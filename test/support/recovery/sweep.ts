@@ -137,7 +137,7 @@ function observeMoments({ system }: Cluster, node: string): number[] {
 export const listMoments = (sweep: Sweep): readonly number[] => beginActivity(sweep).momentsMs
 
 /** Returns a cluster in which the interruption has begun at `atMs`, and has just ended. */
-export function interrupt(sweep: Sweep, atMs: number): Cluster {
+function interrupt(sweep: Sweep, atMs: number): Cluster {
   const cluster = beginActivity(sweep).cluster.fork()
   const fault: Fault = INTERRUPTIONS[sweep.interruption](getNode(sweep), sweep.runtime)
   cluster.run(atMs)
