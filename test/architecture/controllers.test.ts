@@ -73,7 +73,9 @@ test('every machine is exported under the name that kube-orrery/machines needs',
 test('the comment of each exported machine has its own description, and the file of its own code', async () => {
   const comments = [...(await renderMachineExports()).matchAll(/^\/\*\*\n(.*?)Component:.*?Source: `(.*?)`/gms)]
   expect(new Set(comments.map(([, description]) => description)).size).toBe(builtInMachines.length)
-  expect(comments.filter(([, , source]) => source?.includes('shared/client/controller/controller.ts'))).toEqual([])
+  expect(comments.filter(([, , source]) => source?.match(/client\/controller\/(controller|reconciler)\.ts/))).toEqual(
+    [],
+  )
 })
 
 test('every controller has a convergence fixture', () => {

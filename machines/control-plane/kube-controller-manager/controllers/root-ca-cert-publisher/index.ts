@@ -60,11 +60,12 @@ export function createRootCaPublisherMachine(certificate: string) {
   })
 }
 
-/** Registers the publisher with a specific PEM bundle. */
-const createRootCaPublisherRegistration = (certificate: string): ControllerRegistration =>
-  defineQueueController(rootCaPublisherController, createRootCaPublisherMachine(certificate))
-export const rootCaPublisherRegistration: ControllerRegistration =
-  createRootCaPublisherRegistration(PLACEHOLDER_CERTIFICATE)
+export const rootCertificateMachine = createRootCaPublisherMachine(PLACEHOLDER_CERTIFICATE)
+
+export const rootCaPublisherRegistration: ControllerRegistration = defineQueueController(
+  rootCaPublisherController,
+  rootCertificateMachine,
+)
 
 function computeDesiredConfigMap(namespace: string, current: ConfigMap | undefined, certificate: string): unknown {
   const isUpToDate =
