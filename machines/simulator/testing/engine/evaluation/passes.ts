@@ -2,6 +2,7 @@ import type { Cluster } from '#cluster/cluster'
 import { assertSynchronousResult, markBlockFailure } from '#cluster-core/condition'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { isRetryable } from '../errors.ts'
+import { withoutSoftAssertions } from '../script/assertions.ts'
 
 /**
  * Makes a condition of a block of assertions from any library. The condition holds unless `block` throws or returns
@@ -23,7 +24,7 @@ export function passes<Args extends unknown[] = [cluster: Cluster]>(
     throw new UsageError("passes takes a function: passes((c) => { expect(c.pod('web').ready).toBe(true) })")
   const condition = (...args: Args): boolean => {
     try {
-      const result = block(...args)
+      const result = withoutSoftAssertions(() => block(...args))
       assertSynchronousResult(result, 'passes: the function')
       return result !== false
     } catch (error) {

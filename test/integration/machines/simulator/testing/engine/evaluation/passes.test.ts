@@ -91,3 +91,7 @@ test("a block gets a model's system and snapshot, with their types", async () =>
   })
   expect(verdict.status).toBe('passed')
 })
+
+test('a failed expect.soft fails only one attempt, and not the vitest case', () => {
+  expect(passes<[]>(() => expect.soft(1).toBe(2))).toThrow('expected 1 to be 2')
+})
