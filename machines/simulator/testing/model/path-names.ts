@@ -13,6 +13,8 @@ const PATTERN_SYNTAX = /[$()*+?[\\\]^|]/
 const MIN_HIDDEN_LENGTH = 4
 /** A short word or name such as `blue` or `node-1`, a version or a quantity, and an image with a version. */
 const ORDINARY_TEXTS = [/^[a-z]{1,8}(-\d{1,2})?$/, /^\d{1,3}[a-zA-Z%]{1,2}$/, /^([a-z./-]+:)?v?\d{1,3}(\.\d{1,3})*$/]
+/** These fields name what any listing of a cluster shows. */
+const PUBLIC_FIELD = /^(image|tag|version|kind|namespace|node|pod|zone|strategy)s?$/
 
 /** A name that cannot serve as a filter ends with an ID, which depends only on the events of its own path. */
 export function listPathNames(paths: readonly PlannedPath[]): string[] {
@@ -22,8 +24,7 @@ export function listPathNames(paths: readonly PlannedPath[]): string[] {
     const name = formatPath(path.map(hidePayloadText))
     const id = fingerprintText(getPathKey(path)).slice(0, ID_LENGTH)
     if (name.length > MAX_NAME_LENGTH) return `${abbreviatePath(path)} #${id}`
-    // A name with hidden text has no count, so it gets an ID too.
-    const isUsableAsFilter = counts.get(name) === 1 && !PATTERN_SYNTAX.test(name)
+    const isUsableAsFilter = name === formatPath(path) && counts.get(name) === 1 && !PATTERN_SYNTAX.test(name)
     return isUsableAsFilter ? name : `${name} #${id}`
   })
 }
@@ -36,18 +37,18 @@ function hidePayloadText(step: PlannedStep, index: number): PlannedStep {
   return { ...step, event: { type, ...(hideText(JSON.parse(formatValue(payload)), false) as object) } }
 }
 
-function hideText(value: unknown, isCredential: boolean): unknown {
-  if (Array.isArray(value)) return value.map((item) => hideText(item, isCredential))
+function hideText(value: unknown, isCredential: boolean, field = ''): unknown {
+  if (Array.isArray(value)) return value.map((item) => hideText(item, isCredential, field))
   if (typeof value === 'object' && value !== null) {
     const fields = Object.entries(value).map(([key, item]) => [
       key,
-      hideText(item, isCredential || isCredentialName(key)),
+      hideText(item, isCredential || isCredentialName(key), key),
     ])
     return Object.fromEntries(fields)
   }
   if (typeof value !== 'string' || value.length < MIN_HIDDEN_LENGTH) return value
-  const isOrdinary = !isCredential && ORDINARY_TEXTS.some((pattern) => pattern.test(value))
-  return isOrdinary ? value : '…'
+  const isOrdinary = PUBLIC_FIELD.test(field) || ORDINARY_TEXTS.some((pattern) => pattern.test(value))
+  return isOrdinary && !isCredential ? value : '…'
 }
 
 /** Keeps the types of the first two events and of the last one. */

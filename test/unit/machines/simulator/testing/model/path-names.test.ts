@@ -16,6 +16,7 @@ test.each([
   [['a'], { n: 1 }, /^a {"n":1}$/],
   [['a'], { n: [1] }, /^a {"n":\[1]} #\w{8}$/],
   [['a'], { image: 'nginx:1.27', on: 'node-1', cpu: '500m' }, /^a {"image":"nginx:1.27","on":"node-1","cpu":"500m"}$/],
+  [['a'], { image: 'web:broken', namespace: 'production' }, /^a {"image":"web:broken","namespace":"production"}$/],
   [['a'], { value: 'hunter2' }, /^a {"value":"…"} #\w{8}$/],
   [['a'], { key: 'abc', passwords: ['plum'] }, /^a {"key":"abc","passwords":\["…"]} #\w{8}$/],
 ])('names path %#', (types, payload, name) => {
@@ -32,4 +33,9 @@ test('a shortened name selects only itself, and does not depend on the other pat
 test('paths that print alike have different names', () => {
   const [first, second] = listPathNames([1, 2].map(($delivery) => toPath(['a'], { $delivery })))
   expect(first).not.toBe(second)
+})
+
+test('paths that differ only in hidden text have different names', () => {
+  const names = listPathNames(['hunter2', 'hunter3', '…'].map((value) => toPath(['a'], { value })))
+  expect(new Set(names).size).toBe(3)
 })
