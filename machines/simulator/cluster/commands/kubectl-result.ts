@@ -99,6 +99,13 @@ export class KubectlError extends Error {
     this.reason = result.reason ?? 'CommandFailed'
     this.status = result.status
   }
+
+  /** Leaves out the fields that can quote a Secret, because vitest's reporters print this form. The message has their text. */
+  toJSON(): object {
+    const { name, message, exitCode, reason } = this
+    // Vitest would fill a missing `cause` with the original.
+    return { name, message, exitCode, reason, cause: this.cause && { reason: this.cause.reason } }
+  }
 }
 
 /** Returns the error of a command, after teaching `redactor` what the command has sent in vain. */

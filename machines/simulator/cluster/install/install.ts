@@ -99,7 +99,7 @@ export class HookFailedError extends KubectlError {
 
   /** @param failure Its reason is `HookFailed`, `HookTimeout`, or that of the failure to delete the hook. */
   constructor(cluster: InstallTarget, hook: LocatedManifest, { lateObjects = [], ...failure }: HookFailure) {
-    super('kubectl apply', toFailedResult(failure))
+    super('kubectl apply', toFailedResult(failure), getRedactor(cluster).redactText)
     this.object = getManifestId(hook)
     this.lateObjects = lateObjects
     this.summary = failure.message

@@ -310,3 +310,24 @@ test("a controller's log is filtered, even if its Secret was stored before the t
   })
   expect(print.mock.calls).toEqual([["\\u003a:error::<redacted> { key: '<redacted>' }"]])
 })
+
+test.each(['log', 'error', 'dir'] as const)('console.%s is redacted during a test, and otherwise unchanged', (name) => {
+  const print = vi.spyOn(console, name).mockImplementation(() => undefined)
+  onTestFinished(() => print.mockRestore())
+  withRedactor(new SecretRedactor(), () => {
+    learnSecret(CANARY)
+    console[name]({ key: CANARY })
+    console[name]({ key: 1 })
+  })
+  console[name](CANARY)
+  expect(print.mock.calls).toEqual([["{ key: '<redacted>' }"], [{ key: 1 }], [CANARY]])
+})
+
+test("a command's error keeps a Secret in its fields, but not in the form that vitest reports", () => {
+  const cluster = createCluster({ nodes: 0 })
+  cluster.apply(toSecret({ key: CANARY }))
+  const error = catchError(() => cluster.kubectl(`get configmap ${CANARY}`))
+  expect(error).toMatchObject({ stderr: expect.stringContaining(CANARY) })
+  expect(JSON.stringify(error)).not.toContain(CANARY)
+  expect(JSON.parse(JSON.stringify(error))).toMatchObject({ exitCode: 1, cause: {} })
+})
