@@ -2,6 +2,7 @@
 
 import {
   type ActorAddress,
+  type Address,
   defineActor,
   defineChildActor,
   type Exchange,
@@ -70,11 +71,18 @@ export interface ReflectorInput {
   readonly apiserver: ApiServerAddress
   readonly user: UserInfo
   readonly resource: ResourceName
-  readonly namespace?: string
-  readonly fieldSelector?: string
-  readonly labelSelector?: string
+  readonly namespace?: string | undefined
+  readonly fieldSelector?: string | undefined
+  readonly labelSelector?: string | undefined
   readonly indexes: readonly CacheIndexName[]
   readonly subscribers: readonly CacheSubscriber[]
+  /** Is told when the API server rejects the first list, like client-go's `WatchErrorHandler`. */
+  readonly errorHandler?: Recipient<InitialListFailed>
+}
+export interface InitialListFailed {
+  readonly type: 'list.failed'
+  readonly code: number
+  readonly message: string
 }
 export interface CacheSubscriber {
   readonly to: Recipient<InformerCacheChanged>
@@ -196,6 +204,10 @@ export interface ReflectorProtocol {
 export const reflectorActor = defineActor<ReflectorProtocol, [host: string, process: string, resource: string]>(
   'reflector',
 )
+
+/** Returns the address of the reflector of a `fromWatch` actor. */
+export const getChildReflectorAddress = (watch: Address) =>
+  defineChildActor<ReflectorProtocol>().under(watch, 'reflector')
 
 /** Returns the common prefix of the addresses of a process's reflectors. See {@link getSharedReflectorAddress}. */
 export const getReflectorPrefix = (host: string, process: string): string =>

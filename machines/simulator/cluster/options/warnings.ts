@@ -172,14 +172,9 @@ export const WARNINGS = {
   },
   'failing-code': {
     group: 'Setup',
-    meaning: 'Every call of a controller or a webhook function of yours threw.',
+    meaning:
+      'Every call of a controller or a webhook function of yours threw, or the API server rejected every list of a `fromWatch` actor.',
     cure: 'Fix the error that the warning shows.',
-  },
-  'unfinished-sync': {
-    group: 'Setup',
-    meaning: "A controller's machine never finished a sync, which still occupies one of its workers.",
-    cure: 'Call `finishSync` on every path from `sync.requested`.',
-    subject: 'the name of the controller',
   },
   'unfired-fault': {
     group: 'Setup',
@@ -208,7 +203,7 @@ export const WARNINGS = {
     group: 'Models',
     meaning:
       'A path passes even if the action of one of its steps does nothing, or no condition shows that a timer fired.',
-    cure: 'Give the target state a condition that is false before the step.',
+    cure: 'Give the target state a condition that is false before the step, or an event that it answers differently from the source.',
     subject: 'the type of the event',
   },
   'state-lapse': {
