@@ -2,7 +2,7 @@ import type { Cluster } from '#cluster/cluster'
 import { assertSynchronousResult, markBlockFailure } from '#cluster-core/condition'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { isRetryable } from '../errors.ts'
-import { withoutSoftAssertions } from '../script/assertions.ts'
+import { withoutSoftAssertions } from './vitest-expect.ts'
 
 /**
  * Makes a condition of a block of assertions from any library. The condition holds unless `block` throws or returns

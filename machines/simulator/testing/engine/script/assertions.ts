@@ -1,5 +1,6 @@
 /** Counts assertions, so that a test whose assertions all pass can be told from a test that checks nothing. */
 import { createCustomEqual } from 'fast-equals'
+import { countExpectCalls } from '../evaluation/vitest-expect.ts'
 
 /**
  * Assertions that count as checks in every test runner. They follow `node:assert/strict`, and throw an error
@@ -31,28 +32,6 @@ export class AssertionCounter {
 
   get count(): number {
     return this.assertCalls + countExpectCalls() - this.earlierExpectCalls
-  }
-}
-
-/** The global key of vitest's `expect`. Reading it from there avoids a dependency on vitest. */
-const VITEST_EXPECT = Symbol.for('expect-global')
-
-const globals = globalThis as {
-  readonly [VITEST_EXPECT]?: { getState(): { readonly assertionCalls: number }; soft: unknown }
-}
-
-const countExpectCalls = (): number => globals[VITEST_EXPECT]?.getState().assertionCalls ?? 0
-
-/** Makes vitest's `expect.soft` throw while `action` runs. Otherwise an expected failure would fail the vitest test. */
-export function withoutSoftAssertions<T>(action: () => T): T {
-  const expect = globals[VITEST_EXPECT]
-  if (expect === undefined) return action()
-  const { soft } = expect
-  expect.soft = expect
-  try {
-    return action()
-  } finally {
-    expect.soft = soft
   }
 }
 
