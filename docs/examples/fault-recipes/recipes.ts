@@ -8,6 +8,8 @@ const recipe = (name: string, body: (context: ScenarioContext) => void) => (sett
   scenario(name, CLUSTER, (context) => {
     context.apply(createApp(settings))
     context.waitForReady({ stableFor: 0 })
+    // kube-proxy can take a second to route to a pod that has become ready.
+    context.run('1s')
     body(context)
   })
 

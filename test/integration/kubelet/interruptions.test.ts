@@ -138,12 +138,8 @@ describe('the runtime', () => {
     const cluster = createSingleNodeCluster()
     cluster.apply(makeServer())
     const { system } = cluster
-    system.run(cluster.now + 10_000, () =>
-      isInState<typeof podWorkerMachine>(
-        system.peek('pod-worker/node-1/default/web')?.value,
-        'syncing.startingContainer.creating',
-      ),
-    )
+    const getState = () => system.peek('pod-worker/node-1/default/web')?.value
+    while (!isInState<typeof podWorkerMachine>(getState(), 'syncing.startingContainer.creating')) system.step()
     cluster.faults.inject({ kind: 'pause', process: 'containerd/node-1', duration: '150s' })
     cluster.run('4m')
     expect(cluster.pod('web').ready).toBe(true)

@@ -11,7 +11,7 @@ const REASONS: Readonly<Record<keyof typeof VARIANTS, RegExp>> = {
   registryOutage: /ImagePullBackOff.*fault: fail the pulls.*kubectl drain/s,
   slowDatabase: /restarts = 1.*fault: delay.*liveness probe failed.*timed out after 1s/s,
   partition: /readyReplicas = 0.*fault: partition.*readiness probe failed/s,
-  crash: /11 of \d+ requests failed; the last outage began with: Service default\/web has no ready endpoints/,
+  crash: /11 of \d+ requests failed; the last outage began with: nothing listens on.*web has no ready endpoints/s,
   brokenReplica: /26 of \d+ requests failed.*responded with 503 because of the fault "fail HTTP/,
   memoryLeak: /kubelet created Event.*fault: consume 16Gi/s,
   cpuSpike: /missing request for cpu in container web/,

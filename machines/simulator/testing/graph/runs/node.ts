@@ -21,7 +21,6 @@ export function runContainerFailuresScenario(cluster: Cluster): void {
     buildPod('client', { image: 'client' }),
     buildPod('same-port', {}, { containers }),
     buildPod('paused'),
-    buildPod('never-pulled', { image: 'absent', imagePullPolicy: 'Never' }, { activeDeadlineSeconds: 5 }),
   ])
   cluster.run('20s')
   cluster.faults.inject({ kind: 'pause', pods: 'pod/paused' })
@@ -46,6 +45,7 @@ export function runKubeletFailuresScenario(cluster: Cluster): void {
       },
       { restartPolicy: 'Never', terminationGracePeriodSeconds: 1 },
     ),
+    buildPod('never-pulled', { image: 'absent', imagePullPolicy: 'Never' }, { activeDeadlineSeconds: 5 }),
     buildPod('resized', { image: 'large', resources }),
     buildPod(
       'stubborn',
