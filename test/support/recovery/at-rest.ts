@@ -10,7 +10,7 @@ import { forcePodSyncs } from './force-pod-syncs.ts'
 import { forceResyncs } from './force-resyncs.ts'
 
 /** Returns one sentence for each problem that it finds. */
-export type ClusterCheck = (cluster: Cluster) => Iterable<string>
+type ClusterCheck = (cluster: Cluster) => Iterable<string>
 
 /** Returns the problems of a cluster that should be at rest. It leaves the cluster unchanged. */
 export function listProblemsAtRest(cluster: Cluster): string[] {
