@@ -1,13 +1,18 @@
 /** Keeps the messages of `sendRetained`, and delivers them to each incarnation of their receiver. */
-import type { Address } from '../actor/contract.ts'
+import type { Address, SendEffect } from '../actor/contract.ts'
 import { SortedMap } from '../base/sorted-map.ts'
 import { createLocalQueueItem } from './scheduling.ts'
 import type { ActorSystemState, RetainedMessage } from './state.ts'
 
-export function retainMessage(state: ActorSystemState, key: string, message: Omit<RetainedMessage, 'seq'>): void {
+export function retainMessage(
+  state: ActorSystemState,
+  key: string,
+  message: Omit<RetainedMessage, 'seq'>,
+  { isWithdrawal }: Pick<SendEffect, 'isWithdrawal'> = {},
+): void {
   const retained = { ...message, seq: state.seq++ }
   const messages = state.retainedMessages.get(message.to) ?? SortedMap.of<RetainedMessage>()
-  state.retainedMessages.set(message.to, messages.set(key, retained))
+  state.retainedMessages.set(message.to, isWithdrawal ? messages.delete(key) : messages.set(key, retained))
   if (state.actors.has(message.to)) enqueueRetainedMessage(state, retained)
 }
 

@@ -11,6 +11,8 @@ export interface SendEffect {
   readonly event: EventObject
   /** The key under which the runtime keeps the message. See {@link sendRetained}. */
   readonly retainAs?: string
+  /** Whether the message ends the retention under that key. See {@link withdrawRetained}. */
+  readonly isWithdrawal?: true
 }
 /** A request that expects one response. See {@link call}. */
 export interface CallEffect {
@@ -176,6 +178,15 @@ export const sendRetained = <E extends EventObject = AnyEventObject>(
   key: string,
   event: NoInfer<E>,
 ): SendEffect => ({ do: 'send', to, event, retainAs: key })
+/**
+ * Discards the message that {@link sendRetained} has kept under `key`. A running receiver gets `event`, which must undo
+ * that message. One that starts later gets neither.
+ */
+export const withdrawRetained = <E extends EventObject = AnyEventObject>(
+  to: Recipient<E>,
+  key: string,
+  event: NoInfer<E>,
+): SendEffect => ({ ...sendRetained(to, key, event), isWithdrawal: true })
 /**
  * Sends a request that expects one response. If the connection fails, the caller receives `call.lost`.
  *

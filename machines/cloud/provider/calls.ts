@@ -10,7 +10,7 @@ import {
 } from '#protocol/cloud'
 import type { core } from '#protocol/objects'
 import { ROUTER_ADDRESS } from '#protocol/router'
-import { type Effect, send, sendRetained, spawn, stop } from '#runtime/actor/contract'
+import { type Effect, send, sendRetained, spawn, stop, withdrawRetained } from '#runtime/actor/contract'
 import type { SortedMap } from '#runtime/base/sorted-map'
 import { getLoadBalancerAddress } from './messages.ts'
 import type { LoadBalancerSpec } from './targets.ts'
@@ -95,7 +95,8 @@ function announceIngress(key: string, ingress: readonly core.LoadBalancerIngress
     ...(ip ? [`${ip}/32`] : []),
     ...(hostname ? [hostname] : []),
   ])
-  return sendRetained(ROUTER_ADDRESS, via, {
+  const announce = destinations.length === 0 ? withdrawRetained : sendRetained
+  return announce(ROUTER_ADDRESS, via, {
     type: 'routes.written',
     owner: via,
     routes: destinations.map((cidr) => ({ cidr, via })),
@@ -105,8 +106,10 @@ function announceIngress(key: string, ingress: readonly core.LoadBalancerIngress
 const resolveNodes = (cloud: CloudResources, names: readonly string[]): LoadBalancerSpec['nodes'] =>
   names.flatMap((name) => findLiveInstance(cloud, name) ?? []).map(({ name, privateIP }) => ({ name, ip: privateIP }))
 
-export const spawnLoadBalancer = (key: string, spec: LoadBalancerSpec): Effect =>
-  spawn(getLoadBalancerAddress(key), 'cloud-load-balancer', spec)
+export const startLoadBalancer = (key: string, spec: LoadBalancerSpec): Effect[] => [
+  spawn(getLoadBalancerAddress(key), 'cloud-load-balancer', spec),
+  announceIngress(key, spec.configuration.ingress),
+]
 const configureLoadBalancer = (key: string, spec: LoadBalancerSpec): Effect =>
   send(getLoadBalancerAddress(key), { type: 'loadBalancer.configured', spec })
 
@@ -145,10 +148,9 @@ function ensureLoadBalancer(
       loadBalancers: cloud.loadBalancers.set(key, spec),
       createdLoadBalancers: cloud.createdLoadBalancers + (existing ? 0 : 1),
     },
-    effects: [
-      existing ? configureLoadBalancer(key, spec) : spawnLoadBalancer(key, spec),
-      announceIngress(key, ingress),
-    ],
+    effects: existing
+      ? [configureLoadBalancer(key, spec), announceIngress(key, ingress)]
+      : startLoadBalancer(key, spec),
     durationMs: existing ? 0 : creationMs,
   }
 }

@@ -29,7 +29,7 @@ import {
   writeDiskDurably,
 } from '#runtime/actor/contract'
 import { SortedMap } from '#runtime/base/sorted-map'
-import { type CloudResources, executeCloudCall, spawnLoadBalancer } from './calls.ts'
+import { type CloudResources, executeCloudCall, startLoadBalancer } from './calls.ts'
 import { type CloudApiInput, type CloudApiProtocol, getInstanceAddress } from './messages.ts'
 import { type CloudProviderName, cloudProviders } from './providers.ts'
 
@@ -123,7 +123,7 @@ export const cloudApiMachine = setup({
       ...context.resources.instances
         .values()
         .flatMap((instance) => (instance.state === 'deleted' ? [] : [spawnInstance(context, instance)])),
-      ...context.resources.loadBalancers.entries().map(([key, spec]) => spawnLoadBalancer(key, spec)),
+      ...context.resources.loadBalancers.entries().flatMap(([key, spec]) => startLoadBalancer(key, spec)),
     ]),
     'execute call': executeCall((name) => cloudProviders[name as CloudProviderName]),
     'send delayed response': effect('call.finished', (_, { response }) => response),

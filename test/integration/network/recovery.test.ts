@@ -6,6 +6,7 @@ import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { Fault } from '#faults/kinds'
 import { CLOUD_DISKS_ADDRESS } from '#protocol/cloud'
+import { ROUTER_ADDRESS } from '#protocol/router'
 import { appPod } from '#test/support/network-policies'
 import { forceResyncs } from '#test/support/recovery/force-resyncs'
 
@@ -159,4 +160,27 @@ test('a forced resync makes kube-proxy and the controllers work', () => {
   forceResyncs(cluster)
   cluster.run('1s')
   expect([...steps]).toEqual(expect.arrayContaining(['netfilter rules.written', 'csi-node sync.requested']))
+})
+
+test('a deleted load balancer leaves no retained message behind', () => {
+  const cluster = base.fork()
+  const listKeys = () => cluster.system.internals.retainedMessages.get(ROUTER_ADDRESS)?.keys()
+  const before = listKeys()
+  cluster.kubectl('expose pod web --name=public --port=80 --type=LoadBalancer')
+  cluster.run('1m')
+  expect(listKeys()).not.toEqual(before)
+  cluster.kubectl('delete service public')
+  cluster.run('5s')
+  expect(listKeys()).toEqual(before)
+})
+
+test('a cloud that has only its disk, as in a data directory, restores the routes of its load balancers', () => {
+  const cluster = base.fork()
+  cluster.kubectl('expose pod web --name=public --port=80 --type=LoadBalancer')
+  cluster.run('1m')
+  cluster.system.internals.retainedMessages.clear()
+  for (const host of ['network', 'cloud', 'node-1', 'node-2'])
+    cluster.faults.inject({ kind: 'power', host, duration: '1s' })
+  cluster.run('2m')
+  expect(getOutcome(cluster, 'public', 'outside')).toBe(200)
 })
