@@ -38,10 +38,12 @@ const { update, effect, updateWithEffects } = createActionHelpers<NodeNetwork, E
 
 /** The pod bridge has the first address of the node's pod CIDR. */
 const listBridgeIps = ({ routes }: RoutesWritten, self: string): readonly string[] =>
-  routes.flatMap(({ cidr, via }) => {
-    const range = via === self ? parseCidr(cidr) : undefined
-    return range === undefined || range.size === 1 ? [] : getIndexedIp(range, 1)
-  })
+  routes
+    .filter(({ via }) => via === self)
+    .flatMap(({ cidr }) => {
+      const range = parseCidr(cidr)
+      return range === undefined || range.size === 1 ? [] : getIndexedIp(range, 1)
+    })
 
 export const netfilterMachine = setup({
   types: { context: {} as NodeNetwork, events: {} as Events, input: {} as NetfilterConfig },
