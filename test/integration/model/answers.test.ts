@@ -41,3 +41,14 @@ test('the answer of an overlapping event is not checked', async () => {
   expect(status).toBe('passed')
   expect(coverage.paths).toBeGreaterThan(3)
 })
+
+test('an answer that is computed as undefined does not show that the action has run', async () => {
+  const go = { target: 'gone', meta: { answer: () => undefined } }
+  const { warnings } = await runModel({
+    machine: createMachine({ initial: 'idle', states: { idle: { on: { go } }, gone: {} } }),
+    setup: () => createCluster({ nodes: 0 }),
+    events: { go: () => undefined },
+    states: { '*': () => true },
+  })
+  expect(warnings.map(({ id }) => id)).toContain('unseen-step:go')
+})

@@ -3,8 +3,8 @@ import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode, AnyTransitionDe
 import { fingerprintValue } from '../graph/identity.ts'
 import { startMachine } from '../graph/machine-model.ts'
 import { stepMachine } from '../graph/step.ts'
-import { computeAnswers } from './answers.ts'
 import { listActiveKeys, type PlannedStep } from './path.ts'
+import { computeAnswers } from './step-claims.ts'
 
 /** Equal snapshots share one row. */
 export interface AnswerRow {

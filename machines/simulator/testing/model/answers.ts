@@ -1,7 +1,7 @@
 /** Compares what an action returns with the `meta.answer` of the transition that its step takes. */
 
 import { distance } from 'fastest-levenshtein'
-import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode, AnyTransitionDefinition, EventObject } from 'xstate'
+import type { AnyStateMachine, AnyStateNode, AnyTransitionDefinition } from 'xstate'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
 import { formatStatePath, listStateNodes } from '#runtime/statechart/coverage'
@@ -9,7 +9,7 @@ import { RunEndedError } from '../engine/errors.ts'
 import { isDeepEqual } from '../engine/script/assertions.ts'
 import { formatData } from './changed-context.ts'
 import { getLastStep, type PlannedPath } from './path.ts'
-import { hasAnswer, listStepTransitions } from './step-claims.ts'
+import { computeAnswers, hasAnswer, listStepTransitions } from './step-claims.ts'
 import type { ParsedModelTest } from './test-options.ts'
 
 /** What the action of a step must return. The value may be undefined, if a function has computed it. */
@@ -60,17 +60,6 @@ function resemblesAnswer(key: string): boolean {
   const name = key.toLowerCase()
   const hasSameLetters = [...name].sort().join() === [...'answer'].sort().join()
   return distance(name, 'answer') <= (hasSameLetters ? 2 : 1)
-}
-
-/** Returns the answers of the transitions that `event` takes from a snapshot. */
-export function computeAnswers(
-  transitions: readonly AnyTransitionDefinition[],
-  { context }: AnyMachineSnapshot,
-  event: EventObject,
-): unknown[] {
-  return transitions
-    .filter(hasAnswer)
-    .map(({ meta }) => (typeof meta.answer === 'function' ? meta.answer({ context, event }) : meta.answer))
 }
 
 /**

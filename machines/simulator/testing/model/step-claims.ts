@@ -1,6 +1,6 @@
 /** Derives from the statechart what a step claims besides its target state. See docs/reference/models.md#rules. */
 
-import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode, AnyTransitionDefinition } from 'xstate'
+import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode, AnyTransitionDefinition, EventObject } from 'xstate'
 import { formatStatePath } from '#runtime/statechart/coverage'
 import { getActiveStates } from '#runtime/statechart/xstate-internals'
 import { fingerprintValue } from '../graph/identity.ts'
@@ -17,7 +17,7 @@ export interface StepClaims {
   readonly isReentry?: boolean
   /** Whether the step takes a transition that has no target. */
   readonly isTargetless?: boolean
-  /** Whether the step's action must return an answer, which shows that the action has run. */
+  /** Whether the step's action must return an answer other than undefined, which shows that the action has run. */
   readonly hasAnswer?: boolean
   /** The paths of the states that the step happens inside, whose conditions should hold throughout it. */
   readonly keptStates: readonly string[]
@@ -50,7 +50,7 @@ export function getStepClaims(machine: AnyStateMachine, from: PlannedStep, step:
     isChange: !isSameSnapshot || isReentry,
     isReentry,
     isTargetless: transitions.some(lacksTarget),
-    hasAnswer: transitions.some(hasAnswer),
+    hasAnswer: computeAnswers(transitions, from.state, step.event).some((answer) => answer !== undefined),
     keptStates: stillActive.filter(isKept).map(formatStatePath),
   }
 }
@@ -74,6 +74,17 @@ function staysIn(state: AnyStateNode, { source, target = [], reenter }: AnyTrans
 }
 
 export const hasAnswer = ({ meta }: AnyTransitionDefinition): boolean => meta?.answer !== undefined
+
+/** Returns the answers of the transitions that `event` takes from a snapshot. */
+export function computeAnswers(
+  transitions: readonly AnyTransitionDefinition[],
+  { context }: AnyMachineSnapshot,
+  event: EventObject,
+): unknown[] {
+  return transitions
+    .filter(hasAnswer)
+    .map(({ meta }) => (typeof meta.answer === 'function' ? meta.answer({ context, event }) : meta.answer))
+}
 
 const lacksTarget = ({ target = [] }: AnyTransitionDefinition): boolean => target.length === 0
 
