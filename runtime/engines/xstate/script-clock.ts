@@ -25,8 +25,8 @@ export interface ClockScope {
   readonly hasRealTimers?: boolean
   /** Receives the clock of each system that the code creates or forks. */
   onOffer?(clock: ScriptClock): void
-  /** Receives each virtual timer that the code sets through the default scheduler. */
-  onTimer?(timer: Subscription): void
+  /** Receives each timer that the code sets through the default scheduler. */
+  onTimer?(timer: Subscription, isVirtual: boolean): void
 }
 
 let synchronousScope: ClockScope | undefined
@@ -93,9 +93,8 @@ function interceptClocks(): () => void {
   const { schedule, now } = asyncScheduler
   asyncScheduler.schedule = (...args) => {
     const scheduler = findScheduler()
-    if (scheduler === undefined) return Reflect.apply(schedule, asyncScheduler, args)
-    const timer: Subscription = Reflect.apply(scheduler.schedule, scheduler, args)
-    findClockScope()?.onTimer?.(timer)
+    const timer: Subscription = Reflect.apply(scheduler?.schedule ?? schedule, scheduler ?? asyncScheduler, args)
+    findClockScope()?.onTimer?.(timer, scheduler !== undefined)
     return timer
   }
   asyncScheduler.now = () => {

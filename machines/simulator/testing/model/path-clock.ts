@@ -30,6 +30,8 @@ const describePolling = (timeoutMs: number): string =>
   `a function of the model has read the same Date for over ${timeoutMs} ms of real time. Date is the virtual clock of the simulated system, which stands still meanwhile. Advance it with run(), measure real time with performance.now(), or raise timeoutMs.`
 const VIRTUAL_TIMER_MESSAGE =
   'a function of the model set an RxJS timer on the virtual clock and returned a promise, but that clock stands still while a promise is awaited. To wait in real time, declare the function async.'
+const REAL_TIMER_MESSAGE =
+  'virtual time advanced while an RxJS timer waited in real time, because an async function of the model had set it. Pass the rxjsScheduler of the cluster or simulation to the operator, or subscribe in a function that is not async.'
 const UNKNOWN_READER_MESSAGE =
   "Date was read while the model awaited a promise. Without the AsyncLocalStorage of Node.js, that read cannot have the virtual clock. Read Date before the first await, or use the system's now."
 
@@ -82,6 +84,8 @@ export class PathClock implements ClockScope {
   private findSystemClock: ClockScope['findClock'] | undefined
   private isSettingUp = true
   private hasUnknownRead = false
+  /** For each real timer of RxJS, tells whether virtual time has advanced while it was pending. */
+  private readonly realTimers = new Map<Subscription, () => boolean>()
   private pendingCall: PendingCall | undefined
   private release: (() => void) | undefined
 
@@ -110,7 +114,17 @@ export class PathClock implements ClockScope {
     this.release ??= holdClocks()
   }
 
-  readonly onTimer = (timer: Subscription): void => void this.pendingCall?.timers.push(timer)
+  readonly onTimer = (timer: Subscription, isVirtual: boolean): void => {
+    if (isVirtual) return void this.pendingCall?.timers.push(timer)
+    const scheduler = this.findClock()?.scheduler
+    if (scheduler === undefined) return
+    const startMs = scheduler.now()
+    const isOvertaken = (): boolean => scheduler.now() !== startMs
+    this.realTimers.set(timer, isOvertaken)
+    timer.add(() => {
+      if (!isOvertaken()) this.realTimers.delete(timer)
+    })
+  }
 
   /** Follows the simulated system that `setup` has returned. */
   follow(findClock: ClockScope['findClock']): void {
@@ -127,9 +141,14 @@ export class PathClock implements ClockScope {
     this.release = undefined
   }
 
-  /** @throws {UsageError} When a function of a simulated path may have read the real time. */
+  /** @throws {UsageError} When a function of a simulated path may have read the real time, or has mixed it with its own. */
   assertOneClock(): void {
-    if (this.hasUnknownRead && this.findClock() !== undefined) throw new UsageError(UNKNOWN_READER_MESSAGE)
+    if (this.findClock() === undefined) return
+    if (this.hasUnknownRead) throw new UsageError(UNKNOWN_READER_MESSAGE)
+    if (![...this.realTimers.values()].some((isOvertaken) => isOvertaken())) return
+    // An interval would keep the process alive.
+    for (const timer of this.realTimers.keys()) timer.unsubscribe()
+    throw new UsageError(REAL_TIMER_MESSAGE)
   }
 
   /** Calls one of the model's functions. The work that it starts keeps this clock. */

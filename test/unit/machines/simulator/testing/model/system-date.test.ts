@@ -189,6 +189,24 @@ test('only an async function can wait for RxJS in real time', async () => {
   await expect(runAction(wait)).rejects.toThrow('declare the function async')
 })
 
+test.for([true, false])('virtual time must not overtake a real RxJS timer (cancelled later: %s)', async (cancels) => {
+  const action = async (simulation: Simulation) => {
+    const subscription = timer(1_000).subscribe()
+    simulation.run('10s')
+    if (cancels) subscription.unsubscribe()
+  }
+  await expect(runAction(action)).rejects.toThrow('Pass the rxjsScheduler')
+})
+
+test('an async function may advance virtual time after a real RxJS timer, and across a virtual one', async () => {
+  const { status } = await runAction(async (simulation) => {
+    await firstValueFrom(timer(1))
+    timer(1_000, simulation.rxjsScheduler).subscribe()
+    simulation.run('10s')
+  })
+  expect(status).toBe('passed')
+})
+
 test.for<[string, () => unknown]>([
   ['a spy', () => vi.spyOn(Date, 'now').mockReturnValue(5)],
   ['an assignment', () => Object.assign(Date, { now: () => 5 })],
