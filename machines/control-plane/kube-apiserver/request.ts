@@ -358,7 +358,8 @@ export const apiRequestMachine = setup({
                     target: '#api-request.handling.buildingObject',
                     actions: 'retry name generation',
                   },
-                  { guard: 'write creates the object', target: '#api-request.done', actions: 'respond AlreadyExists' },
+                  // An apply or update that loses the race to create the object is retried, as in `GuaranteedUpdate`.
+                  { guard: 'request is a create', target: '#api-request.done', actions: 'respond AlreadyExists' },
                   {
                     guard: 'unhealthy pod changed after PDB check',
                     target: '#api-request.done',

@@ -9,7 +9,6 @@ import {
   buildDisruptionBudgetRequest,
   buildQuotaCheckRequest,
   isCrdJustEstablished,
-  isCreatingObject,
   isEtcdWriteStep,
   needsDisruptionBudgetRecheck,
   usesGenerateName,
@@ -48,7 +47,7 @@ export const writeRequestGuards = {
   'eviction needs PDB check': when((context) => buildDisruptionBudgetRequest(context) !== undefined),
   'PDB check failed': when('disruption.response', (_, { rejection: status }) => status !== undefined),
   'unhealthy pod changed after PDB check': when((context) => needsDisruptionBudgetRecheck(context)),
-  'request is a dry-run create': when((context) => isDryRun(context.request) && isCreatingObject(context)),
+  'request is a dry-run create': when((context) => isDryRun(context.request) && isCreateRequest(context.request)),
   'request is a dry run': when(({ request }) => isDryRun(request)),
   'Event needs an etcd lease': when(({ request, lease }) => request.resource === 'events' && lease === undefined),
   'write deletes object from etcd': when(({ step }) => step?.actionType === 'remove'),
@@ -62,9 +61,9 @@ export const writeRequestGuards = {
   ),
   'transaction succeeded': when('etcd.response', (_, event) => isTxnSuccessful(event)),
   'name generation can be retried': when(
-    (context) => isCreatingObject(context) && usesGenerateName(context) && context.attempt + 1 < MAX_NAME_ATTEMPTS,
+    (context) =>
+      isCreateRequest(context.request) && usesGenerateName(context) && context.attempt + 1 < MAX_NAME_ATTEMPTS,
   ),
-  'write creates the object': when(isCreatingObject),
   'object not found': when('etcd.response', (_, event) => getObjectFromEtcdResponse(event) === undefined),
   'call can retry on another etcd member': when(
     'call.lost',
