@@ -2,10 +2,10 @@
  * Refuses a model's machine that reads another actor. A model runs no actor, so the machine would see the first snapshot
  * for ever. See docs/decisions/0075-a-model-reads-no-other-actor.md.
  */
-import { Actor, type AnyActorLogic } from 'xstate'
+import { Actor, type AnyActorLogic, type AnyActorRef, createEmptyActor } from 'xstate'
 import { refuse } from '#runtime/engines/reentry'
 import { ActorHandle } from '#runtime/handles/actor-handle'
-import type { AnnouncedChild } from '#runtime/statechart/xstate-internals'
+import type { AnnouncedChild, ExecutableAction } from '#runtime/statechart/xstate-internals'
 
 interface Readable {
   readonly id: string
@@ -64,6 +64,38 @@ export function refuseSystemMethod(name: string): never {
     `${reader ?? 'a child of the model'}: an action calls system.${name}(), but a model runs no other actor, so it has no system to ask. ` +
       "Keep the actors or their names in the machine's context.",
   )
+}
+
+export const INERT_ACTOR = /* @__PURE__ */ createEmptyActor()
+
+/**
+ * Answers `system.get` during one step. A model's state does not say which actors exist, so the result may only receive
+ * an event or be stopped, on which no path depends.
+ */
+export class ActorLookups {
+  private readonly unused = new Map<unknown, string>()
+
+  find(systemId: string): AnyActorRef {
+    if (reader === undefined) return INERT_ACTOR
+    const actor: AnyActorRef = Object.create(INERT_ACTOR, { send: { value: () => void this.unused.delete(actor) } })
+    this.unused.set(actor, systemId)
+    return actor
+  }
+
+  noteAction({ type, params }: ExecutableAction): void {
+    if (type === 'xstate.sendTo') this.unused.delete((params as { to: unknown }).to)
+    if (type === 'xstate.stopChild') this.unused.delete(params)
+  }
+
+  /** @throws {ActorUsageError} When the step has looked up an actor for another purpose. */
+  assertAllUsed(): void {
+    const [systemId] = this.unused.values()
+    if (systemId === undefined) return
+    refuse(
+      `${reader}: an action calls system.get('${systemId}') without sending to the result, but a model runs no other actor, so it cannot tell whether that one exists. ` +
+        "Call system.get in the target of sendTo, and keep other facts in the machine's context.",
+    )
+  }
 }
 
 /** Prepares a child whose constructor is running. Its own first step may read what it likes: no path depends on that. */

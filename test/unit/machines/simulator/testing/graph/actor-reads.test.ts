@@ -1,5 +1,15 @@
 import { expect, test } from 'vitest'
-import { Actor, type AnyActorRef, assign, createActor, createMachine, enqueueActions, log, sendTo } from 'xstate'
+import {
+  Actor,
+  type AnyActorRef,
+  assign,
+  createActor,
+  createMachine,
+  enqueueActions,
+  log,
+  sendTo,
+  stopChild,
+} from 'xstate'
 import { drawStatechart } from '#machines/diagrams'
 import { createMachineModel, runModel } from '#machines/testing'
 import { createSimulation } from '#runtime/simulation/simulation'
@@ -73,6 +83,11 @@ test.for(['getAll', 'getSnapshot'] as const)('a model is refused if it calls sys
   expect(() => createMachineModel(machine)).toThrow(`brewer: an action calls system.${method}(), but a model runs no`)
 })
 
+test.for(['boiler', 'missing'])('a model is refused if it asks whether the actor %s exists', (name) => {
+  const machine = defineBrewer(checkWith(({ system }) => system.get(name) !== undefined))
+  expect(() => createMachineModel(machine)).toThrow(`brewer: an action calls system.get('${name}') without sending`)
+})
+
 test('the refusal names the actor, and the machine still draws', async () => {
   const machine = defineBrewer(guardWith(readContext))
   expect(() => createMachineModel(machine)).toThrow('the snapshot of the actor "boiler"')
@@ -83,6 +98,10 @@ const nosyChild = createMachine({ context: ({ spawn }) => ({ wasHot: isHot(spawn
 
 test.for<[string, object]>([
   ['sends to a child', actWith([sendTo('boiler', { type: 'heat' }), log('sent')])],
+  ['sends to a peer', actWith(sendTo(({ system }) => system.get('peer'), READY))],
+  ['sends to a peer at its start', { entry: sendTo(({ system }) => system.get('peer'), READY), ...actWith([]) }],
+  ['calls send of a peer', actWith(enqueueActions(({ system }) => system.get('peer').send(READY)))],
+  ['stops a child by its systemId', actWith(stopChild(({ system }) => system.get('boiler')))],
   ['reads itself', checkWith(({ self }) => self.getSnapshot().value === 'idle')],
   ['has a child that reads a grandchild', { invoke: { src: nosyChild }, on: { brew: 'brewing' } }],
 ])('a model is complete if its machine %s', ([, idle]) => {
