@@ -20,7 +20,11 @@ import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scen
 import { checkScenario } from '#testing/search/seeds'
 import { exploreFaults } from '#testing/search/systematic/explore-faults'
 
-const base = createCluster({ nodes: 1 })
+const base = createCluster({
+  nodes: 1,
+  resources: [{ group: 'example.com', version: 'v1', kind: 'Mouse', plural: 'mice', namespaced: true }],
+})
+const mouse = { apiVersion: 'example.com/v1', kind: 'Mouse', metadata: { name: 'a' } }
 const host = 'node-1'
 const brief = { stableFor: 0, lookAhead: 0 }
 const judge = (body: ScenarioBody) => runScenario(scenario('test', {}, body), { cluster: base.fork(), ...brief })
@@ -178,6 +182,39 @@ describe('fromClient', () => {
     expect(start(createCaller(call)).actor.getSnapshot()).toMatchObject({ value, context: { result } })
   })
 
+  test('a custom resource has the plural that the API server serves', () => {
+    const metadata = { name: 'a', namespace: 'default' }
+    const { cluster } = start(createCaller((client) => client.create({ ...mouse, metadata })))
+    expect(cluster.exists('mice', 'a')).toBe(true)
+  })
+
+  test('a failed discovery is the error of the request that needed it', () => {
+    const cluster = base.fork()
+    cluster.faults.crash('kube-apiserver/cp-1')
+    const { actor } = start(
+      createCaller((client) => client.list('mice.example.com')),
+      cluster,
+    )
+    expect(actor.getSnapshot()).toMatchObject({ value: 'failed', context: { result: { code: 0 } } })
+  })
+
+  test.each([
+    ['apply', ['idle', 'idle']],
+    ['create', ['failed', 'idle']],
+  ] as const)('two actors %s one new object at once', (verb, states) => {
+    const cluster = base.fork()
+    const actors = [1, 2].map((value) => cluster.spawn(createCaller((client) => client[verb](configMap('a', value)))))
+    cluster.run('1s')
+    expect(actors.map((actor) => actor.getSnapshot().value).sort()).toEqual(states)
+  })
+
+  test('a function that polls is refused', () => {
+    const poller = createCaller((client) => {
+      while (client.get('nodes', 'missing') === undefined);
+    })
+    expect(() => judgeActor(poller)).toThrow('more than 1000 requests, the last being "get nodes"')
+  })
+
   test('a request times out, and a report keeps the error after a success', () => {
     const cluster = base.fork()
     const fault = cluster.faults.inject({ kind: 'hold-request', user: 'orrery:actor', duration: '5m' })
@@ -215,6 +252,8 @@ describe('fromClient', () => {
     ['synchronous function', async () => 1],
     ['synchronous', () => Promise.resolve()],
     ['needs a namespace', (client) => client.get('pods', 'web')],
+    ['mice.example.com "b" needs a namespace', (client) => client.get('mice.example.com', 'b')],
+    ['mice.example.com "a" needs a namespace', (client) => [client.list('nodes'), client.delete(mouse)]],
     ['did not repeat "create configmaps"', (client) => client.create(configMap('a', counter++))],
   ])('refuses a misuse: %s', (message, call) => {
     expect(() => judgeActor(createCaller(call))).toThrow(message)
@@ -287,8 +326,8 @@ test.each(['stored', 'deleted', 'rejected'])('a Secret that is %s shows in no tr
 })
 
 describe('an actor that writes what it watches', () => {
-  /** Notes each change, and writes when it is idle and has waited for `delayMs`, at most 120 times. */
-  const createRewriter = (getName: (count: number) => string, delayMs?: number) =>
+  /** Notes each change, and writes when it is idle and has waited for `delayMs`, at most `limit` times. */
+  const createRewriter = (getName: (count: number) => string, delayMs?: number, limit = 120) =>
     setup({
       types: { context: {} as { isDirty: boolean; count: number } },
       actors: {
@@ -304,7 +343,7 @@ describe('an actor that writes what it watches', () => {
       invoke: { src: 'maps', input: LISTED, onSnapshot: { actions: assign({ isDirty: true }) } },
       initial: 'idle',
       states: {
-        idle: { always: { guard: ({ context }) => context.isDirty && context.count < 120, target: 'waiting' } },
+        idle: { always: { guard: ({ context }) => context.isDirty && context.count < limit, target: 'waiting' } },
         waiting: delayMs === undefined ? { always: 'writing' } : { after: { [delayMs]: 'writing' } },
         writing: {
           entry: assign(({ context }) => ({ isDirty: false, count: context.count + 1 })),
@@ -317,6 +356,13 @@ describe('an actor that writes what it watches', () => {
     ['fails in a loop', createRewriter(() => 'a'), /rewriter\/node-1 retriggered itself .* on ConfigMap\/default\/a/],
     ['may write on a timer', createRewriter(() => 'a', 10), /^$/],
     ['may write many objects', createRewriter((count) => `a-${count}`), /^$/],
+    ['may record its progress', createRewriter((count) => (count % 4 ? 'status' : `a-${count}`), undefined, 160), /^$/],
+    ['fails in a loop over two objects', createRewriter((count) => `a-${count % 2}`, undefined, 240), /retriggered/],
+    [
+      'is stopped if it keeps creating objects',
+      createRewriter((count) => `a-${count}`, undefined, 1_100),
+      /has created 1000 objects without a pause/,
+    ],
   ])('%s', (_, machine, expected) => {
     expect(formatDiagnostics(judgeActor(machine))).toMatch(expected)
   })

@@ -1,12 +1,15 @@
 /** The actor logic with which a user's machine calls the client of `reconcile`. */
 import type { AnyActorScope, EventObject, Snapshot } from 'xstate'
+import { type CustomResourceOptions, withCustomResources } from '#api/schema/custom-resource'
+import { findResourceByName } from '#api/schema/schema'
 import { getNewestApiProfile } from '#api/versions/profile'
 import { semanticEqual } from '#base/collections/equality'
+import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import { assertSynchronousResult, isProgrammingError } from '#cluster-core/condition'
 import { getRole } from '#faults/targets'
 import { listRequestSecrets } from '#inspection/redaction/cluster-redactor'
-import type { ApiRequest, ApiResponse } from '#protocol/api'
+import type { ApiDiscoverResponse, ApiRequest, ApiResponse } from '#protocol/api'
 import {
   type CallLostEvent,
   call,
@@ -32,9 +35,17 @@ interface History<Input> {
   readonly globals: Pick<VirtualGlobals, 'clockMs' | 'elapsedMs' | 'seed'>
   readonly requests: readonly ClientRequest[]
   readonly responses: readonly ApiResponse[]
+  /** Undefined until a request for a custom resource has led to discovery, which gives its scope and its plural. */
+  readonly customResources?: readonly CustomResourceOptions[]
 }
 
 const TIMEOUT = 'request timeout'
+/** Each response repeats all earlier requests, so a function that polls would take ever longer. */
+const MAX_REQUESTS = 1_000
+
+const extendProfile = memoizeByIdentity((resources: readonly CustomResourceOptions[]) =>
+  withCustomResources(getNewestApiProfile(), resources),
+)
 
 /**
  * Returns actor logic that calls the API for an actor from `cluster.spawn`, as `fromPromise` would call a service. The
@@ -46,7 +57,7 @@ const TIMEOUT = 'request timeout'
  * A `TypeError`, `ReferenceError` or `RangeError` crashes the actor, and `onError` does not get it.
  *
  * @throws {UsageError} When the function is async. The call that advances time throws one when the function misuses the
- *   client, or does not repeat its requests.
+ *   client, does not repeat its requests, or makes more than 1,000.
  * @example
  * const bind = fromClient((client, { pod, node }: { pod: Pod; node: string }) => client.bind(pod, node))
  */
@@ -63,17 +74,39 @@ export function fromClient<Output, Input = undefined>(
     },
     start: (snapshot, scope) => sendLastRequest(snapshot as Waiting, scope),
     transition(snapshot, event, scope: AnyActorScope) {
-      const response = toResponse(event)
-      if (response === undefined) return snapshot
+      const history = recordEvent(snapshot as Waiting, event, scope)
+      if (history === undefined) return snapshot
       scope.emit({ type: 'effects', effects: [cancelTimer(TIMEOUT), closeChannel('')] })
-      hideSecrets(scope, response.list?.objects.values() ?? [response.object])
-      const history = snapshot as Waiting
-      const next = advance(run, { ...history, responses: [...history.responses, response] }, scope)
+      const next = advance(run, history, scope)
       if (next.status === 'active') sendLastRequest(next as Waiting, scope)
       return next
     },
     getPersistedSnapshot: (snapshot) => snapshot,
   })
+}
+
+/** Returns undefined unless the event answers the pending call. */
+function recordEvent<Input>(
+  history: History<Input>,
+  event: EventObject,
+  scope: AnyActorScope,
+): History<Input> | undefined {
+  if (event.type === 'api.discovered') {
+    const customResources = (event as ApiDiscoverResponse).customResources as readonly CustomResourceOptions[]
+    // The last request has not been sent, and may come out differently now.
+    return { ...history, customResources, requests: history.requests.slice(0, -1) }
+  }
+  const response = toResponse(event)
+  if (response === undefined) return undefined
+  hideSecrets(scope, response.list?.objects.values() ?? [response.object])
+  const answered = { ...history, responses: [...history.responses, response] }
+  // A failed discovery fails its request. A second attempt could change that request, which the function must repeat.
+  return needsDiscovery(history) ? { ...answered, customResources: [] } : answered
+}
+
+function needsDiscovery({ requests, customResources }: History<unknown>): boolean {
+  const { resource } = requests.at(-1) as ClientRequest
+  return customResources === undefined && findResourceByName(getNewestApiProfile(), resource) === undefined
 }
 
 /** Runs the function against the responses so far, up to its next request or its end. */
@@ -82,11 +115,11 @@ function advance<Output, Input>(
   history: History<Input>,
   scope: AnyActorScope,
 ): Snapshot<Output> & Partial<History<Input>> {
-  const { responses } = history
+  const { responses, customResources } = history
   const requests: ClientRequest[] = []
   const isSuspended = (): boolean => requests.length > responses.length
   const client = createControllerClient({
-    profile: getNewestApiProfile(),
+    profile: customResources ? extendProfile(customResources) : getNewestApiProfile(),
     caches: {},
     fieldManager: getRole(scope.sessionId),
     defaultNamespace: undefined,
@@ -113,6 +146,11 @@ function advance<Output, Input>(
     const reason = `the function is not deterministic: when run again, it did not repeat "${changed.verb} ${changed.resource}". Pass what it needs as input, and change no variable outside it.`
     throw createRefusal('fromClient', scope, reason)
   }
+  const excess = requests[MAX_REQUESTS]
+  if (excess !== undefined) {
+    const reason = `the function makes more than ${MAX_REQUESTS} requests, the last being "${excess.verb} ${excess.resource}". Wait with fromWatch instead of polling, and divide long work among several calls.`
+    throw createRefusal('fromClient', scope, reason)
+  }
   return isSuspended() ? { ...history, requests, status: 'active', output: undefined, error: undefined } : end
 }
 
@@ -123,12 +161,13 @@ function throwMistake(error: Error, scope: AnyActorScope): never {
   throwFatalError(error)
 }
 
-function sendLastRequest({ requests }: History<unknown>, scope: AnyActorScope): void {
+function sendLastRequest(history: History<unknown>, scope: AnyActorScope): void {
   const { apiserver, user } = getConnection('fromClient', scope)
-  const request: ApiRequest = { type: 'api.request', user, ...(requests.at(-1) as ClientRequest) }
+  const request: ApiRequest = { type: 'api.request', user, ...(history.requests.at(-1) as ClientRequest) }
   hideSecrets(scope, listRequestSecrets(request))
   const timeout = setTimer(TIMEOUT, REQUEST_TIMEOUT_MS, { type: TIMEOUT })
-  scope.emit({ type: 'effects', effects: [call(apiserver, request), timeout] })
+  const send = needsDiscovery(history) ? call(apiserver, { type: 'api.discover' }) : call(apiserver, request)
+  scope.emit({ type: 'effects', effects: [send, timeout] })
 }
 
 function toResponse(event: EventObject): ApiResponse | undefined {

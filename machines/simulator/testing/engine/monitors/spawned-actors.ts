@@ -1,6 +1,11 @@
 /** Monitors the watches of the user's spawned actors. It reads the trace, and does not change the run. */
 import { formatObjectId } from '#api/assumptions/assumption'
-import type { WriteRequestContext } from '#control-plane/kube-apiserver/request/context'
+import {
+  getTargetObjectName,
+  getWriteEtcdKey,
+  isCreatingObject,
+  type WriteRequestContext,
+} from '#control-plane/kube-apiserver/request/context'
 import { describeUnlistedWatch, findWatchProgress } from '#inspection/summaries/spawned-actors'
 import type { InformerCacheChanged } from '#protocol/cache'
 import type { EtcdResponse } from '#protocol/etcd'
@@ -20,7 +25,41 @@ import type { Monitor, RunContext } from '../run-context.ts'
 import { getChangeId, listChangeIds, MAX_SELF_TRIGGERED_RECONCILES } from './user-code.ts'
 
 /** The events that answer an actor's own calls. */
-const RESPONSE_EVENTS = ['api.response', 'call.lost', 'kubectl.finished']
+const RESPONSE_EVENTS = ['api.response', 'api.discovered', 'call.lost', 'kubectl.finished']
+
+/** How many objects an actor may create without a pause. Each watched object that it has not created allows more. */
+const CREATION_LIMIT = { count: 1_000, perWatchedObject: 5, pauseMs: 100 }
+
+/** Ends a run before a loop that creates objects fills the memory. The loop might have ended, so there is no verdict. */
+class CreationLimiter {
+  private readonly root: Address
+  private burstSize = 0
+  private limit = 0
+  private lastCreatedAtMs = 0
+  watchedObjectCount = 0
+
+  constructor(root: Address) {
+    this.root = root
+  }
+
+  count(context: WriteRequestContext, atMs: number): void {
+    if (atMs - this.lastCreatedAtMs >= CREATION_LIMIT.pauseMs) this.burstSize = 0
+    this.lastCreatedAtMs = atMs
+    this.burstSize++
+    // The limit stops rising, because watched objects may stem from the actor's own, as the pods of its Jobs do.
+    if (this.burstSize <= CREATION_LIMIT.count)
+      this.limit = CREATION_LIMIT.count + CREATION_LIMIT.perWatchedObject * this.watchedObjectCount
+    if (this.burstSize < this.limit) return
+    throw new RunEndedError('inconclusive', {
+      kind: 'coverage',
+      property: `the actor ${this.root} stops creating objects`,
+      message: `the actor ${this.root} has created ${this.burstSize} objects without a pause, the last being ${context.request.resource} "${getTargetObjectName(context)}", so the run was stopped`,
+      details: [
+        `If each new object triggers the next, give it a fixed name. If all are intended, wait ${CREATION_LIMIT.pauseMs}ms between batches.`,
+      ],
+    })
+  }
+}
 
 /**
  * Detects that one actor keeps rewriting an object that it watches. An outside event is a timer, a message from another
@@ -29,7 +68,10 @@ const RESPONSE_EVENTS = ['api.response', 'call.lost', 'kubectl.finished']
  */
 class HotLoopDetector {
   /** The actor's writes, by the ID that `getChangeId` gives to the resulting change. */
-  readonly writes = new Set<string>()
+  private readonly writes = new Set<string>()
+  /** The etcd keys that the actor has written since an outside event last started a child. */
+  private readonly writtenKeys = new Set<string>()
+  private readonly creations: CreationLimiter
   /** For each object, how many children have changed it since an outside event last started one. */
   private readonly streaks = new Map<string, { readonly length: number; readonly childCount: number }>()
   private readonly root: Address
@@ -40,12 +82,26 @@ class HotLoopDetector {
 
   constructor(root: Address) {
     this.root = root
+    this.creations = new CreationLimiter(root)
+  }
+
+  observeWrite(context: WriteRequestContext, response: EtcdResponse, atMs: number): void {
+    const ids = listChangeIds(context, response)
+    if (ids.length === 0) return
+    for (const id of ids) this.writes.add(id)
+    if (isCreatingObject(context)) this.creations.count(context, atMs)
+    // Going on to another object is progress, which the actor may well record in a status each time.
+    const key = getWriteEtcdKey(context)
+    if (!this.writtenKeys.has(key)) this.streaks.clear()
+    this.writtenKeys.add(key)
   }
 
   observe({ event, from }: TraceRecord, { ordinaryTimer }: ActorStepSnapshots): void {
     if (event.type === ACTOR_START_EVENT) {
       this.childCount++
-      if (this.isHandlingOutsideEvent) this.streaks.clear()
+      if (!this.isHandlingOutsideEvent) return
+      this.streaks.clear()
+      this.writtenKeys.clear()
     } else if (RESPONSE_EVENTS.includes(event.type)) this.isHandlingOutsideEvent = false
     else if (ordinaryTimer !== undefined || getRootAddress(from) !== this.root) this.countOutsideEvent()
   }
@@ -54,7 +110,9 @@ class HotLoopDetector {
     this.isHandlingOutsideEvent = false
     for (const delta of deltas) {
       const object = delta.current ?? delta.previous
-      if (object && this.writes.has(getChangeId(delta))) this.extendStreak(formatObjectId(object.kind, object.metadata))
+      const isOwnChange = this.writes.has(getChangeId(delta))
+      if (!isOwnChange && delta.previous === undefined) this.creations.watchedObjectCount++
+      if (object && isOwnChange) this.extendStreak(formatObjectId(object.kind, object.metadata))
       else this.countOutsideEvent()
     }
   }
@@ -107,7 +165,7 @@ function createHotLoopSink(): TraceSink {
     if (machine === 'api-request' && event.type === 'etcd.response') {
       const context = before?.context as WriteRequestContext
       const writer = detectors.get(findActorOfUser(context.request.user))
-      if (writer !== undefined) for (const id of listChangeIds(context, event as EtcdResponse)) writer.writes.add(id)
+      writer?.observeWrite(context, event as EtcdResponse, record.at)
     }
     if (!isXStateSnapshot(after)) return
     const { root } = after.identity
