@@ -11,6 +11,7 @@ import { createCluster } from '#cluster/create'
 import { canHit, resolveAim } from '#faults/aim'
 import { FAULT_KINDS, type Fault, parseFault } from '#faults/kinds'
 import { listChanges } from '#inspection/changes/changes'
+import { describeFacts } from '#inspection/summaries/facts'
 import { findDecidingActor } from '#inspection/trace/deciding-actor'
 import { ClusterTrace } from '#inspection/trace/trace'
 import type { ApiObject } from '#protocol/objects'
@@ -299,6 +300,24 @@ test.each([
   ['runKubectl', createMachine({ invoke: { src: runKubectl, input: 'scale deploy/wbe --replicas=2', onError: {} } })],
 ])('a failure gives the last error of %s', (_, machine) => {
   expect(formatDiagnostics(judgeActor(machine, false))).toMatch(/Actors: .*got its last error at .*wbe/)
+})
+
+const createNodeWriter = (verb: 'update' | 'updateStatus', status: object) =>
+  createCaller((client) =>
+    client.list('nodes').map((node) => client[verb]({ ...node, status: { ...node.status, ...status } })),
+  )
+
+test.each([
+  ['an empty watch', createWatcher('nodes', { labelSelector: 'a=b' }), /seen no nodes with labelSelector "a=b"/],
+  ['a watch with objects', createWatcher('nodes', {}), /^$/],
+  ['an ignored status', createNodeWriter('update', { phase: 'Pending' }), /nodes with a new status, which the API/],
+  ['an unchanged status', createNodeWriter('update', {}), /^$/],
+  ['a stored status', createNodeWriter('updateStatus', { phase: 'Pending' }), /^$/],
+])('the facts about an actor with %s', (_, machine, expected) => {
+  const cluster = base.fork()
+  // The controllers are still updating the new node, which would cause a conflict.
+  cluster.run('1s')
+  expect(describeFacts(start(machine, cluster).cluster).join()).toMatch(expected)
 })
 
 test.each(['stored', 'deleted', 'rejected'])('a Secret that is %s shows in no trace or report', (fate) => {

@@ -98,7 +98,10 @@ test('a final state ends supervision, even if it is the first state', () => {
   cluster.faults.inject(powerCut)
   cluster.run('1m')
   expect([actor, instant].map((each) => each.getSnapshot().status)).toEqual(['done', 'done'])
-  expect(describeFacts(cluster)).toEqual([])
+  expect(describeFacts(cluster)).toEqual([
+    expect.stringContaining('lamp/node-1 has ended in its final state broken'),
+    expect.stringContaining('final state end'),
+  ])
 })
 
 test('an actor that is refused does not start again', () => {

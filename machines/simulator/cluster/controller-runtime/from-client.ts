@@ -1,14 +1,16 @@
 /** The actor logic with which a user's machine calls the client of `reconcile`. */
 import type { AnyActorScope, EventObject, Snapshot } from 'xstate'
 import { type CustomResourceOptions, withCustomResources } from '#api/schema/custom-resource'
-import { findResourceByName } from '#api/schema/schema'
+import { type ApiProfile, findResourceByName } from '#api/schema/schema'
 import { getNewestApiProfile } from '#api/versions/profile'
 import { semanticEqual } from '#base/collections/equality'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
+import { isRecord } from '#base/collections/records'
 import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import { assertSynchronousResult, isProgrammingError } from '#cluster-core/condition'
 import { getRole } from '#faults/targets'
 import { listRequestSecrets } from '#inspection/redaction/cluster-redactor'
+import { noteIgnoredStatus } from '#inspection/summaries/spawned-actors'
 import type { ApiDiscoverResponse, ApiRequest, ApiResponse } from '#protocol/api'
 import {
   type CallLostEvent,
@@ -22,6 +24,7 @@ import { ActorUsageError, UsageError } from '#runtime/base/options/usage-error'
 import { withLogicKind } from '#runtime/engines/xstate/actor-kind'
 import { throwFatalError } from '#runtime/engines/xstate/step'
 import { getStepElapsedMs, type VirtualGlobals, withVirtualGlobals } from '#runtime/engines/xstate/virtual-globals'
+import { getRootAddress } from '#runtime/handles/spawned'
 import { type ClientLogic, createRefusal, getConnection, hideSecrets } from '../commands/actor-connection.ts'
 import { type ClientRequest, copyJson, createControllerClient } from './client.ts'
 import { toTransportError } from './machine.ts'
@@ -99,9 +102,25 @@ function recordEvent<Input>(
   const response = toResponse(event)
   if (response === undefined) return undefined
   hideSecrets(scope, response.list?.objects.values() ?? [response.object])
+  const request = history.requests.at(-1) as ClientRequest
+  if (isStatusIgnored(getProfile(history), request, response))
+    scope.emit({ type: 'effects', effects: [noteIgnoredStatus(getRootAddress(scope.sessionId), request.resource)] })
   const answered = { ...history, responses: [...history.responses, response] }
   // A failed discovery fails its request. A second attempt could change that request, which the function must repeat.
   return needsDiscovery(history) ? { ...answered, customResources: [] } : answered
+}
+
+const getProfile = ({ customResources }: History<unknown>): ApiProfile =>
+  customResources ? extendProfile(customResources) : getNewestApiProfile()
+
+function isStatusIgnored(profile: ApiProfile, request: ClientRequest, { object }: ApiResponse): boolean {
+  const { verb, resource, subresource, body } = request
+  if (object === undefined || subresource !== undefined || verb === 'create') return false
+  if (!findResourceByName(profile, resource)?.subresourceInfos.some(({ name }) => name === 'status')) return false
+  const sent = isRecord(body) ? body['status'] : undefined
+  const stored: unknown = Reflect.get(object, 'status')
+  if (!isRecord(sent)) return false
+  return Object.keys(sent).some((field) => !isRecord(stored) || !semanticEqual(sent[field], stored[field]))
 }
 
 function needsDiscovery({ requests, customResources }: History<unknown>): boolean {
@@ -115,11 +134,11 @@ function advance<Output, Input>(
   history: History<Input>,
   scope: AnyActorScope,
 ): Snapshot<Output> & Partial<History<Input>> {
-  const { responses, customResources } = history
+  const { responses } = history
   const requests: ClientRequest[] = []
   const isSuspended = (): boolean => requests.length > responses.length
   const client = createControllerClient({
-    profile: customResources ? extendProfile(customResources) : getNewestApiProfile(),
+    profile: getProfile(history),
     caches: {},
     fieldManager: getRole(scope.sessionId),
     defaultNamespace: undefined,

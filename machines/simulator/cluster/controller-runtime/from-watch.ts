@@ -86,6 +86,7 @@ export function fromWatch(name: string): WatchLogic<ApiObject> {
       filter: parseFilter(resource, input, scope),
       byKey: SortedMap.of(),
       hasListed: false,
+      hasMatched: false,
       isSilent: true,
     }),
     start(snapshot, scope: AnyActorScope) {
@@ -141,5 +142,6 @@ function applyDeltas(state: WatchState, { deltas }: InformerCacheChanged, scope:
   }
   const objects = Object.freeze([...byKey.values()])
   const isSilent = state.hasListed && changes.length === 0
-  return { ...state, byKey, objects, changes: Object.freeze(changes), hasListed: true, listError: undefined, isSilent }
+  const progress = { hasListed: true, hasMatched: state.hasMatched || changes.length > 0, listError: undefined }
+  return { ...state, ...progress, byKey, objects, changes: Object.freeze(changes), isSilent }
 }

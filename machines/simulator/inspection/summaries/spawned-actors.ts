@@ -1,6 +1,6 @@
 /** What a report says about the user's spawned actors. Each line is a recorded fact, which need not be a cause. */
 import { isRecord } from '#base/collections/records'
-import type { Address } from '#runtime/actor/contract'
+import type { Address, Effect } from '#runtime/actor/contract'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { listActorSubtree } from '#runtime/actor-system/lifecycle'
 import { countRestarts, isSupervised } from '#runtime/actor-system/supervision'
@@ -16,10 +16,14 @@ import { abbreviateValue } from '../recording/abbreviate.ts'
 /** The limit applies to each sort of fact, so that many children with one error do not hide a restart. */
 const MAX_LISTED = 3
 
-/** What the snapshot of a `fromWatch` actor tells about its first list. */
+/** What the snapshot of a `fromWatch` actor tells about its progress. */
 export interface WatchProgress {
   readonly resource: string
   readonly hasListed: boolean
+  /** Whether the watch has ever had an object. */
+  readonly hasMatched: boolean
+  /** The namespace and the selectors. */
+  readonly filter: object
   /** The message with which the API server has last rejected the list. */
   readonly listError?: string | undefined
 }
@@ -33,11 +37,27 @@ export function findWatchProgress(snapshot: ActorSnapshot | undefined): WatchPro
 export const describeUnlistedWatch = (root: Address, { resource, listError }: WatchProgress): string =>
   `a watch of ${root} has never listed ${resource}: ${listError ?? 'no response has arrived'}`
 
-/** Describes the watches without a list, the last errors of children, the restarts, and the actors that are down. */
+const IGNORED_STATUS_TOPIC = 'ignored-status'
+
+/** Records that an actor has sent a new status to a resource instead of its status subresource. */
+export function noteIgnoredStatus(root: Address, resource: string): Effect {
+  return { do: 'note', topic: IGNORED_STATUS_TOPIC, key: `${root} ${resource}`, value: { root, resource } }
+}
+
+function describeIgnoredStatuses({ notes }: ActorSystem): string[] {
+  const writes = (notes.get(IGNORED_STATUS_TOPIC)?.values() ?? []) as { root: Address; resource: string }[]
+  return writes.map(
+    ({ root, resource }) =>
+      `${root} has written ${resource} with a new status, which the API server ignored. Only updateStatus changes it.`,
+  )
+}
+
+/** Describes the empty watches, ignored statuses, last errors of children, restarts, and actors that no longer run. */
 export function describeSpawnedActors(system: ActorSystem): string[] {
   const roots = listSpawnedActors(system)
   const sorts = [
     roots.flatMap((root) => describeWatches(system, root)),
+    describeIgnoredStatuses(system),
     describeLastErrors(system, roots),
     roots.flatMap((root) => describeRestarts(system, root)),
     listSpawnedActors(system, 'stopped').map((root) =>
@@ -45,11 +65,28 @@ export function describeSpawnedActors(system: ActorSystem): string[] {
         ? `${root} is down, and has not restarted yet`
         : `${root} was ended by stop()`,
     ),
+    roots.flatMap((root) => describeFinalState(system, root)),
+    roots.flatMap((root) => describeEmptyWatches(system, root)),
   ]
   return sorts.flatMap((lines) =>
     lines.length > MAX_LISTED ? [...lines.slice(0, MAX_LISTED), `… and ${lines.length - MAX_LISTED} more`] : lines,
   )
 }
+
+function describeFinalState(system: ActorSystem, root: Address): string[] {
+  const snapshot = system.peek(root) ?? system.peekFinal(root)
+  if (!isXStateSnapshot(snapshot) || snapshot.xstate.status !== 'done' || isStandInActor(system, root)) return []
+  return [`${root} has ended in its final state ${formatStateValue(snapshot.value)}, and does not start again`]
+}
+
+const describeEmptyWatches = (system: ActorSystem, root: Address): string[] =>
+  listActorSubtree(system.internals, root).flatMap((address) => {
+    const watch = findWatchProgress(system.peek(address))
+    if (!watch?.hasListed || watch.hasMatched) return []
+    const filters = Object.entries(watch.filter).flatMap(([field, value]) => (value ? `${field} "${value}"` : []))
+    const selection = filters.length === 0 ? '' : ` with ${filters.join(' and ')}`
+    return `a watch of ${root} has seen no ${watch.resource}${selection} since it started`
+  })
 
 const describeWatches = (system: ActorSystem, root: Address): string[] =>
   listActorSubtree(system.internals, root).flatMap((address) => {
