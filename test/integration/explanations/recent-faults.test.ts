@@ -125,3 +125,18 @@ test('a load balancer that waits for a stopped manager lists that fault, and doe
   expect(text).toMatch(/no controller provides a load balancer.*stop cloud-controller-manager/s)
   expect(text).not.toContain('option')
 })
+
+test('each failure of a model has the faults of its own run', async () => {
+  const stop = (process: string) => (cluster: Cluster) => void cluster.faults.stop(process)
+  const { failures } = await runModel({
+    machine: createMachine({ initial: 'up', states: { up: { on: { a: 'left', b: 'right' } }, left: {}, right: {} } }),
+    setup: () => forkCluster(),
+    events: { a: stop('kube-proxy/node-1'), b: stop('kubelet/node-1') },
+    states: { '*': (cluster, { value }) => cluster.exists('namespaces', value === 'up' ? 'default' : 'missing') },
+    within: '1s',
+  })
+  expect(failures.map(({ recentFaults }) => recentFaults?.[0]?.text).sort()).toEqual([
+    expect.stringContaining('kube-proxy'),
+    expect.stringContaining('kubelet'),
+  ])
+})

@@ -71,17 +71,22 @@ function addExplanation<F extends Diagnostic>(cluster: Cluster, failure: F): F {
 export const hasPrograms = ({ options }: Cluster): boolean =>
   options.images.some(({ program }) => program !== undefined)
 
-/** Explains the first failure, which is the one that has ended the run. The others get only their faults. */
+/**
+ * Explains the first failure, which is the one that has ended the run. The others get only their faults.
+ *
+ * @param findCluster Returns the cluster of the failure with an index, if the failures come from several runs.
+ */
 export function explainVerdict<V extends { readonly failures: readonly Diagnostic[] }>(
   cluster: Cluster,
   verdict: V,
+  findCluster: (index: number) => Cluster | undefined = () => cluster,
 ): V {
   const [first, ...others] = verdict.failures
   if (first === undefined) return verdict
-  const addFaults = (failure: Diagnostic): Diagnostic => ({
-    ...failure,
-    ...getRedactor(cluster).redactData(findRecentFaults(cluster, failure)),
-  })
+  const addFaults = (failure: Diagnostic, index: number): Diagnostic => {
+    const own = findCluster(index + 1)
+    return own === undefined ? failure : { ...failure, ...getRedactor(own).redactData(findRecentFaults(own, failure)) }
+  }
   return { ...verdict, failures: [explainFailure(cluster, first), ...others.map(addFaults)] }
 }
 
