@@ -26,8 +26,13 @@ interface ScopeStorage {
 /** The real function is saved now, because paths and fake timers replace it. */
 const readStopwatchMs = Date.now
 
+/** A model's other limit in real time is ten minutes, which a user would take for a hang. */
+const DEFAULT_POLLING_LIMIT_MS = 10_000
+/** A slow function that only logs when it begins and ends is no loop. */
+const MIN_POLLS = 10
+
 const describePolling = (timeoutMs: number): string =>
-  `a function of the model has read the same Date for over ${timeoutMs} ms of real time. Date is the virtual clock of the simulated system, which stands still meanwhile. Advance it with run(), measure real time with performance.now(), or raise timeoutMs.`
+  `a function of the model has read the same Date for over ${timeoutMs} ms of real time. Date is the virtual clock of the simulated system, which stands still meanwhile. Advance it with run(), measure real time with performance.now(), or give testModel a longer timeoutMs.`
 const VIRTUAL_TIMER_MESSAGE =
   'a function of the model set an RxJS timer on the virtual clock and returned a promise, but that clock stands still while a promise is awaited. To wait in real time, declare the function async.'
 const REAL_TIMER_MESSAGE =
@@ -56,13 +61,18 @@ class PendingCall {
   reject: ((error: UsageError) => void) | undefined
   private dateMs: number | undefined
   private firstReadMs = 0
+  private readCount = 0
 
-  /** Ends the call if it has read the same virtual time for more than `timeoutMs` of real time. */
+  /** Ends the call if it has kept reading the same virtual time for more than `timeoutMs` of real time. */
   noteRead(dateMs: number, timeoutMs: number): void {
     const realMs = readStopwatchMs()
-    if (dateMs !== this.dateMs) this.firstReadMs = realMs
-    this.dateMs = dateMs
-    if (realMs - this.firstReadMs <= timeoutMs) return
+    if (dateMs !== this.dateMs) {
+      this.dateMs = dateMs
+      this.firstReadMs = realMs
+      this.readCount = 0
+    }
+    this.readCount++
+    if (this.readCount < MIN_POLLS || realMs - this.firstReadMs <= timeoutMs) return
 
     const error = new UsageError(describePolling(timeoutMs))
     // An exception in a timer's callback would end the process, so only a loop that never yields gets one.
@@ -90,7 +100,7 @@ export class PathClock implements ClockScope {
   private release: (() => void) | undefined
 
   /** @param timeoutMs The model's limit in real time, or 0 for none. */
-  constructor(timeoutMs: number) {
+  constructor(timeoutMs = DEFAULT_POLLING_LIMIT_MS) {
     this.timeoutMs = timeoutMs || Infinity
     const { storage } = this
     setAsyncScopeSource(() => (storage === undefined ? UNKNOWN_SCOPE : storage.getStore()))

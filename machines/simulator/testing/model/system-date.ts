@@ -7,11 +7,11 @@ import { type Task, wrapTask } from '../engine/task.ts'
 import { findRealClock } from './external-run.ts'
 import { PathClock } from './path-clock.ts'
 import { findCluster, findSimulation } from './path-run.ts'
-import { DEFAULT_STEP_TIMEOUT_MS, type ParsedModelTest } from './test-options.ts'
+import type { ParsedModelTest } from './test-options.ts'
 
 /** Calls `setup`, and runs a task on the system that it returns. Both have the time of that system, if it is simulated. */
 export function* withNewSystem<T>(test: ParsedModelTest, use: (system: unknown) => Task<T>): Task<T> {
-  const clock = new PathClock(test.timeoutMs ?? DEFAULT_STEP_TIMEOUT_MS)
+  const clock = new PathClock(test.timeoutMs)
   try {
     const system = yield runInClockScope(clock, test.setup)
     followSystem(clock, system)
