@@ -14,21 +14,57 @@ export interface SequenceMessage {
   /** If this equals `from`, the label is drawn as a note on that lane. */
   readonly to: string
   readonly label: string
-  /** What the label is about, such as `Pod web-* ×3`. */
+  /** A detail that follows the label in grey, such as `on node-1`. */
   readonly sublabel?: string
-  /** A watch event is dashed, and has the step and time of the reaction to it. The other kinds span all lanes. */
-  readonly kind?: 'command' | 'fault' | 'recovery' | 'note' | 'skip' | 'watch'
+  /**
+   * A `watch` is the recorded delivery of a watch event, and is dashed. The other kinds span all lanes: a `wait` marks
+   * a time in which nothing is drawn, and a `fold` stands for the rows in `folded`.
+   */
+  readonly kind?: 'command' | 'fault' | 'recovery' | 'note' | 'skip' | 'watch' | 'wait' | 'fold'
   readonly isFailure?: boolean
   /** The lane whose request a note belongs to. */
   readonly onBehalfOf?: string
+  /** The row's number, from 1. Rows that span all lanes, and folded rows, have none. */
+  readonly number?: number
+  /** The lane in which the receiver stored this write. It is drawn as a second arrow, with the label `store`. */
+  readonly storedIn?: string
+  /** The steps of all messages that the row stands for, if there are several, as for three pods that are created. */
+  readonly steps?: readonly number[]
+  /** The rows that a fold hides, in their order. */
+  readonly folded?: readonly SequenceMessage[]
+  /** The numbers of the first and the last row that a fold repeats. */
+  readonly repeats?: readonly [first: number, last: number]
+}
+
+/** The name by which labels refer to an object, such as `web-A1` for the pod `web-5f5794754f-xhhqg`. */
+export interface ShortName {
+  readonly short: string
+  readonly full: string
+  /** Names with the same index share a colour. Without one, the name is plain text. */
+  readonly colourIndex?: number
+}
+
+/** A heading above adjacent lanes, such as `control plane`. */
+export interface LaneGroup {
+  readonly title: string
+  readonly lanes: readonly string[]
 }
 
 export interface SequenceDiagram {
-  /** From left to right. */
+  /** The IDs of the lanes, from left to right. */
   readonly lanes: readonly string[]
   readonly messages: readonly SequenceMessage[]
   /** The number of matching messages that were left out because of a limit. */
   readonly omitted: number
+  /** The heading of each lane whose ID is not its heading. */
+  readonly laneTitles?: Readonly<Record<string, string>>
+  readonly groups?: readonly LaneGroup[]
+  /** Each is coloured where it is a whole word of a label, and the key below the picture gives its full name. */
+  readonly names?: readonly ShortName[]
+  /** Says what the picture leaves out. */
+  readonly caption?: string
+  /** The virtual time from which the printed times count. Default: they are those of the run. */
+  readonly originMs?: number
 }
 
 const LANE_WIDTH_PX = 116
