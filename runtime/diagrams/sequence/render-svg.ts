@@ -1,0 +1,142 @@
+/** Assembles the lanes, rows and footnotes of a sequence diagram, for a document, the inspector or a slide. */
+import { isBanner, type SequenceDiagram, type SequenceMessage } from '../sequence.ts'
+import type { Figure } from '../slides.ts'
+import { type DiagramTheme, type ExtraRules, renderRect, renderSvgDocument, renderText } from '../svg.ts'
+import { LINE_HEIGHT_PX, measureText, wrapText } from '../text.ts'
+import { formatRowTime, listFootnotes, listGroupSpans } from './annotations.ts'
+import { assignNameColours, layoutLabel, renderLabel } from './label.ts'
+import {
+  GROUP_TITLE_PX,
+  type LaneLayout,
+  layoutLanes,
+  renderGroups,
+  renderLaneHeads,
+  renderLifelines,
+} from './lanes.ts'
+import { type RowFrame, renderRow } from './rows.ts'
+
+const MARGIN_PX = 10
+
+const listExtraRules: ExtraRules = (colors) => [
+  `.lane-group{fill:${colors.line};fill-opacity:.13}`,
+  `.fold{stroke:${colors.link};stroke-width:1.5}`,
+  `.fault-banner{fill:${colors.badFill};stroke:${colors.bad}}`,
+  `.recovery-banner{fill:${colors.goodFill};stroke:${colors.good}}`,
+  `.failed-row>.line{stroke:${colors.bad}}`,
+  `.failed-row>.group{stroke:${colors.bad}}`,
+  `.failed-row>.head{fill:${colors.bad}}`,
+]
+
+/** The horizontal layout, which the slides of one diagram can share. */
+export interface Columns extends LaneLayout, RowFrame {
+  readonly formatTime: (row: SequenceMessage) => string
+}
+
+/** @param targetWidthPx Default: the width that the labels need. */
+export function layoutColumns(diagram: SequenceDiagram, targetWidthPx?: number): Columns {
+  // In a path from a search, the clock stands still.
+  const hasTimes = diagram.messages.some(({ atMs }) => atMs > 0)
+  const formatTime = (row: SequenceMessage): string => (hasTimes ? formatRowTime(row, diagram.originMs) : '')
+  const timesPx = diagram.messages.reduce((widest, row) => Math.max(widest, measureText(formatTime(row))), 0)
+  const left = timesPx + 2 * MARGIN_PX
+  const colours = assignNameColours(diagram)
+  const layout = layoutLanes(diagram, colours, left, targetWidthPx)
+  const getLaneX = (lane: string): number => layout.lanes.get(lane)?.x ?? left
+  return { ...layout, left, right: layout.width - MARGIN_PX, colours, formatTime, getLaneX }
+}
+
+/** Returns the diagram with only the lanes that its rows use. */
+export function dropUnusedLanes(diagram: SequenceDiagram): SequenceDiagram {
+  const used = new Set(diagram.messages.flatMap((row) => (isBanner(row) ? [] : [row.from, row.to, row.storedIn])))
+  return { ...diagram, lanes: diagram.lanes.filter((lane) => used.has(lane)) }
+}
+
+interface BodyOptions {
+  readonly top: number
+  /** The lifelines reach at least this far down. */
+  readonly minBottom?: number
+  readonly rowGapPx?: number
+  readonly currentRow?: SequenceMessage | undefined
+}
+
+function renderRows(rows: readonly SequenceMessage[], columns: Columns, options: BodyOptions) {
+  const elements: string[] = []
+  const extents = new Map<number | undefined, { readonly top: number; readonly bottom: number }>()
+  let top = options.top
+  let previousTime = ''
+  for (const row of rows) {
+    const { svg, y, bottom } = renderRow(row, columns, top)
+    const isCurrent = row === options.currentRow
+    const time = columns.formatTime(row)
+    const showsTime = time !== '' && (time !== previousTime || isCurrent)
+    const timeCorner = { x: columns.left - MARGIN_PX - measureText(time), y: y - LINE_HEIGHT_PX / 2 }
+    const classes = [isCurrent && 'taken active', row.isFailure && 'failed-row'].filter(Boolean).join(' ')
+    const attributes = [
+      classes && ` class="${classes}"`,
+      row.kind === 'wait' ? '' : ` data-step="${row.step}"`,
+      row.kind === 'fold' ? ' data-fold=""' : '',
+    ]
+    elements.push(`<g${attributes.join('')}>${renderText(showsTime ? [time] : [], timeCorner, 'muted')}${svg}</g>`)
+    extents.set(row.number, { top, bottom })
+    previousTime = time || previousTime
+    top = bottom + (options.rowGapPx ?? 0)
+  }
+  // A bracket marks the rows that a fold repeats, if they are on this page.
+  const brackets = rows.flatMap(({ repeats = [] }) => {
+    const [first, last] = repeats.map((number) => extents.get(number))
+    if (!first || !last) return []
+    return `<path class="line fold" d="M${columns.left + 2} ${first.top + 4}h-6V${last.bottom}h6"/>`
+  })
+  return { elements: [...elements, ...new Set(brackets)], bottom: top + MARGIN_PX }
+}
+
+/** Renders the headings of the lanes, and the rows below them. The figure ends where the lifelines do. */
+export function renderBody(diagram: SequenceDiagram, columns: Columns, options: BodyOptions): Figure {
+  const { width } = columns
+  const headsTop = options.top + (listGroupSpans(diagram).length > 0 ? GROUP_TITLE_PX : 0)
+  const headsBottom = headsTop + columns.headHeightPx
+  const rows = renderRows(diagram.messages, columns, { ...options, top: headsBottom + 8 })
+  const height = Math.max(rows.bottom, options.minBottom ?? 0)
+  const elements = [
+    ...renderLifelines(diagram, columns, headsBottom, height),
+    ...rows.elements,
+    // A viewer may pin this group while the rows scroll beneath it.
+    '<g class="lanes">',
+    renderRect({ x: 0, y: 0, width, height: headsBottom }, 'paper', 0),
+    ...renderGroups(diagram, columns, options.top),
+    ...renderLaneHeads(columns, headsTop),
+    '</g>',
+  ]
+  return { title: 'Sequence diagram', width, height, elements, notes: [], listExtraRules }
+}
+
+/** Returns the first row if it is the only command, because everything else then follows from it. */
+function findTitleRow([first, ...rest]: readonly SequenceMessage[]): SequenceMessage | undefined {
+  const hasOtherSection = rest.some(({ kind }) => kind === 'command' || kind === 'fault' || kind === 'recovery')
+  return first?.kind === 'command' && !first.isFailure && !hasOtherSection ? first : undefined
+}
+
+/** @param options.currentRow The element of `diagram.messages` to highlight. */
+export function renderSequenceSvg(
+  diagram: SequenceDiagram,
+  options: { readonly theme?: DiagramTheme | undefined; readonly currentRow?: SequenceMessage | undefined } = {},
+): string {
+  const columns = layoutColumns(diagram)
+  const { left, right, width } = columns
+  // A title has no time beside it, which is a loss unless the times count from it.
+  const titleRow = diagram.originMs === undefined ? undefined : findTitleRow(diagram.messages)
+  const title = titleRow && layoutLabel(titleRow, columns.colours, right - left)
+  const messages = diagram.messages.slice(title ? 1 : 0)
+  const top = title ? title.height + 26 : MARGIN_PX
+  const body = renderBody({ ...diagram, messages }, columns, { top, currentRow: options.currentRow })
+  const footnotes = listFootnotes(diagram).flatMap((text) => wrapText(text, right - left))
+  const footnotesTop = body.height + columns.headHeightPx + MARGIN_PX
+  const elements = [
+    ...body.elements,
+    title ? renderLabel(title, { x: left, y: 14 }) : '',
+    ...renderLaneHeads(columns, body.height),
+    renderText(footnotes, { x: left, y: footnotesTop }, 'muted'),
+  ]
+  const height = footnotesTop + footnotes.length * LINE_HEIGHT_PX + MARGIN_PX
+  return renderSvgDocument(body.title, { width, height }, elements, options.theme, listExtraRules)
+}
