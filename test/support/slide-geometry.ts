@@ -2,11 +2,10 @@
  * Measures the text of a slide from its SVG. Each line has a `textLength`, so its width is the same in every browser
  * and font. slideshow.test.ts compares these boxes with those of Chromium.
  */
-import type { Box } from '#runtime/diagrams/svg'
+import { type Box, readSvgSize } from '#runtime/diagrams/svg'
 
 /** The ascent and descent of DejaVu Sans, in em. Helvetica, Arial and Liberation Sans are lower. */
 const [ASCENT, DESCENT] = [0.93, 0.24]
-const SLIDE = { x: 0, y: 0, width: 1_280, height: 720 }
 const TAG = /<(g|\/g|text|rect)\b([^>]*)>([^<]*)/g
 
 interface Shape extends Box {
@@ -48,11 +47,20 @@ export function findSlideDefects(svg: string): string[] {
   const shapes = listShapes(svg)
   const defects = /^<svg[^>]* width="1280" height="720" viewBox="0 0 1280 720"/.test(svg) ? [] : ['wrong size']
   if (shapes.filter(({ text }) => text !== undefined).length < 2) defects.push('nothing but a title')
+  for (const { text, fontPx } of shapes)
+    if (text !== undefined && !(Number(fontPx) >= 14)) defects.push(`"${text}" is below 14 px`)
+  return [...defects, ...findTextDefects(svg)]
+}
+
+/** Finds the text of any picture that is clipped, covered or outside its box. */
+export function findTextDefects(svg: string): string[] {
+  const shapes = listShapes(svg)
+  const page = { x: 0, y: 0, ...readSvgSize(svg) }
+  const defects: string[] = []
   for (const [i, shape] of shapes.entries()) {
     if (shape.text === undefined) continue
     const report = (defect: string) => defects.push(`"${shape.text}" ${defect}`)
-    if (!(Number(shape.fontPx) >= 14)) report('is below 14 px')
-    if (!isWithinWidth(shape, SLIDE) || shape.y < 0 || shape.y + shape.height > SLIDE.height) report('is clipped')
+    if (!isWithinWidth(shape, page) || shape.y < 0 || shape.y + shape.height > page.height) report('is clipped')
     const background = shapes.slice(0, i).findLast((other) => other.text === undefined && overlaps(shape, other))
     if (background !== undefined && !isWithinWidth(shape, background)) report('overflows its box')
     for (const other of shapes.slice(i + 1))

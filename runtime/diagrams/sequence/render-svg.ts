@@ -19,9 +19,10 @@ const MARGIN_PX = 10
 
 const listExtraRules: ExtraRules = (colors) => [
   `.lane-group{fill:${colors.line};fill-opacity:.13}`,
-  `.fold{stroke:${colors.link};stroke-width:1.5}`,
-  `.fault-banner{fill:${colors.badFill};stroke:${colors.bad}}`,
-  `.recovery-banner{fill:${colors.goodFill};stroke:${colors.good}}`,
+  // The element names let these rules win over the shared ones of another picture on the same page.
+  ...['rect', 'path'].map((element) => `${element}.fold{stroke:${colors.link};stroke-width:1.5}`),
+  `rect.fault-banner{fill:${colors.badFill};stroke:${colors.bad}}`,
+  `rect.recovery-banner{fill:${colors.goodFill};stroke:${colors.good}}`,
   `.failed-row>.line{stroke:${colors.bad}}`,
   `.failed-row>.group{stroke:${colors.bad}}`,
   `.failed-row>.head{fill:${colors.bad}}`,
@@ -71,11 +72,7 @@ function renderRows(rows: readonly SequenceMessage[], columns: Columns, options:
     const showsTime = time !== '' && (time !== previousTime || isCurrent)
     const timeCorner = { x: columns.left - MARGIN_PX - measureText(time), y: y - LINE_HEIGHT_PX / 2 }
     const classes = [isCurrent && 'taken active', row.isFailure && 'failed-row'].filter(Boolean).join(' ')
-    const attributes = [
-      classes && ` class="${classes}"`,
-      row.kind === 'wait' ? '' : ` data-step="${row.step}"`,
-      row.kind === 'fold' ? ' data-fold=""' : '',
-    ]
+    const attributes = [classes && ` class="${classes}"`, row.kind === 'wait' ? '' : ` data-step="${row.step}"`]
     elements.push(`<g${attributes.join('')}>${renderText(showsTime ? [time] : [], timeCorner, 'muted')}${svg}</g>`)
     extents.set(row.number, { top, bottom })
     previousTime = time || previousTime
