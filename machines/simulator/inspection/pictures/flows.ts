@@ -12,7 +12,6 @@ import { getActorState } from '../trace/actor-state.ts'
 import { parseRevision } from '../trace/objects.ts'
 import { isRecovery } from '../trace/outages.ts'
 import type { ClusterTrace, TraceStep } from '../trace/trace.ts'
-import { findWatchedWrite, isApiRequest } from './change-rows.ts'
 
 /** Something on the map. */
 export interface Place {
@@ -102,7 +101,7 @@ function listStops(trace: ClusterTrace, change: Change): (Place | undefined)[] {
   const { step, decisionStep, component, host, key, revision, topic } = change
   const actor = host === '' ? { id: component, host } : locateReceiver(trace, decisionStep)
   if (revision !== undefined) return [actor, locateSender(trace, revision.cause), locateReceiver(trace, revision.cause)]
-  if (isApiRequest(change)) return [actor, locateReceiver(trace, step)]
+  if (topic === 'rejection') return [actor, locateReceiver(trace, step)]
   const kubelet = { id: kubeletActor.at(host), host }
   const pod = { id: key, host }
   switch (topic) {
@@ -157,9 +156,15 @@ function listStepsAfter(trace: ClusterTrace, step: number): number[] {
   return Array.from({ length: Math.max(0, last - step) }, (_, i) => step + 1 + i)
 }
 
+/** The map animates a write together with the reactions that follow within this time. */
+const MAX_REACTION_MS = 1_000
+
+const isPromptReaction = ({ component, atMs }: Change, write: Change): boolean =>
+  ![write.component, 'kube-apiserver', 'kubectl'].includes(component) && atMs - write.atMs <= MAX_REACTION_MS
+
 function listWatchLegs(trace: ClusterTrace, write: Change, store: FlowLeg): FlowLeg[] {
   const reactions = listChanges(trace)
-    .filter((change) => change.cause === write.id && !change.isBackground && findWatchedWrite(trace, change))
+    .filter((change) => change.cause === write.id && !change.isBackground && isPromptReaction(change, write))
     // A container watches nothing: its kubelet does.
     .filter(({ topic }) => topic !== 'start' && topic !== 'exit')
     .map(({ decisionStep }) => ({ decisionStep, effect: undefined }))

@@ -8,7 +8,6 @@ import { formatDuration } from '#base/time/duration'
 import { explainAttempt, findSchedulingDecision } from '#cluster-core/queries/explain-scheduling'
 import type { NodeFitExplanation } from '#control-plane/kube-scheduler/explain'
 import type { SchedulerContext } from '#control-plane/kube-scheduler/scheduling-cycle'
-import { formatEndpoint } from '#node/kube-proxy/endpoints'
 import type { NodeNetwork } from '#node/kube-proxy/forward'
 import type { ServicePortInfo } from '#node/kube-proxy/rules'
 import type { containerKillerMachine } from '#node/kubelet/container-killer'
@@ -46,7 +45,7 @@ export function listActivities(
     case 'scheduler':
       return listScheduling(record, before?.context as SchedulerContext, epochMs)
     case 'container':
-      return listSignals(record, findPodKey((context as ContainerInput).podUid))
+      return listSignals(record, context as ContainerInput, findPodKey((context as ContainerInput).podUid))
     case 'container-killer':
       return listPreStopHook(record, context as ContainerKillerInput)
     case 'pod-worker':
@@ -85,16 +84,17 @@ function listScheduling(record: TraceRecord, state: SchedulerContext, epochMs: n
   return [{ type: 'scheduling', key, label, detail: isExplained ? ordered.map(describeNodeFit).join('; ') : undefined }]
 }
 
-function listSignals(record: TraceRecord, key: string | undefined): Activity[] {
+function listSignals(record: TraceRecord, { config }: ContainerInput, key: string | undefined): Activity[] {
   if (key === undefined) return []
+  const container = config.metadata.name
   const { type, graceMs } = record.event as { readonly type: string; readonly graceMs?: number }
   const hasExited = findSentEvent<ContainerExited>(record, 'container.exited') !== undefined
   const isStop = type === 'container.stop'
   const isGraceOver = isStop ? graceMs === 0 : type.startsWith('xstate.after.grace period')
   if (hasExited && isGraceOver)
-    return [{ type: 'signal', key, label: 'SIGKILL', detail: 'the grace period is over', isFailure: true }]
+    return [{ type: 'signal', key, container, label: 'SIGKILL', detail: 'the grace period is over', isFailure: true }]
   return hasEntered<typeof containerMachine>(record, 'stopping') || (isStop && hasExited)
-    ? [{ type: 'signal', key, label: 'SIGTERM' }]
+    ? [{ type: 'signal', key, container, label: 'SIGTERM' }]
     : []
 }
 
@@ -107,7 +107,7 @@ function describeHook({ sleep, httpGet }: core.LifecycleHandler = {}): string {
 const findEvent = (record: TraceRecord) => findSentEvent<RecordEventMessage>(record, 'event.record')
 
 function listPreStopHook(record: TraceRecord, { pod, name }: ContainerKillerInput): Activity[] {
-  const hook = { type: 'hook', key: getPodKey(pod) } as const
+  const hook = { type: 'hook', key: getPodKey(pod), container: name } as const
   if (findEvent(record)?.reason === 'FailedPreStopHook')
     return [{ ...hook, label: 'preStop hook failed', isFailure: true }]
   if (!hasEntered<typeof containerKillerMachine>(record, 'runningHook')) return []
@@ -127,7 +127,7 @@ function listStartActivities(record: TraceRecord, context: PodWorkerContext): Ac
     if (message.includes('pulling')) return [{ type: 'back-off', key, label: 'back off before the next pull' }]
     const container = /\{(.*)\}/.exec(involvedObject.fieldPath ?? '')?.[1] ?? ''
     const wait = formatDuration(findRestartBackoff(context, container)?.ms ?? 0)
-    return [{ type: 'back-off', key, label: `back off ${wait} before restarting ${container}` }]
+    return [{ type: 'back-off', key, container, label: `back off ${wait} before the restart` }]
   })
   if (!hasStartedHook) return setbacks
   return [...setbacks, { type: 'hook', key, label: `postStart hook: ${describeHook(getPostStartHook(context))}` }]
@@ -137,11 +137,9 @@ function listCriCalls(record: TraceRecord, { pod }: PodWorkerContext): Activity[
   const activity = { type: 'cri', key: getPodKey(pod) } as const
   // The kubelet's image puller makes this call, but only the worker knows the pod.
   const pull = findSentEvent<ImagePullRequest>(record, 'image.pullRequest')
-  if (pull !== undefined) return [{ ...activity, label: 'PullImage', detail: pull.image }]
+  if (pull !== undefined) return [{ ...activity, call: 'PullImage', label: `pull ${pull.image}` }]
   const call = findSentEvent<CriRequest>(record, 'cri.request')?.call
-  if (call === 'RunPodSandbox') return [{ ...activity, label: call }]
-  // These two calls share a row, so that the creation of a pod fits on one slide.
-  return call === 'StartContainer' ? [{ ...activity, label: 'CreateContainer, StartContainer' }] : []
+  return call === 'RunPodSandbox' ? [{ ...activity, call, label: 'create pod sandbox' }] : []
 }
 
 /** The failures after the threshold change nothing, and are left out. */
@@ -153,31 +151,25 @@ function listFailedProbe(record: TraceRecord, context: ProbeWorkerInput & ProbeS
   const count = isReported ? failureThreshold : context.consecutiveResults
   if (count > failureThreshold) return []
   const label = `${context.kind} probe failed (${count} of ${failureThreshold})`
-  return [{ type: 'probe', key: getPodKey(context.pod), label, detail, isFailure: true }]
+  const probe = { type: 'probe', key: getPodKey(context.pod), container: context.container.name } as const
+  return [{ ...probe, label, detail, isFailure: true, isBelowThreshold: count < failureThreshold }]
 }
 
-const MAX_LISTED_ENDPOINTS = 3
+const usesTerminatingEndpoints = ({ cluster, local, localReadyIps }: ServicePortInfo): boolean =>
+  localReadyIps.length === 0 && local.some(({ ip }) => cluster.some((endpoint) => endpoint.ip === ip))
 
-function describeRules({ clusterIP, port, cluster, local, localReadyIps }: ServicePortInfo): string {
-  const isFallback =
-    localReadyIps.length === 0 && local.some(({ ip }) => cluster.some((endpoint) => endpoint.ip === ip))
-  const targets =
-    cluster.length > MAX_LISTED_ENDPOINTS ? `${cluster.length} endpoints` : cluster.map(formatEndpoint).join(', ')
-  return `${clusterIP}:${port} → ${targets || 'no endpoints, so refuse connections'}${isFallback ? ' (terminating, as none is ready)' : ''}`
+function describeRules(ports: readonly ServicePortInfo[] | undefined): Omit<Activity, 'type' | 'key'> {
+  if (ports === undefined) return { label: 'remove rules' }
+  const endpointIps = [...new Set(ports.flatMap(({ cluster }) => cluster.map(({ ip }) => ip)))]
+  const detail = ports.some(usesTerminatingEndpoints) ? 'terminating, as none is ready' : undefined
+  return { label: 'write rules', endpointIps, detail }
 }
-
-const listTargets = (ports: readonly ServicePortInfo[] = []): string[] =>
-  ports.flatMap(({ cluster }) => cluster.map(formatEndpoint))
 
 function listRuleChanges(before: NodeNetwork, after: NodeNetwork): Activity[] {
   const activities: Activity[] = []
   after.rules.byService.differences(before.rules.byService, (service, ports, previous) => {
     if (deepEqual(ports, previous)) return
-    const label = ports === undefined ? 'remove rules' : `write rules: ${ports.map(describeRules).join('; ')}`
-    const targets = new Set(listTargets(ports))
-    const removed = ports && listTargets(previous).filter((target) => !targets.has(target))
-    const detail = removed?.length ? `no longer to ${removed.join(', ')}` : undefined
-    activities.push({ type: 'rules', key: `services/${service}`, label, detail })
+    activities.push({ type: 'rules', key: `services/${service}`, ...describeRules(ports) })
   })
   return activities
 }

@@ -29,7 +29,7 @@ export function redactChunk(chunk: TraceChunk, redactor: SecretRedactor): TraceC
     faults: redactFields(chunk.faults, 'period'),
     templates: redactFields(chunk.templates, 'label', 'reason'),
     actions: redactFields(chunk.actions, 'label', 'detail'),
-    activities: redactFields(chunk.activities, 'label', 'detail'),
+    activities: redactFields(chunk.activities, 'label', 'detail', 'endpointIps'),
     containers: redactFields(chunk.containers, 'destinations'),
     requests: redactFields(chunk.requests, 'from', 'to', 'label', 'sublabel'),
     trafficResults: redactFields(chunk.trafficResults, 'target', 'url', 'failure'),

@@ -3,7 +3,7 @@ import { describeWrite } from '#inspection/changes/describe-write'
 import { joinLabels } from '#inspection/changes/edits'
 import { listRedactedFields } from '#inspection/changes/redacted-fields'
 import { TemplateHistory } from '#inspection/changes/rollbacks'
-import { formatCounts } from '#inspection/pictures/change-rows'
+import { formatCounts } from '#inspection/pictures/rows/sentences'
 import { SecretRedactor } from '#inspection/redaction/redact'
 import type { ApiObject } from '#protocol/objects'
 

@@ -7,15 +7,14 @@ import type { Packet, PacketReply } from '#protocol/packet'
 import { isInState } from '#protocol/states'
 import { formatSeconds } from '#runtime/base/options/duration'
 import type { SequenceMessage } from '#runtime/diagrams/sequence'
-import { listChanges } from '../changes/changes.ts'
-import type { Change } from '../changes/types.ts'
-import { getActorState } from '../trace/actor-state.ts'
-import { parseRevision } from '../trace/objects.ts'
-import type { ClusterTrace, TraceStep } from '../trace/trace.ts'
-import { API_SERVER } from './change-rows.ts'
-import { findPodKey } from './flows.ts'
+import { listChanges } from '../../changes/changes.ts'
+import type { Change } from '../../changes/types.ts'
+import { getActorState } from '../../trace/actor-state.ts'
+import { parseRevision } from '../../trace/objects.ts'
+import type { ClusterTrace, TraceStep } from '../../trace/trace.ts'
+import { findPodKey } from '../flows.ts'
+import { API_SERVER, CLIENT_LANE } from './lanes.ts'
 
-export const CLIENT_LANE = 'client'
 const SYSTEM_LEASES = 'leases.coordination.k8s.io/kube-system/'
 
 const listSteps = (trace: ClusterTrace, machine: string): number[] =>
@@ -34,7 +33,7 @@ function toArrow(trace: ClusterTrace, step: number, label: string, sublabel?: st
   return { step, atMs, from: getLane(trace, sender), to: getLane(trace, actor), label, ...(sublabel && { sublabel }) }
 }
 
-const toNote = (row: SequenceMessage): SequenceMessage => ({ ...row, from: row.to, label: `${row.to}: ${row.label}` })
+const toNote = (row: SequenceMessage): SequenceMessage => ({ ...row, from: row.to })
 
 const RAFT_ROLES = new Map([
   ['preCandidate', 'election timeout, becomes pre-candidate'],
@@ -146,7 +145,7 @@ export function listPacketRows(trace: ClusterTrace, steps: readonly number[]): S
     const earlierHops = (trace.getDetails(cause).event as Partial<Packet> | undefined)?.hops ?? []
     const translations = hops.slice(earlierHops.length).filter(({ hop }) => hop === 'service')
     const atSender = { step: cause, atMs: trace.getTimeMs(cause), from: arrow.from, to: arrow.from }
-    return [...translations.map(({ detail }) => ({ ...atSender, label: `${arrow.from}: DNAT ${detail}` })), arrow]
+    return [...translations.map(({ detail }) => ({ ...atSender, label: `DNAT ${detail}` })), arrow]
   })
 }
 

@@ -1,8 +1,8 @@
 /** The rows of a sequence diagram for the calls of external systems, with their arguments and results. */
 import type { ExternalRequest, ExternalResponse } from '#protocol/external-system'
 import type { SequenceMessage } from '#runtime/diagrams/sequence'
-import type { Change } from '../changes/types.ts'
-import type { ClusterTrace } from '../trace/trace.ts'
+import type { Change } from '../../changes/types.ts'
+import type { ClusterTrace } from '../../trace/trace.ts'
 
 const MAX_VALUES_LENGTH = 60
 

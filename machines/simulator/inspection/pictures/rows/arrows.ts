@@ -1,0 +1,108 @@
+/** Turns a group of events into an arrow, a note on one lane, or a banner across all. */
+import { isContainerRuntimeName } from '#protocol/container-runtimes'
+import { collectCommandFailures, formatFailedCommand } from '../../trace/command-failures.ts'
+import { memoizeByTrace } from '../../trace/memoize.ts'
+import { formatOutage, isRecovery } from '../../trace/outages.ts'
+import type { ClusterTrace } from '../../trace/trace.ts'
+import { API_SERVER, type LaneResolver } from './lanes.ts'
+import { describeGroup, formatName, formatObjects } from './sentences.ts'
+import { getFamily, getResource, isAboutSlice } from './subjects.ts'
+import type { EventGroup, Row, SequenceEvent } from './types.ts'
+
+const CONTAINER_TOPICS = new Set<SequenceEvent['topic']>(['start', 'hook', 'signal', 'probe', 'exit', 'overload'])
+/** Each replica has its own objects of these resources. */
+const REPLICA_RESOURCES = new Set([
+  'pods',
+  'persistentvolumeclaims',
+  'persistentvolumes',
+  'volumeattachments.storage.k8s.io',
+  'jobs.batch',
+])
+
+const getCommandFailures = memoizeByTrace(collectCommandFailures)
+const getRuntimesByHost = memoizeByTrace(
+  ({ actors }) =>
+    new Map(actors.filter(({ component }) => isContainerRuntimeName(component)).map((actor) => [actor.host, actor])),
+)
+
+export const isAboutContainer = ({ topic }: SequenceEvent): boolean => CONTAINER_TOPICS.has(topic)
+
+export function getEnds(
+  trace: ClusterTrace,
+  event: SequenceEvent,
+  getLane: LaneResolver,
+): Pick<Row, 'from' | 'to' | 'onBehalfOf'> {
+  const lane = getLane(event)
+  const runtime = getLane(getRuntimesByHost(trace).get(event.host) ?? event)
+  const callOfRuntime = { from: lane, to: runtime }
+  const noteOnRuntime = { from: runtime, to: runtime, onBehalfOf: lane }
+  if (event.isSideEffect) return { from: API_SERVER, to: API_SERVER, onBehalfOf: lane }
+  // A restore changes objects without a request.
+  if (event.revision?.isRestored) return { from: lane, to: lane }
+  switch (event.topic) {
+    case 'request':
+      return { from: lane, to: API_SERVER }
+    case 'rejection':
+      return { from: API_SERVER, to: lane }
+    case 'cri':
+    case 'start':
+      return callOfRuntime
+    case 'signal':
+      // The runtime sends SIGKILL by itself when the grace period ends.
+      return event.isFailure ? noteOnRuntime : callOfRuntime
+    case 'exit':
+    case 'pull':
+    case 'overload':
+      return noteOnRuntime
+    default:
+      return { from: lane, to: event.kind === 'write' ? API_SERVER : lane }
+  }
+}
+
+function describeResult(trace: ClusterTrace, event: SequenceEvent): string | undefined {
+  if (event.scale !== undefined) return `${formatObjects(trace, [event])} scaled to ${event.scale.after}`
+  return event.readyCount && isAboutSlice(event) ? `${event.label} ${formatName(trace, event)}` : undefined
+}
+
+function toFacts(trace: ClusterTrace, group: EventGroup): NonNullable<Row['facts']> {
+  const [first] = group
+  const { topic, container, endpointIps, isBinding, label } = first
+  const family = getFamily(trace, first)
+  const count = first.scale ?? first.readyCount
+  const action = count === undefined ? (isBinding ?? label) : Math.sign(count.after - count.before)
+  return {
+    family,
+    shape: [family, topic, container, action, endpointIps?.length === 0].join(),
+    subjects: REPLICA_RESOURCES.has(getResource(first)) ? group.map((event) => formatName(trace, event)) : [],
+    result: describeResult(trace, group.at(-1) ?? first),
+    isAboutContainer: isAboutContainer(first),
+  }
+}
+
+function toBanner(trace: ClusterTrace, group: EventGroup, kind: 'command' | 'fault'): Row {
+  const [first] = group
+  const { step, atMs, outage } = first
+  const links = group.length > 1 && outage && { ...outage, hosts: outage.hosts.with(1, `${group.length} hosts`) }
+  const label = links ? formatOutage(links) : first.sentence
+  const row: Row = { step, atMs, from: API_SERVER, to: API_SERVER, kind: isRecovery(first) ? 'recovery' : kind, label }
+  const error = row.kind === 'command' ? getCommandFailures(trace).get(step) : undefined
+  if (error === undefined) return row
+  return { ...row, ...(error && { sublabel: error }), label: formatFailedCommand(label), isFailure: true }
+}
+
+export function toRow(trace: ClusterTrace, group: EventGroup, getLane: LaneResolver): Row {
+  const [first] = group
+  const { step, atMs, kind, topic } = first
+  if (kind === 'command' || kind === 'fault') return toBanner(trace, group, kind)
+  // A back-off is a failure even after an exit code of 0.
+  const isFailure = first.isFailure || topic === 'back-off'
+  return {
+    step,
+    atMs,
+    ...getEnds(trace, first, getLane),
+    ...describeGroup(trace, group),
+    ...(isFailure && { isFailure }),
+    ...(group.length > 1 && { steps: group.map((event) => event.step) }),
+    facts: toFacts(trace, group),
+  }
+}

@@ -1,0 +1,100 @@
+/** Lists the rows of a sequence of changes. Each rule has its own file in this folder. */
+import { isReady } from '#cluster-core/queries/views'
+import type { Node } from '#protocol/objects'
+import { listChanges } from '../../changes/changes.ts'
+import { listNoteCaptions, listNotes } from '../../changes/notes.ts'
+import { isInRange, matchesActor, type RunFilter } from '../../changes/run-filter.ts'
+import type { Change } from '../../changes/types.ts'
+import { listRelatedRevisions, parseRevision } from '../../trace/objects.ts'
+import type { ClusterTrace } from '../../trace/trace.ts'
+import { getEnds, isAboutContainer, toRow } from './arrows.ts'
+import { findStore, isCreationStep, isOnlyCreation, listWatchRows } from './creation.ts'
+import { listSequenceEvents } from './events.ts'
+import { listLeaseRows, listRaftRows } from './exchanges.ts'
+import { listExternalCallRows } from './external-calls.ts'
+import { groupEvents } from './groups.ts'
+import { API_SERVER, CONTAINER_LANE, createLaneResolver, type LaneResolver, listReplicated } from './lanes.ts'
+import { selectEvents } from './selection.ts'
+import { isIntervention } from './subjects.ts'
+import { listNetworkRows } from './traffic.ts'
+import type { Row, SequenceEvent } from './types.ts'
+
+/** A node that became Ready just before the trace began loses its not-ready taints within the trace. */
+function isNodeStartup({ component, key, cause, revision }: SequenceEvent): boolean {
+  const isNodeUpdate = component === 'node-lifecycle-controller' && key.startsWith('nodes/')
+  return isNodeUpdate && cause < 0 && revision !== undefined && isReady(parseRevision(revision) as Node | undefined)
+}
+
+/** Lists the events in the time range. With an object, these are its own, those of what it owns, and their causes. */
+function listMatchingEvents(trace: ClusterTrace, key: string | undefined, filter: RunFilter): SequenceEvent[] {
+  // Heartbeats, Events and commands that only read are in no sequence of changes.
+  const events = listSequenceEvents(trace).filter(
+    ({ isBackground, detail, purpose }) => (!isBackground || detail) && purpose !== 'read',
+  )
+  const inRange = events.filter(({ atMs }) => isInRange(atMs, filter))
+  if (key === undefined) return inRange.filter((event) => !isNodeStartup(event))
+  const changes = listChanges(trace)
+  const keys = new Set(listRelatedRevisions(trace, key).map((revision) => revision.key))
+  const related = new Set(events.flatMap((event) => (keys.has(event.key) ? [event.id, event.cause] : [])))
+  for (const id of related) related.add(changes[id]?.cause ?? -1)
+  return inRange.filter(({ id }) => related.has(id))
+}
+
+export function listFaultRows(trace: ClusterTrace, key: string | undefined, filter: RunFilter): Row[] {
+  const getLane = createLaneResolver([])
+  const faults = listMatchingEvents(trace, key, filter).filter(({ kind }) => kind === 'fault')
+  return groupEvents(trace, faults, getLane).map((group) => toRow(trace, group, getLane))
+}
+
+function involvesActor(trace: ClusterTrace, event: SequenceEvent, actor: string, getLane: LaneResolver): boolean {
+  if (actor === CONTAINER_LANE && isAboutContainer(event)) return true
+  return Object.values(getEnds(trace, event, getLane)).some((lane) => matchesActor(lane, actor))
+}
+
+/** Lists the notes of a scenario, and where it spawns an actor or sends one an event. */
+function listScenarioRows(trace: ClusterTrace, key: string | undefined): Row[] {
+  const commands = trace.markers
+    .filter(({ kind }) => kind === 'actor' && key === undefined)
+    .map(({ step, text }) => ({ kind: 'command', step, atMs: trace.getTimeMs(step), label: text }) as const)
+  return [...listNotes(trace), ...commands].map((row) => ({ ...row, from: API_SERVER, to: API_SERVER }))
+}
+
+/** A component has one lane, unless its replicas hold an election or `actors` names one of them. */
+export function listChangeRows(
+  trace: ClusterTrace,
+  key: string | undefined,
+  filter: RunFilter,
+  firstStep: number,
+): Row[] {
+  const { actors = [] } = filter
+  const isShown = ({ atMs, step }: Row) => step >= firstStep && isInRange(atMs, filter)
+  const elections = key === undefined ? [...listRaftRows(trace), ...listLeaseRows(trace)].filter(isShown) : []
+  const getLane = createLaneResolver(listReplicated([...actors, ...elections.map(({ from }) => from)]))
+  const events = listMatchingEvents(trace, key, filter).filter(({ step }) => step >= firstStep)
+  const isClassic = actors.length === 0 && isOnlyCreation(events)
+  const noted = new Set(listNoteCaptions(trace).map(({ change }) => change))
+  const selected = selectEvents(trace, events, (event) => {
+    if (event.key === key || noted.has(event.id) || (isClassic && isCreationStep(event))) return true
+    return actors.some((actor) => involvesActor(trace, event, actor, getLane))
+  })
+  const drawn = events.filter((event) => selected.has(event) && event.callee === undefined)
+  const groups = groupEvents(trace, drawn, getLane)
+  const reactions = groups.filter(([first]) => !isIntervention(first))
+  const calls = listExternalCallRows(
+    trace,
+    events.filter((event): event is Change => event.callee !== undefined),
+  )
+  // Within a step, a controller receives a response or a watch event before it makes the next call.
+  return [
+    ...listScenarioRows(trace, key).filter(isShown),
+    ...calls.responses,
+    ...(isClassic ? listWatchRows(trace, events, reactions, getLane) : []),
+    ...groups.map((group) => ({
+      ...toRow(trace, group, getLane),
+      ...(isClassic && findStore(trace, group[0], getLane)),
+    })),
+    ...calls.requests,
+    ...elections,
+    ...(key === undefined ? listNetworkRows(trace, filter) : []),
+  ]
+}

@@ -1,0 +1,92 @@
+/** Lists everything that a sequence of changes can show, with one event for each request. */
+import { groupToMap } from '#runtime/base/collections'
+import { findOrigin, formatObjectKey, listChanges } from '../../changes/changes.ts'
+import type { Change } from '../../changes/types.ts'
+import { memoizeByTrace } from '../../trace/memoize.ts'
+import type { ClusterTrace, TracedActivity } from '../../trace/trace.ts'
+import { markFailure } from './failures.ts'
+import type { SequenceEvent } from './types.ts'
+
+function toRequest(trace: ClusterTrace, change: Change): SequenceEvent {
+  const { label, verb = label, decisionStep: step } = change
+  const atMs = trace.getTimeMs(step)
+  return { ...change, topic: 'request', step, atMs, label: verb, reason: '', detail: '', isFailure: false }
+}
+
+/**
+ * The API server can make several writes for one deletion or eviction, which become one event. A request that is
+ * rejected, and an eviction, are drawn apart from their outcome.
+ */
+function listRequests(trace: ClusterTrace, changes: readonly Change[]): SequenceEvent[] {
+  const writes = changes.filter(({ kind }) => kind === 'write')
+  const identify = ({ decisionStep, key }: Change): string => `${decisionStep} ${key}`
+  const collect = (topic: Change['topic']) => new Set(writes.filter((write) => write.topic === topic).map(identify))
+  const deletions = collect('delete')
+  const removals = collect('removal')
+  const evictions = new Set(writes.flatMap(({ isEviction, decisionStep }) => (isEviction ? decisionStep : [])))
+  const budgetWrites = groupToMap(
+    writes.filter(({ key, decisionStep }) => evictions.has(decisionStep) && key.startsWith('poddisruptionbudgets.')),
+    ({ decisionStep }) => decisionStep,
+  )
+  return changes.flatMap((change): SequenceEvent[] => {
+    const { kind, topic, decisionStep, revision } = change
+    if (topic === 'rejection') return [toRequest(trace, change), change]
+    if (kind !== 'write') return [change]
+    if (topic !== 'delete') {
+      const isPartOfDeletion = deletions.has(identify(change)) || budgetWrites.get(decisionStep)?.includes(change)
+      return isPartOfDeletion ? [] : [change]
+    }
+    let state = revision?.json === undefined ? '' : 'now Terminating'
+    if (removals.has(identify(change))) state = 'removed at once'
+    if (!change.isEviction) return [{ ...change, detail: state }]
+    const budgets = (budgetWrites.get(decisionStep) ?? []).map(({ objectName, label }) => `${objectName}: ${label}`)
+    const detail = [state, ...budgets].filter(Boolean).join('; ')
+    return [toRequest(trace, change), { ...change, label: 'delete', detail, isSideEffect: true }]
+  })
+}
+
+function toEvent(trace: ClusterTrace, { type, detail, ...activity }: TracedActivity, id: number): SequenceEvent {
+  const { step, key, label } = activity
+  const { atMs = 0, actor = -1, sender = -1, cause = -1 } = trace.steps[step] ?? {}
+  const { component = '', host = '' } = trace.actors[type === 'rules' ? sender : actor] ?? {}
+  return {
+    ...activity,
+    id,
+    kind: 'action',
+    topic: type,
+    atMs,
+    decisionStep: step,
+    component: type === 'signal' ? 'kubelet' : component,
+    host,
+    objectName: formatObjectKey(trace, key),
+    sentence: label,
+    ...(detail && { reason: detail }),
+    // The other activities continue what a kubelet has begun.
+    cause: (type === 'rules' || type === 'scheduling' ? findOrigin(trace, cause)?.id : undefined) ?? -1,
+    isBackground: false,
+  }
+}
+
+/** Lists the changes and the activities of a run, in order. */
+export const listSequenceEvents = memoizeByTrace((trace): readonly SequenceEvent[] => {
+  const changes = listChanges(trace)
+  const activities = trace.activities.map((activity, i) => toEvent(trace, activity, changes.length + i))
+  const probeSteps = new Set(activities.flatMap(({ topic, step }) => (topic === 'probe' ? step : [])))
+  const others = changes.filter(({ topic, step }) => topic !== 'probe' || !probeSteps.has(step))
+  const backingOff = new Set<string>()
+  // A kubelet finds at each sync that a back-off goes on.
+  const isNew = ({ topic, key, container }: SequenceEvent): boolean => {
+    const subject = `${key} ${container}`
+    if (topic === 'start' || topic === 'pull') backingOff.delete(subject)
+    if (topic !== 'back-off') return true
+    if (backingOff.has(subject)) return false
+    backingOff.add(subject)
+    return true
+  }
+  // A signal precedes the exit that it causes in the same step.
+  const rank = ({ topic }: SequenceEvent): number => (topic === 'signal' ? 0 : 1)
+  return [...listRequests(trace, others), ...activities]
+    .sort((a, b) => a.step - b.step || rank(a) - rank(b))
+    .filter(isNew)
+    .map((event) => markFailure(trace, event))
+})

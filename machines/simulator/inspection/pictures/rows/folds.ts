@@ -1,0 +1,97 @@
+/** Numbers the rows, and tells each repetition and each long error once. */
+import type { SequenceMessage } from '#runtime/diagrams/sequence'
+import type { ClusterTrace } from '../../trace/trace.ts'
+import { formatNames } from './names.ts'
+import { type Repetition, RepetitionFinder } from './repetitions.ts'
+import type { Row } from './types.ts'
+import { formatSpan, MIN_WAIT_MS } from './waits.ts'
+
+/** A shorter error is easier to read again than to look up. */
+const MIN_REFERENCED_ERROR_LENGTH = 60
+
+/** Repetitions that directly follow each other. */
+interface Fold {
+  readonly start: number
+  readonly rounds: [Repetition, ...Repetition[]]
+  end: number
+}
+
+const toMessage = ({ facts, ...message }: Row): SequenceMessage => message
+const formatRange = (first: number, last: number): string => (first === last ? `${first}` : `${first}–${last}`)
+
+function describeRenaming({ renamed = [] }: Repetition): string {
+  if (renamed.length === 0) return ''
+  return `with ${renamed.map(([, name]) => name).join(', ')} in place of ${renamed.map(([old]) => old).join(', ')}`
+}
+
+/** Says whom the hidden rows concern, and where they leave each count. */
+function summarizeRows(rows: readonly Row[]): string[] {
+  const subjects = formatNames(rows.flatMap(({ facts }) => facts?.subjects ?? []))
+  const results = new Map(rows.flatMap(({ facts }) => (facts?.result ? [[facts.family, facts.result] as const] : [])))
+  return [subjects && `for ${subjects}`, results.size > 0 ? `ending with ${formatNames([...results.values()])}` : '']
+}
+
+function toFoldRow(rows: readonly Row[], { start, end, rounds }: Fold): SequenceMessage {
+  const hidden = rows.slice(start, end)
+  const { step, atMs, to } = rows[start] as Row
+  const first = rounds.reduce((lowest, { repeats }) => Math.min(lowest, repeats[0]), Infinity)
+  const last = rounds.reduce((highest, { repeats }) => Math.max(highest, repeats[1]), 0)
+  const isExact = rounds.every(({ renamed, repeats }) => renamed && repeats[0] === first && repeats[1] === last)
+  const range = formatRange(first, last)
+  const times = rounds.length === 1 ? '' : `, ${rounds.length} times`
+  const label = isExact ? `Steps ${range} again${times}` : `${hidden.length} more steps like ${range}`
+  const details = isExact && rounds.length === 1 ? [describeRenaming(rounds[0])] : summarizeRows(hidden)
+  const spanMs = (hidden.at(-1)?.atMs ?? atMs) - atMs
+  const sublabel = [spanMs >= MIN_WAIT_MS && `over ${formatSpan(spanMs)}`, ...details].filter(Boolean).join(', ')
+  const folded = hidden.map(toMessage)
+  return {
+    step,
+    atMs,
+    from: to,
+    to,
+    kind: 'fold',
+    label,
+    ...(sublabel && { sublabel }),
+    repeats: [first, last],
+    folded,
+  }
+}
+
+/** Replaces an error that an earlier row has in full by a reference to that row. */
+function referToErrors(rows: readonly SequenceMessage[]): SequenceMessage[] {
+  const numbers = new Map<string, number>()
+  return rows.map((row) => {
+    const { sublabel = '', number, isFailure } = row
+    if (!isFailure || number === undefined || sublabel.length < MIN_REFERENCED_ERROR_LENGTH) return row
+    // Go wraps an error by putting its context and a colon before it.
+    const offsets = [0, ...[...sublabel.matchAll(/: /g)].map(({ index }) => index + 2)]
+    for (const offset of offsets) {
+      const earlier = numbers.get(sublabel.slice(offset))
+      if (earlier !== undefined) return { ...row, sublabel: `${sublabel.slice(0, offset)}as in step ${earlier}` }
+    }
+    numbers.set(sublabel, number)
+    return row
+  })
+}
+
+export function foldRows(trace: ClusterTrace, rows: readonly Row[]): SequenceMessage[] {
+  const subjects = rows.flatMap(({ facts }) => facts?.subjects ?? []).map((name) => name.replace(/.*\//, ''))
+  const finder = new RepetitionFinder(rows, new Set([...subjects, ...trace.actors.map(({ host }) => host)]))
+  const parts: (SequenceMessage | Fold)[] = []
+  let fold: Fold | undefined
+  for (const [index, row] of rows.entries()) {
+    if (fold !== undefined && index < fold.end) continue
+    const repetition = finder.find(index)
+    if (repetition === undefined) {
+      const number = finder.markDrawn(index)
+      parts.push({ ...toMessage(row), ...(number !== undefined && { number }) })
+    } else if (fold?.end === index) {
+      fold.rounds.push(repetition)
+      fold.end += repetition.length
+    } else {
+      fold = { start: index, end: index + repetition.length, rounds: [repetition] }
+      parts.push(fold)
+    }
+  }
+  return referToErrors(parts.map((part) => ('rounds' in part ? toFoldRow(rows, part) : part)))
+}

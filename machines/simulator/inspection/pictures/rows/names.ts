@@ -1,0 +1,107 @@
+/** Gives generated pods short names, such as `web-B2`. No real name has the capital letter, which is the template's. */
+import type { Pod } from '#protocol/objects'
+import { groupToMap } from '#runtime/base/collections'
+import type { SequenceMessage, ShortName } from '#runtime/diagrams/sequence'
+import { findPodVersion } from '../../application/pod-versions.ts'
+import { findWorkloadKey } from '../../application/workloads.ts'
+import { listChanges } from '../../changes/changes.ts'
+import { memoizeByTrace } from '../../trace/memoize.ts'
+import { listLives, parseRevision } from '../../trace/objects.ts'
+import { type ClusterTrace, findAtStep } from '../../trace/trace.ts'
+import { getName } from './subjects.ts'
+
+interface Name extends Pick<ShortName, 'short' | 'full'> {
+  /** The pods of a template share a colour if their workload has several templates. Any other pod has its own. */
+  readonly colourKey: string | undefined
+}
+
+const MAX_LISTED_NAMES = 4
+const UID = /([0-9a-f]{4})[0-9a-f]{4}-[0-9a-f-]{27}/g
+/** Matches the words of a row, of which some are names. */
+export const WORD = /[^\s,:;"()/]+/g
+
+/** Names come from the whole trace, so that all its pictures agree. Older pods are numbered as they first change. */
+const getNames = memoizeByTrace((trace): ReadonlyMap<string, Name> => {
+  const changes = groupToMap(listChanges(trace), ({ key }) => key)
+  const isNew = (key: string): number => Number(changes.get(key)?.[0].topic === 'create')
+  const getFirstStep = (key: string): number => changes.get(key)?.[0].step ?? trace.steps.length
+  const pods = listLives(trace, 'pods').sort(
+    (a, b) => isNew(a.key) - isNew(b.key) || getFirstStep(a.key) - getFirstStep(b.key),
+  )
+  const names = new Map<string, Name>()
+  const counts = new Map<string, number>()
+  for (const { key, revisions, lastObject } of pods) {
+    const full = getName({ key })
+    if (names.has(full)) continue
+    const [{ step }] = revisions
+    const [owner] = lastObject.metadata.ownerReferences ?? []
+    const { generateName } = lastObject.metadata
+    if (generateName === undefined || owner?.kind === 'StatefulSet') {
+      names.set(full, { full, short: full, colourKey: key })
+      continue
+    }
+    const version = findPodVersion(trace, key, step)
+    const workloadKey = findWorkloadKey(trace, key, step)
+    const workload = workloadKey === key ? generateName.replace(/-$/, '') : getName({ key: workloadKey })
+    const template = `${workload}-${version ?? 'A'}`
+    const count = (counts.get(template) ?? 0) + 1
+    counts.set(template, count)
+    names.set(full, { full, short: `${template}${count}`, colourKey: version === undefined ? key : template })
+    if (owner?.kind === 'ReplicaSet' && owner.name !== workload)
+      names.set(owner.name, { full: owner.name, short: template, colourKey: version && template })
+  }
+  return names
+})
+
+/** Shortens the generated names and the UIDs in a text, and leaves out the default namespace. */
+export function shortenNames(trace: ClusterTrace, text: string): string {
+  const names = getNames(trace)
+  return text
+    .replaceAll(' default/', ' ')
+    .replaceAll(WORD, (word) => names.get(word)?.short ?? word)
+    .replaceAll(UID, '$1…')
+}
+
+export const listWords = ({ label, sublabel = '' }: SequenceMessage): string[] =>
+  `${label} ${sublabel}`.match(WORD) ?? []
+
+/** Lists the names that the rows use, for their colours and the key. */
+export function listUsedNames(trace: ClusterTrace, rows: readonly SequenceMessage[]): ShortName[] {
+  const words = new Set(rows.flatMap(listWords))
+  const colours = new Map<string, number>()
+  return [...getNames(trace).values()]
+    .filter(({ short }) => words.has(short))
+    .map(({ short, full, colourKey }) => {
+      if (colourKey === undefined) return { short, full }
+      const colourIndex = colours.get(colourKey) ?? colours.size
+      colours.set(colourKey, colourIndex)
+      return { short, full, colourIndex }
+    })
+}
+
+/** For example `web-A1, web-A2, web-A3 and 7 more`. */
+export function formatNames(names: readonly string[]): string {
+  const pad = (name: string): string => name.replaceAll(/\d+/g, (digits) => digits.padStart(6, '0'))
+  const sorted = [...new Set(names)].sort((a, b) => (pad(a) < pad(b) ? -1 : 1))
+  if (sorted.length <= MAX_LISTED_NAMES) return sorted.join(', ')
+  const listed = sorted.slice(0, MAX_LISTED_NAMES - 1)
+  return `${listed.join(', ')} and ${sorted.length - listed.length} more`
+}
+
+const getPodsByIp = memoizeByTrace((trace) => {
+  const assignments = listLives(trace, 'pods').flatMap(({ revisions }) =>
+    revisions.flatMap((revision) => {
+      const pod = parseRevision(revision) as Pod | undefined
+      const ip = pod?.spec.hostNetwork ? undefined : pod?.status?.podIP
+      return ip === undefined ? [] : { ip, step: revision.step, name: getName(revision) }
+    }),
+  )
+  return groupToMap(
+    assignments.sort((a, b) => a.step - b.step),
+    ({ ip }) => ip,
+  )
+})
+
+/** Returns the short name of the pod that last reported an address, or else the address. */
+export const formatEndpointIp = (trace: ClusterTrace, ip: string, step: number): string =>
+  shortenNames(trace, findAtStep(getPodsByIp(trace).get(ip) ?? [], step)?.name ?? ip)

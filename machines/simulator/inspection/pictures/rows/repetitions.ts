@@ -1,0 +1,117 @@
+/** Finds the rows that repeat earlier ones, either exactly or as rounds that interleave. */
+import { isBanner } from '#runtime/diagrams/sequence'
+import { WORD } from './names.ts'
+import type { Row } from './types.ts'
+
+/** A shorter fold would take as long to read as its rows. */
+const MIN_IDENTICAL_ROWS = 2
+const MIN_RENAMED_ROWS = 5
+const MIN_SIMILAR_ROWS = 12
+/** Only the latest rows with a pattern are tried as the start of a repetition, which keeps the search linear. */
+const MAX_CANDIDATES = 8
+
+/** What a row says, with placeholders for the names that may differ in a repetition. */
+interface Pattern {
+  readonly text: string
+  readonly names: readonly string[]
+  /** Equal for rows that differ only in names and counts. A failure is similar only to the same failure. */
+  readonly shape: string
+}
+
+export interface Repetition {
+  readonly length: number
+  /** The numbers of the first and the last row that are repeated. */
+  readonly repeats: readonly [first: number, last: number]
+  /** The names that differ in an exact repetition. Absent if the rows are only similar. */
+  readonly renamed?: readonly (readonly [earlier: string, later: string])[]
+}
+
+function toPattern(row: Row, variables: ReadonlySet<string>): Pattern {
+  const { from, to, label, sublabel = '', isFailure, facts } = row
+  const names: string[] = []
+  const sentence = `${label} ${sublabel}`.replaceAll(WORD, (word) => {
+    if (!variables.has(word)) return word
+    names.push(word)
+    return '*'
+  })
+  // The failure of one workload never stands for that of another.
+  const text = [from, to, sentence, isFailure && facts?.family].join()
+  return { text, names, shape: isFailure || facts === undefined ? text : [from, to, facts.shape].join() }
+}
+
+export class RepetitionFinder {
+  private readonly rows: readonly Row[]
+  private readonly patterns: readonly (Pattern | undefined)[]
+  /** By index, the number of each row that has been drawn. */
+  private readonly numbers = new Map<number, number>()
+  private readonly indexesByText = new Map<string, number[]>()
+  /** Has only the rows since the last banner. */
+  private readonly numbersByShape = new Map<string, number>()
+
+  /** @param variables The names that may differ in a repetition. */
+  constructor(rows: readonly Row[], variables: ReadonlySet<string>) {
+    this.rows = rows
+    this.patterns = rows.map((row) => (isBanner(row) ? undefined : toPattern(row, variables)))
+  }
+
+  /** Records that a row is drawn, and returns its number. A banner has none. */
+  markDrawn(index: number): number | undefined {
+    const pattern = this.patterns[index]
+    if (pattern === undefined) {
+      this.numbersByShape.clear()
+      return undefined
+    }
+    const number = this.numbers.size + 1
+    this.numbers.set(index, number)
+    this.numbersByShape.set(pattern.shape, number)
+    this.indexesByText.set(
+      pattern.text,
+      [...(this.indexesByText.get(pattern.text) ?? []), index].slice(-MAX_CANDIDATES),
+    )
+    return number
+  }
+
+  /** Returns the repetition of drawn rows that begins at an index, if it is long enough to fold. */
+  find(start: number): Repetition | undefined {
+    const candidates = this.indexesByText.get(this.patterns[start]?.text ?? '') ?? []
+    const [longest] = candidates
+      .flatMap((source) => this.matchExactly(source, start) ?? [])
+      .sort((a, b) => b.length - a.length)
+    return longest ?? this.matchSimilar(start)
+  }
+
+  private matchExactly(source: number, start: number): Repetition | undefined {
+    const names = new Map<string, string>()
+    const first = this.numbers.get(source) ?? 0
+    let last = first
+    let length = 0
+    for (let index = source; this.numbers.has(index); index++) {
+      // Only the first round has watch arrows.
+      if (this.rows[index]?.kind === 'watch') continue
+      const earlier = this.patterns[index]
+      const later = this.patterns[start + length]
+      if (earlier === undefined || earlier.text !== later?.text) break
+      const pairs = earlier.names.map((name, i) => [name, later.names[i] ?? ''] as const)
+      if (pairs.some(([old, name]) => (names.get(old) ?? name) !== name)) break
+      for (const [old, name] of pairs) names.set(old, name)
+      last = first + index - source
+      length++
+    }
+    const renamed = [...names].filter(([old, name]) => old !== name)
+    const minLength = renamed.length > 0 ? MIN_RENAMED_ROWS : MIN_IDENTICAL_ROWS
+    return length < minLength ? undefined : { length, repeats: [first, last], renamed }
+  }
+
+  private matchSimilar(start: number): Repetition | undefined {
+    let first = Infinity
+    let last = 0
+    let length = 0
+    for (; start + length < this.patterns.length; length++) {
+      const number = this.numbersByShape.get(this.patterns[start + length]?.shape ?? '')
+      if (number === undefined) break
+      first = Math.min(first, number)
+      last = Math.max(last, number)
+    }
+    return length < MIN_SIMILAR_ROWS ? undefined : { length, repeats: [first, last] }
+  }
+}

@@ -1,0 +1,146 @@
+/** Words each row as a short sentence. A shared lane names the node, and the container if its pod has several. */
+import type { Pod, ReplicaSet } from '#protocol/objects'
+import { uniqueBy } from '#runtime/base/collections'
+import { findPodVersion } from '../../application/pod-versions.ts'
+import type { Change } from '../../changes/types.ts'
+import type { ClusterTrace } from '../../trace/trace.ts'
+import { formatEndpointIp, formatNames, shortenNames } from './names.ts'
+import { getName, isAboutPod, isAboutSlice, isAboutWorkload, readSubject } from './subjects.ts'
+import type { EventGroup, SequenceEvent } from './types.ts'
+
+interface Sentence {
+  readonly label: string
+  readonly details: readonly (string | false | undefined)[]
+}
+
+const MAX_LISTED_DETAILS = 3
+const TAINT_DOMAIN = /node\.(cloudprovider\.)?kubernetes\.io\//g
+const ADDRESS_AFTER_NAME = / \([\d.a-f:]+\)/g
+
+/** Returns the name of an event's object. A short name needs no namespace, because it is unique. */
+export function formatName(trace: ClusterTrace, event: SequenceEvent): string {
+  const [, namespace] = event.key.split('/')
+  const prefix = !namespace || namespace === 'default' ? '' : `${namespace}/`
+  const service = isAboutSlice(event) && readSubject(trace, event)?.metadata.labels?.['kubernetes.io/service-name']
+  if (service) return `of ${prefix}${service}`
+  const short = shortenNames(trace, getName(event))
+  return isAboutPod(event) && short !== getName(event) ? short : prefix + short
+}
+
+/** For example `Pods web-A1, web-A2`. */
+export function formatObjects(trace: ClusterTrace, group: Readonly<EventGroup>): string {
+  const names = new Set(group.map((event) => formatName(trace, event)))
+  const [kind] = group[0].objectName.split(' ')
+  return `${kind}${names.size > 1 ? 's' : ''} ${formatNames([...names])}`.trim()
+}
+
+/** Like {@link formatObjects}, but a pod needs no kind. */
+function formatSubject(trace: ClusterTrace, group: EventGroup): string {
+  const [first] = group
+  const pod = isAboutPod(first) ? (readSubject(trace, first) as Pod | undefined) : undefined
+  if (pod === undefined) return formatObjects(trace, group)
+  const names = formatNames(group.map((event) => formatName(trace, event)))
+  const { containers, initContainers = [], ephemeralContainers = [] } = pod.spec
+  const hasSeveral = containers.length + initContainers.length + ephemeralContainers.length > 1
+  return hasSeveral && first.container ? `container ${first.container} of ${names}` : names
+}
+
+function formatHosts(group: EventGroup): string {
+  const hosts = [...new Set(group.map(({ host }) => host))]
+  return hosts.length > MAX_LISTED_DETAILS ? `on ${hosts.length} nodes` : `on ${formatNames(hosts)}`
+}
+
+/** Gives the count before the first write, wherever it turned, and after the last, as in `3 → 2 → 4 ready endpoints`. */
+export function formatCounts(group: readonly Pick<Change, 'label' | 'readyCount'>[]): string {
+  const earlier: string[] = []
+  let direction = 0
+  for (const { before, after, desired } of group.flatMap(({ readyCount }) => readyCount ?? [])) {
+    if (before === after || Math.sign(after - before) === direction) continue
+    direction = Math.sign(after - before)
+    earlier.push(desired === undefined ? `${before}` : `${before}/${desired}`)
+  }
+  return [...earlier, group.at(-1)?.label].join(' → ')
+}
+
+/** Reasons that differ in more than an address are listed with their objects. */
+function listReasons(trace: ClusterTrace, group: EventGroup): (string | undefined)[] {
+  if (group.every(({ reason }) => reason === group[0].reason)) return [group[0].reason]
+  const explained = group.filter(({ reason }) => reason)
+  return uniqueBy(explained, (event) => event.reason?.replaceAll(getName(event), '').replaceAll(/(\d+\.){3}\d+/g, ''))
+    .slice(0, MAX_LISTED_DETAILS)
+    .map((event) => `${formatName(trace, event)}: ${event.reason}`)
+}
+
+function listDetails(trace: ClusterTrace, group: EventGroup): Sentence['details'] {
+  const details = [...new Set(group.flatMap(({ detail }) => detail?.replaceAll(ADDRESS_AFTER_NAME, '') || []))]
+  const more = details.length - MAX_LISTED_DETAILS
+  return [...listReasons(trace, group), ...details.slice(0, MAX_LISTED_DETAILS), more > 0 && `and ${more} more`]
+}
+
+function formatBindings(trace: ClusterTrace, group: EventGroup): string {
+  const nodes = group.map((event) => (readSubject(trace, event) as Pod).spec.nodeName ?? '')
+  if (group.length > MAX_LISTED_DETAILS || new Set(nodes).size === 1)
+    return `bind ${formatSubject(trace, group)} to ${formatNames(nodes)}`
+  return `bind ${group.map((event, i) => `${formatName(trace, event)} to ${nodes[i]}`).join(', ')}`
+}
+
+/** Gives the size of a workload, and the template of a pod whose name does not tell it. */
+function describeObject(trace: ClusterTrace, event: SequenceEvent): string | undefined {
+  if (isAboutWorkload(event) && event.topic === 'create') {
+    const { replicas } = (readSubject(trace, event) as ReplicaSet).spec
+    return replicas === undefined ? undefined : `replicas: ${replicas}`
+  }
+  const version = findPodVersion(trace, event.key, event.step)
+  return version && shortenNames(trace, getName(event)) === getName(event) ? `template ${version}` : undefined
+}
+
+function describeWrites(trace: ClusterTrace, group: EventGroup): Sentence {
+  const [first] = group
+  const { topic, label, scale } = first
+  const objects = formatObjects(trace, group)
+  const details = listDetails(trace, group)
+  if (first.isBinding) return { label: formatBindings(trace, group), details }
+  if (scale !== undefined) {
+    const prefix = first.isRollback ? 'rollback: ' : ''
+    return { label: `${prefix}scale ${objects} from ${scale.before} to ${scale.after}`, details }
+  }
+  if (topic === 'create' || topic === 'delete')
+    return { label: `${label} ${objects}`, details: [describeObject(trace, first), ...details] }
+  if (topic === 'request' || (topic === 'removal' && !first.detail)) return { label: `${label} ${objects}`, details }
+  const showsTrend = first.readyCount !== undefined && (group.length > 1 || !isAboutWorkload(first))
+  let predicate = showsTrend ? formatCounts(group) : label
+  if (first.taints !== undefined && !first.isUserEdit) predicate = label.replaceAll(TAINT_DOMAIN, '')
+  return { label: `${formatSubject(trace, group)}: ${predicate}`, details }
+}
+
+function describeRules(trace: ClusterTrace, group: EventGroup): Sentence {
+  const [{ endpointIps, step, reason }] = group
+  const service = formatObjects(trace, group)
+  const details = [reason, formatHosts(group)]
+  if (endpointIps === undefined) return { label: `remove the rules of ${service}`, details }
+  if (endpointIps.length === 0) return { label: `${service} has no endpoints: refuse connections`, details }
+  const targets = endpointIps.map((ip) => formatEndpointIp(trace, ip, step))
+  return { label: `route ${service} → ${formatNames(targets)}`, details }
+}
+
+function describeActions(trace: ClusterTrace, group: EventGroup): Sentence {
+  const [{ topic, label, isFailure }] = group
+  const subject = formatSubject(trace, group)
+  if (topic === 'rules') return describeRules(trace, group)
+  if (topic === 'cri') return { label, details: [formatHosts(group)] }
+  if (topic === 'start') return { label: `start ${subject}`, details: [formatHosts(group)] }
+  if (topic === 'signal' && !isFailure) return { label: `stop ${subject}`, details: [`${label} ${formatHosts(group)}`] }
+  if (topic === 'scheduling') {
+    if (group.length > 1) return { label, details: [] }
+    return { label: `${label} for ${subject}`, details: listDetails(trace, group) }
+  }
+  return { label: subject === '' ? label : `${subject}: ${label}`, details: listDetails(trace, group) }
+}
+
+export function describeGroup(trace: ClusterTrace, group: EventGroup): { label: string; sublabel?: string } {
+  const [{ kind, topic }] = group
+  const describe = kind === 'write' || topic === 'request' ? describeWrites : describeActions
+  const { label, details } = describe(trace, group)
+  const sublabel = shortenNames(trace, details.filter(Boolean).join('; '))
+  return { label: shortenNames(trace, label), ...(sublabel && { sublabel }) }
+}

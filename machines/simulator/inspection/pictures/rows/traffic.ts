@@ -1,0 +1,62 @@
+/** Draws requests over the network. Continuous traffic would bury the changes, so it is summarized. */
+import { groupBy } from '#runtime/base/collections'
+import { isInRange, type RunFilter } from '../../changes/run-filter.ts'
+import { listRequestRows } from '../../trace/program-requests.ts'
+import type { ClusterTrace, TracedTrafficResult } from '../../trace/trace.ts'
+import { listPacketRows } from './exchanges.ts'
+import { CLIENT_LANE } from './lanes.ts'
+import { formatNames, shortenNames } from './names.ts'
+import type { Row } from './types.ts'
+import { formatSpan } from './waits.ts'
+
+const MAX_PACKET_STEPS = 40
+/** With fewer successes than this between them, two failures belong to one outage. */
+const MIN_RECOVERY_REQUESTS = 20
+
+type Period = [TracedTrafficResult, ...TracedTrafficResult[]]
+
+/** Splits results into periods of success, and outages that begin and end with a failure. */
+function splitIntoPeriods(results: readonly TracedTrafficResult[]): Period[] {
+  const periods: Period[] = []
+  for (const result of results) {
+    const last = periods.at(-1)
+    const outage = periods.at(-2)
+    if (last?.[0].counter === result.counter) last.push(result)
+    else if (result.counter === 'failed' && outage && last && last.length < MIN_RECOVERY_REQUESTS) {
+      periods.pop()
+      outage.push(...last, result)
+    } else periods.push([result])
+  }
+  return periods
+}
+
+function toPeriodRow(trace: ClusterTrace, period: Period): Row {
+  const [{ step, target }] = period
+  const atMs = trace.getTimeMs(step)
+  const note = { step, atMs, from: CLIENT_LANE, to: CLIENT_LANE }
+  const span = formatSpan(trace.getTimeMs(period.at(-1)?.step ?? step) - atMs)
+  const failed = period.filter(({ counter }) => counter === 'failed')
+  const extent =
+    period.length === 1 ? 'once' : `${failed.length || period.length} of ${period.length} in the next ${span}`
+  if (failed.length === 0) return { ...note, label: `requests to ${target} succeed`, sublabel: extent }
+  const reasons = formatNames(failed.flatMap(({ failure }) => failure?.reason ?? []))
+  const sublabel = shortenNames(trace, [extent, reasons].filter(Boolean).join(': '))
+  return { ...note, label: `requests to ${target} fail`, sublabel, isFailure: true }
+}
+
+/** The requests of programs are drawn from pod to pod, and a few others hop by hop. */
+export function listNetworkRows(trace: ClusterTrace, filter: RunFilter): Row[] {
+  const requests = listRequestRows(trace, (atMs) => isInRange(atMs, filter))
+  const packets = trace.steps.flatMap(({ label, atMs }, step) =>
+    (label === 'packet' || label === 'packet.reply') && isInRange(atMs, filter) ? step : [],
+  )
+  const results = trace.trafficResults.filter(({ step }) => isInRange(trace.getTimeMs(step), filter))
+  const periods = groupBy(results, ({ target }) => target)
+    .flatMap(splitIntoPeriods)
+    .map((period) => toPeriodRow(trace, period))
+  const showsHops =
+    filter.actors?.includes(CLIENT_LANE) || (requests.length === 0 && packets.length <= MAX_PACKET_STEPS)
+  const arrows = showsHops ? listPacketRows(trace, packets) : requests
+  // A request that times out has no arrow for its failure.
+  return [...arrows, ...periods.filter(({ isFailure }) => isFailure || arrows.length === 0)]
+}
