@@ -8,7 +8,7 @@ export default scenario('a drain with a budget', { nodes: 2 }, ({ cluster, kubec
   run('23s')
   always('every eviction respects the budget', createEvictionBudgetCheck())
   cluster.note('A drain with a budget: node-1 has two of four pods, and only one may be unavailable.')
-  cluster.note('kubectl sends one POST per pod. To grant one, the API server makes three writes.', {
+  cluster.note('To grant an eviction, the API server charges the budget and deletes the pod.', {
     change: 'disruptionsAllowed',
   })
   cluster.note('The budget is used up, so the other eviction is refused.', { change: 'could not evict' })

@@ -52,10 +52,10 @@ test('a run is drawn on the real states on request, and with coverage', () => {
 })
 
 test('the scores of a sequence begin with the chosen node', () => {
-  const text = drawSequence(trace, { format: 'mermaid' })
-  const bound = text.match(/(?<=bind to )node-\d/g)
+  const text = drawSequence(trace, { format: 'mermaid', actors: ['kube-scheduler'] }).replaceAll('<br/>', ' ')
+  const bound = text.match(/(?<=bind \S+ to )node-\d/g)
   expect(new Set(bound).size).toBe(5)
-  expect(text.match(/(?<=: )node-\d(?= scores)/g)).toEqual(bound)
+  expect(text.match(/(?<=\()node-\d(?= scores)/g)).toEqual(bound)
 })
 
 test('a sequence shows a load as such, unless the command does more', () => {

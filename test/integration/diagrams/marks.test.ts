@@ -6,7 +6,6 @@ import { createCluster } from '#cluster/create'
 import { listChanges } from '#inspection/changes/changes'
 import { render } from '#inspection/explanations/explain'
 import { TraceSnapshot } from '#inspection/explanations/trace-snapshot'
-import { selectSequence } from '#inspection/pictures/sequence'
 import { selectTimeline } from '#inspection/pictures/timeline-diagram'
 import { ClusterTrace } from '#inspection/trace/trace'
 import { drawSequence, drawTimeline, recordTrace } from '#machines/diagrams'
@@ -86,7 +85,7 @@ test("Helm's upgrades name their fields, and its rollbacks have marks of their o
     expect.stringMatching(/^failed: helm upgrade .*: set image \w+=registry.invalid\/a/),
     'helm rollback shop (automatic, as the upgrade failed)',
   ])
-  expect(drawSequence(trace, { format: 'mermaid' })).toContain('rollback: scale from 1 to')
+  expect(drawSequence(trace, { format: 'mermaid' })).toContain('rollback: scale Deployment shop from 1 to')
   expect(formatExplanation(cluster.why('deployment/shop'))).toMatch(/--atomic.*helm rollback.*rollback: helm set/s)
 })
 
@@ -184,20 +183,6 @@ test('an explanation with more edits than lines names them all', () => {
   for (const label of labels) expect(formatExplanation(explanation)).toContain(`added the label ${label}`)
 })
 
-test('a write before the opening note gets no watch arrow', () => {
-  const cluster = booted.fork()
-  const trace = recordTrace(cluster, () => {
-    cluster.kubectl('scale deployment/web --replicas=3')
-    cluster.note('The controllers react.')
-    cluster.run('1s')
-  })
-  const getKindAfterNote = (isOverview: boolean) => {
-    const kinds = selectSequence(trace, {}, isOverview).messages.map(({ kind = 'write' }) => kind)
-    return kinds[kinds.indexOf('note') + 1]
-  }
-  expect([false, true].map(getKindAfterNote)).toEqual(['watch', 'write'])
-})
-
 test('ReplicaSets that are scaled to the same count from opposite sides have separate rows', () => {
   const cluster = booted.fork()
   cluster.apply(web('nginx:1', 3))
@@ -207,9 +192,8 @@ test('ReplicaSets that are scaled to the same count from opposite sides have sep
     cluster.kubectl('rollout status deployment/web')
   })
   const sequence = drawSequence(trace, { format: 'mermaid' })
-  expect(sequence).toContain('scale from 3 to 2')
-  expect(sequence).toContain('scale from 1 to 2')
-  expect(sequence).not.toContain('ReplicaSet web-* ×2')
+  expect(sequence).toContain('scale ReplicaSet web-A from 3 to 2')
+  expect(sequence).toContain('scale ReplicaSet web-B from 1 to 2')
 })
 
 test("a quota's charge is the API server's write, and the pod that needs it is its controller's", () => {

@@ -31,7 +31,9 @@ test('every view tells a refused command from a successful one', () => {
 })
 
 test('a container that exits at once starts before each exit', () => {
-  expect(rows.flatMap(({ label }) => label.match(/^(?:start|exit)/) ?? [])).toEqual(['start', 'exit', 'start', 'exit'])
+  expect(
+    rows.flatMap((row) => row.folded ?? row).flatMap(({ label }) => label.match(/^start|exit(?= \d+$)/) ?? []),
+  ).toEqual(['start', 'exit', 'start', 'exit'])
 })
 
 test('the views of a run refuse an unknown option', () => {

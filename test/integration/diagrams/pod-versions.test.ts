@@ -47,9 +47,10 @@ const listMapPods = (trace: ClusterTrace, step: number) =>
 
 /** Lists the versions that the sequence gives the pods in the rows with a label. */
 const listRowVersions = (trace: ClusterTrace, label: RegExp): string =>
-  selectSequence(trace)
-    .messages.filter((row) => label.test(row.label))
-    .flatMap(({ sublabel = '' }) => /template (\w+)/.exec(sublabel)?.[1] ?? [])
+  selectSequence(trace, { actors: ['kube-controller-manager', 'container'] })
+    .messages.flatMap((row) => row.folded ?? row)
+    .filter((row) => label.test(row.label))
+    .flatMap((row) => /(?:template |web-)([A-Z])/.exec(`${row.label} ${row.sublabel}`)?.[1] ?? [])
     .join(' ')
 
 const setImage = (image: string, kind = 'deployment') => `set image ${kind}/web web=${image}`
@@ -60,7 +61,7 @@ test.for([
 ] as const)('the rollback of a %s brings A back', ([kind, manifest]) => {
   const trace = record(manifest, setImage('nginx:1.28', kind), `rollout undo ${kind}/web`)
   expect(listVersions(trace)).toBe('A A B B A A')
-  expect(listRowVersions(trace, /^create/)).toBe('B B A A')
+  expect(listRowVersions(trace, /^create Pod/)).toBe('B B A A')
   const architecture = JSON.stringify(createArchitectureView(trace, { toMs: trace.getTimeMs(0) + 29_000 }))
   expect(architecture.match(/template \w+/g)).toEqual(['template B', 'template B'])
 })
@@ -84,7 +85,7 @@ test('the lane of a StatefulSet pod has both letters, even if the images are the
 test('the container of a force-deleted pod keeps its letter after a successor has taken the name', () => {
   const manifest = statefulSet.replace('replicas:', 'updateStrategy: { type: OnDelete }\n  replicas:')
   const trace = record(manifest, setImage('nginx:1.28', 'statefulset'), 'delete pod web-0 --force --grace-period=0')
-  expect(listRowVersions(trace, /^create|SIGTERM|^exit/)).toBe('B A A')
+  expect(listRowVersions(trace, /^create Pod|^stop|: exit/)).toBe('B A A')
 })
 
 test('in a trace that begins in a stalled rollout, the earlier template is A, even if its pods are younger', () => {

@@ -125,9 +125,9 @@ spec:
   for (const object of ['statefulset/db', 'pod/db-0', 'pvc/data-db-0']) {
     const sequence = drawSequence(run, { object, format: 'mermaid' })
     expect(sequence, object).toMatch(/create.*PersistentVolumeClaim data-db-0/)
-    expect(sequence, object).toMatch(new RegExp(`create.*PersistentVolume ${getVolume('data-db-0')}`))
+    expect(sequence, object).toMatch(new RegExp(`create.*PersistentVolume ${getVolume('data-db-0').slice(0, 8)}…`))
     expect(sequence, object).not.toContain('data-cache-0')
-    expect(sequence, object).not.toContain(getVolume('data-cache-0'))
+    expect(sequence, object).not.toContain(getVolume('data-cache-0').slice(0, 8))
   }
   const object = 'statefulset/db'
   expect(drawSequence(run, { object, messages: true, format: 'mermaid' })).toContain('create persistentvolumes')
@@ -154,8 +154,8 @@ test.each([
 })
 
 test('a default sequence diagram begins at the first note, and has no lane that only listens', () => {
-  expect(drawSequence(trace)).not.toContain('Pod early')
-  expect(drawSequence(trace, { fromMs: 0 })).toContain('Pod early')
+  expect(drawSequence(trace)).not.toContain('>early<')
+  expect(drawSequence(trace, { fromMs: 0 })).toContain('>early<')
   const listLanes = (filter = {}) =>
     JSON.parse(drawSequence(trace, { ...filter, messages: true, format: 'json' })).lanes
   expect(listLanes({ fromMs: noteMs })).toContain('replicaset-controller')

@@ -129,7 +129,7 @@ test('a label to the left of its line states its time, and a lane shows its last
   expect(svg).toMatch(/>node-1 → node-2<.*>…[^<]*node-2</s)
 })
 
-test('the end of a fault is a recovery, and a write is never a failure', () => {
+test('the end of a fault is a recovery, and a write that reports a failure is marked', () => {
   const recorded = trace((cluster) => {
     cluster.faults.powerOff('node-2')
     cluster.run('1m')
@@ -141,10 +141,10 @@ test('the end of a fault is a recovery, and a write is never a failure', () => {
   const kinds = ['fault', 'recovery', 'fault', 'recovery', 'fault']
   const { messages } = selectSequence(recorded)
   expect(selectTimeline(recorded).marks.map(({ kind }) => kind)).toEqual(kinds)
-  expect(messages.filter(isBanner).map(({ kind }) => kind)).toEqual(kinds)
-  expect(messages.filter(({ to, isFailure }) => to === 'kube-apiserver' && isFailure)).toEqual([])
+  expect(messages.filter((row) => isBanner(row) && row.kind !== 'wait').map(({ kind }) => kind)).toEqual(kinds)
+  expect(messages.find(({ isFailure }) => isFailure)?.label).toContain('Ready=Unknown')
   expect(drawTimeline(recorded)).not.toMatch(/class="recovery".*style=/)
-  expect(drawSequence(recorded)).toContain('>node-lifecycle-controller<')
+  expect(drawSequence(recorded)).toContain('>node-lifecycle-<')
 })
 
 test('a restart begins a segment, even if the pod was never ready', () => {

@@ -89,7 +89,7 @@ describe('a trace', () => {
   })
   test('draws the requests between pods', () => {
     const { messages } = selectSequence(trace, { actors: ['pod'] })
-    expect(messages.slice(-2)).toMatchObject([
+    expect(messages.flatMap((row) => row.folded ?? row).slice(-2)).toMatchObject([
       { from: 'pod/checkout', to: 'pod/payments', label: 'POST /charges' },
       { from: 'pod/payments', to: 'pod/checkout', label: 'HTTP 200' },
     ])

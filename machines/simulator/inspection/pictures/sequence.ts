@@ -1,5 +1,6 @@
 /** Selects the changes or messages of a trace that a sequence diagram shows. */
 
+import { formatVirtualTime } from '#runtime/base/options/duration'
 import { isBanner, type SequenceDiagram, type SequenceMessage } from '#runtime/diagrams/sequence'
 import { listChanges } from '../changes/changes.ts'
 import { listNotes } from '../changes/notes.ts'
@@ -11,7 +12,7 @@ import { listChangeRows } from './rows/changes.ts'
 import { foldRows } from './rows/folds.ts'
 import { API_SERVER, arrangeLanes, CONTAINER_LANE, OUTSIDE_LANE } from './rows/lanes.ts'
 import { listMessageRows } from './rows/messages.ts'
-import { listUsedNames } from './rows/names.ts'
+import { nameObjects } from './rows/names.ts'
 import type { Row } from './rows/types.ts'
 import { findSkip, insertWaits } from './rows/waits.ts'
 
@@ -53,14 +54,12 @@ export function selectSequence(
   const messages = all.slice(0, filter.limit ?? DEFAULT_LIMIT)
   const diagram = { ...arrangeLanes(trace, listLanes(messages)), messages, omitted: all.length - messages.length }
   if (showsMessages) return diagram
+  const originMs = isOverview ? messages[0]?.atMs : undefined
   return {
     ...diagram,
-    names: listUsedNames(
-      trace,
-      messages.flatMap((row) => [row, ...(row.folded ?? [])]),
-    ),
-    caption: formatCaption(messages, filter),
-    ...(isOverview && { originMs: messages[0]?.atMs ?? 0 }),
+    ...nameObjects(trace, messages, diagram.lanes),
+    caption: formatCaption(messages, filter, originMs),
+    ...(originMs !== undefined && { originMs }),
   }
 }
 
@@ -72,21 +71,25 @@ function listLanes(rows: readonly SequenceMessage[]): string[] {
 }
 
 /** Says what a sequence of changes leaves out. */
-function formatCaption(rows: readonly SequenceMessage[], { actors, object }: RunFilter): string {
+function formatCaption(
+  rows: readonly SequenceMessage[],
+  { actors, object }: RunFilter,
+  originMs: number | undefined,
+): string {
   const hasWatches = rows.some(({ kind }) => kind === 'watch')
   const omissions = [
     actors && 'other components',
     object && 'unrelated objects',
     hasWatches ? 'further watch events' : 'watch events',
     !rows.some(({ storedIn }) => storedIn) && 'writes to etcd',
-    'reads',
-    actors ? 'and heartbeats' : 'and routine steps and status reports',
+    actors ? 'and routine reads and heartbeats' : 'and routine reads, steps and status reports',
   ]
   const usesApi = rows.some((row) => !isBanner(row) && row.to === API_SERVER)
   const sentences = [
     usesApi && 'Components learn of changes by watching the API server.',
     `Not drawn: ${omissions.filter(Boolean).join(', ')}.`,
     rows.some(({ steps }) => steps) && 'A row for several changes is placed at the first of them.',
+    originMs && `Times count from ${formatVirtualTime(originMs)} of the run.`,
   ]
   return sentences.filter(Boolean).join(' ')
 }

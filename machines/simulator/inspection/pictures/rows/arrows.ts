@@ -1,12 +1,14 @@
 /** Turns a group of events into an arrow, a note on one lane, or a banner across all. */
 import { isContainerRuntimeName } from '#protocol/container-runtimes'
+import { getLeadership } from '../../summaries/component-status.ts'
 import { collectCommandFailures, formatFailedCommand } from '../../trace/command-failures.ts'
 import { memoizeByTrace } from '../../trace/memoize.ts'
 import { formatOutage, isRecovery } from '../../trace/outages.ts'
 import type { ClusterTrace } from '../../trace/trace.ts'
 import { API_SERVER, type LaneResolver } from './lanes.ts'
+import { shortenNames } from './names.ts'
 import { describeGroup, formatName, formatObjects } from './sentences.ts'
-import { getFamily, getResource, isAboutSlice } from './subjects.ts'
+import { getFamily, getName, getResource, isAboutPod, isAboutSlice } from './subjects.ts'
 import type { EventGroup, Row, SequenceEvent } from './types.ts'
 
 const CONTAINER_TOPICS = new Set<SequenceEvent['topic']>(['start', 'hook', 'signal', 'probe', 'exit', 'overload'])
@@ -73,10 +75,22 @@ function toFacts(trace: ClusterTrace, group: EventGroup): NonNullable<Row['facts
   return {
     family,
     shape: [family, topic, container, action, endpointIps?.length === 0].join(),
-    subjects: REPLICA_RESOURCES.has(getResource(first)) ? group.map((event) => formatName(trace, event)) : [],
+    subjects: REPLICA_RESOURCES.has(getResource(first))
+      ? group.map((event) => shortenNames(trace, getName(event)))
+      : [],
+    isAboutPod: isAboutPod(first),
     result: describeResult(trace, group.at(-1) ?? first),
     isAboutContainer: isAboutContainer(first),
   }
+}
+
+/** Says that a fault has cost etcd its quorum, which no change would show. */
+function describeQuorum(trace: ClusterTrace, group: EventGroup): string | undefined {
+  const [first] = group
+  const before = getLeadership(trace, 'etcd', first.step - 1).lostQuorum
+  const after = getLeadership(trace, 'etcd', (group.at(-1) ?? first).step).lostQuorum
+  if (after === undefined || before !== undefined || after.voters === 1) return undefined
+  return `etcd has lost its quorum, with ${after.available} of ${after.voters} members available`
 }
 
 function toBanner(trace: ClusterTrace, group: EventGroup, kind: 'command' | 'fault'): Row {
@@ -85,6 +99,8 @@ function toBanner(trace: ClusterTrace, group: EventGroup, kind: 'command' | 'fau
   const links = group.length > 1 && outage && { ...outage, hosts: outage.hosts.with(1, `${group.length} hosts`) }
   const label = links ? formatOutage(links) : first.sentence
   const row: Row = { step, atMs, from: API_SERVER, to: API_SERVER, kind: isRecovery(first) ? 'recovery' : kind, label }
+  const quorum = row.kind === 'fault' ? describeQuorum(trace, group) : undefined
+  if (quorum !== undefined) return { ...row, sublabel: quorum }
   const error = row.kind === 'command' ? getCommandFailures(trace).get(step) : undefined
   if (error === undefined) return row
   return { ...row, ...(error && { sublabel: error }), label: formatFailedCommand(label), isFailure: true }
@@ -95,7 +111,7 @@ export function toRow(trace: ClusterTrace, group: EventGroup, getLane: LaneResol
   const { step, atMs, kind, topic } = first
   if (kind === 'command' || kind === 'fault') return toBanner(trace, group, kind)
   // A back-off is a failure even after an exit code of 0.
-  const isFailure = first.isFailure || topic === 'back-off'
+  const isFailure = group.some((event) => event.isFailure) || topic === 'back-off'
   return {
     step,
     atMs,

@@ -12,7 +12,7 @@ import { findStore, isCreationStep, isOnlyCreation, listWatchRows } from './crea
 import { listSequenceEvents } from './events.ts'
 import { listLeaseRows, listRaftRows } from './exchanges.ts'
 import { listExternalCallRows } from './external-calls.ts'
-import { groupEvents } from './groups.ts'
+import { getSignature, groupEvents } from './groups.ts'
 import { API_SERVER, CONTAINER_LANE, createLaneResolver, type LaneResolver, listReplicated } from './lanes.ts'
 import { selectEvents } from './selection.ts'
 import { isIntervention } from './subjects.ts'
@@ -59,6 +59,14 @@ function listScenarioRows(trace: ClusterTrace, key: string | undefined): Row[] {
   return [...listNotes(trace), ...commands].map((row) => ({ ...row, from: API_SERVER, to: API_SERVER }))
 }
 
+/** Matches the changes that notes are about, and the like changes of other replicas. */
+function createNoteMatcher(trace: ClusterTrace): (event: SequenceEvent) => boolean {
+  const identify = (event: SequenceEvent): string => getSignature(trace, event, event.component)
+  const noted = listNoteCaptions(trace).flatMap(({ change = -1 }) => listChanges(trace)[change] ?? [])
+  const signatures = new Set(noted.map(identify))
+  return (event) => signatures.size > 0 && signatures.has(identify(event))
+}
+
 /** A component has one lane, unless its replicas hold an election or `actors` names one of them. */
 export function listChangeRows(
   trace: ClusterTrace,
@@ -72,9 +80,9 @@ export function listChangeRows(
   const getLane = createLaneResolver(listReplicated([...actors, ...elections.map(({ from }) => from)]))
   const events = listMatchingEvents(trace, key, filter).filter(({ step }) => step >= firstStep)
   const isClassic = actors.length === 0 && isOnlyCreation(events)
-  const noted = new Set(listNoteCaptions(trace).map(({ change }) => change))
+  const isNoted = createNoteMatcher(trace)
   const selected = selectEvents(trace, events, (event) => {
-    if (event.key === key || noted.has(event.id) || (isClassic && isCreationStep(event))) return true
+    if (event.key === key || isNoted(event) || (isClassic && isCreationStep(event))) return true
     return actors.some((actor) => involvesActor(trace, event, actor, getLane))
   })
   const drawn = events.filter((event) => selected.has(event) && event.callee === undefined)

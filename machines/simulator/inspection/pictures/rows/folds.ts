@@ -26,7 +26,7 @@ function describeRenaming({ renamed = [] }: Repetition): string {
 
 /** Says whom the hidden rows concern, and where they leave each count. */
 function summarizeRows(rows: readonly Row[]): string[] {
-  const subjects = formatNames(rows.flatMap(({ facts }) => facts?.subjects ?? []))
+  const subjects = formatNames(rows.flatMap(({ facts }) => (facts?.isAboutPod ? facts.subjects : [])))
   const results = new Map(rows.flatMap(({ facts }) => (facts?.result ? [[facts.family, facts.result] as const] : [])))
   return [subjects && `for ${subjects}`, results.size > 0 ? `ending with ${formatNames([...results.values()])}` : '']
 }
@@ -39,10 +39,11 @@ function toFoldRow(rows: readonly Row[], { start, end, rounds }: Fold): Sequence
   const isExact = rounds.every(({ renamed, repeats }) => renamed && repeats[0] === first && repeats[1] === last)
   const range = formatRange(first, last)
   const times = rounds.length === 1 ? '' : `, ${rounds.length} times`
-  const label = isExact ? `Steps ${range} again${times}` : `${hidden.length} more steps like ${range}`
+  const again = first === last ? `Step ${first} again, ${hidden.length} times` : `Steps ${range} again${times}`
+  const label = isExact ? again : `${hidden.length} more steps like ${range}`
   const details = isExact && rounds.length === 1 ? [describeRenaming(rounds[0])] : summarizeRows(hidden)
   const spanMs = (hidden.at(-1)?.atMs ?? atMs) - atMs
-  const sublabel = [spanMs >= MIN_WAIT_MS && `over ${formatSpan(spanMs)}`, ...details].filter(Boolean).join(', ')
+  const sublabel = [spanMs >= MIN_WAIT_MS && `over ${formatSpan(spanMs)}`, ...details].filter(Boolean).join('; ')
   const folded = hidden.map(toMessage)
   return {
     step,
@@ -75,7 +76,7 @@ function referToErrors(rows: readonly SequenceMessage[]): SequenceMessage[] {
 }
 
 export function foldRows(trace: ClusterTrace, rows: readonly Row[]): SequenceMessage[] {
-  const subjects = rows.flatMap(({ facts }) => facts?.subjects ?? []).map((name) => name.replace(/.*\//, ''))
+  const subjects = rows.flatMap(({ facts }) => facts?.subjects ?? [])
   const finder = new RepetitionFinder(rows, new Set([...subjects, ...trace.actors.map(({ host }) => host)]))
   const parts: (SequenceMessage | Fold)[] = []
   let fold: Fold | undefined

@@ -3,20 +3,23 @@ import { findPodVersion } from '../../application/pod-versions.ts'
 import { getPartitionKey } from '../../trace/outages.ts'
 import type { ClusterTrace } from '../../trace/trace.ts'
 import type { LaneResolver } from './lanes.ts'
-import { getFamily, isIntervention } from './subjects.ts'
+import { getFamily, getResource, isAboutSlice, isIntervention, readSubject } from './subjects.ts'
 import type { EventGroup, SequenceEvent } from './types.ts'
 
 /** Events that are further apart than this do not share a row. */
 const MAX_GAP_MS = 1_000
 
 /** Events with the same signature may share a row. */
-function getSignature(trace: ClusterTrace, event: SequenceEvent, lane: string): string {
+export function getSignature(trace: ClusterTrace, event: SequenceEvent, lane: string): string {
   const { key, step, podUid, topic, container, endpointIps, isFailure = false } = event
   if (isIntervention(event)) return getPartitionKey(event.outage, event.atMs) ?? `${event.id}`
-  if (event.readyCount !== undefined) return [lane, key, isFailure].join()
+  if (event.readyCount !== undefined) return [lane, key, isFailure && !isAboutSlice(event)].join()
   const version = findPodVersion(trace, key, step, podUid)
   const action = event.isBinding ? '' : event.label
-  return [lane, getFamily(trace, event), version, topic, container, isFailure, action, endpointIps].join()
+  // The dependents of one owner are deleted together, even if they are not replicas.
+  const owner = topic === 'delete' ? readSubject(trace, event)?.metadata.ownerReferences?.[0]?.uid : undefined
+  const family = owner ?? getFamily(trace, event)
+  return [lane, getResource(event), family, version, topic, container, isFailure, action, endpointIps].join()
 }
 
 /** Groups events into rows, keeping each event after its cause and after earlier events of the same object. */

@@ -1,7 +1,7 @@
 /** Gives generated pods short names, such as `web-B2`. No real name has the capital letter, which is the template's. */
 import type { Pod } from '#protocol/objects'
 import { groupToMap } from '#runtime/base/collections'
-import type { SequenceMessage, ShortName } from '#runtime/diagrams/sequence'
+import type { SequenceDiagram, SequenceMessage, ShortName } from '#runtime/diagrams/sequence'
 import { findPodVersion } from '../../application/pod-versions.ts'
 import { findWorkloadKey } from '../../application/workloads.ts'
 import { listChanges } from '../../changes/changes.ts'
@@ -62,12 +62,8 @@ export function shortenNames(trace: ClusterTrace, text: string): string {
     .replaceAll(UID, '$1…')
 }
 
-export const listWords = ({ label, sublabel = '' }: SequenceMessage): string[] =>
-  `${label} ${sublabel}`.match(WORD) ?? []
-
-/** Lists the names that the rows use, for their colours and the key. */
-export function listUsedNames(trace: ClusterTrace, rows: readonly SequenceMessage[]): ShortName[] {
-  const words = new Set(rows.flatMap(listWords))
+function listUsedNames(trace: ClusterTrace, texts: readonly string[]): ShortName[] {
+  const words = new Set(texts.flatMap((text) => text.match(WORD) ?? []))
   const colours = new Map<string, number>()
   return [...getNames(trace).values()]
     .filter(({ short }) => words.has(short))
@@ -77,6 +73,22 @@ export function listUsedNames(trace: ClusterTrace, rows: readonly SequenceMessag
       colours.set(colourKey, colourIndex)
       return { short, full, colourIndex }
     })
+}
+
+/** Gives the lanes of pods their short names, and lists the names that need a colour or an entry in the key. */
+export function nameObjects(
+  trace: ClusterTrace,
+  rows: readonly SequenceMessage[],
+  lanes: readonly string[],
+): Pick<SequenceDiagram, 'names' | 'laneTitles'> {
+  const titles = lanes
+    .map((lane) => [lane, shortenNames(trace, lane)] as const)
+    .filter(([lane, title]) => lane !== title)
+  const labels = rows
+    .flatMap((row) => [row, ...(row.folded ?? [])])
+    .flatMap(({ label, sublabel = '' }) => [label, sublabel])
+  const names = listUsedNames(trace, [...labels, ...titles.map(([, title]) => title)])
+  return { names, ...(titles.length > 0 && { laneTitles: Object.fromEntries(titles) }) }
 }
 
 /** For example `web-A1, web-A2, web-A3 and 7 more`. */

@@ -1,4 +1,5 @@
 /** Finds the rows that repeat earlier ones, either exactly or as rounds that interleave. */
+import { deepEqual } from '#base/collections/equality'
 import { isBanner } from '#runtime/diagrams/sequence'
 import { WORD } from './names.ts'
 import type { Row } from './types.ts'
@@ -6,7 +7,7 @@ import type { Row } from './types.ts'
 /** A shorter fold would take as long to read as its rows. */
 const MIN_IDENTICAL_ROWS = 2
 const MIN_RENAMED_ROWS = 5
-const MIN_SIMILAR_ROWS = 12
+const MIN_SIMILAR_ROWS = 8
 /** Only the latest rows with a pattern are tried as the start of a repetition, which keeps the search linear. */
 const MAX_CANDIDATES = 8
 
@@ -28,14 +29,16 @@ export interface Repetition {
 
 function toPattern(row: Row, variables: ReadonlySet<string>): Pattern {
   const { from, to, label, sublabel = '', isFailure, facts } = row
-  const names: string[] = []
+  // A row such as `create pod sandbox` does not name its pod.
+  const names = facts?.subjects.length === 1 ? [...facts.subjects] : []
   const sentence = `${label} ${sublabel}`.replaceAll(WORD, (word) => {
     if (!variables.has(word)) return word
     names.push(word)
     return '*'
   })
-  // The failure of one workload never stands for that of another.
-  const text = [from, to, sentence, isFailure && facts?.family].join()
+  // The failure of one workload or node never stands for that of another.
+  const failed = facts?.isAboutPod ? facts.family : label
+  const text = [from, to, sentence, names.length, isFailure && failed].join()
   return { text, names, shape: isFailure || facts === undefined ? text : [from, to, facts.shape].join() }
 }
 
@@ -77,7 +80,16 @@ export class RepetitionFinder {
     const [longest] = candidates
       .flatMap((source) => this.matchExactly(source, start) ?? [])
       .sort((a, b) => b.length - a.length)
-    return longest ?? this.matchSimilar(start)
+    return this.matchPrevious(start) ?? longest ?? this.matchSimilar(start)
+  }
+
+  /** Matches a row that is repeated on its own, as when a component polls. */
+  private matchPrevious(start: number): Repetition | undefined {
+    const number = this.numbers.get(start - 1)
+    if (number === undefined) return undefined
+    let length = 0
+    while (deepEqual(this.patterns[start + length], this.patterns[start - 1])) length++
+    return length < MIN_IDENTICAL_ROWS ? undefined : { length, repeats: [number, number], renamed: [] }
   }
 
   private matchExactly(source: number, start: number): Repetition | undefined {

@@ -1,7 +1,9 @@
 /** Selects decisions, failures and outcomes. Bookkeeping is drawn only if another component decides on it. */
 import type { Autoscaler } from '#api/printers/autoscaler-row'
 import type { ApiObject } from '#protocol/objects'
+import { getBoxAddress } from '../../summaries/processes.ts'
 import type { ClusterTrace } from '../../trace/trace.ts'
+import { API_SERVER } from './lanes.ts'
 import {
   getResource,
   isAboutPod,
@@ -23,7 +25,9 @@ const USER_COMPONENTS = new Set(['kubectl', 'helm', 'container'])
 function isUserWrite(trace: ClusterTrace, { kind, component, host, decisionStep }: SequenceEvent): boolean {
   if (kind !== 'write') return false
   const actor = trace.actors[trace.steps[decisionStep]?.actor ?? -1]
-  return host === '' || USER_COMPONENTS.has(component) || actor?.isSpawned === true
+  if (actor === undefined || host === '' || USER_COMPONENTS.has(component)) return true
+  const isUserController = getBoxAddress(actor) !== actor.process
+  return isUserController || actor.isSpawned === true
 }
 
 /** Collects the pulls that end promptly, and the exits that promptly follow a signal. */
@@ -56,6 +60,8 @@ function isBookkeeping(trace: ClusterTrace, event: SequenceEvent): boolean {
   const { topic, condition } = event
   const resource = getResource(event)
   if (COPIES.has(resource) || topic === 'metadata') return true
+  // An API server's Lease only announces its identity.
+  if (resource === 'leases.coordination.k8s.io') return event.component === API_SERVER
   if (topic !== 'status' && topic !== 'readiness') return false
   if (isAboutWorkload(event)) return true
   if (isAboutPod(event)) return topic === 'status' ? !event.reason : condition?.status === 'False'
@@ -104,7 +110,7 @@ export function selectEvents(
   for (const event of events.toReversed()) {
     if (!isDrawn(event)) continue
     selected.add(event)
-    const isDecision = event.topic !== 'rules' && event.readyCount === undefined
+    const isDecision = event.topic !== 'rules' && (event.readyCount === undefined || isRequested(event))
     if (isDecision) deciders.set(event.cause, (deciders.get(event.cause) ?? new Set<string>()).add(event.component))
   }
   return selected

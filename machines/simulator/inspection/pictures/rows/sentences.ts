@@ -1,11 +1,19 @@
 /** Words each row as a short sentence. A shared lane names the node, and the container if its pod has several. */
-import type { Pod, ReplicaSet } from '#protocol/objects'
+import type { PersistentVolumeClaim, Pod, ReplicaSet } from '#protocol/objects'
 import { uniqueBy } from '#runtime/base/collections'
 import { findPodVersion } from '../../application/pod-versions.ts'
 import type { Change } from '../../changes/types.ts'
 import type { ClusterTrace } from '../../trace/trace.ts'
 import { formatEndpointIp, formatNames, shortenNames } from './names.ts'
-import { getName, isAboutPod, isAboutSlice, isAboutWorkload, readSubject } from './subjects.ts'
+import {
+  getName,
+  getResource,
+  isAboutPod,
+  isAboutSlice,
+  isAboutWorkload,
+  readPreviousSubject,
+  readSubject,
+} from './subjects.ts'
 import type { EventGroup, SequenceEvent } from './types.ts'
 
 interface Sentence {
@@ -66,9 +74,9 @@ export function formatCounts(group: readonly Pick<Change, 'label' | 'readyCount'
 function listReasons(trace: ClusterTrace, group: EventGroup): (string | undefined)[] {
   if (group.every(({ reason }) => reason === group[0].reason)) return [group[0].reason]
   const explained = group.filter(({ reason }) => reason)
-  return uniqueBy(explained, (event) => event.reason?.replaceAll(getName(event), '').replaceAll(/(\d+\.){3}\d+/g, ''))
-    .slice(0, MAX_LISTED_DETAILS)
-    .map((event) => `${formatName(trace, event)}: ${event.reason}`)
+  return uniqueBy(explained, (event) =>
+    event.reason?.replaceAll(getName(event), '').replaceAll(/(\d+\.){3}\d+/g, ''),
+  ).map((event) => `${formatName(trace, event)}: ${event.reason}`)
 }
 
 function listDetails(trace: ClusterTrace, group: EventGroup): Sentence['details'] {
@@ -90,8 +98,23 @@ function describeObject(trace: ClusterTrace, event: SequenceEvent): string | und
     const { replicas } = (readSubject(trace, event) as ReplicaSet).spec
     return replicas === undefined ? undefined : `replicas: ${replicas}`
   }
-  const version = findPodVersion(trace, event.key, event.step)
+  const version = findPodVersion(trace, event.key, event.step, event.podUid)
   return version && shortenNames(trace, getName(event)) === getName(event) ? `template ${version}` : undefined
+}
+
+/** The steps that provision a volume are annotations and fields of its claim. */
+function describeClaimUpdate(trace: ClusterTrace, event: SequenceEvent): string | undefined {
+  if (getResource(event) !== 'persistentvolumeclaims' || event.isUserEdit) return undefined
+  const before = readPreviousSubject(trace, event) as PersistentVolumeClaim | undefined
+  const after = readSubject(trace, event) as PersistentVolumeClaim
+  const findNew = (read: (claim: PersistentVolumeClaim) => string | undefined) => before && !read(before) && read(after)
+  const claim = formatObjects(trace, [event])
+  const volume = findNew(({ spec }) => spec?.volumeName)
+  if (volume) return `bind ${claim} to ${volume}`
+  const node = findNew(({ metadata }) => metadata.annotations?.['volume.kubernetes.io/selected-node'])
+  if (node) return `select ${node} for ${claim}`
+  const provisioner = findNew(({ metadata }) => metadata.annotations?.['volume.kubernetes.io/storage-provisioner'])
+  return provisioner ? `assign ${claim} to the provisioner ${provisioner}` : undefined
 }
 
 function describeWrites(trace: ClusterTrace, group: EventGroup): Sentence {
@@ -110,7 +133,7 @@ function describeWrites(trace: ClusterTrace, group: EventGroup): Sentence {
   const showsTrend = first.readyCount !== undefined && (group.length > 1 || !isAboutWorkload(first))
   let predicate = showsTrend ? formatCounts(group) : label
   if (first.taints !== undefined && !first.isUserEdit) predicate = label.replaceAll(TAINT_DOMAIN, '')
-  return { label: `${formatSubject(trace, group)}: ${predicate}`, details }
+  return { label: describeClaimUpdate(trace, first) ?? `${formatSubject(trace, group)}: ${predicate}`, details }
 }
 
 function describeRules(trace: ClusterTrace, group: EventGroup): Sentence {
@@ -129,7 +152,10 @@ function describeActions(trace: ClusterTrace, group: EventGroup): Sentence {
   if (topic === 'rules') return describeRules(trace, group)
   if (topic === 'cri') return { label, details: [formatHosts(group)] }
   if (topic === 'start') return { label: `start ${subject}`, details: [formatHosts(group)] }
-  if (topic === 'signal' && !isFailure) return { label: `stop ${subject}`, details: [`${label} ${formatHosts(group)}`] }
+  if (topic === 'signal' && !isFailure)
+    return { label: `stop ${subject}`, details: [`${label} ${formatHosts(group)}`, describeObject(trace, group[0])] }
+  if (topic === 'exit')
+    return { label: `${subject}: ${label}`, details: [...listDetails(trace, group), describeObject(trace, group[0])] }
   if (topic === 'scheduling') {
     if (group.length > 1) return { label, details: [] }
     return { label: `${label} for ${subject}`, details: listDetails(trace, group) }

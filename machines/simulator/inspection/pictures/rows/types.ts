@@ -26,6 +26,7 @@ export interface Row extends SequenceMessage {
     readonly subjects: readonly string[]
     /** The count that the row leaves behind, such as `ReplicaSet web-B scaled to 3`. */
     readonly result: string | undefined
+    readonly isAboutPod: boolean
     readonly isAboutContainer: boolean
   }
 }

@@ -21,32 +21,30 @@ const faultMs = trace.getTimeMs(trace.markers.find(({ kind }) => kind === 'fault
 
 const listRows = (filter: SequenceDiagramFilter): string[] =>
   selectSequence(trace, filter).messages.map(({ kind, from, label, sublabel = '' }) =>
-    `${kind ?? from}: ${label} ${sublabel.replace(/web-\w+(-\w+)?/, 'web-H')}`.trim(),
+    `${kind ?? from}: ${label} ${sublabel}`.trim(),
   )
 
 test('a Deployment of three replicas is drawn as its changes, with the replicas folded', () => {
   expect(listRows({ object, toMs: faultMs - 1 })).toMatchInlineSnapshot(`
     [
       "command: kubectl apply Deployment/web",
-      "kubectl: create Deployment web",
-      "watch: watch Deployment web",
-      "deployment-controller: create ReplicaSet web-H",
-      "deployment-controller: Progressing=True Deployment web",
-      "watch: watch ReplicaSet web-H",
-      "replicaset-controller: create Pod web-H-* ×3",
-      "watch: watch Pod web-H-* ×3",
-      "kube-scheduler: kube-scheduler: filter and score nodes Pod web-H-* ×3",
-      "kube-scheduler: bind to node-1, node-2, node-3 Pod web-H-* ×3",
-      "deployment-controller: Available=False Deployment web: Deployment does not have minimum availability.",
-      "watch: watch Pod web-H-* ×3",
-      "kubelet: ContainerCreating Pod web-H-* ×3",
-      "kubelet: kubelet: image pulled Pod web-H-* ×3: docker.io/library/nginx:1.27",
-      "kubelet: start container web Pod web-H-* ×3",
-      "kubelet: Ready=True Pod web-H-* ×3",
-      "watch: watch Pod web-H-* ×3",
-      "replicaset-controller: 0/3 → 3/3 ready ReplicaSet web-H",
-      "watch: watch ReplicaSet web-H",
-      "deployment-controller: 0/3 → 3/3 ready Deployment web: Available=True",
+      "kubectl: create Deployment web replicas: 3",
+      "watch: watch: Deployment web added",
+      "deployment-controller: create ReplicaSet web-A replicas: 3",
+      "watch: watch: ReplicaSet web-A added",
+      "deployment-controller: Deployment web: Progressing=True",
+      "replicaset-controller: create Pods web-A1, web-A2, web-A3",
+      "watch: watch: Pod web-A1 added",
+      "kube-scheduler: filter and score nodes",
+      "kube-scheduler: bind web-A1 to node-1, web-A2 to node-2, web-A3 to node-3",
+      "deployment-controller: Deployment web: Available=False Deployment does not have minimum availability.",
+      "watch: watch: Pod web-A1 added",
+      "kubelet: create pod sandbox on node-1, node-2, node-3",
+      "kubelet: pull nginx:1.27 on node-1, node-2, node-3",
+      "wait: 4s later",
+      "kubelet: start web-A1, web-A2, web-A3 on node-1, node-2, node-3",
+      "kubelet: web-A1, web-A2, web-A3: Ready=True",
+      "deployment-controller: Deployment web: 0/3 → 3/3 ready Available=True",
     ]
   `)
 })
@@ -55,12 +53,10 @@ test('the diagram of an object starts at the fault behind its changes', () => {
   expect(listRows({ object, fromMs: faultMs })).toMatchInlineSnapshot(`
     [
       "fault: node-2 lost power",
-      "node-lifecycle-controller: Ready=Unknown Node node-2: no heartbeat for 50s",
-      "node-lifecycle-controller: Ready=False Pod web-H",
-      "watch: watch Pod web-H",
-      "replicaset-controller: 3/3 → 2/3 ready ReplicaSet web-H",
-      "watch: watch ReplicaSet web-H",
-      "deployment-controller: 3/3 → 2/3 ready Deployment web: Available=False",
+      "wait: 53s later",
+      "node-lifecycle-controller: Node node-2: Ready=Unknown no heartbeat for 50s",
+      "node-lifecycle-controller: web-A2: Ready=False",
+      "deployment-controller: Deployment web: 2/3 ready Available=False: MinimumReplicasUnavailable",
     ]
   `)
   expect(drawSequence(trace, { object, format: 'mermaid' })).toMatch(/Note over p0,p\d: \S+ node-2 lost power/)
@@ -72,9 +68,7 @@ test('the guide shows the creation of its example', async () => {
     fresh.apply(readFileSync('docs/examples/pod/web.yaml', 'utf8'))
     fresh.run('10s')
   })
-  await expect(drawSequence(created, { object })).toMatchFileSnapshot(
-    '../../../../../../docs/guides/pictures/sequence.svg',
-  )
+  await expect(drawSequence(created)).toMatchFileSnapshot('../../../../../../docs/guides/pictures/sequence.svg')
 })
 
 test('changes on both sides of a command keep their own rows', () => {
@@ -86,7 +80,7 @@ test('changes on both sides of a command keep their own rows', () => {
     small.run('10s')
   })
   const creations = selectSequence(scaled).messages.filter(
-    ({ from, label }) => from.startsWith('replicaset') && label === 'create',
+    ({ from, label }) => from.startsWith('replicaset') && label.startsWith('create'),
   )
   expect(creations).toHaveLength(2)
 })
@@ -136,7 +130,7 @@ test('actors select lanes, by component or by replica', () => {
   expect(selectSequence(trace, { actors: ['kubelet/node-1'] }).lanes).toEqual([
     'kube-apiserver',
     'kubelet/node-1',
-    'container',
+    'containerd',
   ])
 })
 
@@ -174,16 +168,16 @@ test('hooks, failed probes and signals are drawn at their times', () => {
             livenessProbe: { exec: { command: ['false'] }, periodSeconds: 1, failureThreshold: 2 }`)
     small.run('25s')
   })
-  const rows = selectSequence(killed, { actors: ['container'] }).messages.slice(1)
+  const rows = selectSequence(killed, { actors: ['container'] }).messages.filter(({ number }) => number)
   expect(rows.map(({ label }) => label)).toEqual([
-    'start container app',
-    'postStart hook: sleep 1s',
-    'liveness probe failed (1 of 2)',
-    'liveness probe failed (2 of 2)',
-    'preStop hook: sleep 3s',
-    'SIGTERM',
-    'SIGKILL',
-    'exit 137',
+    'start app',
+    'app: postStart hook: sleep 1s',
+    'app: liveness probe failed (1 of 2)',
+    'app: liveness probe failed (2 of 2)',
+    'app: preStop hook: sleep 3s',
+    'stop app',
+    'app: SIGKILL',
+    'app: exit 137',
   ])
   const hookMs = rows[4]?.atMs ?? 0
   expect(rows.slice(5).map(({ atMs }) => Math.round((atMs - hookMs) / 1_000))).toEqual([3, 7, 7])
@@ -219,14 +213,9 @@ test('a change that arrives during a sync of kube-proxy prompts the next one, an
   })
   const { messages } = selectSequence(served)
   expect(messages.filter(({ to }) => to === 'kube-proxy').map(({ label, sublabel }) => `${label} ${sublabel}`)).toEqual(
-    [
-      'watch Service web',
-      expect.stringContaining('→ no endpoints, so refuse connections'),
-      expect.stringContaining('watch EndpointSlice web-'),
-      expect.stringContaining('→ 10.244.'),
-    ],
+    ['Service web has no endpoints: refuse connections on node-1', 'route Service web → web-A1 on node-1'],
   )
-  expect(messages.map(({ label }) => label)).toContain('postStart hook: GET /<redacted>')
+  expect(messages.map(({ label }) => label)).toContain('hooked: postStart hook: GET /<redacted>')
 })
 
 const LEASE = 'lease/kube-scheduler'
@@ -258,22 +247,17 @@ test.each(['containerd', 'cri-o', 'docker'] as const)('the creation of one pod i
   })
   const arrows = selectSequence(created).messages.filter(({ from, to }) => from !== to)
   expect(drawSequence(created, { slide: true })).toHaveLength(1)
-  const store = 'kube-apiserver > etcd: store'
-  expect(arrows.map(({ from, to, label }) => `${from} > ${to}: ${label}`)).toEqual([
-    'kubectl > kube-apiserver: create',
-    store,
-    'kube-apiserver > kube-scheduler: watch',
-    'kube-scheduler > kube-apiserver: bind to node-1',
-    store,
-    'kube-apiserver > kubelet: watch',
-    'kubelet > kube-apiserver: ContainerCreating',
-    store,
-    `kubelet > ${runtime}: RunPodSandbox`,
-    `kubelet > ${runtime}: PullImage`,
-    `kubelet > ${runtime}: CreateContainer, StartContainer`,
-    `${runtime} > container: start container web`,
-    'kubelet > kube-apiserver: Ready=True',
-    store,
+  expect(
+    arrows.map(({ from, to, storedIn, label }) => `${[from, to, storedIn].filter(Boolean).join(' > ')}: ${label}`),
+  ).toEqual([
+    'kubectl > kube-apiserver > etcd: create Pod web',
+    'kube-apiserver > kube-scheduler: watch: Pod web added',
+    'kube-scheduler > kube-apiserver > etcd: bind web to node-1',
+    'kube-apiserver > kubelet: watch: Pod web added',
+    `kubelet > ${runtime}: create pod sandbox`,
+    `kubelet > ${runtime}: pull nginx`,
+    `kubelet > ${runtime}: start web`,
+    'kubelet > kube-apiserver > etcd: web: Ready=True',
   ])
 })
 

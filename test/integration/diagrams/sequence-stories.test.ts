@@ -1,0 +1,205 @@
+/** Ordinary runs make short sequence diagrams, which still have every failure. */
+import { expect, test } from 'vitest'
+import type { Cluster } from '#cluster/cluster'
+import { createCluster } from '#cluster/create'
+import { drawSequence } from '#inspection/pictures/draw'
+import { selectSequence } from '#inspection/pictures/sequence'
+import { recordTrace } from '#inspection/recording/recorder'
+import type { ClusterTrace } from '#inspection/trace/trace'
+import { defineController } from '#machines/index'
+
+const object = (apiVersion: string, kind: string, name: string, spec: object) => ({
+  apiVersion,
+  kind,
+  metadata: { name },
+  spec,
+})
+const workload = (name: string, replicas: number, container: object, pod?: object) => ({
+  replicas,
+  selector: { matchLabels: { app: name } },
+  template: {
+    metadata: { labels: { app: name } },
+    spec: { containers: [{ name, image: 'nginx:1.26', ...container }], ...pod },
+  },
+})
+const deployment = (name: string, replicas: number, container: object, pod?: object) =>
+  object('apps/v1', 'Deployment', name, workload(name, replicas, container, pod))
+const service = (name: string) => object('v1', 'Service', name, { selector: { app: name }, ports: [{ port: 80 }] })
+const check = { httpGet: { port: 80 }, periodSeconds: 5 }
+const web = (replicas: number) => deployment('web', replicas, { readinessProbe: check })
+const budget = object('policy/v1', 'PodDisruptionBudget', 'web', {
+  minAvailable: 3,
+  selector: { matchLabels: { app: 'web' } },
+})
+const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
+const db = object('apps/v1', 'StatefulSet', 'db', {
+  ...workload('db', 3, { image: 'redis:7', volumeMounts: [{ name: 'data', mountPath: '/data' }] }),
+  serviceName: 'db',
+  volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claim }],
+})
+const failing = { name: 'm', image: 'busybox:1.36', command: ['sh', '-c', 'sleep 5; exit 1'] }
+const job = object('batch/v1', 'Job', 'migrate', {
+  backoffLimit: 2,
+  template: { spec: { restartPolicy: 'Never', containers: [failing] } },
+})
+const slow = deployment('api', 2, { image: 'shop/api:1', readinessProbe: check, livenessProbe: check })
+const configured = deployment(
+  'api',
+  2,
+  { envFrom: [{ configMapRef: { name: 'settings' } }] },
+  { initContainers: [{ name: 'wait', image: 'busybox:1.36', command: ['sleep', '5'] }] },
+)
+const big = deployment('big', 3, { resources: { requests: { cpu: '3' } } })
+
+type Manifest = ReturnType<typeof object>
+/** An action (manifests, a kubectl command or a function), and the time that then passes. */
+type Step = [Manifest | Manifest[] | string | ((cluster: Cluster) => unknown), Parameters<Cluster['run']>[0]]
+interface Run {
+  readonly options?: Parameters<typeof createCluster>[0]
+  readonly given?: Step[0]
+  readonly steps: readonly Step[]
+}
+
+const booted = createCluster({ nodes: 2 })
+const runs: Record<string, Run> = {
+  rollout: { given: [web(3), service('web')], steps: [['set image deployment/web web=nginx:1.27', '50s']] },
+  sts: {
+    options: { nodes: 3 },
+    steps: [
+      [db, '60s'],
+      ['scale sts/db --replicas=1', '20s'],
+    ],
+  },
+  drain: { given: [web(4), budget], steps: [['drain node-1 --ignore-daemonsets', '20s']] },
+  job: { steps: [[job, '90s']] },
+  nodeloss: {
+    options: { nodes: 3 },
+    given: [web(3), service('web')],
+    steps: [
+      [(c) => c.faults.powerOff('node-2'), '7m'],
+      [(c) => c.faults.powerOn('node-2'), '1m'],
+    ],
+  },
+  liveness: { options: { images: [{ image: 'shop/api', readyAfterMs: 60_000 }] }, steps: [[slow, '2m']] },
+  badimage: {
+    steps: [
+      [[web(2), service('web')], '20s'],
+      ['set image deployment/web web=registry.invalid/web:2', '60s'],
+      ['rollout undo deployment/web', '20s'],
+      ['delete deployment web', '10s'],
+    ],
+  },
+  config: {
+    steps: [
+      [[configured, big], '40s'],
+      ['create configmap settings --from-literal=A=1', '20s'],
+      ['scale deployment/big --replicas=2', '10s'],
+    ],
+  },
+}
+
+function record({ options, given, steps }: Run): ClusterTrace {
+  const cluster = options === undefined ? booted.fork() : createCluster({ nodes: 2, ...options })
+  const perform = ([action, duration]: Step) => {
+    if (typeof action === 'string') cluster.kubectl(action)
+    else if (typeof action === 'function') action(cluster)
+    else cluster.apply(action)
+    cluster.run(duration)
+  }
+  if (given) perform([given, '30s'])
+  return recordTrace(cluster, () => steps.forEach(perform))
+}
+
+const listRows = (trace: ClusterTrace): string[] =>
+  selectSequence(trace).messages.map(
+    ({ kind, from, to, label, sublabel, isFailure }) =>
+      `${isFailure ? '! ' : ''}${kind ?? from} > ${to}: ${label}${sublabel ? ` (${sublabel})` : ''}`,
+  )
+const tell = (run: Run): string => listRows(record(run)).join('\n')
+
+test('eight ordinary runs have at most 240 rows, and none has more than 45', () => {
+  const counts = Object.values(runs).map(
+    (run) => drawSequence(record(run), { format: 'mermaid' }).match(/^\s*(Note |p\d+-)/gm)?.length ?? 0,
+  )
+  expect(Math.min(...counts)).toBeGreaterThan(10)
+  expect(Math.max(...counts)).toBeLessThanOrEqual(45)
+  expect(counts.reduce((sum, count) => sum + count)).toBeLessThanOrEqual(240)
+})
+
+test('a stalled rollout and the loss of the last endpoint are failures, and an error is given once', () => {
+  const story = tell({
+    given: [{ ...web(1), spec: { ...web(1).spec, progressDeadlineSeconds: 60 } }, service('web')],
+    steps: [
+      ['set image deployment/web web=registry.invalid/web:2', '70s'],
+      ['scale deployment/web --replicas=0', '3s'],
+    ],
+  })
+  expect(story).toMatch(/^! .*Progressing=False \(ProgressDeadlineExceeded/m)
+  expect(story).toMatch(/^! .*1 → 0 ready endpoints/m)
+  expect(story).toMatch(/^fold /m)
+  expect(story.match(/failed to pull and unpack/g)).toHaveLength(1)
+})
+
+test('a fold does not hide the same failure of another workload', () => {
+  const story = tell({
+    steps: [
+      [job, '70s'],
+      [{ ...job, metadata: { name: 'seed' } }, '10s'],
+    ],
+  })
+  expect(story.match(/\S+(?=: exit 1)/g)).toEqual(['migrate-A1', 'seed-A1'])
+})
+
+test('the rows of a pod with two containers name the container', () => {
+  const containers = [
+    { name: 'front', image: 'nginx' },
+    { name: 'shipper', image: 'busybox', command: ['sleep', '9999'] },
+  ]
+  const story = tell({ given: object('v1', 'Pod', 'site', { containers }), steps: [['delete pod site', '1s']] })
+  expect(story).toContain('kubelet > containerd: stop container front of site')
+  expect(story).toContain('! containerd > containerd: container shipper of site: SIGKILL')
+})
+
+test('the deletion of a pending pod is one request', () => {
+  const huge = deployment('huge', 1, { resources: { requests: { cpu: '30' } } })
+  const story = tell({ given: huge, steps: [['scale deployment/huge --replicas=0', '2s']] })
+  expect(story.match(/\w+ Pod .*/g)).toEqual(['delete Pod huge-A1 (removed at once)'])
+})
+
+test.each<[string, Step, boolean]>([
+  ['only creates', [web(3), '10s'], true],
+  ['completes a Job', ['create job report --image=busybox -- sleep 5', '15s'], false],
+  ['has a pod that does not fit', [big, '2s'], false],
+])('a run that %s has watch arrows only if nothing else happens', (_, step, hasWatches) => {
+  expect(tell({ steps: [step] }).includes('watch > kube-scheduler: watch: Pod')).toBe(hasWatches)
+})
+
+test('continuous traffic is told where it begins to fail and to succeed', () => {
+  const story = tell({
+    given: [web(2), service('web')],
+    steps: [
+      [(c) => c.traffic('http://web', { perSecond: 1 }), '3s'],
+      [(c) => c.faults.powerOff('node-2'), '70s'],
+    ],
+  })
+  expect(story.match(/(?<=requests to web )\w+/g)).toEqual(['succeed', 'fail', 'succeed'])
+})
+
+test('the fault that costs etcd its quorum says so', () => {
+  const steps = ['cp-1', 'cp-2'].map((host): Step => [(c) => c.faults.powerOff(host), '1s'])
+  expect(tell({ options: { controlPlanes: 3, nodes: 0 }, steps }).match(/cp-\d lost power.*/g)).toEqual([
+    'cp-1 lost power',
+    'cp-2 lost power (etcd has lost its quorum, with 1 of 3 members available)',
+  ])
+})
+
+test("the bookkeeping of a user's controller is drawn", () => {
+  const controller = defineController({
+    for: { group: 'example.com', kind: 'Site' },
+    reconcile(site, { client }) {
+      client.update({ ...site, metadata: { ...site.metadata, labels: { seen: 'yes' } } })
+    },
+  })
+  const steps: Step[] = [[object('example.com/v1', 'Site', 'blog', {}), '5s']]
+  expect(tell({ options: { nodes: 0, controllers: [controller] }, steps })).toContain('Site blog: add label seen=yes')
+})
