@@ -21,11 +21,14 @@ export const listGroupSpans = ({ groups = [], lanes }: SequenceDiagram) =>
     return first === undefined || last === undefined ? [] : [{ title: group.title, first, last }]
   })
 
+const padNumbers = (name: string): string => name.replaceAll(/\d+/g, (digits) => digits.padStart(6, '0'))
+
 /** Lists the paragraphs below the picture. The key explains only the short names that its rows use. */
 export function listFootnotes({ messages, omitted, caption = '', names = [] }: SequenceDiagram): string[] {
   const words = new Set(messages.flatMap(({ label, sublabel = '' }) => `${label} ${sublabel}`.match(/[\w.-]*\w/g)))
   const key = names
     .filter(({ short, full }) => short !== full && words.has(short))
+    .sort((a, b) => (padNumbers(a.short) < padNumbers(b.short) ? -1 : 1))
     .map(({ short, full }) => `${short}=${full}`)
   const limit = omitted > 0 ? `${omitted} more rows; choose an object or a shorter time range` : ''
   return [limit, caption, key.join(', ')].filter(Boolean)

@@ -23,9 +23,8 @@ const listExtraRules: ExtraRules = (colors) => [
   ...['rect', 'path'].map((element) => `${element}.fold{stroke:${colors.link};stroke-width:1.5}`),
   `rect.fault-banner{fill:${colors.badFill};stroke:${colors.bad}}`,
   `rect.recovery-banner{fill:${colors.goodFill};stroke:${colors.good}}`,
-  `.failed-row>.line{stroke:${colors.bad}}`,
+  // An arrow keeps its colour, because a write that reports a failure has itself succeeded.
   `.failed-row>.group{stroke:${colors.bad}}`,
-  `.failed-row>.head{fill:${colors.bad}}`,
 ]
 
 /** The horizontal layout, which the slides of one diagram can share. */
@@ -84,7 +83,7 @@ function renderRows(rows: readonly SequenceMessage[], columns: Columns, options:
     if (!first || !last) return []
     return `<path class="line fold" d="M${columns.left + 2} ${first.top + 4}h-6V${last.bottom}h6"/>`
   })
-  return { elements: [...elements, ...new Set(brackets)], bottom: top + MARGIN_PX }
+  return { elements: [...elements, ...new Set(brackets)], bottom: top + 8 }
 }
 
 /** Renders the headings of the lanes, and the rows below them. The figure ends where the lifelines do. */
@@ -92,7 +91,7 @@ export function renderBody(diagram: SequenceDiagram, columns: Columns, options: 
   const { width } = columns
   const headsTop = options.top + (listGroupSpans(diagram).length > 0 ? GROUP_TITLE_PX : 0)
   const headsBottom = headsTop + columns.headHeightPx
-  const rows = renderRows(diagram.messages, columns, { ...options, top: headsBottom + 8 })
+  const rows = renderRows(diagram.messages, columns, { ...options, top: headsBottom + 6 })
   const height = Math.max(rows.bottom, options.minBottom ?? 0)
   const elements = [
     ...renderLifelines(diagram, columns, headsBottom, height),
@@ -108,7 +107,10 @@ export function renderBody(diagram: SequenceDiagram, columns: Columns, options: 
 }
 
 /** Returns the first row if it is the only command, because everything else then follows from it. */
-function findTitleRow([first, ...rest]: readonly SequenceMessage[]): SequenceMessage | undefined {
+export function findTitleRow({ messages, originMs }: SequenceDiagram): SequenceMessage | undefined {
+  // A title has no time beside it, which is a loss unless the times count from it.
+  if (originMs === undefined) return undefined
+  const [first, ...rest] = messages
   const hasOtherSection = rest.some(({ kind }) => kind === 'command' || kind === 'fault' || kind === 'recovery')
   return first?.kind === 'command' && !first.isFailure && !hasOtherSection ? first : undefined
 }
@@ -120,8 +122,7 @@ export function renderSequenceSvg(
 ): string {
   const columns = layoutColumns(diagram)
   const { left, right, width } = columns
-  // A title has no time beside it, which is a loss unless the times count from it.
-  const titleRow = diagram.originMs === undefined ? undefined : findTitleRow(diagram.messages)
+  const titleRow = findTitleRow(diagram)
   const title = titleRow && layoutLabel(titleRow, columns.colours, right - left)
   const messages = diagram.messages.slice(title ? 1 : 0)
   const top = title ? title.height + 26 : MARGIN_PX

@@ -53,7 +53,7 @@ function renderMessage(row: SequenceMessage, { right, getLaneX, colours }: RowFr
   const box = { ...label, x: Math.min(start, right - label.width), y: top + 3 }
   const distanceToSenderPx = Math.max(box.x - fromX, fromX - box.x - box.width)
   const isAboveBadge = row.number !== undefined && distanceToSenderPx < measureBadge(row) / 2
-  const y = box.y + box.height + (isAboveBadge ? BADGE_PX / 2 : 3)
+  const y = box.y + box.height + (isAboveBadge ? BADGE_PX / 2 - 1 : 2)
   const elements = [
     renderRect(box, 'paper', 0),
     renderLabel(label, box),

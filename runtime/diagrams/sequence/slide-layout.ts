@@ -1,11 +1,13 @@
 /** Splits a sequence diagram into slides. */
 import { isBanner, type SequenceDiagram, type SequenceMessage } from '../sequence.ts'
 import { type Figure, MAX_FIGURE_SIZE, splitIntoSlides } from '../slides.ts'
-import { LINE_HEIGHT_PX, wrapText } from '../text.ts'
+import { LINE_HEIGHT_PX, measureText, wrapText } from '../text.ts'
 import { listFootnotes } from './annotations.ts'
-import { dropUnusedLanes, layoutColumns, renderBody } from './render-svg.ts'
+import { dropUnusedLanes, findTitleRow, layoutColumns, renderBody } from './render-svg.ts'
 
 const MAX_ROW_GAP_PX = 10
+/** A title that is wider than this as body text would be set too small. */
+const MAX_TITLE_PX = 600
 /** This many rows never fit on a slide, so the search for a break need not lay out more. */
 const TOO_MANY_ROWS = Math.ceil(MAX_FIGURE_SIZE.height / LINE_HEIGHT_PX)
 /** A label and a sublabel of this many characters each still fit on one slide. */
@@ -18,11 +20,15 @@ const shorten = (text: string): string =>
  * All slides have the same lanes if those fit, and otherwise the ones that they use. Each has the key to its own names,
  * and the last one has the caption.
  */
-export function layoutSequenceSlides(diagram: SequenceDiagram, title: string): Figure[] {
+export function layoutSequenceSlides(diagram: SequenceDiagram, runTitle: string): Figure[] {
   const { width, height } = MAX_FIGURE_SIZE
-  const parts = diagram.messages.map(
-    (row): SequenceMessage => ({ ...row, label: shorten(row.label), sublabel: shorten(row.sublabel ?? '') }),
-  )
+  const command = findTitleRow(diagram)?.label
+  const fullTitle = `${runTitle}: ${command}`
+  const hasCommandInTitle = command !== undefined && measureText(fullTitle) <= MAX_TITLE_PX
+  const title = hasCommandInTitle ? fullTitle : runTitle
+  const parts = diagram.messages
+    .slice(hasCommandInTitle ? 1 : 0)
+    .map((row): SequenceMessage => ({ ...row, label: shorten(row.label), sublabel: shorten(row.sublabel ?? '') }))
   const sharedColumns = layoutColumns(diagram, width)
   const layOut = (rows: readonly SequenceMessage[]): Figure => {
     let page: SequenceDiagram = { ...diagram, messages: rows.slice(0, TOO_MANY_ROWS) }

@@ -10,6 +10,7 @@ import { createCluster } from '#cluster/create'
 import { listChanges } from '#inspection/changes/changes'
 import { recordTrace } from '#inspection/recording/recorder'
 import type { RecordedTrace } from '#inspection/trace/trace'
+import { formatVirtualTime } from '#runtime/base/options/duration'
 import { createTempDirectory } from '#test/support/cli'
 import { traceStoreOutage } from '#test/support/store'
 import { startTransaction } from '../../../docs/examples/two-phase-commit/transaction.ts'
@@ -168,6 +169,28 @@ test('the lane headers of the sequence do not cover the current row', async (con
     await page.getByLabel('Previous message').dispatchEvent('click')
     await poll(getClearance).toBeGreaterThanOrEqual(0)
   }
+})
+
+test('a fold of the sequence is open from a click until the cursor leaves it', async (context) => {
+  const cluster = createCluster({ nodes: 1 })
+  const trace = recordTrace(cluster, () => {
+    cluster.kubectl('run crash --image=busybox -- sh -c "sleep 2; exit 1"')
+    cluster.run('3m')
+    cluster.kubectl('delete pod crash')
+  })
+  const page = await openPage(context, `${await write('fold.html', trace)}#view=sequence`)
+  const fold = page.locator('.sequence g:has(> rect.fold)').first()
+  const countRows = () => page.locator('.sequence [data-step]').count()
+  await fold.waitFor()
+  const closedCount = await countRows()
+
+  await fold.click()
+  await poll(countRows).toBeGreaterThan(closedCount)
+  await expectText(page.locator('.sequence .taken')).toContain(formatVirtualTime(trace.getTimeMs(await readStep(page))))
+  await click(page, 'Previous message')
+  await poll(countRows).toBe(closedCount)
+  await click(page, 'Next message')
+  await poll(countRows).toBeGreaterThan(closedCount)
 })
 
 test('without Kubernetes, the map shows each actor with its state', async (context) => {

@@ -75,22 +75,16 @@ function* checkViews(trace: ClusterTrace, getVersion: VersionReader): Generator<
 function* checkSequences(trace: ClusterTrace, getVersion: VersionReader): Generator<string> {
   const revisions = listPodRevisions(trace)
   const middleMs = trace.getTimeMs(Math.floor(trace.steps.length / 2))
-  const rows = [{}, { toMs: middleMs }, { fromMs: middleMs }].flatMap(
-    (range) => selectSequence(trace, { ...range, limit: Infinity }).messages,
-  )
-  for (const { step, kind, sublabel = '' } of rows) {
-    const match = /\bPod (?:(\S+)\/)?([\w.-]*)(?:\* ×(\d+))?(?: \(template (\w+)\))?/.exec(
-      sublabel.split(': ')[0] ?? '',
-    )
-    if (match === null) continue
-    const [, namespace = 'default', name, count, version] = match
-    const key = `pods/${namespace}/${name}`
-    const named = revisions.filter((each) => (count ? each.key.startsWith(key) : each.key === key))
-    // Only a write is certain to be about the pod that has the name at its step.
-    const written = count || kind === 'watch' ? undefined : named.find((each) => each.step === step)
-    const matching = (written ? [written] : named).filter((each) => getVersion(each) === version)
-    const hasEnoughPods = new Set(matching.map((each) => each.key)).size >= Number(count ?? 1)
-    if (named.length > 0 && !hasEnoughPods) yield `at step ${step}, the sequence has the wrong version: ${sublabel}`
+  for (const range of [{}, { toMs: middleMs }, { fromMs: middleMs }]) {
+    const { names = [] } = selectSequence(trace, { ...range, limit: Infinity })
+    if (new Set(names.map(({ short }) => short)).size < names.length) yield 'two objects have the same short name'
+    for (const { short, full } of names) {
+      const revision = revisions.find(({ key }) => key.endsWith(`/${full}`))
+      if (revision === undefined || short === full) continue
+      const version = getVersion(revision) ?? 'A'
+      if (!new RegExp(`-${version}\\d+$`).test(short))
+        yield `${full} has the version ${version}, but the sequence calls it ${short}`
+    }
   }
 }
 

@@ -4,6 +4,7 @@ import { checkComponentStates } from './component-states.ts'
 import { checkMainFlows } from './main-flows.ts'
 import { checkPodStates } from './pod-states.ts'
 import { checkPodVersions } from './pod-versions.ts'
+import { checkSequenceRows } from './sequence-rows.ts'
 import type { PictureRule, Story } from './types.ts'
 import { checkWrites } from './writes.ts'
 
@@ -11,6 +12,7 @@ const RULES: readonly PictureRule[] = [
   checkPodStates,
   checkPodVersions,
   checkWrites,
+  checkSequenceRows,
   checkMainFlows,
   checkComponentStates,
 ]

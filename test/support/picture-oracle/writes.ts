@@ -1,5 +1,5 @@
 /**
- * Rule 3: every field that the user changed is named, and a watch arrow follows a drawn write.
+ * Rule 3: every field that the user changed is named.
  *
  * The facts come from etcd's history, unredacted, and are compared here without the code of the views.
  */
@@ -14,6 +14,7 @@ import type { ApiRequest } from '#protocol/api'
 import { ADMIN_USER } from '#protocol/kubectl'
 import type { ApiObject, EndpointSlice } from '#protocol/objects'
 import type { SequenceMessage } from '#runtime/diagrams/sequence'
+import { listRowSteps, openFolds } from './sequence-rows.ts'
 import type { PictureRule } from './types.ts'
 
 interface Update {
@@ -32,13 +33,12 @@ export const checkWrites: PictureRule = (cluster) => {
   const updates = observeUpdates(cluster)
   const userRevisions = observeUserRevisions(cluster)
   return (trace) => {
-    const rows = selectSequence(trace, { limit: Infinity }).messages
+    const rows = openFolds(selectSequence(trace, { limit: Infinity }).messages)
     return [
       ...updates
         .filter(({ revision }) => userRevisions.has(revision))
         .flatMap((update) => findUnnamedFields(trace, rows, update)),
       ...updates.flatMap((update) => findHiddenEndpoints(trace, update)),
-      ...findUnexplainedWatches(rows),
     ]
   }
 }
@@ -111,7 +111,7 @@ function findUnnamedFields(trace: ClusterTrace, rows: readonly SequenceMessage[]
   if (change === undefined || change.isBackground) return [`${subject} is in no view`]
 
   const flow = getChangeFlow(trace, change)
-  const row = rows.findLast(({ step, from }) => step <= change.step && from === change.component)
+  const row = rows.findLast((each) => listRowSteps(each).includes(change.step) && each.from === change.component)
   const labels = { 'the sequence': row?.label ?? '' }
   const texts = Object.entries(labels).filter(([, label]) => !/ and \d+ more$/.test(label))
   texts.push(["the map's caption", flow.sentence])
@@ -146,20 +146,4 @@ function findHiddenEndpoints(trace: ClusterTrace, update: Update): string[] {
     .filter((address) => before.includes(address) !== after.includes(address))
     .filter((address) => change !== undefined && !change.detail?.includes(address))
     .map((address) => `a write of EndpointSlice ${update.after.metadata.name} does not name ${address}`)
-}
-
-/** Each watch arrow needs an earlier row that writes its object, and no such row reaches one lane twice. */
-function findUnexplainedWatches(rows: readonly SequenceMessage[]): string[] {
-  const writes = new Map<string, number>()
-  const watches = new Map<string, number>()
-  const problems: string[] = []
-  for (const { kind, to, sublabel = '', atMs } of rows) {
-    const [object = ''] = sublabel.split(': ')
-    if (kind === undefined && to === 'kube-apiserver') writes.set(object, (writes.get(object) ?? 0) + 1)
-    if (kind !== 'watch') continue
-    const count = (watches.get(`${to} ${object}`) ?? 0) + 1
-    if (count <= (writes.get(object) ?? 0)) watches.set(`${to} ${object}`, count)
-    else problems.push(`the watch arrow of ${object} to ${to} at ${atMs} ms follows no drawn write`)
-  }
-  return problems
 }

@@ -1,0 +1,55 @@
+/** Finds the failures of a run in its stored objects and recorded actions, without the code that describes changes. */
+import type { ClusterTrace } from '#inspection/trace/trace'
+import type { EndpointSlice } from '#protocol/objects'
+
+interface Failure {
+  readonly step: number
+  readonly key: string
+  /** Equal for failures that a fold may tell once. */
+  readonly kind: string
+}
+
+interface StoredObject extends Pick<EndpointSlice, 'endpoints'> {
+  readonly kind?: string
+  readonly status?: {
+    readonly conditions?: readonly { readonly type: string; readonly status: string; readonly reason?: string }[]
+  }
+}
+
+const BAD_CONDITIONS = [
+  /^Deployment Progressing=False/,
+  /^Job Failed=True/,
+  /^Node (Ready=(False|Unknown)|\w+Pressure=True)/,
+  /^Pod PodScheduled=False Unschedulable/,
+]
+
+function listProblems({ kind, status }: StoredObject): string[] {
+  const conditions = (status?.conditions ?? []).map((each) => `${kind} ${each.type}=${each.status} ${each.reason}`)
+  return conditions.filter((text) => BAD_CONDITIONS.some((pattern) => pattern.test(text)))
+}
+
+const isServing = ({ endpoints }: StoredObject): boolean =>
+  (endpoints ?? []).some(({ conditions }) => conditions?.ready !== false)
+
+export function listFailures(trace: ClusterTrace): Failure[] {
+  const failures: Failure[] = []
+  // A probe has failed only when it reaches its `failureThreshold`.
+  const tolerated = new Set(trace.activities.filter((each) => each.isBelowThreshold).map(({ step }) => step))
+  for (const { step, key, type, label, isFailure } of [...trace.actions, ...trace.activities]) {
+    // Counts and delays differ between repetitions, but an exit code tells one failure from another.
+    const kind = type === 'exit' ? label : label.replaceAll(/\d+/g, 'N')
+    if (isFailure && !tolerated.has(step)) failures.push({ step, key, kind })
+  }
+  for (const revisions of trace.objects.values()) {
+    let before: StoredObject = {}
+    for (const { step, key, cause, json = '{}' } of revisions) {
+      const after: StoredObject = JSON.parse(json)
+      const known = listProblems(before)
+      const problems = listProblems(after).filter((problem) => !known.includes(problem))
+      if (after.kind === 'EndpointSlice' && isServing(before) && !isServing(after)) problems.push('no ready endpoint')
+      if (cause >= 0) failures.push(...problems.map((kind) => ({ step, key, kind })))
+      before = after
+    }
+  }
+  return failures.sort((a, b) => a.step - b.step)
+}

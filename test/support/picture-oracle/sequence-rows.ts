@@ -1,0 +1,154 @@
+/**
+ * With its folds opened, each row of a sequence has the sender, the receiver and the place that the trace gives
+ * it, and no failure is missing. Rows are matched by their steps, without the code that selects or words them.
+ */
+import { listChanges } from '#inspection/changes/changes'
+import { selectSequence } from '#inspection/pictures/sequence'
+import type { ClusterTrace, TracedAction, TracedActivity } from '#inspection/trace/trace'
+import { isBanner, type SequenceDiagram, type SequenceMessage } from '#runtime/diagrams/sequence'
+import { listFailures } from './failures.ts'
+import type { PictureRule } from './types.ts'
+
+const API_SERVER = 'kube-apiserver'
+
+export const checkSequenceRows: PictureRule = () => (trace) =>
+  findWrongRows(trace, selectSequence(trace, { limit: Infinity }))
+
+export const openFolds = (rows: readonly SequenceMessage[]): SequenceMessage[] =>
+  rows.flatMap((row) => (row.folded ? openFolds(row.folded) : row))
+export const listRowSteps = ({ step, steps = [] }: SequenceMessage): number[] => [...new Set([step, ...steps])]
+const describeRow = ({ label, step }: SequenceMessage): string => `the row "${label}" at step ${step}`
+
+export function findWrongRows(trace: ClusterTrace, diagram: SequenceDiagram): string[] {
+  const rows = openFolds(diagram.messages).filter(({ kind }) => kind !== 'wait' && kind !== 'skip' && kind !== 'note')
+  const messages = rows.filter((row) => !isBanner(row))
+  return [
+    ...checkEnds(trace, messages, diagram.lanes),
+    ...checkWatches(trace, messages, diagram),
+    ...checkOrder(trace, rows),
+    ...checkFailures(trace, rows, diagram.messages),
+  ]
+}
+
+type Ends = readonly [from: string, to: string]
+
+const getActor = ({ actors, steps }: ClusterTrace, step: number, role: 'actor' | 'sender' = 'actor') =>
+  actors[steps[step]?.[role] ?? -1]
+
+/** The runtime and its containers count as one party. Any other action is a note on the component that acts. */
+const NODE_ENDS: Partial<Record<(TracedAction | TracedActivity)['type'], readonly Ends[]>> = {
+  start: [['kubelet', 'container']],
+  cri: [['kubelet', 'container']],
+  signal: [['kubelet', 'container']],
+  pull: [['container', 'container']],
+  exit: [['container', 'container']],
+  overload: [['container', 'container']],
+}
+const getParty = (lane: string): string => lane.replace(/\/.*/, '').replace(/^(containerd|cri-o)$/, 'container')
+
+/** Collects, for each step, the arrows that would be true of what it records. */
+function collectTrueEnds(trace: ClusterTrace): Map<number, Ends[]> {
+  const ends = new Map<number, Ends[]>()
+  const add = (step: number, ...arrows: readonly Ends[]) => ends.set(step, [...(ends.get(step) ?? []), ...arrows])
+  const changes = listChanges(trace)
+  const evictions = new Set(changes.filter((change) => change.isEviction).map((change) => change.decisionStep))
+  for (const { kind, topic, step, decisionStep, component, callee } of changes) {
+    const isEviction = kind === 'write' && evictions.has(decisionStep)
+    if (isEviction || topic === 'rejection') add(decisionStep, [component, API_SERVER])
+    if (isEviction) add(step, [API_SERVER, API_SERVER])
+    else if (kind === 'write') add(step, [component, API_SERVER])
+    else if (topic === 'rejection') add(step, [API_SERVER, component])
+    else if (callee !== undefined) add(step, [component, callee], [callee, component])
+    else if (kind === 'action') add(step, ...(NODE_ENDS[topic as TracedAction['type']] ?? [[component, component]]))
+  }
+  for (const { step, type, isFailure } of trace.activities) {
+    const component = getActor(trace, step, type === 'rules' ? 'sender' : 'actor')?.component ?? ''
+    // Only SIGKILL is a failure, and the runtime sends that by itself.
+    if (type === 'signal' && isFailure) add(step, ['container', 'container'])
+    else add(step, ...(NODE_ENDS[type] ?? [[component, component]]))
+  }
+  return ends
+}
+
+function* checkEnds(trace: ClusterTrace, rows: readonly SequenceMessage[], lanes: readonly string[]) {
+  const trueEnds = collectTrueEnds(trace)
+  for (const row of rows) {
+    const { from, to, storedIn = to } = row
+    if (![from, to, storedIn].every((lane) => lanes.includes(lane))) yield `${describeRow(row)} has no lane`
+    if (row.kind === 'watch') continue
+    for (const step of listRowSteps(row)) {
+      // A step without a change, as in an election, is drawn as its delivery or as a note on its receiver.
+      const receiver = getActor(trace, step)?.component ?? ''
+      const sender = getActor(trace, step, 'sender')?.component ?? ''
+      const candidates: Ends[] = trueEnds.get(step) ?? [
+        [sender, receiver],
+        [receiver, receiver],
+      ]
+      const arrows = candidates.map((ends) => ends.map(getParty).join(' → '))
+      if (!arrows.includes(`${getParty(from)} → ${getParty(to)}`))
+        yield `${describeRow(row)} has the ends ${from} → ${to}, but step ${step} has ${arrows.join(' or ')}`
+    }
+  }
+}
+
+/** Lists the revisions that a step delivers from a watch, directly or through an informer. */
+function listDeliveredRevisions(trace: ClusterTrace, step: number): number[] {
+  const isFromInformer = getActor(trace, step, 'sender')?.machine === 'reflector'
+  const { event } = trace.getDetails(isFromInformer ? (trace.steps[step]?.cause ?? -1) : step)
+  if (Object(event).type !== 'watch.events') return []
+  return (JSON.stringify(event).match(/(?<=@)\d+(?=>)/g) ?? []).map(Number)
+}
+
+/** A watch arrow delivers to its lane a write that is drawn above it, and names the object of that write. */
+function* checkWatches(trace: ClusterTrace, rows: readonly SequenceMessage[], { names = [] }: SequenceDiagram) {
+  const revisions = [...trace.objects.values()].flat()
+  for (const [index, row] of rows.entries()) {
+    if (row.kind !== 'watch') continue
+    const delivered = listDeliveredRevisions(trace, row.step)
+    const words = row.label.split(/[ /]/).map((word) => names.find(({ short }) => short === word)?.full ?? word)
+    const isNamed = (key: string) =>
+      words.some((word) => key.endsWith(`/${word}`) || (word.endsWith('…') && key.includes(word.slice(0, -1))))
+    const writes = revisions.filter(({ revision, key }) => delivered.includes(revision) && isNamed(key))
+    const hasEnds = getParty(row.from) === API_SERVER && getParty(row.to) === getActor(trace, row.step)?.component
+    const above = rows.slice(0, index).flatMap(listRowSteps)
+    if (writes.length === 0 || !hasEnds) yield `${describeRow(row)} is no recorded delivery to ${row.to}`
+    else if (!writes.some(({ step }) => above.includes(step))) yield `${describeRow(row)} follows no drawn write`
+  }
+}
+
+/** A row for several messages stands at the first. None of them may pass its cause, or a change of the same object. */
+function* checkOrder(trace: ClusterTrace, rows: readonly SequenceMessage[]) {
+  const places = new Map<number, number[]>()
+  for (const [index, row] of rows.entries()) {
+    if (row.step < (rows[index - 1]?.step ?? 0)) yield `${describeRow(row)} is below a later row`
+    if (row.atMs !== trace.getTimeMs(row.step)) yield `${describeRow(row)} has the wrong time`
+    for (const step of listRowSteps(row)) places.set(step, [...(places.get(step) ?? []), index])
+  }
+  const changes = listChanges(trace)
+  const latestSteps = new Map<string, number>()
+  for (const { step, key, cause, sentence } of changes) {
+    const place = places.get(step)?.at(-1)
+    if (place === undefined || key === '') continue
+    for (const earlier of new Set([changes[cause]?.step, latestSteps.get(key)])) {
+      const earlierPlace = places.get(earlier ?? -1)?.[0] ?? -1
+      if (earlierPlace > place) yield `"${sentence}" at step ${step} is drawn above step ${earlier}, which it follows`
+    }
+    latestSteps.set(key, step)
+  }
+}
+
+/** Each failure of each object has a row, and the first row of each kind of failure is outside the folds. */
+function* checkFailures(trace: ClusterTrace, rows: readonly SequenceMessage[], closed: readonly SequenceMessage[]) {
+  const drawn = new Set(rows.flatMap(listRowSteps))
+  const visible = new Set(closed.filter(({ kind }) => kind !== 'fold' && kind !== 'wait').flatMap(listRowSteps))
+  const shownKinds = new Set<string>()
+  const checked = new Set<string>()
+  for (const { step, key, kind } of listFailures(trace)) {
+    const failure = `the failure "${kind}" of ${key}`
+    if (visible.has(step)) shownKinds.add(kind)
+    if (checked.has(failure)) continue
+    checked.add(failure)
+    if (!drawn.has(step)) yield `${failure} at step ${step} has no row`
+    else if (!shownKinds.has(kind)) yield `${failure} at step ${step} is folded before it has been shown`
+  }
+}
