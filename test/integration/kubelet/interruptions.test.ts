@@ -70,15 +70,17 @@ describe('a restarted kubelet', () => {
     expect(cluster.pod('web').ready).toBe(true)
   })
 
-  test('stops a running pod that it rejects', () => {
-    const cluster = startServer({ nodeSelector: { disk: 'ssd' } }, labelNode('disk=ssd'))
+  test('stops a running pod that it rejects, and unmounts its volume', () => {
+    const cluster = startServer({ ...WITH_NFS, nodeSelector: { disk: 'ssd' } }, labelNode('disk=ssd'))
     restartKubelet(labelNode('disk-', cluster))
     cluster.run('10s')
     expect(getPodStatus(cluster, 'web')).toMatchObject({
       reason: 'NodeAffinity',
       containerStatuses: [{ ready: false }],
     })
-    expect([...listActors(cluster, 'container'), ...listActors(cluster, 'pod-sandbox')]).toEqual([])
+    expect(
+      ['container', 'pod-sandbox', 'remote-filesystem'].flatMap((machine) => listActors(cluster, machine)),
+    ).toEqual([])
   })
 
   function labelNode(label: string, cluster = createSingleNodeCluster()): Cluster {
@@ -139,14 +141,18 @@ describe('the runtime', () => {
     cluster.apply(makeServer())
     const { system } = cluster
     const getState = () => system.peek('pod-worker/node-1/default/web')?.value
-    while (!isInState<typeof podWorkerMachine>(getState(), 'syncing.startingContainer.creating')) system.step()
+    const deadlineMs = cluster.now + 10_000
+    while (!isInState<typeof podWorkerMachine>(getState(), 'syncing.startingContainer.creating')) {
+      expect(cluster.now).toBeLessThan(deadlineMs)
+      system.step()
+    }
     cluster.faults.inject({ kind: 'pause', process: 'containerd/node-1', duration: '150s' })
     cluster.run('4m')
     expect(cluster.pod('web').ready).toBe(true)
     expect(getRuntime(cluster).containers.values()).toMatchObject([{ config: { metadata: { attempt: 1 } } }])
   })
 
-  test('loses a sandbox whose removal it has missed', () => {
+  test('keeps no sandbox whose removal it has missed', () => {
     const cluster = createSingleNodeCluster()
     cluster.apply(makeSleepingPod('task', { command: ['true'] }, { restartPolicy: 'Never' }))
     cluster.run('10s')
@@ -156,7 +162,7 @@ describe('the runtime', () => {
     expect(getRuntime(cluster).sandboxes.size).toBe(0)
   })
 
-  test('loses a sandbox that becomes ready after its pod has gone', () => {
+  test('keeps no sandbox that becomes ready after its pod has gone', () => {
     const hung = createSingleNodeCluster()
     hung.faults.pause('containerd/node-1')
     hung.apply(makeServer())
