@@ -13,7 +13,7 @@ import type {
   PodSandboxStatus,
 } from '#protocol/cri'
 import type { ContainerExitStatus, VolumeFile } from '#protocol/workload'
-import { deriveRandom, type Effect, writeDisk } from '#runtime/actor/contract'
+import { deriveRandom, type Effect, writeDiskDurably } from '#runtime/actor/contract'
 import { SortedMap } from '#runtime/base/sorted-map'
 import { type CniAttachments, EMPTY_CNI_ATTACHMENTS } from '../../cni/bridge.ts'
 import { RUNTIME_PROFILES } from '../profiles.ts'
@@ -75,23 +75,20 @@ export function loadContainerdRecords(disk: SortedMap<unknown> | undefined): Con
   return records
 }
 
-/**
- * Writes a record that survives a power loss, because a real runtime syncs each transaction before it responds. The
- * write also succeeds on a full disk, so that the kubelet can still evict pods.
- */
-export const persistRecord = (key: string, value: unknown): Effect => ({ ...writeDisk(key, value), isDurable: true })
-
-export const persistSandboxRecord = (record: SandboxRecord): Effect => persistRecord(`sandbox/${record.id}`, record)
+// A real runtime syncs each transaction before it responds. These writes also succeed on a full disk, so that the
+// kubelet can still evict pods.
+export const persistSandboxRecord = (record: SandboxRecord): Effect => writeDiskDurably(`sandbox/${record.id}`, record)
 export const persistContainerRecord = (record: ContainerRecord): Effect =>
-  persistRecord(`container/${record.id}`, record)
+  writeDiskDurably(`container/${record.id}`, record)
 export const persistImageRecord = (name: string, image: Image | undefined): Effect =>
-  persistRecord(`image/${name}`, image)
-export const persistIpAllocations = (allocations: CniAttachments): Effect => persistRecord('allocations', allocations)
+  writeDiskDurably(`image/${name}`, image)
+export const persistIpAllocations = (allocations: CniAttachments): Effect =>
+  writeDiskDurably('allocations', allocations)
 /** A container does not wait for the disk, so a sync would complete after its `fsync` has returned. */
 export const persistVolumeFiles = (name: string, files: SortedMap<VolumeFile>): Effect =>
-  persistRecord(`volume/${name}`, files)
+  writeDiskDurably(`volume/${name}`, files)
 export const deleteContainerdRecord = (kind: 'sandbox' | 'container', id: string): Effect =>
-  persistRecord(`${kind}/${id}`, undefined)
+  writeDiskDurably(`${kind}/${id}`, undefined)
 
 /** Derives a container or sandbox ID of 64 hexadecimal digits from the seed and labels. */
 export const generateContainerdId = (seed: number, ...labels: readonly (string | number)[]): string =>

@@ -2,7 +2,7 @@
  * Lets a restarted kubelet release the mounts of its predecessor, also for pods that it never syncs because they are
  * terminating or gone (pkg/kubelet/volumemanager/reconciler/reconstruct.go). The records stand for /var/lib/kubelet/pods.
  */
-import { type ActorAddress, type Address, type Effect, send, writeDisk } from '#runtime/actor/contract'
+import { type ActorAddress, type Address, type Effect, send, writeDiskDurably } from '#runtime/actor/contract'
 import type { SortedMap } from '#runtime/base/sorted-map'
 import type { RemoteFilesystemProtocol } from './remote-filesystem.ts'
 
@@ -17,16 +17,11 @@ export interface MountRecord {
 
 const DISK_PREFIX = 'mounts/'
 
-const writeRecord = (user: Address, record: MountRecord | undefined): Effect => ({
-  ...writeDisk(DISK_PREFIX + user, record),
-  isDurable: true,
-})
-
-export const persistMount = (record: MountRecord): Effect => writeRecord(record.user, record)
+export const persistMount = (record: MountRecord): Effect => writeDiskDurably(DISK_PREFIX + record.user, record)
 
 export const releaseMount = ({ user, filesystem }: MountRecord): Effect[] => [
   send(filesystem, { type: 'filesystem.unmount', user }),
-  writeRecord(user, undefined),
+  writeDiskDurably(DISK_PREFIX + user, undefined),
 ]
 
 export const loadMounts = (disk: SortedMap<unknown> | undefined): MountRecord[] =>
