@@ -12,6 +12,16 @@ import {
   toFamiliarImageName,
 } from './registry.ts'
 
+interface NameConflict {
+  readonly kind: 'sandbox' | 'container'
+  /** Such as `web_default_<pod UID>_<attempt>`, preceded by its own name for a container. */
+  readonly name: string
+  readonly podName: string
+  readonly ownerId: string
+  /** The ID that the second sandbox or container would have had. */
+  readonly refusedId: string
+}
+
 interface RuntimeProfile {
   /** Whether containers outlive the daemon. */
   readonly liveRestore: boolean
@@ -23,8 +33,7 @@ interface RuntimeProfile {
   createPullError(image: string, outcome: FailedPullOutcome): CriErrorResponse
   formatNetworkSetupError(sandboxId: string, reason: string): string
   formatSeccompError(path: string): string
-  /** @param name Such as `web_default_<pod UID>_<attempt>`, preceded by its own name for a container. */
-  formatNameConflict(kind: 'sandbox' | 'container', name: string, ownerId: string): string
+  formatNameConflict(conflict: NameConflict): string
   /** Set if CreateContainer already runs the OCI runtime, and so fails for a missing executable. */
   formatCreateError?(executable: string, isDenied: boolean): string
   /** @param message The error of containerd's task API. */
@@ -56,8 +65,8 @@ export const RUNTIME_PROFILES: Readonly<Record<ContainerRuntimeName, RuntimeProf
     cancelsStop: true,
     networkNotReadyMessage: 'Network plugin returns error: cni plugin not initialized',
     createPullError: createImagePullError,
-    formatNameConflict: (kind, name, id) =>
-      `failed to reserve ${kind} name "${name}": name "${name}" is reserved for "${id}"`,
+    formatNameConflict: ({ kind, name, ownerId }) =>
+      `failed to reserve ${kind} name "${name}": name "${name}" is reserved for "${ownerId}"`,
     formatNetworkSetupError: (id, reason) => `failed to setup network for sandbox "${id}": ${reason}`,
     formatSeccompError: (path) =>
       `failed to create containerd container: cannot load seccomp profile "${path}": ${formatOpenError(path)}`,
@@ -68,8 +77,8 @@ export const RUNTIME_PROFILES: Readonly<Record<ContainerRuntimeName, RuntimeProf
     networkNotReadyMessage:
       'Network plugin returns error: no CNI configuration file in /etc/cni/net.d/. Has your network provider started?',
     createPullError: createCriOPullError,
-    formatNameConflict: (kind, name, id) =>
-      `error reserving ${kind === 'sandbox' ? 'pod' : 'ctr'} name k8s_${name} for id ${id}: name is reserved`,
+    formatNameConflict: ({ kind, name, refusedId }) =>
+      `error reserving ${kind === 'sandbox' ? 'pod' : 'ctr'} name k8s_${name} for id ${refusedId}: name is reserved`,
     formatNetworkSetupError: (id, reason) => `failed to create pod network sandbox ${id}: ${reason}`,
     formatSeccompError: (path) => `setup seccomp: unable to load local profile "${path}": ${formatOpenError(path)}`,
     formatCreateError: (name, isDenied) =>
@@ -81,8 +90,7 @@ export const RUNTIME_PROFILES: Readonly<Record<ContainerRuntimeName, RuntimeProf
     liveRestore: false,
     networkNotReadyMessage: 'docker: network plugin is not ready: cni config uninitialized',
     createPullError: createDockerPullError,
-    formatNameConflict: (kind, name, id) =>
-      `Conflict. The container name "/k8s_${kind === 'sandbox' ? 'POD_' : ''}${name}" is already in use by container "${id}"`,
+    formatNameConflict: formatDockerNameConflict,
     formatNetworkSetupError: (id, reason) => `failed to set up sandbox container "${id}" network: ${reason}`,
     formatSeccompError: (path) =>
       `failed to generate seccomp security options for container: cannot load seccomp profile "${path}": ${formatOpenError(path)}`,
@@ -111,4 +119,12 @@ export function resolveShortImageName(
     (each) => each.image.startsWith(fallbackRegistry) && matchesImageBehaviour(each, candidate, ''),
   )
   return isListed ? candidate : name
+}
+
+function formatDockerNameConflict({ kind, name, podName, ownerId }: NameConflict): string {
+  const isSandbox = kind === 'sandbox'
+  const error =
+    `Error response from daemon: Conflict. The container name "/k8s_${isSandbox ? 'POD_' : ''}${name}" is already in ` +
+    `use by container "${ownerId}". You have to remove (or rename) that container to be able to reuse that name.`
+  return isSandbox ? `failed to create a sandbox for pod "${podName}": ${error}` : error
 }

@@ -90,7 +90,8 @@ export function createContainer(
 }
 
 /** A container reserves its name and attempt, so the retry of a call that has timed out cannot add a second. */
-function findNameConflict(runtime: ContainerdContext, { config, pod }: ContainerRecord, sandbox: SandboxRecord) {
+function findNameConflict(runtime: ContainerdContext, record: ContainerRecord, sandbox: SandboxRecord) {
+  const { config, pod } = record
   const { name, attempt } = config.metadata
   const ownerId = sandbox.containers.find((id) => {
     const other = runtime.containers.get(id)
@@ -99,7 +100,13 @@ function findNameConflict(runtime: ContainerdContext, { config, pod }: Container
   })
   if (ownerId === undefined) return undefined
   const fullName = [name, pod.name, pod.namespace, pod.uid, attempt].join('_')
-  return RUNTIME_PROFILES[runtime.name].formatNameConflict('container', fullName, ownerId)
+  return RUNTIME_PROFILES[runtime.name].formatNameConflict({
+    kind: 'container',
+    name: fullName,
+    podName: pod.name,
+    ownerId,
+    refusedId: record.id,
+  })
 }
 
 function findCreateError(runtime: ContainerdContext, record: ContainerRecord, sandbox: SandboxRecord) {

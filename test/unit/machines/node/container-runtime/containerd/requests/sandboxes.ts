@@ -61,13 +61,18 @@ export default (): void => {
         reply: { conditions: [{}, { status: true }] },
       })
     })
-    test.each(['containerd', 'cri-o', 'docker'])('are unique for a pod and attempt in %s', (runtime) => {
+    test.each([
+      ['containerd', 'failed to reserve sandbox name "web_default_u1_0": .* is reserved for "OWNER"'],
+      ['cri-o', 'error reserving pod name k8s_web_default_u1_0 for id (?!OWNER).*: name is reserved'],
+      ['docker', 'for pod "web": Error response from daemon: Conflict.*"/k8s_POD_web_default_u1_0".*"OWNER"'],
+    ])('are unique for a pod and attempt in %s', (runtime, pattern) => {
       const actor = withReadySandbox(startContainerd({}, undefined, runtime))
       const run = (attempt: number) => {
         const config = createSandboxConfig({ metadata: { ...createSandboxConfig().metadata, attempt } })
         return actor.on(criRequest('RunPodSandbox', { config }), FROM_KUBELET)
       }
-      expect(getResponses(run(0))).toMatchObject([{ error: expect.stringContaining('web_default_u1_0') }])
+      const error = expect.stringMatching(pattern.replace('OWNER', getSandboxId(actor)))
+      expect(getResponses(run(0))).toMatchObject([{ error }])
       expect([run(0), run(1)].map(({ context }) => context.sandboxes.size)).toEqual([1, 2])
     })
     test('fail when the pod CIDR is exhausted', () => {
