@@ -8,7 +8,7 @@ import type { EtcdMembersReply } from '#protocol/etcd-admin'
 import { type ExtenderRequest, type PermitRequest, toExtenderAddress } from '#protocol/extender'
 import { createActionHelpers, respond } from '#runtime/actor/contract'
 import { buildObject, buildPod } from '../manifests.ts'
-import { callActor, callApi } from './requests.ts'
+import { callActor, callApi, editStoredObject } from './requests.ts'
 
 function buildWidgetDefinition() {
   const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }]
@@ -144,15 +144,34 @@ export function runControlPlaneChangesScenario(cluster: Cluster): void {
   const input = { name: 'node-1', members: [...addresses, learner], initialClusterState: 'existing' }
   cluster.system.operate({ op: 'spawn', address: learner, machine: 'etcd', input })
   cluster.run('2s')
+  cutOffFollower(cluster)
   cluster.faults.crash('kube-apiserver/cp-1')
   cluster.faults.crash('etcd/cp-2')
   cluster.run('12s')
+  raceForEndpoints(cluster)
   for (const { id } of reply.members.slice(-1)) callActor(cluster, 'etcd/cp-1', { type: 'etcd.MemberRemove', id })
   // A member that is told to found a cluster first asks its peers whether that has already happened.
   const founder = etcdMemberActor.at('workstation')
   const founderInput = { name: 'workstation', members: [...addresses, founder], initialClusterState: 'new' }
   cluster.system.operate({ op: 'spawn', address: founder, machine: 'etcd', input: founderInput })
   cluster.run('2s')
+}
+
+/** A follower starts a pre-vote, and the first message that reaches it afterwards carries an entry. */
+function cutOffFollower(cluster: Cluster): void {
+  cluster.faults.inject({ kind: 'partition', from: 'cp-1', duration: '3s' })
+  callActor(cluster, 'etcd/cp-3', { type: 'etcd.Put', key: 'sample', value: 'missed' })
+  cluster.run('5s')
+}
+
+/** Slow disks let two starting API servers read their stale endpoints before the first has corrected them. */
+function raceForEndpoints(cluster: Cluster): void {
+  editStoredObject(cluster, 'services/endpoints/default/kubernetes', { subsets: [] })
+  for (const host of ['cp-1', 'cp-2']) {
+    cluster.faults.inject({ kind: 'slow-disk', host, latency: '100ms', duration: '2s' })
+    cluster.faults.inject({ kind: 'restart', process: kubeApiserverActor.at(host) })
+  }
+  cluster.run('3s')
 }
 
 /** A leader loses its Lease, an API server falls behind a compaction, and then all API servers stop. */

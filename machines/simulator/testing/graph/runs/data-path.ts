@@ -52,4 +52,7 @@ export function runDataPathScenario(cluster: Cluster): void {
   cluster.kubectl.delete('pod/web')
   cluster.apply(SAMPLE_MANIFESTS)
   cluster.run('10s')
+  // The ingress controller gives up on a server after a minute.
+  cluster.faults.inject({ kind: 'pause', pods: 'pod/web' })
+  cluster.request('http://shop.example.com', { from: 'outside', timeout: '70s' })
 }

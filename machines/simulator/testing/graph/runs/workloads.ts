@@ -47,6 +47,18 @@ export function runRolloutsScenario(cluster: Cluster): void {
   cluster.run('5s')
   for (const object of ['sts/db', 'rc/legacy', 'svc/web', 'pdb/web', 'pvc/data-db-0']) kubectl.delete(object)
   cluster.run('10s')
+  failStatusUpdates(cluster)
+}
+
+/** Makes controllers retry, and deletes their objects between two attempts. */
+function failStatusUpdates(cluster: Cluster): void {
+  const resources = ['replicasets', 'statefulsets']
+  const request = { verb: 'update', subresource: 'status', name: 'contested' } as const
+  for (const resource of resources) cluster.faults.inject({ kind: 'fail-request', ...request, resource, code: 409 })
+  cluster.apply(['ReplicaSet', 'StatefulSet'].map((kind) => buildWorkload(kind, 'contested', { replicas: 0 })))
+  cluster.run(100)
+  for (const resource of resources) cluster.kubectl.delete(`${resource}/contested`)
+  cluster.run('1s')
 }
 
 export function runJobsScenario(cluster: Cluster): void {
