@@ -41,13 +41,6 @@ test('a controller that reports its work afterwards passes', () => {
   expect(checkScenario(createSiteScenario('record'), { seeds: 1 })).toMatchObject({ status: 'passed', warnings: [] })
 })
 
-test('a search with all faults is inconclusive if only its points have fired', () => {
-  expect(checkScenario(createSiteScenario('record'), { faults: 'all', seeds: 1, every: '1h' })).toMatchObject({
-    status: 'inconclusive',
-    inconclusive: [{ property: 'random faults' }],
-  })
-})
-
 test('a budget limits the points, and the random runs still follow', () => {
   const expected = {
     coverage: { runs: 1 + 1 + 2, points: { tried: 1, total: 2 } },

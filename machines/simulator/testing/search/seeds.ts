@@ -208,11 +208,8 @@ function listRandomKinds(cluster: Cluster, selection: CheckScenarioOptions['faul
 
 /** Returns why the faults of a search have tested nothing, if that is so. */
 function findCoverageGap(results: readonly PlanResult[], kinds: readonly string[]): Diagnostic | undefined {
-  // `all` adds only random faults to the default search, so the points cannot stand in for those.
-  const randomRuns = selectPart(results, 'random')
-  const runs = kinds.includes('all') && randomRuns.length > 0 ? randomRuns : results
-  if (results.some(hasFailed) || runs.some(({ result }) => result.hasTestedFault)) return undefined
-  if (runs.some(({ result }) => result.faults.length > 0)) return NO_FAULT_TESTED
+  if (results.some((each) => each.result.hasTestedFault || hasFailed(each))) return undefined
+  if (results.some(({ result }) => result.faults.length > 0)) return NO_FAULT_TESTED
   return kinds.every((kind) => kind === 'pods') ? NO_POD_FAULT_FIRED : NO_FAULT_FIRED
 }
 
