@@ -1,10 +1,10 @@
 import { scenario } from 'kube-orrery'
 import { service } from './web.ts'
 
-const createPod = (name: string, node: string) => `
+const createPod = (app: string, node: string) => `
 apiVersion: v1
 kind: Pod
-metadata: { name: ${name}, labels: { app: ${name} } }
+metadata: { name: ${app}-1, labels: { app: ${app} } }
 spec: { nodeName: ${node}, containers: [{ name: app, image: nginx }] }
 `
 
@@ -21,7 +21,7 @@ export default scenario('a Service request', { nodes: 2, systemPods: true }, ({ 
   cluster.note("The client connects to the cluster IP, which its own node rewrites to a pod's IP.", {
     message: 'packet netfilter',
   })
-  const { hops } = cluster.request('http://web', { from: 'pod/frontend' })
+  const { hops } = cluster.request('http://web', { from: 'pod/frontend-1' })
   assert.deepEqual(
     hops.map(({ hop }) => hop),
     ['dns', 'service', 'route', 'container'],

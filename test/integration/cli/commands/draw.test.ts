@@ -31,7 +31,7 @@ test.each([
   ['unit --format plantuml', /^@startuml/],
   ['test/integration/diagrams/player.ts --format html --depth 1', /href="#view-on".*id="view-on".*<h2>Transitions/s],
   [`deployment --overlay ${MANIFEST}`, /active" data-state="idle".*class="taken"/s],
-  [`${MANIFEST} --object deploy/web --format mermaid`, /^sequenceDiagram.*bind to node-/s],
+  [`${MANIFEST} --object deploy/web --format mermaid`, /^sequenceDiagram.*bind web-A1 to node-/s],
   [`${MANIFEST} --lifecycle po --format dot`, /replicaset-controller ×\d.*kube-scheduler ×\d \(\d+ms in /s],
   ['--architecture', /Control plane.*Node: node-1.*>Pods<.*>CRI</s],
 ])('draw %s', async (line, expected) => {
@@ -140,7 +140,7 @@ test('the slide of a pod shows its phases, and says how to draw those of a run',
 })
 
 test('slides are written to numbered files, none of which may replace a manifest', async () => {
-  const line = `${MANIFEST} --sequence --slide --out`
+  const line = `${MANIFEST} --object deploy/web --slide --out`
   expect((await draw(`${line} ${join(directory, 'slide.svg')}`)).err).toContain('Wrote 2 slides')
   expect(readFileSync(join(directory, 'slide-2.svg'), 'utf8')).toContain('>2 / 2<')
   writeFileSync(join(directory, 'other-2.svg'), 'apiVersion: v1')

@@ -44,6 +44,9 @@ test('a Deployment of three replicas is drawn as its changes, with the replicas 
       "wait: 4s later",
       "kubelet: start web-A1, web-A2, web-A3 on node-1, node-2, node-3",
       "kubelet: web-A1, web-A2, web-A3: Ready=True",
+      "watch: watch: Pod web-A1 modified",
+      "replicaset-controller: ReplicaSet web-A: 0/3 → 3/3 ready",
+      "watch: watch: ReplicaSet web-A modified",
       "deployment-controller: Deployment web: 0/3 → 3/3 ready Available=True",
     ]
   `)
@@ -56,6 +59,7 @@ test('the diagram of an object starts at the fault behind its changes', () => {
       "wait: 53s later",
       "node-lifecycle-controller: Node node-2: Ready=Unknown no heartbeat for 50s",
       "node-lifecycle-controller: web-A2: Ready=False",
+      "replicaset-controller: ReplicaSet web-A: 2/3 ready",
       "deployment-controller: Deployment web: 2/3 ready Available=False: MinimumReplicasUnavailable",
     ]
   `)
