@@ -38,7 +38,7 @@ export function layoutSequenceSlides(diagram: SequenceDiagram, runTitle: string)
       page = dropUnusedLanes(page)
       columns = layoutColumns(page, width)
     }
-    const notes = listFootnotes(page).map((text) => ({ text }))
+    const notes = [{ text: listFootnotes(page).join(' · ') }]
     const minBottom = height - notes.flatMap(({ text }) => wrapText(text, width)).length * LINE_HEIGHT_PX
     const sparePx = Math.max(0, minBottom - renderBody(page, columns, { top: 1 }).height)
     const rowGapPx = Math.min(MAX_ROW_GAP_PX, Math.floor(sparePx / rows.length))

@@ -38,7 +38,8 @@ export function listFailures(trace: ClusterTrace): Failure[] {
   for (const { step, key, type, label, isFailure } of [...trace.actions, ...trace.activities]) {
     // Counts and delays differ between repetitions, but an exit code tells one failure from another.
     const kind = type === 'exit' ? label : label.replaceAll(/\d+/g, 'N')
-    if (isFailure && !tolerated.has(step)) failures.push({ step, key, kind })
+    // Events are sent on a best-effort basis, and no picture draws them.
+    if (isFailure && !key.startsWith('events/') && !tolerated.has(step)) failures.push({ step, key, kind })
   }
   for (const revisions of trace.objects.values()) {
     let before: StoredObject = {}

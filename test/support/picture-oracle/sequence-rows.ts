@@ -3,8 +3,9 @@
  * it, and no failure is missing. Rows are matched by their steps, without the code that selects or words them.
  */
 import { listChanges } from '#inspection/changes/changes'
+import type { Change } from '#inspection/changes/types'
 import { selectSequence } from '#inspection/pictures/sequence'
-import type { ClusterTrace, TracedAction, TracedActivity } from '#inspection/trace/trace'
+import type { ClusterTrace, ObjectRevision, TracedAction, TracedActivity } from '#inspection/trace/trace'
 import { isBanner, type SequenceDiagram, type SequenceMessage } from '#runtime/diagrams/sequence'
 import { listFailures } from './failures.ts'
 import type { PictureRule } from './types.ts'
@@ -67,6 +68,7 @@ function collectTrueEnds(trace: ClusterTrace): Map<number, Ends[]> {
     if (type === 'signal' && isFailure) add(step, ['container', 'container'])
     else add(step, ...(NODE_ENDS[type] ?? [[component, component]]))
   }
+  for (const { step } of trace.trafficResults) add(step, ['client', 'client'])
   return ends
 }
 
@@ -99,6 +101,13 @@ function listDeliveredRevisions(trace: ClusterTrace, step: number): number[] {
   return (JSON.stringify(event).match(/(?<=@)\d+(?=>)/g) ?? []).map(Number)
 }
 
+/** An EndpointSlice goes by the name of its Service, and a UID in a name is cut short. */
+function isNamedBy(words: readonly string[], { json = '{}' }: ObjectRevision): boolean {
+  const { metadata } = JSON.parse(json)
+  const name: string = metadata?.labels?.['kubernetes.io/service-name'] ?? metadata?.name ?? ''
+  return words.some((word) => (word.endsWith('…') ? name.startsWith(word.slice(0, -1)) : name === word))
+}
+
 /** A watch arrow delivers to its lane a write that is drawn above it, and names the object of that write. */
 function* checkWatches(trace: ClusterTrace, rows: readonly SequenceMessage[], { names = [] }: SequenceDiagram) {
   const revisions = [...trace.objects.values()].flat()
@@ -106,9 +115,7 @@ function* checkWatches(trace: ClusterTrace, rows: readonly SequenceMessage[], { 
     if (row.kind !== 'watch') continue
     const delivered = listDeliveredRevisions(trace, row.step)
     const words = row.label.split(/[ /]/).map((word) => names.find(({ short }) => short === word)?.full ?? word)
-    const isNamed = (key: string) =>
-      words.some((word) => key.endsWith(`/${word}`) || (word.endsWith('…') && key.includes(word.slice(0, -1))))
-    const writes = revisions.filter(({ revision, key }) => delivered.includes(revision) && isNamed(key))
+    const writes = revisions.filter((each) => delivered.includes(each.revision) && isNamedBy(words, each))
     const hasEnds = getParty(row.from) === API_SERVER && getParty(row.to) === getActor(trace, row.step)?.component
     const above = rows.slice(0, index).flatMap(listRowSteps)
     if (writes.length === 0 || !hasEnds) yield `${describeRow(row)} is no recorded delivery to ${row.to}`
@@ -116,39 +123,48 @@ function* checkWatches(trace: ClusterTrace, rows: readonly SequenceMessage[], { 
   }
 }
 
+/** etcd applies the writes of several components in one step, so a write is known by its step and its writer. */
+const identifyChange = ({ kind, step, component }: Change): string =>
+  kind === 'write' ? `${step} ${getParty(component)}` : `${step}`
+const listChangeIds = (row: SequenceMessage): string[] =>
+  listRowSteps(row).flatMap((step) => [`${step}`, `${step} ${getParty(row.onBehalfOf ?? row.from)}`])
+
 /** A row for several messages stands at the first. None of them may pass its cause, or a change of the same object. */
 function* checkOrder(trace: ClusterTrace, rows: readonly SequenceMessage[]) {
-  const places = new Map<number, number[]>()
+  const places = new Map<string, number[]>()
   for (const [index, row] of rows.entries()) {
     if (row.step < (rows[index - 1]?.step ?? 0)) yield `${describeRow(row)} is below a later row`
     if (row.atMs !== trace.getTimeMs(row.step)) yield `${describeRow(row)} has the wrong time`
-    for (const step of listRowSteps(row)) places.set(step, [...(places.get(step) ?? []), index])
+    for (const id of listChangeIds(row)) places.set(id, [...(places.get(id) ?? []), index])
   }
   const changes = listChanges(trace)
-  const latestSteps = new Map<string, number>()
-  for (const { step, key, cause, sentence } of changes) {
-    const place = places.get(step)?.at(-1)
-    if (place === undefined || key === '') continue
-    for (const earlier of new Set([changes[cause]?.step, latestSteps.get(key)])) {
-      const earlierPlace = places.get(earlier ?? -1)?.[0] ?? -1
-      if (earlierPlace > place) yield `"${sentence}" at step ${step} is drawn above step ${earlier}, which it follows`
+  const latestByObject = new Map<string, Change>()
+  for (const change of changes) {
+    const place = places.get(identifyChange(change))?.at(-1)
+    if (place === undefined || change.key === '' || change.isBackground) continue
+    for (const earlier of new Set([changes[change.cause], latestByObject.get(change.key)])) {
+      if (earlier === undefined || earlier.isBackground) continue
+      const earlierPlace = places.get(identifyChange(earlier))?.[0] ?? -1
+      if (earlierPlace > place) yield `"${change.sentence}" is drawn above "${earlier.sentence}", which it follows`
     }
-    latestSteps.set(key, step)
+    latestByObject.set(change.key, change)
   }
 }
 
 /** Each failure of each object has a row, and the first row of each kind of failure is outside the folds. */
 function* checkFailures(trace: ClusterTrace, rows: readonly SequenceMessage[], closed: readonly SequenceMessage[]) {
-  const drawn = new Set(rows.flatMap(listRowSteps))
-  const visible = new Set(closed.filter(({ kind }) => kind !== 'fold' && kind !== 'wait').flatMap(listRowSteps))
+  const drawn = new Set(rows.flatMap(listChangeIds))
+  const visible = new Set(closed.filter(({ kind }) => kind !== 'fold' && kind !== 'wait').flatMap(listChangeIds))
   const shownKinds = new Set<string>()
   const checked = new Set<string>()
   for (const { step, key, kind } of listFailures(trace)) {
     const failure = `the failure "${kind}" of ${key}`
-    if (visible.has(step)) shownKinds.add(kind)
+    const change = listChanges(trace).find((each) => each.step === step && each.key === key)
+    const id = change === undefined ? `${step}` : identifyChange(change)
+    if (visible.has(id)) shownKinds.add(kind)
     if (checked.has(failure)) continue
     checked.add(failure)
-    if (!drawn.has(step)) yield `${failure} at step ${step} has no row`
+    if (!drawn.has(id)) yield `${failure} at step ${step} has no row`
     else if (!shownKinds.has(kind)) yield `${failure} at step ${step} is folded before it has been shown`
   }
 }
