@@ -23,7 +23,10 @@ import { exploreFaults } from '#testing/search/systematic/explore-faults'
 
 const base = createCluster({
   nodes: 1,
-  resources: [{ group: 'example.com', version: 'v1', kind: 'Mouse', plural: 'mice', namespaced: true }],
+  resources: [
+    { group: 'example.com', version: 'v1', kind: 'Mouse', plural: 'mice', namespaced: true },
+    { group: 'example.com', version: 'v1', kind: 'Zoo', plural: 'zoos', namespaced: false },
+  ],
 })
 const mouse = { apiVersion: 'example.com/v1', kind: 'Mouse', metadata: { name: 'a' } }
 const host = 'node-1'
@@ -125,6 +128,10 @@ describe('fromWatch', () => {
     expect([cluster, fork, fork.rewind('-1s')].map(listSeen)).toEqual([['ADDED a'], expected, expected])
   })
 
+  test('a namespaced custom resource may be watched in an empty namespace', () => {
+    expect(listSeen(start(createWatcher('mice.example.com')).cluster)).toEqual([''])
+  })
+
   test('a quiet watch lets idle time be skipped', () => {
     const [plain = 0, watched] = [base.fork(), start(createWatcher()).cluster].map((cluster) => {
       const { delivered } = cluster.system.internals
@@ -138,6 +145,7 @@ describe('fromWatch', () => {
     ['podz', {}, 'unknown resource "podz"'],
     ['pods', { labels: 'a' }, 'labels: unknown field'],
     ['nodes', { namespace: 'default' }, 'nodes are not namespaced'],
+    ['zoos.example.com', { namespace: 'default' }, 'zoos.example.com are not namespaced'],
     ['pods', { labelSelector: 'a in b' }, 'rejects the selector for pods'],
     ['pods', { fieldSelector: 'spec.node=a' }, 'field label not supported: spec.node'],
   ])('refuses %s with %o', (resource, input, message) => {
@@ -384,6 +392,36 @@ describe('an actor that writes what it watches', () => {
     ],
   ])('%s', (_, machine, expected) => {
     expect(formatDiagnostics(judgeActor(machine))).toMatch(expected)
+  })
+})
+
+describe('an actor that repeats a call', () => {
+  const createRepeater = (src: AnyActorLogic, delayMs?: number) =>
+    createMachine({
+      initial: 'calling',
+      states: {
+        calling: { invoke: { src, onDone: 'waiting', onError: 'waiting' } },
+        waiting: delayMs === undefined ? { always: 'calling' } : { after: { [delayMs]: 'calling' } },
+      },
+    })
+  const instant = fromClient(() => 1)
+
+  test.each<[string, AnyActorLogic, RegExp]>([
+    ['fails', fromClient((client) => client.update(configMap('a'))), /2000 calls in a row.*last error .*not found/s],
+    ['takes no time', instant, /2000 calls in a row/],
+  ])('is stopped if it never pauses, and the call %s', (_, src, expected) => {
+    const verdict = judgeActor(createRepeater(src))
+    expect(verdict.status).toBe('inconclusive')
+    expect(formatDiagnostics(verdict)).toMatch(expected)
+  })
+
+  test('passes if it or its child pauses', () => {
+    const sleeper = createMachine({
+      initial: 'asleep',
+      states: { asleep: { after: { 4: 'end' } }, end: { type: 'final' } },
+    })
+    expect(judgeActor(createRepeater(instant, 4)).status).toBe('passed')
+    expect(judgeActor(createRepeater(sleeper)).status).toBe('passed')
   })
 })
 

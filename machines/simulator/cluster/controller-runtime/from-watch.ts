@@ -1,15 +1,17 @@
 /** The actor logic with which a user's machine watches a resource. Its child is the reflector of the built-in components. */
 import * as v from 'valibot'
 import type { ActorLogic, AnyActorScope, EventObject, Snapshot } from 'xstate'
-import { findResourceByName } from '#api/schema/schema'
+import { type CustomResourceOptions, withCustomResources } from '#api/schema/custom-resource'
+import { type ApiProfile, findResourceByName } from '#api/schema/schema'
 import { getNewestApiProfile } from '#api/versions/profile'
 import { closedObject, stringSchema } from '#base/schema'
 import type { ResourceTypes } from '#cluster-core/queries/resource-types'
 import type { WatchEvent } from '#cluster-core/queries/watch'
 import type { WatchProgress } from '#inspection/summaries/spawned-actors'
+import type { ApiDiscoverResponse } from '#protocol/api'
 import { getChildReflectorAddress, type InformerCacheChanged, type InitialListFailed } from '#protocol/cache'
 import type { ApiObject } from '#protocol/objects'
-import { spawn } from '#runtime/actor/contract'
+import { call, spawn } from '#runtime/actor/contract'
 import { getErrorMessage } from '#runtime/base/error-message'
 import { parseOptions } from '#runtime/base/options/parse'
 import { SortedMap } from '#runtime/base/sorted-map'
@@ -100,6 +102,7 @@ export function fromWatch(name: string): WatchLogic<ApiObject> {
       const state = snapshot as WatchState
       if (event.type === 'cache.changed') return applyDeltas(state, event as InformerCacheChanged, scope)
       if (event.type === 'list.failed') return storeListError(state, event as InitialListFailed, scope)
+      if (event.type === 'api.discovered') checkDiscoveredScope(state, event as ApiDiscoverResponse, scope)
       return { ...state, isSilent: true }
     },
     getPersistedSnapshot: (snapshot) => snapshot,
@@ -113,9 +116,25 @@ function parseFilter(resource: string, input: unknown, scope: AnyActorScope): Wa
   } catch (cause) {
     throw createRefusal('fromWatch', scope, getErrorMessage(cause), { cause })
   }
-  if (filter.namespace && findResourceByName(getNewestApiProfile(), resource)?.namespaced === false)
-    throw createRefusal('fromWatch', scope, `${resource} are not namespaced; omit the namespace`)
+  if (filter.namespace) assertNamespaced(getNewestApiProfile(), resource, scope)
   return filter
+}
+
+function assertNamespaced(profile: ApiProfile, resource: string, scope: AnyActorScope): void {
+  if (findResourceByName(profile, resource)?.namespaced === false)
+    throw createRefusal('fromWatch', scope, `${resource} are not namespaced; omit the namespace`)
+}
+
+/** Asks whether a custom resource has namespaces. Call it after the first list, before which the CRD may be missing. */
+function discoverScope({ resource, filter }: WatchState, scope: AnyActorScope): void {
+  if (!filter.namespace || findResourceByName(getNewestApiProfile(), resource) !== undefined) return
+  const { apiserver } = getConnection('fromWatch', scope)
+  scope.emit({ type: 'effects', effects: [call(apiserver, { type: 'api.discover' })] })
+}
+
+function checkDiscoveredScope({ resource }: WatchState, response: ApiDiscoverResponse, scope: AnyActorScope): void {
+  const customResources = response.customResources as readonly CustomResourceOptions[]
+  assertNamespaced(withCustomResources(getNewestApiProfile(), customResources), resource, scope)
 }
 
 /** No retry can cure a bad selector. After a 404, in contrast, the test may still install the CRD. */
@@ -128,6 +147,7 @@ function storeListError(state: WatchState, { code, message }: InitialListFailed,
 
 /** Compares with the actor's own copy, so that each object is added once, even if an event is repeated or a relist hides a deletion. */
 function applyDeltas(state: WatchState, { deltas }: InformerCacheChanged, scope: AnyActorScope): WatchState {
+  if (!state.hasListed && deltas.length === 0) discoverScope(state, scope)
   let { byKey } = state
   const changes: WatchEvent[] = []
   for (const { key, current } of deltas) {

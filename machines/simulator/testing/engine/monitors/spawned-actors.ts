@@ -1,4 +1,4 @@
-/** Monitors the watches of the user's spawned actors. It reads the trace, and does not change the run. */
+/** Monitors the watches and loops of the user's spawned actors. It reads the trace, and does not change the run. */
 import { formatObjectId } from '#api/assumptions/assumption'
 import {
   getTargetObjectName,
@@ -61,6 +61,41 @@ class CreationLimiter {
   }
 }
 
+/** How many children an actor may run back to back. A child that runs for `pauseMs` counts as a pause. */
+const CHAIN_LIMIT = { count: 2_000, perWatchedObject: 5, pauseMs: 1_000 }
+const CHILD_END_EVENT = /^xstate\.(done|error)\.actor\./
+
+/**
+ * Ends a run in which the end of each child starts the next, as in a retry without a pause. Such a loop costs about as
+ * much real time as virtual time. It might have ended, so there is no verdict.
+ */
+class ChainLimiter {
+  private readonly children = new Map<Address, { readonly position: number; readonly startedAtMs: number }>()
+  /** The length of the chain that has led to the present step. */
+  private length = 0
+
+  /** Notes an outside event, for which `receiver` has waited. */
+  interrupt(receiver: Address): void {
+    this.length = 0
+    this.children.delete(receiver)
+  }
+
+  observe({ event, from, to, at }: TraceRecord, watchedObjectCount: number): void {
+    if (event.type === ACTOR_START_EVENT) this.children.set(to, { position: this.length + 1, startedAtMs: at })
+    if (!CHILD_END_EVENT.test(event.type)) return
+    const child = this.children.get(from)
+    this.children.delete(from)
+    this.length = child !== undefined && at - child.startedAtMs < CHAIN_LIMIT.pauseMs ? child.position : 0
+    if (this.length < CHAIN_LIMIT.count + CHAIN_LIMIT.perWatchedObject * watchedObjectCount) return
+    throw new RunEndedError('inconclusive', {
+      kind: 'coverage',
+      property: `the actor ${getRootAddress(to)} pauses between its calls`,
+      message: `the actor ${to} has made ${this.length} calls in a row without a pause, the last being ${from}, so the run was stopped`,
+      details: ['Let onError and onDone lead to a state that waits with "after".'],
+    })
+  }
+}
+
 /**
  * Detects that one actor keeps rewriting an object that it watches. An outside event is a timer, a message from another
  * process, or a change by someone else. A machine may note a change while it is busy and act on it later, so the chain
@@ -72,6 +107,7 @@ class HotLoopDetector {
   /** The etcd keys that the actor has written since an outside event last started a child. */
   private readonly writtenKeys = new Set<string>()
   private readonly creations: CreationLimiter
+  private readonly chains = new ChainLimiter()
   /** For each object, how many children have changed it since an outside event last started one. */
   private readonly streaks = new Map<string, { readonly length: number; readonly childCount: number }>()
   private readonly root: Address
@@ -96,28 +132,31 @@ class HotLoopDetector {
     this.writtenKeys.add(key)
   }
 
-  observe({ event, from }: TraceRecord, { ordinaryTimer }: ActorStepSnapshots): void {
+  observe(record: TraceRecord, { ordinaryTimer }: ActorStepSnapshots): void {
+    const { event, from, to } = record
+    this.chains.observe(record, this.creations.watchedObjectCount)
     if (event.type === ACTOR_START_EVENT) {
       this.childCount++
       if (!this.isHandlingOutsideEvent) return
       this.streaks.clear()
       this.writtenKeys.clear()
     } else if (RESPONSE_EVENTS.includes(event.type)) this.isHandlingOutsideEvent = false
-    else if (ordinaryTimer !== undefined || getRootAddress(from) !== this.root) this.countOutsideEvent()
+    else if (ordinaryTimer !== undefined || getRootAddress(from) !== this.root) this.countOutsideEvent(to)
   }
 
-  observeChanges({ deltas }: InformerCacheChanged): void {
+  observeChanges(watch: Address, { deltas }: InformerCacheChanged): void {
     this.isHandlingOutsideEvent = false
     for (const delta of deltas) {
       const object = delta.current ?? delta.previous
       const isOwnChange = this.writes.has(getChangeId(delta))
       if (!isOwnChange && delta.previous === undefined) this.creations.watchedObjectCount++
       if (object && isOwnChange) this.extendStreak(formatObjectId(object.kind, object.metadata))
-      else this.countOutsideEvent()
+      else this.countOutsideEvent(watch)
     }
   }
 
-  private countOutsideEvent(): void {
+  private countOutsideEvent(receiver: Address): void {
+    this.chains.interrupt(receiver)
     this.isHandlingOutsideEvent = true
     this.outsideEventCount++
   }
@@ -172,7 +211,7 @@ function createHotLoopSink(): TraceSink {
     const detector = detectors.get(root) ?? new HotLoopDetector(root)
     detectors.set(root, detector)
     if (findWatchProgress(after) && event.type === 'cache.changed')
-      detector.observeChanges(event as InformerCacheChanged)
+      detector.observeChanges(record.to, event as InformerCacheChanged)
     else detector.observe(record, snapshots)
   }
 }
