@@ -79,12 +79,11 @@ export function parseSoakOptions(args: string[], knownNames: Record<NameFlag, re
   return { isQuick, context: values['context']?.toString(), shouldRecord: values['record'] === true, numbers, names }
 }
 
-/** Returns the command that runs one part again with the same arguments and seeds. A later flag overrides an earlier one. */
-export const formatRepeatCommand = (
-  args: readonly string[],
-  { from, batch }: SoakOptions['numbers'],
-  part: string,
-): string => ['npm run soak --', ...args, `--only ${part} --from ${from} --batch ${batch}`].join(' ')
+/** Returns the command that runs one part again with the same arguments and seeds. */
+export function formatRepeatCommand(args: readonly string[], numbers: SoakOptions['numbers'], part: string): string {
+  const otherFlags = args.join(' ').replaceAll(/--(only|from|batch)[= ]\S+ ?/g, '')
+  return `npm run soak -- --only ${part} --from ${numbers.from} --batch ${numbers.batch} ${otherFlags}`.trim()
+}
 
 /** Returns `count` consecutive items, wrapping around. Each increment of `turn` selects the next ones. */
 export function takeTurn<T>(items: readonly T[], count: number, turn: number): readonly T[] {
