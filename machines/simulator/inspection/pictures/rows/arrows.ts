@@ -5,7 +5,7 @@ import { collectCommandFailures, formatFailedCommand } from '../../trace/command
 import { memoizeByTrace } from '../../trace/memoize.ts'
 import { formatOutage, isRecovery } from '../../trace/outages.ts'
 import type { ClusterTrace } from '../../trace/trace.ts'
-import { API_SERVER, type LaneResolver } from './lanes.ts'
+import { API_SERVER, type LaneResolver, USER_LANES } from './lanes.ts'
 import { shortenNames } from './names.ts'
 import { describeGroup, formatName, formatObjects } from './sentences.ts'
 import { getFamily, getName, getResource, isAboutPod, isAboutSlice } from './subjects.ts'
@@ -72,9 +72,11 @@ function toFacts(trace: ClusterTrace, group: EventGroup): NonNullable<Row['facts
   const family = getFamily(trace, first)
   const count = first.scale ?? first.readyCount
   const action = count === undefined ? (isBinding ?? label) : Math.sign(count.after - count.before)
+  // What a user does to one pod never stands for what they do to another.
+  const scope = USER_LANES.includes(first.component) ? first.key : family
   return {
     family,
-    shape: [family, topic, container, action, endpointIps?.length === 0].join(),
+    shape: [scope, topic, container, action, endpointIps?.length === 0].join(),
     subjects: REPLICA_RESOURCES.has(getResource(first))
       ? group.map((event) => shortenNames(trace, getName(event)))
       : [],

@@ -103,6 +103,6 @@ export function listChangeRows(
     })),
     ...calls.requests,
     ...elections,
-    ...(key === undefined ? listNetworkRows(trace, filter) : []),
+    ...(key === undefined ? listNetworkRows(trace, filter, firstStep) : []),
   ]
 }

@@ -18,7 +18,7 @@ export const NODE_COMPONENTS = [
   ...CONTAINER_RUNTIME_NAMES,
 ]
 
-const USER_LANES = ['kubectl', 'helm', 'operator', 'external client']
+export const USER_LANES = ['kubectl', 'helm', 'operator', 'external client']
 /** These are in the order in which they act on a new workload. The other controllers follow by name. */
 const CONTROL_PLANE_LANES = [
   'etcd',

@@ -44,16 +44,28 @@ function toPeriodRow(trace: ClusterTrace, period: Period): Row {
   return { ...note, label: `requests to ${target} fail`, sublabel, isFailure: true }
 }
 
+/** A few requests may succeed by chance before the repair, so a recovery is drawn where it is established. */
+function toRecoveryRow(trace: ClusterTrace, period: Period): Row {
+  const { step, target } = period.slice(0, MIN_RECOVERY_REQUESTS).at(-1) ?? period[0]
+  const note = { step, atMs: trace.getTimeMs(step), from: CLIENT_LANE, to: CLIENT_LANE }
+  return { ...note, label: `requests to ${target} succeed again`, sublabel: `${period.length} in a row` }
+}
+
+const listPeriodRows = (trace: ClusterTrace, results: readonly TracedTrafficResult[]): Row[] =>
+  splitIntoPeriods(results).map((period, i) =>
+    i > 0 && period[0].counter === 'succeeded' ? toRecoveryRow(trace, period) : toPeriodRow(trace, period),
+  )
+
 /** The requests of programs are drawn from pod to pod, and a few others hop by hop. */
-export function listNetworkRows(trace: ClusterTrace, filter: RunFilter): Row[] {
-  const requests = listRequestRows(trace, (atMs) => isInRange(atMs, filter))
+export function listNetworkRows(trace: ClusterTrace, filter: RunFilter, firstStep: number): Row[] {
+  const requests = listRequestRows(trace, (atMs) => atMs >= trace.getTimeMs(firstStep) && isInRange(atMs, filter))
   const packets = trace.steps.flatMap(({ label, atMs }, step) =>
     (label === 'packet' || label === 'packet.reply') && isInRange(atMs, filter) ? step : [],
   )
-  const results = trace.trafficResults.filter(({ step }) => isInRange(trace.getTimeMs(step), filter))
-  const periods = groupBy(results, ({ target }) => target)
-    .flatMap(splitIntoPeriods)
-    .map((period) => toPeriodRow(trace, period))
+  const results = trace.trafficResults.filter(
+    ({ step }) => step >= firstStep && isInRange(trace.getTimeMs(step), filter),
+  )
+  const periods = groupBy(results, ({ target }) => target).flatMap((each) => listPeriodRows(trace, each))
   const showsHops =
     filter.actors?.includes(CLIENT_LANE) || (requests.length === 0 && packets.length <= MAX_PACKET_STEPS)
   const arrows = showsHops ? listPacketRows(trace, packets) : requests
