@@ -29,7 +29,8 @@ export function renderSequenceMermaid(diagram: SequenceDiagram): string {
   }
   const formatRow = (row: SequenceMessage): string[] => {
     // Mermaid has no column for times, so a row begins with either its number or its time.
-    const prefix = row.number === undefined ? formatRowTime(row, originMs) : `${row.number}.`
+    const time = row.kind === 'fold' ? '' : formatRowTime(row, originMs)
+    const prefix = row.number === undefined ? time : `${row.number}.`
     const text = [prefix, row.label, row.sublabel && `(${row.sublabel})`].filter(Boolean).join(' ')
     if (isBanner(row)) return [formatBanner([text])]
     const receiver = ids.get(row.to)

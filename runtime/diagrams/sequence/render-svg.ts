@@ -115,12 +115,16 @@ export function findTitleRow({ messages, originMs }: SequenceDiagram): SequenceM
   return first?.kind === 'command' && !first.isFailure && !hasOtherSection ? first : undefined
 }
 
-/** @param options.currentRow The element of `diagram.messages` to highlight. */
-export function renderSequenceSvg(
-  diagram: SequenceDiagram,
-  options: { readonly theme?: DiagramTheme | undefined; readonly currentRow?: SequenceMessage | undefined } = {},
-): string {
-  const columns = layoutColumns(diagram)
+interface SequenceSvgOptions {
+  readonly theme?: DiagramTheme | undefined
+  /** The element of `diagram.messages` to highlight. */
+  readonly currentRow?: SequenceMessage | undefined
+  /** The width of the viewer's pane. The picture is wider only if the headings of its lanes need that. */
+  readonly widthPx?: number
+}
+
+export function renderSequenceSvg(diagram: SequenceDiagram, options: SequenceSvgOptions = {}): string {
+  const columns = layoutColumns(diagram, options.widthPx)
   const { left, right, width } = columns
   const titleRow = findTitleRow(diagram)
   const title = titleRow && layoutLabel(titleRow, columns.colours, right - left)

@@ -5,6 +5,8 @@ import { LINE_HEIGHT_PX, measureText, wrapText } from '../text.ts'
 import { listFootnotes } from './annotations.ts'
 import { dropUnusedLanes, findTitleRow, layoutColumns, renderBody } from './render-svg.ts'
 
+/** Rows move apart to fill a slide, or a little closer to fit on it. */
+const MIN_ROW_GAP_PX = -1
 const MAX_ROW_GAP_PX = 10
 /** A title that is wider than this as body text would be set too small. */
 const MAX_TITLE_PX = 600
@@ -40,8 +42,8 @@ export function layoutSequenceSlides(diagram: SequenceDiagram, runTitle: string)
     }
     const notes = [{ text: listFootnotes(page).join(' · ') }]
     const minBottom = height - notes.flatMap(({ text }) => wrapText(text, width)).length * LINE_HEIGHT_PX
-    const sparePx = Math.max(0, minBottom - renderBody(page, columns, { top: 1 }).height)
-    const rowGapPx = Math.min(MAX_ROW_GAP_PX, Math.floor(sparePx / rows.length))
+    const sparePx = minBottom - renderBody(page, columns, { top: 1 }).height
+    const rowGapPx = Math.max(MIN_ROW_GAP_PX, Math.min(MAX_ROW_GAP_PX, Math.floor(sparePx / rows.length)))
     return { ...renderBody(page, columns, { top: 1, minBottom, rowGapPx }), title, notes }
   }
   const lastChange = parts.findLast(({ kind }) => kind !== 'note')

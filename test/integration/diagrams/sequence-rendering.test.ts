@@ -46,7 +46,7 @@ test('Mermaid has the numbers, groups, caption and key, and escapes its own synt
   p2-->>p3: 2. watch
   Note over p2: 3. reject (#60;none#62;#59; #35;1)
   Note over p0,p3: 5s later
-  Note over p0,p3: 5s again for web-A2
+  Note over p0,p3: again for web-A2
   p2->>p0: 4. done
   Note over p0,p3: Not drawn: reads.<br/>web-A1=web-5f-1, web-A2=web-5f-2
 `)
