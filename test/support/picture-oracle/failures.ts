@@ -9,7 +9,7 @@ interface Failure {
   readonly kind: string
 }
 
-interface StoredObject extends Pick<EndpointSlice, 'endpoints'> {
+interface StoredObject extends Partial<Pick<EndpointSlice, 'endpoints'>> {
   readonly kind?: string
   readonly status?: {
     readonly conditions?: readonly { readonly type: string; readonly status: string; readonly reason?: string }[]
