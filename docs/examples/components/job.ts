@@ -11,8 +11,8 @@ export const machine = createMachine({
     twoRunning: {
       on: {
         podSucceeds: 'oneDoneTwoRunning',
-        podExitsWith42: 'failedNoneRunning',
-        podFailsWithLimit0: 'failedWithoutRetry',
+        podExitsWithFatalCode: 'failedNoneRunning',
+        podFailsWithNoRetries: 'failedWithoutRetry',
       },
     },
     oneDoneTwoRunning: { on: { podSucceeds: 'twoDoneOneRunning', suspend: 'oneDoneNoneRunning' } },
@@ -98,8 +98,8 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
   events: {
     podSucceeds: (c) => exitPod(c, 0),
     podFails: failPod,
-    podExitsWith42: (c) => exitPod(c, 42),
-    podFailsWithLimit0(c) {
+    podExitsWithFatalCode: (c) => exitPod(c, 42),
+    podFailsWithNoRetries(c) {
       c.kubectl.patch('job/work', { spec: { backoffLimit: 0 } })
       exitPod(c, 1)
     },

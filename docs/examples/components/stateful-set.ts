@@ -5,23 +5,26 @@ import { createMachine } from 'xstate'
 
 export const machine = createMachine({
   id: 'stateful-set',
-  description: 'An answer has the order of the pods: -2 +2 means that db-2 is removed, and then created.',
+  description: 'An answer lists the pods that are added and removed, in their order.',
   initial: 'absent',
   states: {
-    absent: { on: { create: { target: 'threePods', meta: { answer: '+0 +1 +2' } } } },
+    absent: { on: { create: { target: 'threePods', meta: { answer: 'add db-0, add db-1, add db-2' } } } },
     threePods: {
       on: {
-        deletePod1: { target: 'threePods', meta: { answer: '-1 +1' } },
-        updateWithPartition1: { target: 'pod0StillOld', meta: { answer: '-2 +2 -1 +1' } },
-        scaleTo1: { target: 'onePodThreeClaims', meta: { answer: '-2 -1' } },
-        scaleTo1DeletingClaims: { target: 'onePodOneClaim', meta: { answer: '-2 -1' } },
+        deletePod1: { target: 'threePods', meta: { answer: 'remove db-1, add db-1' } },
+        updateWithPartition1: {
+          target: 'pod0StillOld',
+          meta: { answer: 'remove db-2, add db-2, remove db-1, add db-1' },
+        },
+        scaleTo1: { target: 'onePodThreeClaims', meta: { answer: 'remove db-2, remove db-1' } },
+        scaleTo1DeletingClaims: { target: 'onePodOneClaim', meta: { answer: 'remove db-2, remove db-1' } },
         failPod0AndScaleTo1: 'scalingWaits',
       },
     },
-    pod0StillOld: { on: { setPartition0: { target: 'allUpdated', meta: { answer: '-0 +0' } } } },
+    pod0StillOld: { on: { setPartition0: { target: 'allUpdated', meta: { answer: 'remove db-0, add db-0' } } } },
     allUpdated: { on: { delete: 'noPodsThreeClaims' } },
-    scalingWaits: { on: { repairPod0: { target: 'onePodThreeClaims', meta: { answer: '-2 -1' } } } },
-    onePodThreeClaims: { on: { scaleTo3: { target: 'threePods', meta: { answer: '+1 +2' } } } },
+    scalingWaits: { on: { repairPod0: { target: 'onePodThreeClaims', meta: { answer: 'remove db-2, remove db-1' } } } },
+    onePodThreeClaims: { on: { scaleTo3: { target: 'threePods', meta: { answer: 'add db-1, add db-2' } } } },
     onePodOneClaim: {},
     noPodsThreeClaims: {},
   },
@@ -63,15 +66,15 @@ const DELETE_CLAIMS = { persistentVolumeClaimRetentionPolicy: { whenScaled: 'Del
 const recordOrder = (change: (c: Cluster) => unknown) => (c: Cluster) => {
   const order: string[] = []
   const watch = c.watch$('pods', 'default').subscribe(({ type, object }) => {
-    if (type === 'ADDED') order.push(object.metadata.name.replace('db-', '+'))
-    if (type === 'DELETED') order.push(object.metadata.name.replace('db-', '-'))
+    if (type === 'ADDED') order.push(`add ${object.metadata.name}`)
+    if (type === 'DELETED') order.push(`remove ${object.metadata.name}`)
   })
   // A new watch begins with an ADDED for each pod that exists.
   order.length = 0
   change(c)
   c.runUntil(() => order.length > 0 && isSettled(c))
   watch.unsubscribe()
-  return order.join(' ')
+  return order.join(', ')
 }
 
 /** Whether a pod has the version, and the host name and the claim of its ordinal. */

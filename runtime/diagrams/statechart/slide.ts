@@ -228,8 +228,13 @@ function listMainTriggers(exits: readonly ArrowExit[]): string[] {
   return (main.length > 0 ? main : exits).map(({ trigger }) => trigger)
 }
 
+/** An exit without a label gets one if it shares its arrow, which would otherwise seem to depend on the other labels. */
 const listLabels = (arrows: Arrows): (readonly [key: string, labels: string[]])[] =>
-  [...arrows].map(([key, exits]) => [key, [...new Set(exits.map(({ label }) => label))]])
+  [...arrows].map(([key, exits]) => {
+    const labels = new Set(exits.map(({ label }) => label))
+    if (labels.size > 1 && labels.delete('')) labels.add('[else]')
+    return [key, [...labels]]
+  })
 
 /** Enters some states, and follows transitions as far as the first step on each way. The nearest step comes first. */
 function findNextSteps(statechart: Statechart, owners: Owners, entered: readonly string[]) {

@@ -1,8 +1,8 @@
 /** The colours of a timeline, and the legend that explains them. */
 import { type Box, renderRect, renderText } from '../svg.ts'
-import { LINE_HEIGHT_PX, measureText } from '../text.ts'
+import { LINE_HEIGHT_PX, measureText, wrapText } from '../text.ts'
 import { getVersionColor, sortVersions } from '../versions.ts'
-import type { TimelineDiagram, TimelinePlot, TimelineTone } from './types.ts'
+import type { TimelineDiagram, TimelinePlot, TimelineSegment, TimelineTone } from './types.ts'
 
 /** Each fill is legible on both themes, under dark text. Segments are labelled, so colour is never the only clue. */
 const TONES: Readonly<Record<TimelineTone, { readonly fill: string; readonly legend: string }>> = {
@@ -48,7 +48,15 @@ interface LegendEntry {
   readonly symbols: readonly { readonly widthPx: number; readonly render: (x: number, y: number) => string }[]
 }
 
-function listEntries({ sections }: TimelineDiagram): LegendEntry[] {
+/** Returns the meaning of a colour, with the states that only this colour shows. */
+function explainTone(tone: TimelineTone, unlabelled: readonly TimelineSegment[]): string {
+  const { legend } = TONES[tone]
+  const names = new Set(unlabelled.filter((segment) => segment.tone === tone).map(({ label }) => label))
+  const list = [...names].join(', ')
+  return list === '' || list.toLowerCase() === legend ? legend : `${legend} (unlabelled: ${list})`
+}
+
+function listEntries({ sections }: TimelineDiagram, unlabelled: readonly TimelineSegment[]): LegendEntry[] {
   const segments = sections.flatMap(({ lanes }) => lanes).flatMap((lane) => lane.segments)
   const shown = [...segments, ...sections.flatMap(({ plots }) => plots).flatMap(listVisibleLayers)]
   const used = new Set(shown.filter(({ tone, version }) => tone !== 'healthy' || !version).map(({ tone }) => tone))
@@ -56,7 +64,7 @@ function listEntries({ sections }: TimelineDiagram): LegendEntry[] {
     .filter((tone) => used.has(tone))
     .map(
       (tone): LegendEntry => ({
-        text: TONES[tone].legend,
+        text: explainTone(tone, unlabelled),
         symbols: [{ widthPx: 16, render: (x, y) => renderFill({ x, y: y + 2, width: 12, height: 12 }, tone) }],
       }),
     )
@@ -70,13 +78,18 @@ function listEntries({ sections }: TimelineDiagram): LegendEntry[] {
 }
 
 /** Explains the colours that a diagram uses, and then adds the notes. An entry that does not fit begins a new line. */
-export function layoutLegend(diagram: TimelineDiagram, notes: readonly string[], area: Omit<Box, 'height'>) {
-  const entries: LegendEntry[] = [...listEntries(diagram), ...notes.map((text) => ({ text, symbols: [] }))]
+export function layoutLegend(
+  diagram: TimelineDiagram,
+  notes: readonly string[],
+  area: Omit<Box, 'height'>,
+  unlabelled: readonly TimelineSegment[] = [],
+) {
+  const entries: LegendEntry[] = [...listEntries(diagram, unlabelled), ...notes.map((text) => ({ text, symbols: [] }))]
   const parts: string[] = []
   let { x, y } = area
   for (const { text, symbols } of entries) {
     const entryPx = symbols.reduce((sum, { widthPx }) => sum + widthPx, measureText(text))
-    if (x + entryPx > area.x + area.width) {
+    if (x > area.x && x + entryPx > area.x + area.width) {
       x = area.x
       y += LINE_HEIGHT_PX + 2
     }
@@ -84,7 +97,9 @@ export function layoutLegend(diagram: TimelineDiagram, notes: readonly string[],
       parts.push(render(x, y))
       x += widthPx
     }
-    parts.push(renderText([text], { x, y }, 'muted'))
+    const lines = wrapText(text, area.x + area.width - x)
+    parts.push(renderText(lines, { x, y }, 'muted'))
+    y += (lines.length - 1) * LINE_HEIGHT_PX
     x += measureText(text) + ENTRY_GAP_PX
   }
   return { svg: parts.join(''), bottom: y + LINE_HEIGHT_PX }

@@ -279,3 +279,13 @@ test('no box moves while hosts and pods come and go', async (context) => {
   expect(await listInSight(page, '.unscheduled .pod')).toEqual(['late Pending (unschedulable)'])
   expect(await listInSight(page, '.map-notices b')).toEqual(['node-2 cannot reach cp-1'])
 })
+
+test('the names of the components are whole in a wide font', async (context) => {
+  const trace = recordTrace(createCluster({ nodes: 1 }), () => undefined)
+  const page = await openPage(context, `${await write('names.html', trace)}#view=map`, LAPTOP)
+  await page.waitForSelector('[data-program=kube-proxy] > b')
+  await page.evaluate(`document.body.style.fontFamily = '"DejaVu Sans", Verdana'`)
+  const clipped = await page.evaluate(`[...document.querySelectorAll('.chip > b')]
+    .filter((name) => name.scrollWidth > name.clientWidth).map((name) => name.textContent)`)
+  expect(clipped).toEqual([])
+})

@@ -103,7 +103,7 @@ test('a label without room is listed below the timeline, or counted', () => {
   expect(slide).toContain(`and ${36 - (slide.match(/create configmap/g)?.length ?? 0)} more`)
 })
 
-test('a state that no bar has room for is named below the timeline', () => {
+test('a state that no bar has room for is named in the legend', () => {
   const draw = (endMs: number) => {
     const segments = [
       { label: 'Running', startMs: 0, endMs: 1_000, step: 0, tone: 'healthy' },
@@ -113,8 +113,8 @@ test('a state that no bar has room for is named below the timeline', () => {
     const sections = [{ title: 'web', plots: [], lanes: [{ label: 'web-1', segments }] }]
     return renderTimelineSvg({ startMs: 0, endMs: 3_000, changesMs: [], marks: [], sections })
   }
-  expect(draw(1_010)).toContain('>Too brief for a label: Error<')
-  expect(draw(2_000)).not.toContain('Too brief')
+  expect(draw(1_010)).toContain('>failing (unlabelled: Error)<')
+  expect(draw(2_000)).not.toContain('unlabelled')
 })
 
 test.each([

@@ -4,6 +4,7 @@ import { createArchitectureView } from '#inspection/pictures/architecture'
 import { drawTimeline } from '#inspection/pictures/draw'
 import { selectSequence } from '#inspection/pictures/sequence'
 import { selectTimeline } from '#inspection/pictures/timeline-diagram'
+import { listWorkloadLanes } from '#inspection/pictures/workload-lanes'
 import { recordTrace, TraceRecorder } from '#inspection/recording/recorder'
 import { summarizeHosts } from '#inspection/summaries/hosts'
 import { ClusterTrace } from '#inspection/trace/trace'
@@ -123,4 +124,19 @@ test('a workload with one template has no letters', () => {
   const trace = record(deployment, 'drain node-1 --ignore-daemonsets', 'scale deployment/web --replicas=3')
   expect(listVersions(trace)).toBe('- - - -')
   expect(drawTimeline(trace)).not.toContain('template')
+})
+
+test('the lane of a workload shows a stalled rollout until it is undone, although all replicas are ready', () => {
+  const manifest = deployment.replace('replicas:', 'progressDeadlineSeconds: 20\n  replicas:')
+  const trace = record(manifest, setImage('registry.invalid/web'), 'rollout undo deployment/web')
+  const states = listWorkloadLanes(trace).flatMap(({ segments }) =>
+    segments.map(({ tone, label }) => `${tone}: ${label}`),
+  )
+  expect(states.slice(0, 3)).toEqual([
+    'healthy: 2/2 ready',
+    'starting: 2/2 ready, RollingOut',
+    'failed: 2/2 ready, RollingOut, 1 pod ErrImagePull',
+  ])
+  expect(states).toContainEqual(expect.stringContaining('failed: 2/2 ready, ProgressDeadlineExceeded'))
+  expect(states.at(-1)).toBe('healthy: 2/2 ready')
 })

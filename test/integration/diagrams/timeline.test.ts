@@ -113,7 +113,7 @@ test('a large cluster is counted by state', () => {
 })
 
 test('a label to the left of its line states its time, and a lane shows its last node', () => {
-  const lanes = ['db-0', 'a-stateful-set-with-a-long-name-0'].map((label) => ({
+  const lanes = ['db-0', `${'a-stateful-set-with-a-long-name-'.repeat(3)}0`].map((label) => ({
     label,
     detail: 'node-1 → node-2',
     segments: [],

@@ -13,7 +13,7 @@ const NAMES = readdirSync(FOLDER).flatMap((file) => /^([\w-]+)\.ts$/.exec(file)?
 const read = (file: string): string => readFileSync(new URL(file, FOLDER), 'utf8')
 const load = (name: string) => import(new URL(`${name}.ts`, FOLDER).href)
 
-test.each(NAMES)('%s can be copied alone, is tested, and has a current picture of one slide', async (name) => {
+test.each(NAMES)('%s can be copied alone, is tested, and has a current picture', async (name) => {
   const imports = [...read(`${name}.ts`).matchAll(/\bfrom '(.*)'$/gm)].map(([, specifier]) => specifier)
   expect(['kube-orrery', 'kube-orrery/testing', 'xstate', 'node:assert/strict']).toEqual(
     expect.arrayContaining(imports),
@@ -22,9 +22,11 @@ test.each(NAMES)('%s can be copied alone, is tested, and has a current picture o
   expect(read('README.md')).toContain(`(pictures/${name}.svg)`)
   expect(read('README.md')).toContain(`npx orrery test ${name}.ts`)
 
-  const slides = await drawStatechart((await load(name)).machine, { slide: true })
-  expect(slides).toHaveLength(1)
-  await expect(slides[0]).toMatchFileSnapshot(`../../../docs/examples/components/pictures/${name}.svg`)
+  const { machine } = await load(name)
+  expect(read('README.md')).toContain(`(pictures/${name}.svg)\n\n${machine.root.description ?? '- '}`)
+  await expect(await drawStatechart(machine)).toMatchFileSnapshot(
+    `../../../docs/examples/components/pictures/${name}.svg`,
+  )
 })
 
 // The guide to the components has a fourth bug, in the Deployment controller.

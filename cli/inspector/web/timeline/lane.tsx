@@ -18,7 +18,8 @@ interface LaneProps extends Pick<PanelProps, 'select'> {
 
 /** Returns the label or, in a narrow segment, its first part, such as `2/3` of `2/3 ready`. */
 function fitLabel(label: string, widthPx: number): string | undefined {
-  const candidates = [label, label.replace(/(?<=\d) ready$|[,:].*/, '')]
+  const firstPart = label.replace(/[,:].*/, '')
+  const candidates = [label, label.replace(/,[^,]*$/, ''), firstPart, firstPart.replace(/(?<=\d) ready$/, '')]
   return candidates.find((text) => measureText(text) + LABEL_PADDING_PX <= widthPx)
 }
 

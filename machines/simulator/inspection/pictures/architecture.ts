@@ -6,7 +6,7 @@ import { groupBy } from '#runtime/base/collections'
 import { type StatechartView, type StatechartViewNode, shorten } from '#runtime/diagrams/statechart/view'
 import { formatVersionSuffix } from '../application/pod-versions.ts'
 import { applyRunFilter, type RunFilter } from '../changes/run-filter.ts'
-import { HIDDEN_PROGRAMS } from '../summaries/processes.ts'
+import { getBoxAddress, getProgram, HIDDEN_PROGRAMS } from '../summaries/processes.ts'
 import type { ClusterTrace, TracedActor, TraceStep } from '../trace/trace.ts'
 import { listPodLanes } from './object-lanes.ts'
 
@@ -62,15 +62,22 @@ interface Frame {
   readonly hosts: readonly string[]
 }
 
-const toReplica = ({ process, host }: TracedActor): Replica => ({ program: process.split('/')[0] ?? '', host })
+const toReplica = (actor: TracedActor): Replica => ({ program: getProgram(getBoxAddress(actor)), host: actor.host })
 const listHosts = (replicas: readonly Replica[]): string[] => [...new Set(replicas.map(({ host }) => host))]
 const formatHosts = (hosts: readonly string[]): string =>
   hosts.length > MAX_LISTED_HOSTS ? `${hosts.length} hosts` : hosts.join(', ')
 
-/** A component is a program that the init system of a host runs, whether or not it did anything. */
+/** The process `flanneld` also stands for the daemon of kindnet, which routes in the same way. */
+const getProgramTitle = ({ topologies }: ClusterTrace, program: string): string =>
+  program === 'flanneld' && topologies.at(-1)?.cni === 'kindnet' ? 'kindnetd' : program
+
+const isInUserController = (actor: TracedActor): boolean => getBoxAddress(actor) !== actor.process
+
+/** A component is a user's controller or a program that a host's init system runs, whether or not it did anything. */
 const listComponents = ({ actors }: ClusterTrace): Replica[] =>
   actors
     .filter(({ parent, address, process }) => address === process && actors[parent]?.machine === 'unit')
+    .concat(actors.filter(isInUserController))
     .map(toReplica)
     .filter(
       ({ program, host }) =>
@@ -92,7 +99,10 @@ function listLinks(trace: ClusterTrace, filter: RunFilter, components: readonly 
       (hasActor(trace.actors[sender]) || hasActor(trace.actors[actor])) &&
       (key === undefined || involved.has(identify(sender))),
   )
-  const links = STANDING_LINKS.flatMap(({ source, target, label }): Link[] => {
+  // A user's controller watches through the shared informers of the controller manager, so it has no stream of its own.
+  const controllers = new Set(trace.actors.filter(isInUserController).map(({ component }) => component))
+  const controllerWatches = [...controllers].map((source) => ({ source, target: API_SERVER, label: 'watch' }))
+  const links = [...STANDING_LINKS, ...controllerWatches].flatMap(({ source, target, label }): Link[] => {
     const server = replicas.find(({ program }) => program === target)
     if (server === undefined) return []
     return components.filter(({ program }) => program === source).map((client) => ({ client, server, label }))
@@ -162,7 +172,11 @@ export function createArchitectureView(trace: ClusterTrace, filter: RunFilter = 
     const [first] = members
     const box = { id: getId(first), kind: 'state', parent: findFrame(first) } as const
     if (first.program !== CONTAINER)
-      return { ...box, title: first.program, body: box.parent === undefined ? [formatHosts(listHosts(members))] : [] }
+      return {
+        ...box,
+        title: getProgramTitle(trace, first.program),
+        body: box.parent === undefined ? [formatHosts(listHosts(members))] : [],
+      }
     const names = pods.filter((pod) => getId(pod) === box.id).map(({ label }) => label)
     if (isSlide) return { ...box, title: `Pods (${names.length})`, body: [] }
     return { ...box, title: 'Pods', body: shorten(names.sort(), MAX_LISTED_PODS) }

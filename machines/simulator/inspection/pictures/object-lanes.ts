@@ -11,7 +11,7 @@ import { isAddon } from '../trace/addons.ts'
 import { listLives, type ObjectLife, parseRevision } from '../trace/objects.ts'
 import { type ClusterTrace, findAtStep } from '../trace/trace.ts'
 
-type LaneState = Pick<TimelineSegment, 'label' | 'tone' | 'version'>
+export type LaneState = Pick<TimelineSegment, 'label' | 'tone' | 'version'>
 
 /** The life of one pod. A StatefulSet gives its successor the same `object`. */
 export interface PodLane extends TimelineLane {

@@ -221,7 +221,7 @@ function formatCommand(line: string, { purpose }: TimelineMarker, edits: readonl
   return isUnnamedRollback ? `rollback: ${line}` : line
 }
 
-const hasFailed = ({ segments }: TimelineLane): boolean => segments.some(({ tone }) => tone === 'failed')
+export const hasFailed = ({ segments }: TimelineLane): boolean => segments.some(({ tone }) => tone === 'failed')
 
 /** Workloads with a failure come first, and then those that changed most. The rest are counted together. */
 function createWorkloadSections(pods: readonly PodLane[]): TimelineSection[] {

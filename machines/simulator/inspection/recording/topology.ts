@@ -41,6 +41,7 @@ export function readTopology(cluster: ClusterHosts, leavingHosts: ReadonlySet<st
         ...(leavingHosts.has(host.name) && { isRemoved: true, hasLeft: true }),
       }
     }),
+    cni: cluster.options.cni,
     loadBalancers,
   }
 }

@@ -33,7 +33,7 @@ test('an entry that does not fit begins a new line', () => {
 test('narrow bars keep their letters, and their state needs naming only once', () => {
   const text = readText(renderTimelineSvg(withVersions('BAC')))
   expect(text).toContain('db-0|B|A|C|← C: Running')
-  expect(text).not.toContain('Too brief')
+  expect(text).not.toContain('unlabelled')
 })
 
 test('a deleted pod does not look as if it had completed by itself', () => {
@@ -56,4 +56,28 @@ test.each([
   const plot = { label: 'Ready pods', tones: ['healthy', 'healthy'], versions: ['A', 'B'], samples } as const
   const diagram = { ...createDiagram([]), sections: [{ title: 'Pods', plots: [plot], lanes: [] }] }
   expect(readText(renderTimelineSvg(diagram))).toContain(`Ready pods|${text}|0`)
+})
+
+test.each([
+  ['its whole label', 10, '|CrashLoopBackOff, 2 restarts|Running|ready|failing'],
+  ['the name of its state', 6, '|CrashLoopBackOff|Running|ready|failing'],
+  ['no label, and the legend names it', 3, 'db-0|Running|ready|failing (unlabelled: CrashLoopBackOff)'],
+])('a bar has %s at a length of %i ms', (_, endMs, text) => {
+  const diagram = createDiagram([
+    { label: 'CrashLoopBackOff, 2 restarts', tone: 'failed', endMs },
+    { startMs: endMs, endMs: 45 },
+  ])
+  expect(readText(renderTimelineSvg(diagram))).toContain(text)
+})
+
+test('an entry that is longer than a line is wrapped', () => {
+  const diagram = createDiagram([{ label: 'Running' }])
+  const { svg, bottom } = layoutLegend(diagram, [], { x: 0, y: 0, width: 130 }, diagram.sections[0]?.lanes[0]?.segments)
+  expect([readText(svg), bottom]).toEqual(['ready (unlabelled:|Running)', 2 * LINE_HEIGHT_PX])
+})
+
+test('the column of names grows with a long name', () => {
+  const lane = { label: 'recommendationservice-6b6bf97dc4-nnq52', detail: 'general-purpose-12', segments: [] }
+  const diagram = { ...createDiagram([]), sections: [{ title: 'Pods', plots: [], lanes: [lane] }] }
+  expect(readText(renderTimelineSvg(diagram))).toContain(`|${lane.label}|${lane.detail}`)
 })

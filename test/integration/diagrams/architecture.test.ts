@@ -1,0 +1,24 @@
+import { expect, test } from 'vitest'
+import { defineController } from '#cluster/controller-runtime/define-controller'
+import { createCluster } from '#cluster/create'
+import { createArchitectureView } from '#inspection/pictures/architecture'
+import { recordTrace } from '#inspection/recording/recorder'
+
+test.each([
+  ['kindnet', 'kindnetd'],
+  ['flannel', 'flanneld'],
+  ['calico', 'calico-node'],
+] as const)('the architecture of a cluster with %s has %s', (cni, daemon) => {
+  const { nodes } = createArchitectureView(recordTrace(createCluster({ nodes: 1, cni }), () => undefined))
+  expect(nodes.map(({ title }) => title).filter((title) => /kindnet|flannel|calico/.test(title))).toEqual([daemon])
+})
+
+test("a user's controller has a box and its watch, even while it is idle", () => {
+  const controller = defineController({ name: 'mirror', for: 'configmaps', reconcile() {} })
+  const cluster = createCluster({ nodes: 1, controllers: [controller] })
+  const { nodes, edges } = createArchitectureView(recordTrace(cluster, () => undefined))
+  const box = nodes.find(({ title }) => title === 'mirror-controller')
+  expect(edges.filter(({ source }) => source === box?.id)).toMatchObject([
+    { target: 'Control plane/kube-apiserver', labels: ['watch'] },
+  ])
+})
