@@ -9,7 +9,7 @@ import { createMachine } from 'xstate'
 export const machine = createMachine({
   id: 'deployment',
   description:
-    '4 replicas, maxSurge 30%, maxUnavailable 30%: a rolling update has at most 6 pods, and at least 3 ready.',
+    'With 4 replicas, maxSurge 30% and maxUnavailable 30%, a rolling update has at most 6 pods, and at least 3 ready.',
   initial: 'absent',
   states: {
     absent: { on: { create: 'fourOldPods' } },

@@ -5,7 +5,8 @@ import { createMachine } from 'xstate'
 
 export const machine = createMachine({
   id: 'job',
-  description: 'completions 3, parallelism 2, backoffLimit 2. A podFailurePolicy fails the Job on exit code 42.',
+  description:
+    'The Job has completions 3, parallelism 2 and backoffLimit 2. A podFailurePolicy fails it on exit code 42.',
   initial: 'twoRunning',
   states: {
     twoRunning: {

@@ -5,7 +5,7 @@ import { createMachine } from 'xstate'
 
 export const machine = createMachine({
   id: 'kubelet',
-  description: 'Three restart policies; a failureThreshold of 3; a grace period of 20 s, of which preStop takes 8 s.',
+  description: 'The probes have a failureThreshold of 3. The grace period is 20 s, of which preStop takes 8 s.',
   initial: 'absent',
   states: {
     absent: {

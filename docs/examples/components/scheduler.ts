@@ -8,7 +8,7 @@ import { createMachine } from 'xstate'
 
 export const machine = createMachine({
   id: 'scheduler',
-  description: 'One node with 3 CPUs and 3 GiB. The two pods have 1 CPU and 1 GiB each, and the priorities 1 and 2.',
+  description: 'The node has 3 CPUs and 3 GiB. The two pods have 1 CPU and 1 GiB each, and the priorities 1 and 2.',
   initial: 'empty',
   states: {
     empty: { on: { createGated: 'gated', taint: 'tainted', addTwoPods: 'oneThirdFree' } },
