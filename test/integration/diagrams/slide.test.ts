@@ -170,7 +170,8 @@ test('no arrow of an overview or a slide names a hidden state, or is its bare el
     for (const { edges } of [...overviews, createSelectedStepsView(statechart) ?? []].flat())
       for (const { source, labels, transitions } of edges) {
         const isFromInside = (id: number) => statechart.transitions[id]?.source.startsWith(`${source.slice(6)}.`)
-        const isElseHidden = transitions.length > 0 && transitions.every(isFromInside)
+        // Beside other labels, an else is the default branch of a merged arrow.
+        const isElseHidden = labels.length === 1 && transitions.length > 0 && transitions.every(isFromInside)
         const isObscure = (label: string) =>
           names.some((name) => ` ${label}`.endsWith(` from ${name}`)) || (isElseHidden && label.includes('[else]'))
         expect(labels.filter(isObscure), statechart.id).toEqual([])
