@@ -106,7 +106,9 @@ function isComplete(recording: Partial<RunRecording>): recording is RunRecording
 
 const isConditionReads = (reads: Partial<ConditionReads> | null): boolean =>
   Array.isArray(reads?.objects) &&
-  [...reads.objects, reads.write?.object ?? ''].every((id) => typeof id === 'string') &&
+  [...reads.objects, reads.write?.object ?? '', reads.pod ?? '', reads.actor ?? ''].every(
+    (id) => typeof id === 'string',
+  ) &&
   (reads.requests === undefined ||
     (Array.isArray(reads.requests) && reads.requests.every((each) => typeof each?.failure?.reason === 'string')))
 

@@ -5,7 +5,7 @@ import type { ActorSystem } from '../actor-system/actor-system.ts'
 import { type EntryCounts, readEntryCount, startCountingEntries, toEntryKey } from '../actor-system/entry-counts.ts'
 import { formatStatePath } from '../statechart/coverage.ts'
 import { refuseCountInSearch } from './current-check.ts'
-import { createSystemResolver, reportActorRead, reportOtherRead } from './reads.ts'
+import { createSystemResolver, findListener, reportActorRead, reportOtherRead } from './reads.ts'
 
 /** Counts how often an actor enters a state. It follows a later fork while that is under test. */
 export class EntryCounter {
@@ -45,6 +45,7 @@ export class EntryCounter {
     if (total.lastAtMs > idle.lastActivityMs) idle.noteTimeRead()
     const label = `actor ${address}: entries of ${formatStatePath(node)}`
     reportOtherRead(system, label, () => `${label} = ${count}`)
+    findListener(system)?.onActorRead?.(address)
     reportActorRead(internals, readTotal)
     return count
   }

@@ -10,6 +10,8 @@ import type { BlindSpots } from './blind-spots.ts'
 export interface ReadListener {
   /** The present state of an actor system was read. */
   onSystemRead?(system: object): void
+  /** The last `onOtherRead` was about the actor at this address. */
+  onActorRead?(address: string): void
   /** Collects what a condition reads from actors. */
   readonly actorReads?: ActorReads
   /** Collects what a condition cannot see of those actors. */

@@ -215,6 +215,8 @@ export interface ContainerKillerInput {
   readonly containerId: string
   readonly podIP: string
   readonly graceSeconds: number
+  /** Why the kubelet has decided by itself to stop the container, such as an eviction. Only traces show it. */
+  readonly reason?: string | undefined
   /** For a sidecar, the names of the containers that must report `container.killed` first. */
   readonly after: readonly string[]
 }

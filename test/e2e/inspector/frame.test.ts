@@ -18,7 +18,7 @@ afterAll(closeBrowser)
 
 async function open(context: TestContext, report: string) {
   const page = await openPage(context, pathToFileURL(report).href, LAPTOP)
-  await page.locator('.canvas[aria-busy=false] svg').waitFor()
+  await page.locator('.canvas[aria-busy=false] svg, [data-tab=explanation]').waitFor()
   return page
 }
 
@@ -147,11 +147,11 @@ export default scenario('quorum', { nodes: 2, controlPlanes: 3 }, ({ kubectl, fa
 })
 `
 
-test('a command without a quorum shows its error, both stops and the remaining member', async (context) => {
+test('a command without a quorum shows its error, both stops and the outage', async (context) => {
   const page = await open(context, await createReport(runCommand(), 'quorum.ts', QUORUM))
-  expect(await readInSight(page, '.step-error')).toContain('context deadline exceeded')
+  await poll(() => readInSight(page, '.step-error')).toContain('context deadline exceeded')
   expect(await readInSight(page, '.why .row')).toMatch(/stop etcd\/cp-2.*stop etcd\/cp-1/s)
-  await expectText(page.locator('.subject h3')).toBe('etcd/cp-3: pre-candidate')
+  expect(await readInSight(page, '.why .blocker')).toContain('etcd has no quorum')
 })
 
 const FULL_DISK = `import { scenario } from 'kube-orrery'
@@ -164,12 +164,15 @@ export default scenario('disk', { nodes: 1 }, ({ kubectl, faults, run }) => {
 })
 `
 
-test('a failure opens on the component that is down, and a command on the one that reacts to it', async (context) => {
+test('a failure opens on its explanation, and a command on the component that reacts to it', async (context) => {
   const page = await open(context, await createReport(runCommand(), 'disk.ts', FULL_DISK))
-  expect(await readSubject(page)).toBe('etcd/cp-1')
+  expect(await readSubject(page)).toBeNull()
+  await expectText(getRegion(page, 'Why')).toMatch(/etcd.*disk/s)
   await page.locator('.entry').first().click()
   expect(await readSubject(page)).toMatch(/^deployment-controller.*web/)
   expect(await page.locator('.subject h3').textContent()).not.toContain('starts at')
+  await page.locator('.entry').last().click()
+  expect(await readSubject(page)).toBeNull()
 })
 
 const OWN_ACTOR = `import { scenario } from 'kube-orrery'

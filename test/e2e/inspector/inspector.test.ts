@@ -41,6 +41,7 @@ import { LAPTOP, listBoxes } from './screen.ts'
 const directory = createTempDirectory()
 const report = join(directory, 'report.html')
 const reportUrl = pathToFileURL(report).href
+const chartUrl = `${reportUrl}#actor=deployment-controller/cp-1/default/web`
 const MARKUP = '</script><img src=x>'
 
 function writeFile(name: string, content: string): string {
@@ -84,7 +85,7 @@ test('the served inspector and the playground have one notice for each library t
 })
 
 test('the main flow of a built-in machine is drawn while the layout worker is still starting', async (context) => {
-  const page = await openPage(context, reportUrl)
+  const page = await openPage(context, chartUrl)
   const chart = page.locator('.canvas:not([aria-busy=true]) svg')
   const expected = await chart.textContent()
   await page.addInitScript('window.Worker = class extends EventTarget { postMessage() {} }')
@@ -93,7 +94,7 @@ test('the main flow of a built-in machine is drawn while the layout worker is st
 })
 
 test('a report lays out its graphs itself if the layout worker fails to start', async (context) => {
-  const page = await openPage(context, reportUrl)
+  const page = await openPage(context, chartUrl)
   // This is how a browser reports a worker that a Content Security Policy forbids.
   await page.addInitScript(`window.Worker = class extends EventTarget {
     constructor() {

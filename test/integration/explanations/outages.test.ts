@@ -46,12 +46,23 @@ test.each<Row>([
   expect(lines.filter((line) => /^(etcd|kube-apiserver) /.test(line))).toEqual(expected)
 })
 
-test.each([{ apiOnly: true }, { nodes: 1, cloud: 'aws' }] as const)(
+test.each([{ apiOnly: true }, { nodes: 0 }, { nodes: 1, cloud: 'aws' }] as const)(
   'a healthy cluster with %j has no outage',
   (options) => {
     expect(describeFacts(createCluster(options))).toEqual([])
   },
 )
+
+test('a new cluster has an outage if a candidate is stopped, or if its first leader has crashed', () => {
+  const cluster = createCluster({ nodes: 0 })
+  const stopped = cluster.fork()
+  stopped.faults.stop('kube-scheduler/cp-1')
+  expect(describeFacts(stopped)).toEqual(['Outages:     kube-scheduler has no leader'])
+  cluster.run('6s')
+  cluster.faults.crash('kube-scheduler/cp-1')
+  cluster.run('3s')
+  expect(describeFacts(cluster)).toEqual(['Outages:     kube-scheduler has no leader'])
+})
 
 test('outside a test, a command without an answer and a wait say that the quorum is lost', () => {
   const cluster = booted.fork()

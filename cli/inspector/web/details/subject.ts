@@ -1,16 +1,15 @@
 /** Chooses the actor whose statechart Details shows. */
 
 import { useMemo } from 'preact/hooks'
-import { isSystemKey } from '#inspection/application/ownership'
 import { listChanges } from '#inspection/changes/changes'
 import type { Change } from '#inspection/changes/types'
 import { listFaultsAt } from '#inspection/explanations/faults'
-import { getComponentStatus, isInstalled } from '#inspection/summaries/component-status'
+import { getComponentStatus } from '#inspection/summaries/component-status'
 import { findReportedSyncFailure, type SyncFailure } from '#inspection/summaries/failed-sync'
-import { getProgram, listProcesses, listReplicas } from '#inspection/summaries/processes'
+import { getProgram, listReplicas } from '#inspection/summaries/processes'
 import { explainRun, findDefaultSelection } from '#inspection/summaries/summary'
 import { findDecidingActor } from '#inspection/trace/deciding-actor'
-import type { ClusterTrace } from '#inspection/trace/trace'
+import type { ClusterTrace, TimelineMarker } from '#inspection/trace/trace'
 import { findComponentOfActor } from '#machines/components'
 import type { FrameProps } from '../frame.tsx'
 import { findCurrentChange, isByMessage, type PanelProps } from '../state.ts'
@@ -42,11 +41,14 @@ export function findActorOfChange(trace: ClusterTrace, change: Change): string |
   )
 }
 
-/** Returns the spawned actor that a step starts or sends to, or that the failure at that step names. */
-function findSpawnedActor({ markers }: ClusterTrace, step: number): string | undefined {
-  const failure = markers.find((marker) => marker.kind === 'failure' && marker.step === step)
-  const words = new Set(failure?.text.split(/[.:,]?(?:\s|$)/))
-  return markers.find(({ address, step: calledAt }) => address && (calledAt === step || words.has(address)))?.address
+/** Returns the spawned actor that a step starts or sends to. */
+const findSpawnedActor = ({ markers }: ClusterTrace, step: number): string | undefined =>
+  markers.find((marker) => marker.address && marker.step === step)?.address
+
+/** Returns the actor that the failed check has read, or the spawned actor that its error names, as after an exception. */
+function findActorOfFailure({ markers }: ClusterTrace, { verdict, text }: TimelineMarker): string | undefined {
+  const words = new Set(text.split('\n')[0]?.split(/[.:,]?(?:\s|$)/))
+  return verdict?.check?.reads?.actor ?? markers.find(({ address }) => address && words.has(address))?.address
 }
 
 /** Returns the etcd member that a command adds or removes, if it has ever started. */
@@ -88,22 +90,15 @@ function findDegradedReplica(trace: ClusterTrace, { outage }: Change, step: numb
   return replicas.find(({ address }) => getComponentStatus(trace, address, step).health === 'degraded')?.address
 }
 
-/** Returns the first component that is down, also if no fault has targeted it, such as etcd on a full disk. */
-function findStoppedComponent(trace: ClusterTrace, step: number): string | undefined {
-  return listProcesses(trace).find((process) => {
-    if (findComponentOfActor(process.address) === undefined || !isInstalled(trace, process, step)) return false
-    const { health, actor } = getComponentStatus(trace, process.address, step)
-    return health === 'stopped' && actor >= 0
-  })?.address
-}
-
 /**
- * Returns the user's actor that a failure names, the first component in Why, or else the target of the latest fault.
- * Without any of these, a failure has the actor of the object in Why, a container that has died, or else none. Any other
- * step has the latest actor.
+ * At a failure in a cluster, returns the actor that was checked, if any. At any other step, returns the first component
+ * in Why, the target of the latest fault, or else the latest actor.
  */
 export function findExplainedActor(trace: ClusterTrace, step: number): string | undefined {
-  if (!trace.isCluster) return findDefaultSelection(trace, step, true).actor
+  const failure = findFailureMarker(trace)
+  const checked = failure?.step === step ? findActorOfFailure(trace, failure) : undefined
+  if (!trace.isCluster) return checked ?? findDefaultSelection(trace, step, true).actor
+  if (failure?.step === step) return checked
   const spawned = findSpawnedActor(trace, step)
   if (spawned !== undefined) return spawned
   const changes = listChanges(trace)
@@ -119,16 +114,8 @@ export function findExplainedActor(trace: ClusterTrace, step: number): string | 
   const fault =
     causes[faultIndex] ?? changes.findLast((change) => change.kind === 'fault' && faultSteps.includes(change.step))
   const struck = fault && (findDegradedReplica(trace, fault, step) ?? findActorOfChange(trace, fault))
-  const impaired = struck ?? findStoppedComponent(trace, step)
-  if (impaired) return impaired
-  const earlier = changes.filter((change) => change.step <= step && !change.isBackground && isByComponent(change))
-  if (findFailureMarker(trace)?.step === step) {
-    const object = causes.findLast(({ key }) => trace.objects.has(key))?.key
-    if (object !== undefined) return findActorOfObject(trace, object, step)
-    const death = earlier.findLast(({ topic, isFailure, key }) => topic === 'exit' && isFailure && !isSystemKey(key))
-    return death && findActorOfChange(trace, death)
-  }
-  const latest = earlier.at(-1)
+  if (struck) return struck
+  const latest = changes.findLast((change) => change.step <= step && !change.isBackground && isByComponent(change))
   if (latest) return findActorOfChange(trace, latest)
   return trace.actors.find(({ machine }) => machine === 'scheduler')?.address ?? trace.actors[0]?.address
 }
@@ -169,7 +156,7 @@ function findActing(props: PanelProps): Subject | undefined {
   return address === undefined ? undefined : { address, step, failure }
 }
 
-/** Returns undefined for a model, for a machine without an actor, and for a failure that involves no actor. */
+/** Returns undefined for a model, for a machine without an actor, and for a failure that is not about an actor. */
 export function useSubject(props: FrameProps): Subject | undefined {
   const { trace, step, selection, config } = props
   const { actor, component, object, machine, suggested, follow } = selection

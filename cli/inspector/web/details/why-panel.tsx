@@ -73,6 +73,7 @@ export function WhyPanel(props: WhyProps) {
   const object =
     question.about === 'object' ? question.reference : links.findLast(({ key }) => trace.objects.has(key))?.key
   const hasFault = links.some(({ kind }) => kind === 'fault')
+  const obstacles = question.about === 'run' ? listObstacles(props, askedAt, lines) : []
   const panel = useRef<HTMLElement>(null)
   // Scrolls to the root cause, which is the first fault or else the last thing that blocks progress.
   useLayoutEffect(() => {
@@ -121,8 +122,17 @@ export function WhyPanel(props: WhyProps) {
             </button>
           )
         })}
-        {question.about === 'run' && <Blockers {...props} step={askedAt} lines={lines} />}
-        {lastMessage === undefined && lines.length + faults.length === 0 && (
+        {obstacles.map(({ label, texts }) => (
+          <>
+            <h4>{label}</h4>
+            {texts.map((text) => (
+              <div class="blocker wrap">
+                <Words text={text} />
+              </div>
+            ))}
+          </>
+        ))}
+        {lastMessage === undefined && lines.length + obstacles.length + faults.length === 0 && (
           <p class="muted">Select a component or a pod to see how it got into its state.</p>
         )}
         {lastMessage !== undefined && (
@@ -158,22 +168,14 @@ const Faults = ({ faults, visit }: { faults: readonly FaultFact[]; visit: (step:
   </section>
 )
 
-/** What held up a failed wait, as far as the explanation does not say so already. */
-function Blockers({ lines, ...props }: FrameProps & Pick<Explanation, 'lines'>) {
-  const { trace, step } = props
-  if (step !== (findFailureMarker(trace)?.step ?? trace.steps.length - 1)) return null
-  const blockers = readFailure(props).blockers.filter((blocker) => !lines.some(({ text }) => text === blocker))
-  if (blockers.length === 0) return null
-  return (
-    <>
-      <h4>Blocked by</h4>
-      {blockers.map((text) => (
-        <div class="blocker wrap">
-          <Words text={text} />
-        </div>
-      ))}
-    </>
-  )
+/** Lists what stood in the way of a failed test, as far as the explanation does not say so already. */
+function listObstacles(props: FrameProps, step: number, shown: Explanation['lines']) {
+  const { trace } = props
+  if (step !== (findFailureMarker(trace)?.step ?? trace.steps.length - 1)) return []
+  const isNew = (line: string): boolean => !shown.some(({ text }) => text === line)
+  return readFailure(props)
+    .obstacles.map(({ label, lines }) => ({ label, texts: lines.filter(isNew) }))
+    .filter(({ texts }) => texts.length > 0)
 }
 
 /** A simulation's trace may end with a verdict or with idle time. Neither has causes, so its last message is shown. */

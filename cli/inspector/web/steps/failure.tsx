@@ -13,7 +13,10 @@ export const SourceLocation = ({ location }: TestLine) => (
 /** Matches a label of the terminal's output, such as `It read:`, with the padding that aligns its lines. */
 const LABEL = /^ *([A-Z][a-z ]+(?=: {2})|Not checked): +/
 
-/** Splits the text of a failure into its message, its blockers and its other paragraphs. */
+/** The paragraphs that Why shows beside the causes. */
+const OBSTACLE_LABELS = new Set(['Blocked by', 'Autoscaler', 'Unwatched', 'Outages', 'Crashed', 'Exited'])
+
+/** Splits the text of a failure into its message, its obstacles and its other paragraphs. */
 export function readFailure({ trace, config: { model } }: FrameProps) {
   // The header has the name and the time.
   const text = model?.failure?.join('\n').replace(/^FAIL .*\n/, '') ?? findFailureMarker(trace)?.text ?? ''
@@ -29,8 +32,8 @@ export function readFailure({ trace, config: { model } }: FrameProps) {
     indent = prefix?.replaceAll(/./g, ' ')
     paragraphs.push({ label, lines: [line.slice(prefix?.length)] })
   }
-  const blockers = paragraphs.find(({ label }) => label === 'Blocked by')
-  return { message, blockers: blockers?.lines ?? [], paragraphs: paragraphs.filter((each) => each !== blockers) }
+  const obstacles = paragraphs.filter(({ label = '' }) => OBSTACLE_LABELS.has(label))
+  return { message, obstacles, paragraphs: paragraphs.filter((each) => !obstacles.includes(each)) }
 }
 
 /** Gives each value that was read from an object a line, and marks those that have changed. */
@@ -51,7 +54,7 @@ export const SourceText = ({ text }: { text: string }) => (
   <>{text.split(/(?=\.[a-z])|(?<=\()/).map((part) => [<Words text={part} />, <wbr />])}</>
 )
 
-/** The error of the run, the line that failed, and what it read. Why has its causes, its blockers and the faults. */
+/** The error of the run, the line that failed, and what it read. Why has its causes, its obstacles and the faults. */
 export function Failure({ shownLine, ...props }: FrameProps & { shownLine: TestLine | undefined }) {
   const { trace, config } = props
   const { message, paragraphs } = readFailure(props)

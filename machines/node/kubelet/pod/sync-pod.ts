@@ -263,6 +263,7 @@ export function spawnContainerKillers(context: Context, kills: readonly Containe
       containerId,
       podIP: status.podIP ?? '',
       graceSeconds: getKillGraceSeconds(context, kill),
+      reason: describeKillReason(context, kill),
       after: getContainersThatMustStopFirst(pod, name, kills),
     }
     return [
@@ -270,6 +271,17 @@ export function spawnContainerKillers(context: Context, kills: readonly Containe
       spawn(containerKillerActor.beside(self, name), 'container-killer', input),
     ]
   })
+}
+
+/** Returns undefined after a failed probe, a deletion or the end of the pod, which a trace shows as the cause. */
+function describeKillReason(
+  { killRequest, failure }: Context,
+  { message, failedProbeKind }: ContainerToKill,
+): string | undefined {
+  if (failedProbeKind !== undefined) return undefined
+  if (message !== '') return message
+  const cause = killRequest ?? failure
+  return cause && `${cause.reason}: ${cause.message.trim()}`
 }
 
 /** A failed probe can override the pod's grace period (`setTerminationGracePeriod`). */

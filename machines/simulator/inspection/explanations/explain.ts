@@ -212,7 +212,7 @@ function rankLink(change: Change, all: readonly Change[]): number {
   const isFromUser = cause < 0 || all[cause]?.kind === 'command'
   if (topic === 'metadata' && isFromUser) return 2
   if (topic === 'status' || topic === 'metadata' || topic === 'routine') return isFailure ? 2 : 0
-  if (isFailure) return 3
+  if (isFailure || (topic === 'kill' && change.reason !== undefined)) return 3
   const repeatsCommand = ['kubectl', 'helm'].includes(component) && all[cause]?.kind === 'command'
   return kind === 'action' || topic === 'removal' || repeatsCommand ? 1 : 2
 }

@@ -1,7 +1,7 @@
 /** Explains a failed check by what it was about, for the terminal and for the inspector. */
 
 import type { ConditionReads } from '#cluster-core/queries/read-log'
-import { isReleaseKey, listChanges } from '../changes/changes.ts'
+import { formatObjectKey, isReleaseKey, listChanges } from '../changes/changes.ts'
 import { listWrittenFields } from '../changes/edits.ts'
 import type { Change, Explanation } from '../changes/types.ts'
 import { findKeyOfObjectId } from '../trace/object-reference.ts'
@@ -13,7 +13,7 @@ import { TraceSnapshot } from './trace-snapshot.ts'
 
 /** Returns whether a trace could explain the failure. The other kinds are about the test or about a component. */
 export function isExplainable({ kind, object, reads }: FailedCheck): boolean {
-  if (reads !== undefined) return reads.write !== undefined || reads.requests !== undefined || reads.objects.length > 0
+  if (reads !== undefined) return (reads.write ?? reads.requests ?? reads.pod) !== undefined || reads.objects.length > 0
   return kind === 'command' || (['eventually', 'assertion', 'wait'].includes(kind) && Boolean(object))
 }
 
@@ -26,7 +26,12 @@ export function explainFailedCheck(trace: ClusterTrace, check: FailedCheck): Exp
     const requests = explainRequests(trace, reads.requests ?? [])
     if (requests !== undefined) return requests
     if (reads.write?.madeFalse) return explainWrite(trace, reads, kind)
-    return explainBlockers(trace, keys) ?? explainEtcdProblem(trace, keys) ?? explainWrite(trace, reads, kind)
+    return (
+      explainBlockers(trace, keys) ??
+      explainEtcdProblem(trace, keys) ??
+      explainWrite(trace, reads, kind) ??
+      explainPod(trace, reads)
+    )
   }
   const key =
     kind === 'command' && objectAtMs === undefined ? findCommandTarget(trace) : findKeyOfObjectId(trace, object ?? '')
@@ -35,6 +40,15 @@ export function explainFailedCheck(trace: ClusterTrace, check: FailedCheck): Exp
   return (
     explainProblem(trace, [key]) ?? (kind === 'command' ? explainEtcdProblem(trace, [key]) : explainObject(trace, key))
   )
+}
+
+/** Gives the answer of `why` for the pod that decided the condition. */
+function explainPod(trace: ClusterTrace, { pod }: ConditionReads): Explanation | undefined {
+  const key = pod === undefined ? undefined : findKeyOfObjectId(trace, pod)
+  if (key === undefined) return undefined
+  // `why` would ask why a healthy pod is ready, which need not be what the test has read.
+  const question = `How did ${formatObjectKey(trace, key)}, which the test read, reach its state?`
+  return explainBlockers(trace, [key]) ?? { ...explainObject(trace, key), question }
 }
 
 function explainWrite(

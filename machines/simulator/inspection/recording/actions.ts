@@ -75,10 +75,10 @@ export function listActions(
 function findAction(record: TraceRecord, context: unknown): Action | undefined {
   switch (record.machine) {
     case 'container-killer': {
-      const { pod, name: container, graceSeconds } = context as ContainerKillerInput
+      const { pod, name: container, graceSeconds, reason } = context as ContainerKillerInput
       if (record.event.type !== ACTOR_START_EVENT) return undefined
       const label = `begin to stop container ${container} (grace period ${graceSeconds}s)`
-      return { type: 'kill', key: getPodKey(pod), container, label }
+      return { type: 'kill', key: getPodKey(pod), container, label, detail: reason }
     }
     case 'probe-worker':
       return findProbeAction(record, context as ProbeWorkerInput)

@@ -60,6 +60,8 @@ export class ScriptReads implements ObjectReadListener {
   private readonly requestReads = new RequestReads()
   /** The last two times at which the script has read each result. */
   private readonly requestReadTimes = new Map<string, { readonly lastMs: number; readonly previousMs: number }>()
+  /** The actor that was read last for the latest assertion. */
+  private lastActor: string | undefined
   private lastAssertionCount = 0
   private readAtMs = -Infinity
   /** The number of assertions before the first of `reads`. */
@@ -88,6 +90,10 @@ export class ScriptReads implements ObjectReadListener {
 
   onOtherRead(id: string, describe: () => string): void {
     this.add(id, { type: 'text', describe })
+  }
+
+  onActorRead(address: string): void {
+    this.lastActor = address
   }
 
   /** Logs a read of a traffic's counter, such as `failed`. If its last request has failed, the Service is logged too. */
@@ -154,6 +160,7 @@ export class ScriptReads implements ObjectReadListener {
       if (entry.type === 'text') log.onOtherRead(String(entries.indexOf(entry)), entry.describe)
       if ('read' in entry) log.onObjectRead(entry.read)
     }
+    if (this.lastActor !== undefined) log.onActorRead(this.lastActor)
     const { details, reads } = describeUnmetCondition(cluster, log)
     if (reads === undefined) return { details }
     const write = 'read' in last ? findLastWrite(cluster, last.read) : undefined
@@ -194,7 +201,10 @@ export class ScriptReads implements ObjectReadListener {
     const { cluster } = this.run
     const assertionCount = this.run.assertions.count
     const isForSameAssertion = this.readAtMs === cluster.clock.now && this.lastAssertionCount === assertionCount
-    if (!isForSameAssertion) this.requestReads.clear()
+    if (!isForSameAssertion) {
+      this.requestReads.clear()
+      this.lastActor = undefined
+    }
     this.requestReads.noteOtherRead()
     this.lastAssertionCount = assertionCount
     if (this.readAtMs !== cluster.clock.now) {

@@ -1,0 +1,104 @@
+/** Failures in which no object is unhealthy, and containers that the kubelet stops by its own decision. */
+import { expect, test } from 'vitest'
+import type { Cluster } from '#cluster/cluster'
+import { createCluster } from '#cluster/create'
+import type { Pod } from '#protocol/objects'
+import { formatDiagnostics } from '#testing/engine/verdict'
+import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
+
+const createContainer = (image: string, fields = ''): string =>
+  `containers: [{ ${fields} name: main, image: ${image}, resources: { requests: { cpu: 100m } } }]`
+const createPod = (spec: string): string =>
+  `{ apiVersion: v1, kind: Pod, metadata: { name: batch, labels: { app: web } }, spec: { ${spec} } }`
+
+const images = [
+  { image: 'shop/web', cpuMillis: 5 },
+  { image: 'shop/batch', cpuMillis: 300 },
+]
+const base = createCluster({ nodes: 1, metricsServer: true, images })
+base.apply(`
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: web }
+spec:
+  replicas: 3
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec: { ${createContainer('shop/web')} }`)
+base.run('20s')
+base.kubectl('label pod web-1 old=true')
+base.run('1s')
+
+const report = (body: ScenarioBody): string =>
+  formatDiagnostics(runScenario(scenario('test', {}, body), { cluster: base.fork() }))
+const within = '1s'
+const isOld = ({ metadata }: Pick<Pod, 'metadata'>): boolean => metadata.labels?.['old'] === 'true'
+const isNew = (pod: Pick<Pod, 'metadata'>): boolean => !isOld(pod)
+const findExplainedPod = (text: string) => /How did Pod default\/(\S+), .*scheduler/s.exec(text)?.[1]
+
+test.each<[string, (cluster: Cluster) => boolean, string | undefined]>([
+  ['every', (c) => c.statefulSet('web').pods.every(isNew), 'web-1'],
+  ['some', (c) => !c.statefulSet('web').activePods.some(isOld), 'web-1'],
+  ['find', (c) => c.get('pods').find(isOld)?.spec.nodeName === 'node-2', 'web-1'],
+  ['filter', (c) => c.get('pods').filter(isOld).length === 0, 'web-1'],
+  [
+    'filter and every',
+    (c) =>
+      c
+        .get('pods')
+        .filter(({ spec }) => spec.nodeName)
+        .every(isNew),
+    'web-1',
+  ],
+  ['an index', (c) => c.statefulSet('web').pods[1]?.spec.nodeName === 'node-2', 'web-1'],
+  ['a name', (c) => c.pod('web-1').restarts === 1, 'web-1'],
+  ['a filter that keeps most pods', (c) => c.statefulSet('web').pods.filter(isNew).length === 3, undefined],
+  ['a search without a match', (c) => c.get('pods').some(({ metadata }) => metadata.name === 'db'), undefined],
+  ['map', (c) => !c.get('pods').map(isOld).includes(true), undefined],
+  ['a later query', (c) => c.get('pods').some(isOld) && c.statefulSet('web').replicas === 1, undefined],
+])('the pod that is explained for %s', (_, condition, pod) => {
+  const text = report(({ eventually }) => eventually('done', condition, { within }))
+  expect(text).toContain('FAIL')
+  expect(findExplainedPod(text), text).toBe(pod)
+})
+
+test.each<[string, ScenarioBody]>([
+  ['always', ({ always }) => always('new', (c) => c.get('pods').every(isNew))],
+  ['runUntil', ({ cluster }) => cluster.runUntil((c) => c.get('pods').every(isNew), { within })],
+])('%s explains the deciding pod too', (_, body) => {
+  expect(findExplainedPod(report(body))).toBe('web-1')
+})
+
+test.each([
+  ['a busy pod', createContainer('shop/batch'), /it sees cpu: 78%\/30%.*4 active pods: batch.*TooManyReplicas/s],
+  [
+    'a finished pod',
+    `restartPolicy: Never, ${createContainer('busybox', "command: [sh, -c, 'exit 0'],")}`,
+    /it sees cpu: 5%\/30%.*3 active pods.*also counts 1 finished pod: batch/s,
+  ],
+])('a report on replicas shows an autoscaler that counts %s', (_, spec, expected) => {
+  const text = report(({ apply, kubectl, eventually }) => {
+    apply(createPod(spec))
+    kubectl('autoscale statefulset web --min=1 --max=3 --cpu-percent=30')
+    eventually('one is left', (c) => c.statefulSet('web').replicas === 1, { within: '2m' })
+  })
+  expect(text).toMatch(expected)
+})
+
+test.each<[string, (cluster: Cluster) => unknown, string]>([
+  ['an eviction', (c) => c.faults.fillDisk('node-1'), 'Evicted: The node was low on resource'],
+  ['a deadline', (c) => c.kubectl(`patch pod web-1 -p '{"spec":{"activeDeadlineSeconds":30}}'`), 'DeadlineExceeded'],
+  [
+    'a new image',
+    (c) => c.kubectl('set image pod/web-1 main=missing.invalid/web'),
+    'Container main definition changed',
+  ],
+])('a container that is stopped for %s has the reason', (_, disturb, reason) => {
+  const text = report(({ cluster, always, run }) => {
+    always('all are ready', (c) => c.statefulSet('web').readyReplicas === 3)
+    disturb(cluster)
+    run('3m')
+  })
+  expect(text).toMatch(new RegExp(`began to stop container main of .*: ${reason}`))
+})
