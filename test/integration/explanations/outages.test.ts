@@ -57,6 +57,7 @@ test('a new cluster has an outage if a candidate is stopped, or if its first lea
   const cluster = createCluster({ nodes: 0 })
   const stopped = cluster.fork()
   stopped.faults.stop('kube-scheduler/cp-1')
+  stopped.run(1)
   expect(describeFacts(stopped)).toEqual(['Outages:     kube-scheduler has no leader'])
   cluster.run('6s')
   cluster.faults.crash('kube-scheduler/cp-1')

@@ -2,6 +2,8 @@
 import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
+import { listChanges } from '#inspection/changes/changes'
+import { recordTrace } from '#inspection/recording/recorder'
 import type { Pod } from '#protocol/objects'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
@@ -88,7 +90,6 @@ test.each([
 
 test.each<[string, (cluster: Cluster) => unknown, string]>([
   ['an eviction', (c) => c.faults.fillDisk('node-1'), 'Evicted: The node was low on resource'],
-  ['a deadline', (c) => c.kubectl(`patch pod web-1 -p '{"spec":{"activeDeadlineSeconds":30}}'`), 'DeadlineExceeded'],
   [
     'a new image',
     (c) => c.kubectl('set image pod/web-1 main=missing.invalid/web'),
@@ -101,4 +102,15 @@ test.each<[string, (cluster: Cluster) => unknown, string]>([
     run('3m')
   })
   expect(text).toMatch(new RegExp(`began to stop container main of .*: ${reason}`))
+})
+
+test('a container that is stopped at its deadline has the reason, and that of a deleted pod has none', () => {
+  const cluster = base.fork()
+  const trace = recordTrace(cluster, () => {
+    cluster.kubectl('delete pod web-2')
+    cluster.kubectl(`patch pod web-1 -p '{"spec":{"activeDeadlineSeconds":1}}'`)
+    cluster.run('5s')
+  })
+  const kills = listChanges(trace).filter(({ topic }) => topic === 'kill')
+  expect(kills.map(({ reason }) => reason?.split(':')[0])).toEqual([undefined, 'DeadlineExceeded'])
 })

@@ -122,15 +122,8 @@ export function WhyPanel(props: WhyProps) {
             </button>
           )
         })}
-        {obstacles.map(({ label, texts }) => (
-          <>
-            <h4>{label}</h4>
-            {texts.map((text) => (
-              <div class="blocker wrap">
-                <Words text={text} />
-              </div>
-            ))}
-          </>
+        {obstacles.map((obstacle) => (
+          <Obstacle {...obstacle} />
         ))}
         {lastMessage === undefined && lines.length + obstacles.length + faults.length === 0 && (
           <p class="muted">Select a component or a pod to see how it got into its state.</p>
@@ -166,6 +159,17 @@ const Faults = ({ faults, visit }: { faults: readonly FaultFact[]; visit: (step:
       </button>
     ))}
   </section>
+)
+
+const Obstacle = ({ label, texts }: { label: string | undefined; texts: readonly string[] }) => (
+  <>
+    <h4>{label}</h4>
+    {texts.map((text) => (
+      <div class="blocker wrap">
+        <Words text={text} />
+      </div>
+    ))}
+  </>
 )
 
 /** Lists what stood in the way of a failed test, as far as the explanation does not say so already. */
