@@ -67,6 +67,24 @@ test.each<[string, (cluster: Cluster) => boolean, string | undefined]>([
 
 test.each<[string, ScenarioBody]>([
   ['always', ({ always }) => always('new', (c) => c.get('pods').every(isNew))],
+  [
+    'a loop of assertions',
+    ({ eventually, assert }) =>
+      eventually(
+        'new',
+        (c) => {
+          for (const pod of c.get('pods')) assert(isNew(pod))
+        },
+        { within },
+      ),
+  ],
+  [
+    'a wait in which the list grows',
+    ({ eventually, kubectl }) => {
+      kubectl.scale('statefulset/web', 5)
+      eventually('new', (c) => c.get('pods').every(isNew), { within: '10s' })
+    },
+  ],
   ['runUntil', ({ cluster }) => cluster.runUntil((c) => c.get('pods').every(isNew), { within })],
 ])('%s explains the deciding pod too', (_, body) => {
   expect(findExplainedPod(report(body))).toBe('web-1')

@@ -1,5 +1,5 @@
 /** Describes what HorizontalPodAutoscalers see, and finds those that cannot compute a utilization. */
-import { formatHpaTargets } from '#api/printers/autoscaler-row'
+import { type Autoscaler, formatHpaTargets } from '#api/printers/autoscaler-row'
 import { matchesLabelSelector } from '#api/selectors/selector'
 import { calculatePodRequests } from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/pod-groups'
 import {
@@ -78,7 +78,7 @@ export function describeAutoscalerState({ autoscaler, target, pods }: Autoscaled
   const range = `between ${spec.minReplicas ?? 1} and ${spec.maxReplicas} replicas`
   const lines = [
     `HorizontalPodAutoscaler ${objectKey(autoscaler)} keeps ${target.kind} ${objectKey(target)} ${range}`,
-    `it sees ${formatHpaTargets(autoscaler)} (current/target)`,
+    `it sees ${formatHpaTargets(autoscaler as Autoscaler)} (current/target)`,
   ]
   // The controller ignores failed and terminating pods, but not those that have succeeded (`groupPods`).
   const counted = pods.filter((pod) => !isTerminating(pod) && pod.status?.phase !== 'Failed')

@@ -6,17 +6,17 @@ type Predicate<T> = (item: T, index: number, list: T[]) => unknown
  * Makes the searches of `list` report their outcome: the item at which `every`, `some` or `find` has stopped, or the
  * items that `filter` has kept. A search that singles out nothing reports an empty list.
  */
-export function traceList<T>(list: T[], onPick: (items: readonly T[]) => void): T[] {
+export function traceList<T>(list: T[], onPick: (items: readonly T[], isFiltered: boolean) => void): T[] {
   const find = (matches: Predicate<T>): T | undefined => {
     const item = list[list.findIndex(matches)]
-    onPick(item === undefined ? [] : [item])
+    onPick(item === undefined ? [] : [item], false)
     return item
   }
   const filter = (matches: Predicate<T>): T[] => {
     const kept = [...list].filter(matches)
     // A condition that counts most of a list may well be waiting for the rest.
     const hasKeptMost = kept.length < list.length && 2 * kept.length > list.length
-    onPick(hasKeptMost ? [] : kept)
+    onPick(hasKeptMost ? [] : kept, true)
     return traceList(kept, onPick)
   }
   const some = (matches: Predicate<T>): boolean => find(matches) !== undefined
