@@ -23,9 +23,12 @@ export const listGroupSpans = ({ groups = [], lanes }: SequenceDiagram) =>
 
 const padNumbers = (name: string): string => name.replaceAll(/\d+/g, (digits) => digits.padStart(6, '0'))
 
-/** Lists the paragraphs below the picture. The key explains only the short names that its rows use. */
-export function listFootnotes({ messages, omitted, caption = '', names = [] }: SequenceDiagram): string[] {
-  const words = new Set(messages.flatMap(({ label, sublabel = '' }) => `${label} ${sublabel}`.match(/[\w.-]*\w/g)))
+/** Lists the paragraphs below the picture. The key explains only the short names that lanes and rows use. */
+export function listFootnotes(diagram: SequenceDiagram): string[] {
+  const { lanes, messages, omitted, caption = '', names = [] } = diagram
+  const titles = lanes.map((lane) => getLaneTitle(diagram, lane))
+  const labels = messages.map(({ label, sublabel = '' }) => `${label} ${sublabel}`)
+  const words = new Set([...titles, ...labels].flatMap((text) => text.match(/[\w.-]*\w/g)))
   const key = names
     .filter(({ short, full }) => short !== full && words.has(short))
     .sort((a, b) => (padNumbers(a.short) < padNumbers(b.short) ? -1 : 1))

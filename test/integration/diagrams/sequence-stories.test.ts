@@ -185,12 +185,69 @@ test('continuous traffic is told where it begins to fail and to succeed', () => 
   expect(story.match(/(?<=requests to web )\w+/g)).toEqual(['succeed', 'fail', 'succeed'])
 })
 
-test('the fault that costs etcd its quorum says so', () => {
-  const steps = ['cp-1', 'cp-2'].map((host): Step => [(c) => c.faults.powerOff(host), '1s'])
-  expect(tell({ options: { controlPlanes: 3, nodes: 0 }, steps }).match(/cp-\d lost power.*/g)).toEqual([
-    'cp-1 lost power',
-    'cp-2 lost power (etcd has lost its quorum, with 1 of 3 members available)',
+test('etcd is said to lose its quorum, and to have it again', () => {
+  const steps = ['cp-1', 'cp-2'].map((host): Step => [(c) => c.faults.powerOff(host), '4s'])
+  steps.push([(c) => c.faults.powerOn('cp-1'), '8s'])
+  expect(tell({ options: { controlPlanes: 3, nodes: 0 }, steps }).match(/(?<=: ).*quorum.*/g)).toEqual([
+    'cp-2 lost power: etcd has lost its quorum, with 1 of 3 members available',
+    expect.stringMatching(/^becomes leader .*etcd has a quorum again/),
   ])
+})
+
+test('Recreate waits for the old pod, and traffic recovers at the first success after the last failure', () => {
+  const trace = record({
+    given: [{ ...web(1), spec: { ...web(1).spec, strategy: { type: 'Recreate' } } }, service('web')],
+    steps: [
+      [(c) => c.traffic('http://web', { perSecond: 2 }), '1s'],
+      ['set image deployment/web web=nginx:1.27', '30s'],
+    ],
+  })
+  expect(listRows(trace).join('\n')).toMatch(/strategy: Recreate.*web-A1: Completed.*create ReplicaSet web-B/s)
+  const results = trace.trafficResults
+  const recovery = results[results.findLastIndex(({ counter }) => counter === 'failed') + 1]
+  expect(selectSequence(trace).messages.at(-1)).toMatchObject({
+    label: 'requests to web succeed again',
+    step: recovery?.step,
+  })
+})
+
+test('the retries of a rejected creation are counted, and scaling up is no loss of availability', () => {
+  const quota = object('v1', 'ResourceQuota', 'team', { hard: { pods: '2' } })
+  const story = tell({ given: [quota, web(1)], steps: [['scale deployment/web --replicas=4', '10s']] })
+  expect(story).toMatch(/create Pod web-A\* \(\d+ attempts/)
+  expect(story.match(/exceeded quota/g)).toHaveLength(1)
+  expect(story).not.toMatch(/^! .*Available=False/m)
+})
+
+test('a command that times out fails below its cause, and gives each error once', () => {
+  const drain = (c: Cluster) =>
+    expect(() => c.kubectl('drain node-1 --ignore-daemonsets --timeout=12s')).toThrow('timeout')
+  const rows = listRows(record({ given: [web(3), budget], steps: [[drain, '1s']] }))
+  expect(rows[0]).toMatch(/^command .*: kubectl drain/)
+  expect(rows.at(-1)).toMatch(/^! command .*: failed: kubectl drain/)
+  expect(rows.at(-1)?.match(/web-A1/g)).toHaveLength(1)
+})
+
+test('a preemption follows the attempt that found no node, and gives its reason once', () => {
+  const large = { resources: { requests: { cpu: '3' } } }
+  const urgent = deployment('urgent', 1, large, { priorityClassName: 'system-cluster-critical' })
+  const story = tell({ given: deployment('batch', 2, large), steps: [[urgent, '5s']] })
+  expect(story).toMatch(/priority \d+.*find no node for urgent-A1.*delete Pod batch/s)
+  expect(story.match(/preempting/g)).toHaveLength(1)
+})
+
+test('a postStart hook names its container, and the connections of a container are drawn on request', () => {
+  const containers = [
+    { name: 'front', image: 'nginx', lifecycle: { postStart: { sleep: { seconds: 1 } } } },
+    { name: 'check', image: 'busybox', command: ['sh', '-c', 'nc -z web 80; sleep 999'] },
+  ]
+  const trace = record({
+    given: [web(1), service('web')],
+    steps: [[object('v1', 'Pod', 'site', { containers }), '20s']],
+  })
+  expect(listRows(trace).join()).toContain('container front of site: postStart hook')
+  expect(listRows(trace).join()).not.toContain('DNAT')
+  expect(drawSequence(trace, { actors: ['netfilter'] })).toContain('DNAT')
 })
 
 test("the bookkeeping of a user's controller is drawn", () => {

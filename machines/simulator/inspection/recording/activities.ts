@@ -12,7 +12,7 @@ import type { NodeNetwork } from '#node/kube-proxy/forward'
 import type { ServicePortInfo } from '#node/kube-proxy/rules'
 import type { containerKillerMachine } from '#node/kubelet/container-killer'
 import { getContainerByName } from '#node/kubelet/pod/runtime-state'
-import { findRestartBackoff, getPostStartHook } from '#node/kubelet/pod/start-container'
+import { findRestartBackoff, getPostStartHook, getStartingContainerName } from '#node/kubelet/pod/start-container'
 import type { PodWorkerContext } from '#node/kubelet/pod/worker'
 import type { podWorkerMachine } from '#node/kubelet/pod-worker'
 import { getProbeSpec, type ProbeState } from '#node/kubelet/probe/probe-state'
@@ -121,16 +121,17 @@ function listStartActivities(record: TraceRecord, context: PodWorkerContext): Ac
     'event' in effect && effect.event.type === 'event.record' ? (effect.event as RecordEventMessage) : [],
   )
   const setbacks = events.flatMap(({ reason, message, involvedObject }): Activity[] => {
+    const container = /\{(.*)\}/.exec(involvedObject.fieldPath ?? '')?.[1] ?? ''
     if (reason === 'FailedPostStartHook')
-      return [{ type: 'hook', key, label: 'postStart hook failed', isFailure: true }]
+      return [{ type: 'hook', key, container, label: 'postStart hook failed', isFailure: true }]
     if (reason !== 'BackOff') return []
     if (message.includes('pulling')) return [{ type: 'back-off', key, label: 'back off before the next pull' }]
-    const container = /\{(.*)\}/.exec(involvedObject.fieldPath ?? '')?.[1] ?? ''
     const wait = formatDuration(findRestartBackoff(context, container)?.ms ?? 0)
     return [{ type: 'back-off', key, container, label: `back off ${wait} before the restart` }]
   })
   if (!hasStartedHook) return setbacks
-  return [...setbacks, { type: 'hook', key, label: `postStart hook: ${describeHook(getPostStartHook(context))}` }]
+  const label = `postStart hook: ${describeHook(getPostStartHook(context))}`
+  return [...setbacks, { type: 'hook', key, container: getStartingContainerName(context), label }]
 }
 
 function listCriCalls(record: TraceRecord, { pod }: PodWorkerContext): Activity[] {

@@ -8,14 +8,17 @@ export const formatCommandError = (program: string, error: string): string => `$
 
 export const formatFailedCommand = (line: string): string => `failed: ${line}`
 
-/** Returns the error output of each failed command as one line, by the step at which the command started. */
-export function collectCommandFailures({ markers, steps, actors }: ClusterTrace): ReadonlyMap<number, string> {
-  const failures = new Map<number, string>()
-  for (const { kind, step, text, cause } of markers) {
-    if (kind !== 'warning' || !ERROR_PREFIX.test(text)) continue
+/** Lists the failed commands, each with its first and its last step, and its distinct lines of error output as one. */
+export function listCommandFailures({ markers, steps, actors }: ClusterTrace) {
+  return markers.flatMap(({ kind, step, text, cause }) => {
+    if (kind !== 'warning' || !ERROR_PREFIX.test(text)) return []
     // Only kubectl is an actor, so the marker of any other program names the start.
     const start = cause ?? actors[steps[step]?.actor ?? -1]?.firstStep
-    if (start !== undefined) failures.set(start, text.replace(ERROR_PREFIX, '').replaceAll('\n', ' '))
-  }
-  return failures
+    const lines = new Set(text.replace(ERROR_PREFIX, '').split('\n'))
+    return start === undefined ? [] : [{ start, end: step, error: [...lines].join(' ') }]
+  })
 }
+
+/** Returns the error output of each failed command as one line, by the step at which the command started. */
+export const collectCommandFailures = (trace: ClusterTrace): ReadonlyMap<number, string> =>
+  new Map(listCommandFailures(trace).map(({ start, error }) => [start, error]))

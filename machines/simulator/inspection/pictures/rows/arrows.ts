@@ -1,7 +1,7 @@
 /** Turns a group of events into an arrow, a note on one lane, or a banner across all. */
 import { isContainerRuntimeName } from '#protocol/container-runtimes'
 import { getLeadership } from '../../summaries/component-status.ts'
-import { collectCommandFailures, formatFailedCommand } from '../../trace/command-failures.ts'
+import { formatFailedCommand, listCommandFailures } from '../../trace/command-failures.ts'
 import { memoizeByTrace } from '../../trace/memoize.ts'
 import { formatOutage, isRecovery } from '../../trace/outages.ts'
 import type { ClusterTrace } from '../../trace/trace.ts'
@@ -10,6 +10,7 @@ import { shortenNames } from './names.ts'
 import { describeGroup, formatName, formatObjects } from './sentences.ts'
 import { getFamily, getName, getResource, isAboutPod, isAboutSlice } from './subjects.ts'
 import type { EventGroup, Row, SequenceEvent } from './types.ts'
+import { MIN_WAIT_MS } from './waits.ts'
 
 const CONTAINER_TOPICS = new Set<SequenceEvent['topic']>(['start', 'hook', 'signal', 'probe', 'exit', 'overload'])
 /** Each replica has its own objects of these resources. */
@@ -21,7 +22,9 @@ const REPLICA_RESOURCES = new Set([
   'jobs.batch',
 ])
 
-const getCommandFailures = memoizeByTrace(collectCommandFailures)
+const getCommandFailures = memoizeByTrace(
+  (trace) => new Map(listCommandFailures(trace).map((failure) => [failure.start, failure] as const)),
+)
 const getRuntimesByHost = memoizeByTrace(
   ({ actors }) =>
     new Map(actors.filter(({ component }) => isContainerRuntimeName(component)).map((actor) => [actor.host, actor])),
@@ -86,13 +89,15 @@ function toFacts(trace: ClusterTrace, group: EventGroup): NonNullable<Row['facts
   }
 }
 
-/** Says that a fault has cost etcd its quorum, which no change would show. */
-function describeQuorum(trace: ClusterTrace, group: EventGroup): string | undefined {
+/** Says that a fault has cost etcd its quorum or its leader, which no change would show. */
+function describeEtcdLoss(trace: ClusterTrace, group: EventGroup): string | undefined {
   const [first] = group
-  const before = getLeadership(trace, 'etcd', first.step - 1).lostQuorum
-  const after = getLeadership(trace, 'etcd', (group.at(-1) ?? first).step).lostQuorum
-  if (after === undefined || before !== undefined || after.voters === 1) return undefined
-  return `etcd has lost its quorum, with ${after.available} of ${after.voters} members available`
+  const before = getLeadership(trace, 'etcd', first.step - 1)
+  const { lostQuorum, leaders } = getLeadership(trace, 'etcd', (group.at(-1) ?? first).step)
+  if (before.lostQuorum !== undefined || lostQuorum?.voters === 1) return undefined
+  if (lostQuorum !== undefined)
+    return `etcd has lost its quorum, with ${lostQuorum.available} of ${lostQuorum.voters} members available`
+  return before.leaders.length > 0 && leaders.length === 0 ? 'etcd has lost its leader' : undefined
 }
 
 function toBanner(trace: ClusterTrace, group: EventGroup, kind: 'command' | 'fault'): Row {
@@ -101,11 +106,20 @@ function toBanner(trace: ClusterTrace, group: EventGroup, kind: 'command' | 'fau
   const links = group.length > 1 && outage && { ...outage, hosts: outage.hosts.with(1, `${group.length} hosts`) }
   const label = links ? formatOutage(links) : first.sentence
   const row: Row = { step, atMs, from: API_SERVER, to: API_SERVER, kind: isRecovery(first) ? 'recovery' : kind, label }
-  const quorum = row.kind === 'fault' ? describeQuorum(trace, group) : undefined
-  if (quorum !== undefined) return { ...row, sublabel: quorum }
-  const error = row.kind === 'command' ? getCommandFailures(trace).get(step) : undefined
-  if (error === undefined) return row
-  return { ...row, ...(error && { sublabel: error }), label: formatFailedCommand(label), isFailure: true }
+  if (kind === 'command') return row
+  const loss = row.kind === 'fault' && describeEtcdLoss(trace, group)
+  const fault = shortenNames(trace, label.replace(/^fault: end: /, 'the fault is over: '))
+  return { ...row, label: loss ? `${fault}: ${loss}` : fault }
+}
+
+/** Marks a command that fails at once. A later failure gets a second banner, below the rows that lead to it. */
+export function addCommandFailure(trace: ClusterTrace, row: Row): Row[] {
+  const failure = row.kind === 'command' ? getCommandFailures(trace).get(row.step) : undefined
+  if (failure === undefined) return [row]
+  const sublabel = shortenNames(trace, failure.error)
+  const failed = { ...row, ...(sublabel && { sublabel }), label: formatFailedCommand(row.label), isFailure: true }
+  const atMs = trace.getTimeMs(failure.end)
+  return atMs - row.atMs < MIN_WAIT_MS ? [failed] : [row, { ...failed, step: failure.end, atMs }]
 }
 
 export function toRow(trace: ClusterTrace, group: EventGroup, getLane: LaneResolver): Row {

@@ -7,13 +7,14 @@ import { isInRange, matchesActor, type RunFilter } from '../../changes/run-filte
 import type { Change } from '../../changes/types.ts'
 import { listRelatedRevisions, parseRevision } from '../../trace/objects.ts'
 import type { ClusterTrace } from '../../trace/trace.ts'
-import { getEnds, isAboutContainer, toRow } from './arrows.ts'
+import { addCommandFailure, getEnds, isAboutContainer, toRow } from './arrows.ts'
 import { findStore, isCreationStep, isOnlyCreation, listWatchRows } from './creation.ts'
 import { listSequenceEvents } from './events.ts'
 import { listLeaseRows, listRaftRows } from './exchanges.ts'
 import { listExternalCallRows } from './external-calls.ts'
 import { getSignature, groupEvents } from './groups.ts'
 import { API_SERVER, CONTAINER_LANE, createLaneResolver, type LaneResolver, listReplicated } from './lanes.ts'
+import { countRetries } from './retries.ts'
 import { selectEvents } from './selection.ts'
 import { isIntervention } from './subjects.ts'
 import { listNetworkRows } from './traffic.ts'
@@ -76,9 +77,11 @@ export function listChangeRows(
 ): Row[] {
   const { actors = [] } = filter
   const isShown = ({ atMs, step }: Row) => step >= firstStep && isInRange(atMs, filter)
-  const elections = key === undefined ? [...listRaftRows(trace), ...listLeaseRows(trace)].filter(isShown) : []
+  // The renewals and reads that precede the takeover of a Lease are routine.
+  const leaseRows = listLeaseRows(trace).filter(({ isFailure }) => isFailure || actors.length > 0)
+  const elections = key === undefined ? [...listRaftRows(trace), ...leaseRows].filter(isShown) : []
   const getLane = createLaneResolver(listReplicated([...actors, ...elections.map(({ from }) => from)]))
-  const events = listMatchingEvents(trace, key, filter).filter(({ step }) => step >= firstStep)
+  const events = countRetries(listMatchingEvents(trace, key, filter).filter(({ step }) => step >= firstStep))
   const isClassic = actors.length === 0 && isOnlyCreation(events)
   const isNoted = createNoteMatcher(trace)
   const selected = selectEvents(trace, events, (event) => {
@@ -92,15 +95,16 @@ export function listChangeRows(
     trace,
     events.filter((event): event is Change => event.callee !== undefined),
   )
+  const rows = groups.map((group) => ({
+    ...toRow(trace, group, getLane),
+    ...(isClassic && findStore(trace, group[0], getLane)),
+  }))
   // Within a step, a controller receives a response or a watch event before it makes the next call.
   return [
     ...listScenarioRows(trace, key).filter(isShown),
     ...calls.responses,
     ...(isClassic ? listWatchRows(trace, events, reactions, getLane) : []),
-    ...groups.map((group) => ({
-      ...toRow(trace, group, getLane),
-      ...(isClassic && findStore(trace, group[0], getLane)),
-    })),
+    ...rows.flatMap((row) => addCommandFailure(trace, row)).filter(isShown),
     ...calls.requests,
     ...elections,
     ...(key === undefined ? listNetworkRows(trace, filter, firstStep) : []),

@@ -5,7 +5,12 @@ import type { Change } from '../../changes/types.ts'
 import { memoizeByTrace } from '../../trace/memoize.ts'
 import type { ClusterTrace, TracedActivity } from '../../trace/trace.ts'
 import { markFailure } from './failures.ts'
+import { USER_LANES } from './lanes.ts'
+import { getName } from './subjects.ts'
 import type { SequenceEvent } from './types.ts'
+
+const GENERATED_SUFFIX_LENGTH = 5
+const QUOTED_NAME = /(?<=")[\w.-]+(?=")/g
 
 function toRequest(trace: ClusterTrace, change: Change): SequenceEvent {
   const { label, verb = label, decisionStep: step } = change
@@ -34,7 +39,10 @@ function listRequests(trace: ClusterTrace, changes: readonly Change[]): Sequence
     if (kind !== 'write') return [change]
     if (topic !== 'delete') {
       const isPartOfDeletion = deletions.has(identify(change)) || budgetWrites.get(decisionStep)?.includes(change)
-      return isPartOfDeletion ? [] : [change]
+      if (isPartOfDeletion) return []
+      // A removal has a detail if it comes from the removal of a finalizer.
+      const isForced = topic === 'removal' && !change.detail && USER_LANES.includes(change.component)
+      return [isForced ? { ...change, topic: 'delete', label: 'delete', detail: 'removed at once' } : change]
     }
     let state = revision?.json === undefined ? '' : 'now Terminating'
     if (removals.has(identify(change))) state = 'removed at once'
@@ -67,12 +75,26 @@ function toEvent(trace: ClusterTrace, { type, detail, ...activity }: TracedActiv
   }
 }
 
+/** Each rejected creation gets a new generated name. Its error gets the name of the request, such as `web-5f7-*`. */
+function createNameMasker(changes: readonly Change[]): (event: SequenceEvent) => SequenceEvent {
+  const rejected = new Set(changes.filter(({ topic }) => topic === 'rejection').map(getName))
+  const stored = new Set(changes.filter(({ kind }) => kind === 'write').map(getName))
+  const mask = (word: string): string => {
+    const pattern = `${word.slice(0, -GENERATED_SUFFIX_LENGTH)}*`
+    return pattern !== '*' && rejected.has(pattern) && !stored.has(word) ? pattern : word
+  }
+  return (event) => (event.reason ? { ...event, reason: event.reason.replaceAll(QUOTED_NAME, mask) } : event)
+}
+
 /** Lists the changes and the activities of a run, in order. */
 export const listSequenceEvents = memoizeByTrace((trace): readonly SequenceEvent[] => {
   const changes = listChanges(trace)
   const activities = trace.activities.map((activity, i) => toEvent(trace, activity, changes.length + i))
   const probeSteps = new Set(activities.flatMap(({ topic, step }) => (topic === 'probe' ? step : [])))
   const others = changes.filter(({ topic, step }) => topic !== 'probe' || !probeSteps.has(step))
+  const explainedExits = new Set(changes.flatMap(({ topic, reason, step }) => (topic === 'exit' && reason ? step : [])))
+  const omitRepeatedReason = (event: SequenceEvent): SequenceEvent =>
+    event.topic === 'signal' && explainedExits.has(event.step) ? { ...event, reason: '' } : event
   const backingOff = new Set<string>()
   // A kubelet finds at each sync that a back-off goes on.
   const isNew = ({ topic, key, container }: SequenceEvent): boolean => {
@@ -85,8 +107,9 @@ export const listSequenceEvents = memoizeByTrace((trace): readonly SequenceEvent
   }
   // A signal precedes the exit that it causes in the same step.
   const rank = ({ topic }: SequenceEvent): number => (topic === 'signal' ? 0 : 1)
-  return [...listRequests(trace, others), ...activities]
+  return [...listRequests(trace, others), ...activities.map(omitRepeatedReason)]
     .sort((a, b) => a.step - b.step || rank(a) - rank(b))
     .filter(isNew)
     .map((event) => markFailure(trace, event))
+    .map(createNameMasker(changes))
 })

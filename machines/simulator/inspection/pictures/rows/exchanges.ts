@@ -9,6 +9,7 @@ import { formatSeconds } from '#runtime/base/options/duration'
 import type { SequenceMessage } from '#runtime/diagrams/sequence'
 import { listChanges } from '../../changes/changes.ts'
 import type { Change } from '../../changes/types.ts'
+import { getLeadership } from '../../summaries/component-status.ts'
 import { getActorState } from '../../trace/actor-state.ts'
 import { parseRevision } from '../../trace/objects.ts'
 import type { ClusterTrace, TraceStep } from '../../trace/trace.ts'
@@ -54,6 +55,7 @@ export function listRaftRows(trace: ClusterTrace): SequenceMessage[] {
   const rows: SequenceMessage[] = []
   /** By member, the step of the latest message from a leader. */
   const contacts = new Map<number, number>()
+  let hasLostQuorum = false
   for (const step of listSteps(trace, 'etcd')) {
     const { actor, sender, label, states } = trace.steps[step] as TraceStep
     const contact = contacts.get(actor)
@@ -76,7 +78,14 @@ export function listRaftRows(trace: ClusterTrace): SequenceMessage[] {
     if (isFromLeader && sender >= 0) contacts.set(actor, step)
     if (!hasNewRole) continue
     const { term } = (getActorState(trace, actor, step).context ?? {}) as { term?: number }
-    rows.push(toNote(toArrow(trace, step, RAFT_ROLES.get(role) ?? role, term === undefined ? '' : `term ${term}`)))
+    const lacksQuorum = getLeadership(trace, 'etcd', step).lostQuorum !== undefined
+    const details = [
+      term !== undefined && `term ${term}`,
+      lacksQuorum && 'too few members can vote',
+      hasLostQuorum && !lacksQuorum && role === 'leader' && 'etcd has a quorum again',
+    ]
+    if (lacksQuorum || role === 'leader') hasLostQuorum = lacksQuorum
+    rows.push(toNote(toArrow(trace, step, RAFT_ROLES.get(role) ?? role, details.filter(Boolean).join('; '))))
   }
   return rows
 }
@@ -98,9 +107,10 @@ export function listLeaseRows(trace: ClusterTrace): SequenceMessage[] {
     const attempts = (getWriter(takeover)?.steps ?? []).filter(
       (step) => renewal.step < step && step <= takeover.decisionStep && trace.steps[step]?.label === 'response 200',
     )
+    const holder = renewal.host === takeover.host ? `an earlier process on ${renewal.host}` : renewal.host
     const toAttempt = (step: number): SequenceMessage => {
       const result = step === takeover.decisionStep ? `no renewal seen for ${duration}, so it has expired` : 'wait'
-      return toRequest(takeover, step, 'read Lease', `held by ${renewal.host}; ${result}`)
+      return toRequest(takeover, step, 'read Lease', `held by ${holder}; ${result}`)
     }
     const lastRenewal = toRequest(
       renewal,

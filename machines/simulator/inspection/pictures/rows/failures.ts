@@ -1,7 +1,7 @@
 /** Decides which events are failures. A failure is always drawn, in red. */
 import { describePodState } from '#cluster-core/queries/pod-state'
 import type { Condition } from '#cluster-core/queries/views'
-import type { Pod } from '#protocol/objects'
+import type { Deployment, Pod } from '#protocol/objects'
 import type { ClusterTrace } from '../../trace/trace.ts'
 import {
   isAboutPod,
@@ -24,13 +24,16 @@ const FAILED_STATUSES: Readonly<Record<string, string>> = {
 
 /** A workload fails by its conditions. A lower count of ready pods only repeats what happened to those pods. */
 function markWorkloadFailure(trace: ClusterTrace, event: SequenceEvent): SequenceEvent {
-  const previous = new Map(listConditions(readPreviousSubject(trace, event)).map(({ type, status }) => [type, status]))
+  const before = readPreviousSubject(trace, event) as Deployment | undefined
+  const after = readSubject(trace, event) as Deployment | undefined
+  const previous = new Map(listConditions(before).map(({ type, status }) => [type, status]))
+  const hasLostPods = (after?.status?.availableReplicas ?? 0) < (before?.status?.availableReplicas ?? 0)
   const isNewFailure = ({ type, status }: Condition): boolean => {
-    // Every Deployment begins as unavailable.
-    if (type === 'Available' && !previous.has(type)) return false
+    // A Deployment is also unavailable when it has just been created or scaled up.
+    if (type === 'Available' && !hasLostPods) return false
     return status === FAILED_STATUSES[type] && status !== previous.get(type)
   }
-  const failed = listConditions(readSubject(trace, event)).filter(isNewFailure)
+  const failed = listConditions(after).filter(isNewFailure)
   if (failed.length === 0) return { ...event, isFailure: false }
   const reasons = failed.map(({ type, status, reason, message }) => {
     const condition = type !== event.condition?.type && `${type}=${status}`
@@ -48,5 +51,8 @@ export function markFailure(trace: ClusterTrace, event: SequenceEvent): Sequence
   const pod = readSubject(trace, event) as Pod
   // A pod that is being deleted is meant to lose its readiness.
   if (condition?.type === 'Ready' && pod.metadata.deletionTimestamp !== undefined) return { ...event, isFailure: false }
+  // The exits and the deletion have told how such a pod ended, and why.
+  if (event.phase !== undefined && event.component === 'kubelet' && pod.metadata.deletionTimestamp !== undefined)
+    return { ...event, isFailure: false, reason: '' }
   return describePodState(pod).severity === 'failed' && event.reason ? { ...event, isFailure: true } : event
 }

@@ -56,10 +56,11 @@ const getNames = memoizeByTrace((trace): ReadonlyMap<string, Name> => {
 /** Shortens the generated names and the UIDs in a text, and leaves out the default namespace. */
 export function shortenNames(trace: ClusterTrace, text: string): string {
   const names = getNames(trace)
-  return text
-    .replaceAll(' default/', ' ')
-    .replaceAll(WORD, (word) => names.get(word)?.short ?? word)
-    .replaceAll(UID, '$1…')
+  const shorten = (word: string): string => {
+    const template = word.endsWith('-*') ? names.get(word.slice(0, -2)) : undefined
+    return template === undefined ? (names.get(word)?.short ?? word) : `${template.short}*`
+  }
+  return text.replaceAll(' default/', ' ').replaceAll(WORD, shorten).replaceAll(UID, '$1…')
 }
 
 function listUsedNames(trace: ClusterTrace, texts: readonly string[]): ShortName[] {

@@ -1,6 +1,8 @@
 /** Selects decisions, failures and outcomes. Bookkeeping is drawn only if another component decides on it. */
 import type { Autoscaler } from '#api/printers/autoscaler-row'
-import type { ApiObject } from '#protocol/objects'
+import type { ApiObject, Pod } from '#protocol/objects'
+import { findWorkloadKey } from '../../application/workloads.ts'
+import { isReleaseKey } from '../../changes/changes.ts'
 import { getBoxAddress } from '../../summaries/processes.ts'
 import type { ClusterTrace } from '../../trace/trace.ts'
 import { API_SERVER } from './lanes.ts'
@@ -12,6 +14,7 @@ import {
   listConditions,
   readPreviousSubject,
   readSubject,
+  usesRecreate,
 } from './subjects.ts'
 import type { SequenceEvent } from './types.ts'
 
@@ -19,6 +22,8 @@ import type { SequenceEvent } from './types.ts'
 const MAX_PROMPT_MS = 1_500
 /** These repeat what an EndpointSlice, a Service or a pod template says. */
 const COPIES = new Set(['endpoints', 'controllerrevisions.apps', 'ipaddresses.networking.k8s.io'])
+/** The API servers keep their own addresses in this Service. */
+const API_SERVICE_KEYS = new Set(['services/default/kubernetes', 'endpointslices.discovery.k8s.io/default/kubernetes'])
 const USER_COMPONENTS = new Set(['kubectl', 'helm', 'container'])
 
 /** Whether a write comes from a command or from the user's own code. */
@@ -88,6 +93,31 @@ function collectOutcomes(events: readonly SequenceEvent[]): Set<SequenceEvent> {
   return new Set(outcomes.values())
 }
 
+/** Helm saves its record after each hook, without changing the status of the release. */
+function isReleaseProgress(trace: ClusterTrace, event: SequenceEvent): boolean {
+  if (event.component !== 'helm' || event.topic !== 'spec' || !isReleaseKey(event.key)) return false
+  const getStatus = (secret: ApiObject | undefined) => secret?.metadata.labels?.['status']
+  return getStatus(readSubject(trace, event)) === getStatus(readPreviousSubject(trace, event))
+}
+
+/**
+ * Collects the routine events that a decision depends on, although they are not its recorded cause: the attempt that
+ * leads to a preemption, and the ends of the pods for which the strategy Recreate waits.
+ */
+function collectPreconditions(trace: ClusterTrace, events: readonly SequenceEvent[]): Set<SequenceEvent> {
+  const attempts = new Map<string, SequenceEvent>()
+  const preconditions = new Set<SequenceEvent>()
+  for (const event of events.filter(isAboutPod)) {
+    const { topic, key, step, condition, phase } = event
+    if (topic === 'scheduling') attempts.set(key, event)
+    if (condition?.type === 'PodScheduled' && (readSubject(trace, event) as Pod).status?.nominatedNodeName)
+      preconditions.add(attempts.get(key) ?? event)
+    const hasEnded = phase === 'Succeeded' || phase === 'Failed'
+    if (hasEnded && usesRecreate(trace, { key: findWorkloadKey(trace, key, step), step })) preconditions.add(event)
+  }
+  return preconditions
+}
+
 /** @param isRequested Whether the filter or a note names an event, which is then drawn even if it is routine. */
 export function selectEvents(
   trace: ClusterTrace,
@@ -96,12 +126,17 @@ export function selectEvents(
 ): Set<SequenceEvent> {
   const prompt = collectPromptEvents(events)
   const outcomes = collectOutcomes(events)
+  const preconditions = collectPreconditions(trace, events)
+  const identify = ({ component, key }: SequenceEvent): string => `${component} ${key}`
+  const explainedDeletions = new Set(events.filter(({ topic, reason }) => topic === 'delete' && reason).map(identify))
   /** By change, the components whose drawn decisions it caused. */
   const deciders = new Map<number, Set<string>>()
   const isDrawn = (event: SequenceEvent): boolean => {
-    if (isRequested(event)) return true
-    if (event.isBackground || event.isBelowThreshold) return false
+    if (isRequested(event) || preconditions.has(event)) return true
+    if (event.isBackground || event.isBelowThreshold || isReleaseProgress(trace, event)) return false
+    if (event.condition?.type === 'DisruptionTarget' && explainedDeletions.has(identify(event))) return false
     if (event.isFailure || outcomes.has(event) || isUserWrite(trace, event)) return true
+    if (API_SERVICE_KEYS.has(event.key)) return false
     if (event.kind !== 'write') return !isRoutineAction(event) && !prompt.has(event)
     const isCause = [...(deciders.get(event.id) ?? [])].some((component) => component !== event.component)
     return isCause || !isBookkeeping(trace, event)

@@ -1,7 +1,8 @@
 /** Words each row as a short sentence. A shared lane names the node, and the container if its pod has several. */
-import type { PersistentVolumeClaim, Pod, ReplicaSet } from '#protocol/objects'
+import type { Lease, PersistentVolumeClaim, Pod, ReplicaSet } from '#protocol/objects'
 import { uniqueBy } from '#runtime/base/collections'
 import { findPodVersion } from '../../application/pod-versions.ts'
+import { isReleaseKey } from '../../changes/changes.ts'
 import type { Change } from '../../changes/types.ts'
 import type { ClusterTrace } from '../../trace/trace.ts'
 import { formatEndpointIp, formatNames, shortenNames } from './names.ts'
@@ -13,6 +14,7 @@ import {
   isAboutWorkload,
   readPreviousSubject,
   readSubject,
+  usesRecreate,
 } from './subjects.ts'
 import type { EventGroup, SequenceEvent } from './types.ts'
 
@@ -23,6 +25,8 @@ interface Sentence {
 
 const MAX_LISTED_DETAILS = 3
 const TAINT_DOMAIN = /node\.(cloudprovider\.)?kubernetes\.io\//g
+/** Matches the second `with` in `with web-A1; with web-A2`. */
+const REPEATED_PREPOSITION = /(?<=\b(with|without) \S+); \1(?= )/g
 const ADDRESS_AFTER_NAME = / \([\d.a-f:]+\)/g
 
 /** Returns the name of an event's object. A short name needs no namespace, because it is unique. */
@@ -82,7 +86,8 @@ function listReasons(trace: ClusterTrace, group: EventGroup): (string | undefine
 function listDetails(trace: ClusterTrace, group: EventGroup): Sentence['details'] {
   const details = [...new Set(group.flatMap(({ detail }) => detail?.replaceAll(ADDRESS_AFTER_NAME, '') || []))]
   const more = details.length - MAX_LISTED_DETAILS
-  return [...listReasons(trace, group), ...details.slice(0, MAX_LISTED_DETAILS), more > 0 && `and ${more} more`]
+  const listed = details.slice(0, MAX_LISTED_DETAILS).join('; ').replaceAll(REPEATED_PREPOSITION, ',')
+  return [...listReasons(trace, group), listed, more > 0 && `and ${more} more`]
 }
 
 function formatBindings(trace: ClusterTrace, group: EventGroup): string {
@@ -117,11 +122,46 @@ function describeClaimUpdate(trace: ClusterTrace, event: SequenceEvent): string 
   return provisioner ? `assign ${claim} to the provisioner ${provisioner}` : undefined
 }
 
+/** Gives the facts about an object that explain a write, or what follows from it. */
+function listCircumstances(trace: ClusterTrace, event: SequenceEvent): Sentence['details'] {
+  const { topic, component, host, condition } = event
+  const object = readSubject(trace, event)
+  if (object === undefined || event.revision === undefined) return []
+  if (topic === 'create') {
+    const hook = component === 'helm' && object.metadata.annotations?.['helm.sh/hook']
+    const priority = isAboutPod(event) ? ((object as Pod).spec.priority ?? 0) : 0
+    return [hook && `a hook for ${hook.replaceAll(/, */g, ', ')}`, priority !== 0 && `priority ${priority}`]
+  }
+  if (topic === 'delete' && component === 'garbage-collector-controller')
+    return (object.metadata.ownerReferences ?? []).map(({ kind, name }) => `owned by ${kind} ${name}`)
+  if (event.isNewTemplate) return [usesRecreate(trace, event) && 'strategy: Recreate']
+  if (isAboutWorkload(event) && condition?.type === 'Progressing') {
+    const { spec, status } = object as ReplicaSet
+    return status?.readyReplicas ? [`${status.readyReplicas}/${spec.replicas} ready`] : []
+  }
+  if (getResource(event) !== 'leases.coordination.k8s.io') return []
+  // The identity of a Kubernetes component is its host and a UUID.
+  const [before, after] = [readPreviousSubject(trace, event), object].map(
+    (lease) => (lease as Lease | undefined)?.spec?.holderIdentity,
+  )
+  const isRestart = before !== after && [before, after].every((holder) => holder?.startsWith(`${host}_`))
+  return [isRestart && 'this is a new process on the same host']
+}
+
+/** Helm keeps each revision of a release in a Secret, whose labels tell its status. */
+function describeRelease(trace: ClusterTrace, event: SequenceEvent): Sentence | undefined {
+  if (event.component !== 'helm' || !isReleaseKey(event.key) || event.revision?.json === undefined) return undefined
+  const { name, version, status } = readSubject(trace, event)?.metadata.labels ?? {}
+  return { label: `release ${name}, revision ${version}: ${status}`, details: ['recorded in a Secret'] }
+}
+
 function describeWrites(trace: ClusterTrace, group: EventGroup): Sentence {
   const [first] = group
   const { topic, label, scale } = first
   const objects = formatObjects(trace, group)
-  const details = listDetails(trace, group)
+  const release = describeRelease(trace, first)
+  if (release !== undefined) return release
+  const details = [...listDetails(trace, group), ...listCircumstances(trace, first)]
   if (first.isBinding) return { label: formatBindings(trace, group), details }
   if (scale !== undefined) {
     const prefix = first.isRollback ? 'rollback: ' : ''

@@ -1,6 +1,6 @@
 /** Reads the object that an event is about. */
 import type { Condition } from '#cluster-core/queries/views'
-import type { ApiObject } from '#protocol/objects'
+import type { ApiObject, Deployment } from '#protocol/objects'
 import { parseRevision } from '../../trace/objects.ts'
 import { type ClusterTrace, findLastAtMost } from '../../trace/trace.ts'
 import type { SequenceEvent } from './types.ts'
@@ -36,6 +36,10 @@ export function readSubject(
 
 export const readPreviousSubject = (trace: ClusterTrace, { key, step }: SequenceEvent): ApiObject | undefined =>
   readSubject(trace, { key, step: step - 1 })
+
+export const usesRecreate = (trace: ClusterTrace, event: Pick<SequenceEvent, 'key' | 'step'>): boolean =>
+  getResource(event) === 'deployments.apps' &&
+  (readSubject(trace, event) as Deployment | undefined)?.spec.strategy?.type === 'Recreate'
 
 export function listConditions(object: ApiObject | undefined): readonly Condition[] {
   const { status } = (object ?? {}) as { status?: { conditions?: unknown } }

@@ -1,11 +1,12 @@
 /** Draws requests over the network. Continuous traffic would bury the changes, so it is summarized. */
 import { groupBy } from '#runtime/base/collections'
+import { findOrigin } from '../../changes/changes.ts'
 import { isInRange, type RunFilter } from '../../changes/run-filter.ts'
 import { listRequestRows } from '../../trace/program-requests.ts'
 import type { ClusterTrace, TracedTrafficResult } from '../../trace/trace.ts'
 import { listPacketRows } from './exchanges.ts'
 import { CLIENT_LANE } from './lanes.ts'
-import { formatNames, shortenNames } from './names.ts'
+import { shortenNames } from './names.ts'
 import type { Row } from './types.ts'
 import { formatSpan } from './waits.ts'
 
@@ -39,16 +40,16 @@ function toPeriodRow(trace: ClusterTrace, period: Period): Row {
   const extent =
     period.length === 1 ? 'once' : `${failed.length || period.length} of ${period.length} in the next ${span}`
   if (failed.length === 0) return { ...note, label: `requests to ${target} succeed`, sublabel: extent }
-  const reasons = formatNames(failed.flatMap(({ failure }) => failure?.reason ?? []))
-  const sublabel = shortenNames(trace, [extent, reasons].filter(Boolean).join(': '))
+  const [reason, ...others] = new Set(failed.flatMap(({ failure }) => failure?.reason ?? []))
+  const cause = others.length === 0 ? reason : `at first, ${reason}`
+  const sublabel = shortenNames(trace, [extent, cause].filter(Boolean).join(': '))
   return { ...note, label: `requests to ${target} fail`, sublabel, isFailure: true }
 }
 
-/** A few requests may succeed by chance before the repair, so a recovery is drawn where it is established. */
+/** The few successes with which traffic ends may be due to chance, so they are not called a recovery. */
 function toRecoveryRow(trace: ClusterTrace, period: Period): Row {
-  const { step, target } = period.slice(0, MIN_RECOVERY_REQUESTS).at(-1) ?? period[0]
-  const note = { step, atMs: trace.getTimeMs(step), from: CLIENT_LANE, to: CLIENT_LANE }
-  return { ...note, label: `requests to ${target} succeed again`, sublabel: `${period.length} in a row` }
+  const row = toPeriodRow(trace, period)
+  return { ...row, label: period.length < MIN_RECOVERY_REQUESTS ? `the last ${row.label}` : `${row.label} again` }
 }
 
 const listPeriodRows = (trace: ClusterTrace, results: readonly TracedTrafficResult[]): Row[] =>
@@ -68,7 +69,10 @@ export function listNetworkRows(trace: ClusterTrace, filter: RunFilter, firstSte
   const periods = groupBy(results, ({ target }) => target).flatMap((each) => listPeriodRows(trace, each))
   const showsHops =
     filter.actors?.includes(CLIENT_LANE) || (requests.length === 0 && packets.length <= MAX_PACKET_STEPS)
-  const arrows = showsHops ? listPacketRows(trace, packets) : requests
+  const hops = showsHops ? listPacketRows(trace, packets) : []
+  // The connections that containers open by themselves are routine, as long as they succeed.
+  const isRoutine = ({ step, isFailure }: Row): boolean => !isFailure && findOrigin(trace, step)?.topic === 'start'
+  const arrows = showsHops && (filter.actors !== undefined || !hops.every(isRoutine)) ? hops : requests
   // A request that times out has no arrow for its failure.
   return [...arrows, ...periods.filter(({ isFailure }) => isFailure || arrows.length === 0)]
 }
