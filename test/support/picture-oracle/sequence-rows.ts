@@ -86,7 +86,9 @@ function* checkEnds(trace: ClusterTrace, rows: readonly SequenceMessage[], lanes
         [sender, receiver],
         [receiver, receiver],
       ]
-      const arrows = candidates.map((ends) => ends.map(getParty).join(' → '))
+      // One row stands for a request and its response, and may have the step of the response.
+      const request: Ends[] = trace.steps[step]?.requestOutcome === 'answered' ? [[receiver, sender]] : []
+      const arrows = [...candidates, ...request].map((ends) => ends.map(getParty).join(' → '))
       if (!arrows.includes(`${getParty(from)} → ${getParty(to)}`))
         yield `${describeRow(row)} has the ends ${from} → ${to}, but step ${step} has ${arrows.join(' or ')}`
     }
