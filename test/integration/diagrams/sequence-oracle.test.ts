@@ -13,6 +13,7 @@ const creation = recordTrace(cluster, () => {
   cluster.run('10s')
 })
 const outage = recordTrace(cluster, () => {
+  cluster.faults.inject({ kind: 'fail-request', verb: 'update', resource: 'leases', code: 500, times: 1 })
   cluster.kubectl(`patch deployment web -p '{"spec":{"progressDeadlineSeconds":20}}'`)
   cluster.kubectl('set image deployment/web nginx=registry.invalid/web')
   cluster.run('30s')
@@ -45,6 +46,7 @@ test.each([
   ['a watch to a wrong lane', creation, change('watch: Deployment', { to: 'kubelet' }), /is no recorded delivery/],
   ['a watch of a wrong object', creation, change('watch:', { label: 'watch: Pod db' }), /is no recorded delivery/],
   ['a watch without its write', creation, drop('create ReplicaSet'), /follows no drawn write/],
+  ['a missing failed heartbeat', outage, drop('request rejected'), /of leases.* has no row/],
   ['a missing failed pull', outage, drop('pull failed'), /pull failed.* has no row/],
   ['a missing stalled rollout', outage, drop('ProgressDeadlineExceeded'), /ProgressDeadlineExceeded.* has no row/],
   ['a missing loss of all endpoints', outage, drop('0 ready endpoints'), /no ready endpoint.* has no row/],
