@@ -43,7 +43,6 @@ test.each<[string, (cluster: Cluster) => boolean, string | undefined]>([
   ['every', (c) => c.statefulSet('web').pods.every(isNew), 'web-1'],
   ['some', (c) => !c.statefulSet('web').activePods.some(isOld), 'web-1'],
   ['find', (c) => c.get('pods').find(isOld)?.spec.nodeName === 'node-2', 'web-1'],
-  ['filter', (c) => c.get('pods').filter(isOld).length === 0, 'web-1'],
   [
     'filter and every',
     (c) =>
@@ -55,6 +54,8 @@ test.each<[string, (cluster: Cluster) => boolean, string | undefined]>([
   ],
   ['an index', (c) => c.statefulSet('web').pods[1]?.spec.nodeName === 'node-2', 'web-1'],
   ['a name', (c) => c.pod('web-1').restarts === 1, 'web-1'],
+  ['a filter that keeps one pod', (c) => c.get('pods').filter(isOld).length === 3, undefined],
+  ['a filter that keeps all pods', (c) => c.get('pods').filter(Boolean).length === 4, undefined],
   ['a filter that keeps most pods', (c) => c.statefulSet('web').pods.filter(isNew).length === 3, undefined],
   ['a search without a match', (c) => c.get('pods').some(({ metadata }) => metadata.name === 'db'), undefined],
   ['map', (c) => !c.get('pods').map(isOld).includes(true), undefined],

@@ -14,9 +14,7 @@ export function traceList<T>(list: T[], onPick: (items: readonly T[], isFiltered
   }
   const filter = (matches: Predicate<T>): T[] => {
     const kept = [...list].filter(matches)
-    // A condition that counts most of a list may well be waiting for the rest.
-    const hasKeptMost = kept.length < list.length && 2 * kept.length > list.length
-    onPick(hasKeptMost ? [] : kept, true)
+    onPick(kept, true)
     return traceList(kept, onPick)
   }
   const some = (matches: Predicate<T>): boolean => find(matches) !== undefined

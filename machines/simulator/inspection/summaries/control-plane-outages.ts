@@ -4,7 +4,7 @@ import { groupToMap } from '#runtime/base/collections'
 import { formatVirtualTime } from '#runtime/base/options/duration'
 import type { ClusterTrace } from '../trace/trace.ts'
 import { getComponentStatus, getLeadership, isElected, isInstalled, listStatusSteps } from './component-status.ts'
-import { listProcesses, listReplicas, type TracedProcess } from './processes.ts'
+import { listProcesses, type TracedProcess } from './processes.ts'
 
 const API_SERVER = 'kube-apiserver'
 
@@ -54,16 +54,12 @@ function findApiServerOutage(
   return { program: API_SERVER, subject: `${API_SERVER} on ${hosts.join(', ')}`, lack: 'no etcd' }
 }
 
-/**
- * Describes the outages at a step, one per line, as in `kube-scheduler has no leader`.
- *
- * @param isStarting Whether a program is new. If all its replicas stand by, they are in their first election.
- */
-export function describeOutages(trace: ClusterTrace, step: number, isStarting: (program: string) => boolean): string[] {
-  const standsBy = ({ address }: TracedProcess): boolean =>
-    getComponentStatus(trace, address, step).health === 'standby'
-  const isInFirstElection = (program: string): boolean =>
-    program !== 'etcd' && listReplicas(trace, program).every(standsBy) && isStarting(program)
+/** Describes the outages at a step, one per line, as in `kube-scheduler has no leader`. A first election is none. */
+export function describeOutages(
+  trace: ClusterTrace,
+  step: number,
+  isInFirstElection: (program: string) => boolean,
+): string[] {
   return listOutages(trace, step)
     .filter(({ program }) => !isInFirstElection(program))
     .map(({ subject, lack }) => `${subject} has ${lack}`)

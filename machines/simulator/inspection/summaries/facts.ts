@@ -6,17 +6,18 @@ import type { ReadableCluster } from '#cluster-core/queries/object-reader'
 import { describeProgramCrash, formatCrashCause, listProgramCrashes } from '#cluster-core/queries/programs'
 import { addLabel } from '#cluster-core/queries/read-log'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
-import { hasTakenEffect, listScheduledFaults } from '#faults/schedule'
 import { PROGRAM_EXIT_TOPIC, type ProgramExitNote } from '#node/workload/node-process/observation'
-import type { Event } from '#protocol/objects'
+import type { Event, Lease } from '#protocol/objects'
+import type { Address } from '#runtime/actor/contract'
 import { snapshotControlPlane } from '../recording/control-plane-snapshot.ts'
 import { getRedactor } from '../redaction/cluster-redactor.ts'
+import type { ClusterTrace } from '../trace/trace.ts'
+import { getComponentStatus } from './component-status.ts'
 import { describeOutages } from './control-plane-outages.ts'
+import { listReplicas } from './processes.ts'
 import { describeSpawnedActors } from './spawned-actors.ts'
 
 const MAX_LISTED_CRASHES = 3
-/** A first election that outlasts the duration of a Lease is being held up, and so is an outage. */
-const MAX_FIRST_ELECTION_MS = 15_000
 
 /**
  * Returns labelled lines: the changes that the user's controllers have missed, the outages of the control plane, the
@@ -28,7 +29,9 @@ export function describeFacts(cluster: ReadableCluster, shown = ''): string[] {
   if (cluster.reader.mirror !== undefined) return []
   const isNew = (line: string): boolean => !shown.includes(line)
   const trace = snapshotControlPlane(cluster)
-  const outages = describeOutages(trace, trace.steps.length - 1, (program) => isStarting(cluster, program))
+  const outages = describeOutages(trace, trace.steps.length - 1, (program) =>
+    isInFirstElection(cluster, trace, program),
+  )
   return [
     ...addLabel('Unwatched', describeMissedChanges(cluster).filter(isNew)),
     ...addLabel('Outages', outages.filter(isNew)),
@@ -38,12 +41,19 @@ export function describeFacts(cluster: ReadableCluster, shown = ''): string[] {
   ]
 }
 
-/** Whether the cluster has just booted, and a program cannot have lost a leader yet. */
-function isStarting({ system, reader }: ReadableCluster, program: string): boolean {
-  if (reader.nowMs > MAX_FIRST_ELECTION_MS) return false
-  // The Lease exists a moment before the winner learns of it, and so early only a fault can depose a leader.
-  if (!listScheduledFaults(system).some(hasTakenEffect)) return true
-  return reader.find('leases.coordination.k8s.io', program, 'kube-system') === undefined
+/** A leader exits when it is deposed, so a replica that stands by and has never restarted has never led. */
+function isInFirstElection({ system, reader }: ReadableCluster, trace: ClusterTrace, program: string): boolean {
+  const replicas = listReplicas(trace, program)
+  const areAllNew = replicas.every(
+    ({ address, machine }) =>
+      machine === 'leading-process' &&
+      system.internals.incarnations.get(address as Address) === 1 &&
+      getComponentStatus(trace, address, trace.steps.length - 1).health === 'standby',
+  )
+  if (!areAllNew) return false
+  const lease = reader.find('leases.coordination.k8s.io', program, 'kube-system') as Lease | undefined
+  // The Lease exists a moment before the winner learns of it. Any other holder has left the control plane.
+  return lease === undefined || replicas.some(({ host }) => lease.spec?.holderIdentity?.startsWith(`${host}_`))
 }
 
 /** An actor's error may quote a Secret. The report so far may be redacted already, so the lines are compared in that form. */
