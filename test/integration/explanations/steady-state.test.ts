@@ -1,5 +1,6 @@
 /** Failures in which no object is unhealthy, and containers that the kubelet stops by its own decision. */
 import { expect, test } from 'vitest'
+import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { listChanges } from '#inspection/changes/changes'
@@ -121,6 +122,18 @@ test.each<[string, (cluster: Cluster) => unknown, string]>([
     run('3m')
   })
   expect(text).toMatch(new RegExp(`began to stop container main of .*: ${reason}`))
+})
+
+test('a failure has the address of the actor that threw', () => {
+  const jam = () => {
+    throw new Error('jammed')
+  }
+  const door = createMachine({ id: 'door', after: { 100: { actions: jam } } })
+  const jamming = scenario('test', {}, ({ cluster, run }) => {
+    cluster.spawn(door, { host: 'node-1' })
+    run('1s')
+  })
+  expect(runScenario(jamming, { cluster: base.fork() }).failures[0]?.reads?.actor).toBe('door/node-1')
 })
 
 test('a container that is stopped at its deadline has the reason, and that of a deleted pod has none', () => {

@@ -9,7 +9,7 @@ import { findReportedSyncFailure, type SyncFailure } from '#inspection/summaries
 import { getProgram, listReplicas } from '#inspection/summaries/processes'
 import { explainRun, findDefaultSelection } from '#inspection/summaries/summary'
 import { findDecidingActor } from '#inspection/trace/deciding-actor'
-import type { ClusterTrace, TimelineMarker } from '#inspection/trace/trace'
+import type { ClusterTrace } from '#inspection/trace/trace'
 import { findComponentOfActor } from '#machines/components'
 import type { FrameProps } from '../frame.tsx'
 import { findCurrentChange, isByMessage, type PanelProps } from '../state.ts'
@@ -44,12 +44,6 @@ export function findActorOfChange(trace: ClusterTrace, change: Change): string |
 /** Returns the spawned actor that a step starts or sends to. */
 const findSpawnedActor = ({ markers }: ClusterTrace, step: number): string | undefined =>
   markers.find((marker) => marker.address && marker.step === step)?.address
-
-/** Returns the actor that the failed check has read, or the spawned actor that its error names, as after an exception. */
-function findActorOfFailure({ markers }: ClusterTrace, { verdict, text }: TimelineMarker): string | undefined {
-  const words = new Set(text.split('\n')[0]?.split(/[.:,]?(?:\s|$)/))
-  return verdict?.check?.reads?.actor ?? markers.find(({ address }) => address && words.has(address))?.address
-}
 
 /** Returns the etcd member that a command adds or removes, if it has ever started. */
 function findChangedMember(trace: ClusterTrace, { label }: Change): Subject | undefined {
@@ -91,12 +85,12 @@ function findDegradedReplica(trace: ClusterTrace, { outage }: Change, step: numb
 }
 
 /**
- * At a failure in a cluster, returns the actor that was checked, if any. At any other step, returns the first component
+ * At a failure in a cluster, returns the actor that was checked or threw. At any other step, returns the first component
  * in Why, the target of the latest fault, or else the latest actor.
  */
 export function findExplainedActor(trace: ClusterTrace, step: number): string | undefined {
   const failure = findFailureMarker(trace)
-  const checked = failure?.step === step ? findActorOfFailure(trace, failure) : undefined
+  const checked = failure?.step === step ? failure.verdict?.check?.reads?.actor : undefined
   if (!trace.isCluster) return checked ?? findDefaultSelection(trace, step, true).actor
   if (failure?.step === step) return checked
   const spawned = findSpawnedActor(trace, step)
