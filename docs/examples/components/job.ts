@@ -5,14 +5,15 @@ import { createMachine } from 'xstate'
 
 export const machine = createMachine({
   id: 'job',
-  description: 'completions 3, parallelism 2, backoffLimit 2. A podFailurePolicy fails the Job on exit code 42.',
+  description:
+    'The Job has completions 3, parallelism 2 and backoffLimit 2. A podFailurePolicy fails it on exit code 42.',
   initial: 'twoRunning',
   states: {
     twoRunning: {
       on: {
         podSucceeds: 'oneDoneTwoRunning',
-        podExitsWith42: 'failedNoneRunning',
-        podFailsWithLimit0: 'failedWithoutRetry',
+        podExitsWithFatalCode: 'failedNoneRunning',
+        podFailsWithNoRetries: 'failedWithoutRetry',
       },
     },
     oneDoneTwoRunning: { on: { podSucceeds: 'twoDoneOneRunning', suspend: 'oneDoneNoneRunning' } },
@@ -98,8 +99,8 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
   events: {
     podSucceeds: (c) => exitPod(c, 0),
     podFails: failPod,
-    podExitsWith42: (c) => exitPod(c, 42),
-    podFailsWithLimit0(c) {
+    podExitsWithFatalCode: (c) => exitPod(c, 42),
+    podFailsWithNoRetries(c) {
       c.kubectl.patch('job/work', { spec: { backoffLimit: 0 } })
       exitPod(c, 1)
     },
