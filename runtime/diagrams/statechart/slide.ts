@@ -31,6 +31,8 @@ type Arrows = Map<string, ArrowExit[]>
 
 interface ArrowExit {
   readonly label: string
+  /** Whether the exit is an `onDone` without alternatives. */
+  readonly isCompletion: boolean
   readonly trigger: string
   readonly isSidePath: boolean
 }
@@ -213,10 +215,11 @@ function findArrows(statechart: Statechart, steps: readonly StatechartState[], o
       const label = formatTransitionLabel({ ...exit, trigger, guard }, false)
       // A transient step waits for nothing, even if it raises an event for itself.
       const awaited = source.isTransient ? '' : (exit.replacedTrigger ?? exit.trigger)
+      const isCompletion = exit.trigger.startsWith('done') && exit.guard === undefined
+      const arrowExit = { label, isCompletion, trigger: awaited, isSidePath: isSideTransition(exit) }
       for (const target of findNextSteps(statechart, owners, exit.targets)) {
         const key = `${getNodeId(source)} > ${getNodeId(target)}`
-        if (target !== source)
-          arrows.set(key, [...(arrows.get(key) ?? []), { label, trigger: awaited, isSidePath: isSideTransition(exit) }])
+        if (target !== source) arrows.set(key, [...(arrows.get(key) ?? []), arrowExit])
       }
     }
   return arrows
@@ -232,7 +235,8 @@ function listMainTriggers(exits: readonly ArrowExit[]): string[] {
 const listLabels = (arrows: Arrows): (readonly [key: string, labels: string[]])[] =>
   [...arrows].map(([key, exits]) => {
     const labels = new Set(exits.map(({ label }) => label))
-    if (labels.size > 1 && labels.delete('')) labels.add('[else]')
+    if (labels.size > 1 && labels.delete(''))
+      for (const { label, isCompletion } of exits) if (label === '') labels.add(isCompletion ? 'done' : '[else]')
     return [key, [...labels]]
   })
 

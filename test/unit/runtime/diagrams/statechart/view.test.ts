@@ -49,3 +49,16 @@ test.each([
   const machine = createMachine({ initial: 'a', states: { a: branch, b: branch, c: branch } })
   expect((await drawStatechart(machine, options)).includes('data-state="b.inner.s3"')).toBe(isShown)
 })
+
+test('a completion that shares an arrow of a main flow is not called a default branch', () => {
+  const machine = createMachine({
+    meta: { slide: { states: { validating: 'Validate', committing: 'Commit' } } },
+    initial: 'validating',
+    states: {
+      validating: { invoke: { src: 'validate', onDone: 'committing' }, on: { skip: 'committing' } },
+      committing: {},
+    },
+  })
+  const view = createSelectedStepsView(describeStatechart(machine))
+  expect(view?.edges.find(leadsToCommit)?.labels).toEqual(['skip', 'done'])
+})
