@@ -81,3 +81,11 @@ test('the column of names grows with a long name', () => {
   const diagram = { ...createDiagram([]), sections: [{ title: 'Pods', plots: [], lanes: [lane] }] }
   expect(readText(renderTimelineSvg(diagram))).toContain(`|${lane.label}|${lane.detail}`)
 })
+
+test('the bar of an operation is not cut at a comma, which would change its response', () => {
+  const diagram = createDiagram([
+    { label: 'list → apple, banana, cherry', tone: 'impossible', endMs: 6 },
+    { startMs: 6, endMs: 45 },
+  ])
+  expect(readText(renderTimelineSvg(diagram))).not.toMatch(/apple(?!, banana)/)
+})
