@@ -22,3 +22,18 @@ test("a user's controller has a box and its watch, even while it is idle", () =>
     { target: 'Control plane/kube-apiserver', labels: ['watch'] },
   ])
 })
+
+test("kindnet's policy agent has its own name, although the router runs it", () => {
+  const cluster = createCluster({ nodes: 1 })
+  const trace = recordTrace(cluster, () => {
+    cluster.kubectl.apply({
+      apiVersion: 'networking.k8s.io/v1',
+      kind: 'NetworkPolicy',
+      metadata: { name: 'deny' },
+      spec: { podSelector: {} },
+    })
+    cluster.run('1s')
+  })
+  const titles = createArchitectureView(trace).nodes.map(({ title }) => title)
+  expect(titles.filter((title) => /router|policy/.test(title))).toEqual(['kindnet policy agent'])
+})

@@ -2,6 +2,7 @@
 
 import { isContainerRuntimeName } from '#protocol/container-runtimes'
 import { EXTERNAL_SYSTEMS_HOST } from '#protocol/external-system'
+import { ROUTER_ADDRESS } from '#protocol/router'
 import { groupBy } from '#runtime/base/collections'
 import { type StatechartView, type StatechartViewNode, shorten } from '#runtime/diagrams/statechart/view'
 import { formatVersionSuffix } from '../application/pod-versions.ts'
@@ -62,7 +63,14 @@ interface Frame {
   readonly hosts: readonly string[]
 }
 
-const toReplica = (actor: TracedActor): Replica => ({ program: getProgram(getBoxAddress(actor)), host: actor.host })
+/** The router's only children are kindnet's policy agent and its reflectors. */
+const isInPolicyAgent = ({ address, process }: TracedActor): boolean =>
+  process === ROUTER_ADDRESS && address !== process
+
+const toReplica = (actor: TracedActor): Replica => ({
+  program: isInPolicyAgent(actor) ? 'kindnet policy agent' : getProgram(getBoxAddress(actor)),
+  host: actor.host,
+})
 const listHosts = (replicas: readonly Replica[]): string[] => [...new Set(replicas.map(({ host }) => host))]
 const formatHosts = (hosts: readonly string[]): string =>
   hosts.length > MAX_LISTED_HOSTS ? `${hosts.length} hosts` : hosts.join(', ')
