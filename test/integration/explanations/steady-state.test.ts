@@ -1,5 +1,6 @@
 /** Failures in which no object is unhealthy, and containers that the kubelet stops by its own decision. */
 import { expect, test } from 'vitest'
+import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { listChanges } from '#inspection/changes/changes'
@@ -43,7 +44,6 @@ test.each<[string, (cluster: Cluster) => boolean, string | undefined]>([
   ['every', (c) => c.statefulSet('web').pods.every(isNew), 'web-1'],
   ['some', (c) => !c.statefulSet('web').activePods.some(isOld), 'web-1'],
   ['find', (c) => c.get('pods').find(isOld)?.spec.nodeName === 'node-2', 'web-1'],
-  ['filter', (c) => c.get('pods').filter(isOld).length === 0, 'web-1'],
   [
     'filter and every',
     (c) =>
@@ -55,6 +55,8 @@ test.each<[string, (cluster: Cluster) => boolean, string | undefined]>([
   ],
   ['an index', (c) => c.statefulSet('web').pods[1]?.spec.nodeName === 'node-2', 'web-1'],
   ['a name', (c) => c.pod('web-1').restarts === 1, 'web-1'],
+  ['a filter that keeps one pod', (c) => c.get('pods').filter(isOld).length === 3, undefined],
+  ['a filter that keeps all pods', (c) => c.get('pods').filter(Boolean).length === 4, undefined],
   ['a filter that keeps most pods', (c) => c.statefulSet('web').pods.filter(isNew).length === 3, undefined],
   ['a search without a match', (c) => c.get('pods').some(({ metadata }) => metadata.name === 'db'), undefined],
   ['map', (c) => !c.get('pods').map(isOld).includes(true), undefined],
@@ -120,6 +122,18 @@ test.each<[string, (cluster: Cluster) => unknown, string]>([
     run('3m')
   })
   expect(text).toMatch(new RegExp(`began to stop container main of .*: ${reason}`))
+})
+
+test('a failure has the address of the actor that threw', () => {
+  const jam = () => {
+    throw new Error('jammed')
+  }
+  const door = createMachine({ id: 'door', after: { 100: { actions: jam } } })
+  const jamming = scenario('test', {}, ({ cluster, run }) => {
+    cluster.spawn(door, { host: 'node-1' })
+    run('1s')
+  })
+  expect(runScenario(jamming, { cluster: base.fork() }).failures[0]?.reads?.actor).toBe('door/node-1')
 })
 
 test('a container that is stopped at its deadline has the reason, and that of a deleted pod has none', () => {
