@@ -36,7 +36,7 @@ const measureSpan = ({ text, className, colour }: Span): number =>
 /** Splits text into words, each of which stays on one line. A short name and its punctuation are separate spans. */
 function splitIntoWords(phrase: Span, colours: NameColours, maxWidthPx: number): Span[][] {
   const splitWord = (text: string): Span[][] => {
-    const [, before = '', name = '', after = ''] = /^([("]?(?:[\w-]+\/)?)(.*?)([,:;.)"]*)$/.exec(text) ?? []
+    const [, before = '', name = '', after = ''] = /^([("]?(?:[\w-]+\/)?)(.*?)([*,:;.)"]*)$/.exec(text) ?? []
     const colour = phrase.className === 'heading' ? undefined : colours.get(name)
     if (colour) {
       const spans = [

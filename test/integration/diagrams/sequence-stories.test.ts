@@ -250,6 +250,33 @@ test('a postStart hook names its container, and the connections of a container a
   expect(drawSequence(trace, { actors: ['netfilter'] })).toContain('DNAT')
 })
 
+test('a rejected renewal of a Lease is drawn', () => {
+  const rule = { apiGroups: ['*'], apiVersions: ['*'], operations: ['UPDATE'], resources: ['leases'] }
+  const version = 'admissionregistration.k8s.io/v1'
+  const policy = object(version, 'ValidatingAdmissionPolicy', 'deny', {
+    matchConstraints: { resourceRules: [rule] },
+    validations: [{ expression: "object.metadata.name != 'node-1'" }],
+  })
+  const binding = object(version, 'ValidatingAdmissionPolicyBinding', 'deny', {
+    policyName: 'deny',
+    validationActions: ['Deny'],
+  })
+  expect(tell({ steps: [[[policy, binding], '25s']] }).match(/^! .*node-1: update rejected/gm)).toHaveLength(1)
+})
+
+test("an error in a user's controller is drawn", () => {
+  const controller = defineController({
+    for: { group: 'example.com', kind: 'Site' },
+    reconcile(_, { client }) {
+      client.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'default' } })
+    },
+  })
+  const steps: Step[] = [[object('example.com/v1', 'Site', 'blog', {}), '5s']]
+  expect(tell({ options: { nodes: 0, controllers: [controller] }, steps })).toMatch(
+    /^! site-controller .*Site blog: reconcile failed .*already exists/m,
+  )
+})
+
 test("the bookkeeping of a user's controller is drawn", () => {
   const controller = defineController({
     for: { group: 'example.com', kind: 'Site' },

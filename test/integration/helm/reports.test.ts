@@ -34,7 +34,7 @@ test('explanations and diagrams name the command, and nothing shows a stored rel
   const why = formatExplanation(cluster.why('deployment/web'))
   const outputs = [why, drawTimeline(trace), drawSequence(trace, { object: 'deployment/web' })]
   for (const output of outputs) expect(output).toContain('helm install web')
-  expect(drawSequence(trace)).toContain('release web, revision 1: deployed')
+  expect(drawSequence(trace)).toContain('release web, revision 1: status deployed')
   const encoded = cluster.object('secrets', 'sh.helm.release.v1.web.v1')?.data?.['release'] ?? ''
   const shown = [...outputs, JSON.stringify(trace.chunk), filterText(`${encoded} ${atob(encoded)}`)].join()
   for (const secret of ['hunter22', encoded.slice(40, 80), atob(encoded).slice(40, 80)])

@@ -1,6 +1,7 @@
 /**
- * Recognizes the work that lies between two changes: scheduling, CRI calls, hooks, signals, failed probes, back-off and
- * proxy rules. Sequence diagrams show it. Explanations do not, because it is a means and never a cause.
+ * Recognizes the work that lies between two changes: scheduling, CRI calls, hooks, signals, failed probes and
+ * reconciles, back-off and proxy rules. Sequence diagrams show it. Explanations do not, because it is a means and never
+ * a cause.
  */
 
 import { deepEqual } from '#base/collections/equality'
@@ -58,7 +59,7 @@ export function listActivities(
     case 'netfilter':
       return before === undefined ? [] : listRuleChanges(before.context as NodeNetwork, context as NodeNetwork)
     default:
-      return []
+      return listReconcileErrors(record)
   }
 }
 
@@ -106,6 +107,21 @@ function describeHook({ sleep, httpGet }: core.LifecycleHandler = {}): string {
 
 const findEvent = (record: TraceRecord) => findSentEvent<RecordEventMessage>(record, 'event.record')
 
+const listEvents = ({ effects }: TraceRecord): RecordEventMessage[] =>
+  effects.flatMap((effect) =>
+    'event' in effect && effect.event.type === 'event.record' ? (effect.event as RecordEventMessage) : [],
+  )
+
+/** The error of a user's controller need not come from a request, so no change may show it. */
+function listReconcileErrors(record: TraceRecord): Activity[] {
+  const error = listEvents(record).find(({ reason }) => reason === 'ReconcileError')
+  if (error === undefined) return []
+  const { kind, name } = error.involvedObject
+  return [
+    { type: 'reconcile', key: '', label: `${kind} ${name}: reconcile failed`, detail: error.message, isFailure: true },
+  ]
+}
+
 function listPreStopHook(record: TraceRecord, { pod, name }: ContainerKillerInput): Activity[] {
   const hook = { type: 'hook', key: getPodKey(pod), container: name } as const
   if (findEvent(record)?.reason === 'FailedPreStopHook')
@@ -117,10 +133,7 @@ function listPreStopHook(record: TraceRecord, { pod, name }: ContainerKillerInpu
 function listStartActivities(record: TraceRecord, context: PodWorkerContext): Activity[] {
   const key = getPodKey(context.pod)
   const hasStartedHook = hasEntered<typeof podWorkerMachine>(record, 'syncing.startingContainer.runningHook')
-  const events = record.effects.flatMap((effect) =>
-    'event' in effect && effect.event.type === 'event.record' ? (effect.event as RecordEventMessage) : [],
-  )
-  const setbacks = events.flatMap(({ reason, message, involvedObject }): Activity[] => {
+  const setbacks = listEvents(record).flatMap(({ reason, message, involvedObject }): Activity[] => {
     const container = /\{(.*)\}/.exec(involvedObject.fieldPath ?? '')?.[1] ?? ''
     if (reason === 'FailedPostStartHook')
       return [{ type: 'hook', key, container, label: 'postStart hook failed', isFailure: true }]

@@ -4,6 +4,7 @@ import type { Condition } from '#cluster-core/queries/views'
 import type { Deployment, Pod } from '#protocol/objects'
 import type { ClusterTrace } from '../../trace/trace.ts'
 import {
+  isAboutLease,
   isAboutPod,
   isAboutSlice,
   isAboutWorkload,
@@ -44,9 +45,8 @@ function markWorkloadFailure(trace: ClusterTrace, event: SequenceEvent): Sequenc
 
 export function markFailure(trace: ClusterTrace, event: SequenceEvent): SequenceEvent {
   const { topic, readyCount, condition } = event
-  // A heartbeat is routine only until a fault makes it fail.
-  if (topic === 'interception' && event.isFailure && event.key.startsWith('leases.'))
-    return { ...event, isBackground: false }
+  // A heartbeat is routine only until it fails.
+  if (isAboutLease(event) && event.isFailure) return { ...event, isBackground: false }
   if (topic !== 'status' && topic !== 'readiness') return event
   if (isAboutWorkload(event)) return markWorkloadFailure(trace, event)
   if (isAboutSlice(event) && readyCount?.after === 0) return { ...event, isFailure: true }

@@ -12,7 +12,7 @@ import { getName } from './subjects.ts'
 
 interface Name extends Pick<ShortName, 'short' | 'full'> {
   /** The pods of a template share a colour if their workload has several templates. Any other pod has its own. */
-  readonly colourKey: string | undefined
+  readonly colourKey: string
 }
 
 const MAX_LISTED_NAMES = 4
@@ -48,7 +48,7 @@ const getNames = memoizeByTrace((trace): ReadonlyMap<string, Name> => {
     counts.set(template, count)
     names.set(full, { full, short: `${template}${count}`, colourKey: version === undefined ? key : template })
     if (owner?.kind === 'ReplicaSet' && owner.name !== workload)
-      names.set(owner.name, { full: owner.name, short: template, colourKey: version && template })
+      names.set(owner.name, { full: owner.name, short: template, colourKey: template })
   }
   return names
 })
@@ -69,7 +69,6 @@ function listUsedNames(trace: ClusterTrace, texts: readonly string[]): ShortName
   return [...getNames(trace).values()]
     .filter(({ short }) => words.has(short))
     .map(({ short, full, colourKey }) => {
-      if (colourKey === undefined) return { short, full }
       const colourIndex = colours.get(colourKey) ?? colours.size
       colours.set(colourKey, colourIndex)
       return { short, full, colourIndex }

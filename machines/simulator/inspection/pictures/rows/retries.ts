@@ -1,5 +1,5 @@
-/** A controller retries a rejected creation many times a second, between the rows of everything else. */
-import { isIntervention } from './subjects.ts'
+/** A rejected creation or renewal of a Lease is retried many times, between the rows of everything else. */
+import { isAboutLease, isIntervention } from './subjects.ts'
 import type { SequenceEvent } from './types.ts'
 import { formatSpan } from './waits.ts'
 
@@ -10,7 +10,7 @@ export function countRetries(events: readonly SequenceEvent[]): SequenceEvent[] 
   const attemptsById = new Map<number, SequenceEvent[]>()
   for (const event of events) {
     if (isIntervention(event)) attempts.clear()
-    if (event.topic !== 'rejection' || event.verb !== 'create') continue
+    if (event.topic !== 'rejection' || !(event.verb === 'create' || isAboutLease(event))) continue
     const signature = [event.component, event.key, event.label, event.reason].join()
     const series = attempts.get(signature) ?? []
     series.push(event)

@@ -8,6 +8,7 @@ import type { ClusterTrace } from '../../trace/trace.ts'
 import { API_SERVER } from './lanes.ts'
 import {
   getResource,
+  isAboutLease,
   isAboutPod,
   isAboutWorkload,
   isIntervention,
@@ -66,7 +67,7 @@ function isBookkeeping(trace: ClusterTrace, event: SequenceEvent): boolean {
   const resource = getResource(event)
   if (COPIES.has(resource) || topic === 'metadata') return true
   // An API server's Lease only announces its identity.
-  if (resource === 'leases.coordination.k8s.io') return event.component === API_SERVER
+  if (isAboutLease(event)) return event.component === API_SERVER
   if (topic !== 'status' && topic !== 'readiness') return false
   if (isAboutWorkload(event)) return true
   if (isAboutPod(event)) return topic === 'status' ? !event.reason : condition?.status === 'False'

@@ -9,6 +9,7 @@ import { formatEndpointIp, formatNames, shortenNames } from './names.ts'
 import {
   getName,
   getResource,
+  isAboutLease,
   isAboutPod,
   isAboutSlice,
   isAboutWorkload,
@@ -80,7 +81,7 @@ function listReasons(trace: ClusterTrace, group: EventGroup): (string | undefine
   const explained = group.filter(({ reason }) => reason)
   return uniqueBy(explained, (event) =>
     event.reason?.replaceAll(getName(event), '').replaceAll(/(\d+\.){3}\d+/g, ''),
-  ).map((event) => `${formatName(trace, event)}: ${event.reason}`)
+  ).map((event) => [formatName(trace, event), event.reason].filter(Boolean).join(': '))
 }
 
 function listDetails(trace: ClusterTrace, group: EventGroup): Sentence['details'] {
@@ -139,7 +140,7 @@ function listCircumstances(trace: ClusterTrace, event: SequenceEvent): Sentence[
     const { spec, status } = object as ReplicaSet
     return status?.readyReplicas ? [`${status.readyReplicas}/${spec.replicas} ready`] : []
   }
-  if (getResource(event) !== 'leases.coordination.k8s.io') return []
+  if (!isAboutLease(event)) return []
   // The identity of a Kubernetes component is its host and a UUID.
   const [before, after] = [readPreviousSubject(trace, event), object].map(
     (lease) => (lease as Lease | undefined)?.spec?.holderIdentity,
@@ -152,7 +153,7 @@ function listCircumstances(trace: ClusterTrace, event: SequenceEvent): Sentence[
 function describeRelease(trace: ClusterTrace, event: SequenceEvent): Sentence | undefined {
   if (event.component !== 'helm' || !isReleaseKey(event.key) || event.revision?.json === undefined) return undefined
   const { name, version, status } = readSubject(trace, event)?.metadata.labels ?? {}
-  return { label: `release ${name}, revision ${version}: ${status}`, details: ['recorded in a Secret'] }
+  return { label: `release ${name}, revision ${version}: status ${status}`, details: ['recorded in a Secret'] }
 }
 
 function describeWrites(trace: ClusterTrace, group: EventGroup): Sentence {
@@ -186,12 +187,22 @@ function describeRules(trace: ClusterTrace, group: EventGroup): Sentence {
   return { label: `route ${service} → ${formatNames(targets)}`, details }
 }
 
+function hasRunBefore(trace: ClusterTrace, event: SequenceEvent): boolean {
+  const { status } = (readSubject(trace, event) ?? {}) as Partial<Pod>
+  const statuses = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]
+  const { state, lastState } = statuses.find(({ name }) => name === event.container) ?? {}
+  return (state?.running ?? state?.terminated ?? lastState?.terminated) !== undefined
+}
+
 function describeActions(trace: ClusterTrace, group: EventGroup): Sentence {
   const [{ topic, label, isFailure }] = group
   const subject = formatSubject(trace, group)
   if (topic === 'rules') return describeRules(trace, group)
   if (topic === 'cri') return { label, details: [formatHosts(group)] }
-  if (topic === 'start') return { label: `start ${subject}`, details: [formatHosts(group)] }
+  if (topic === 'start') {
+    const isAgain = group.every((event) => hasRunBefore(trace, event))
+    return { label: `start ${subject}${isAgain ? ' again' : ''}`, details: [formatHosts(group)] }
+  }
   if (topic === 'signal' && !isFailure)
     return { label: `stop ${subject}`, details: [`${label} ${formatHosts(group)}`, describeObject(trace, group[0])] }
   if (topic === 'exit')
@@ -207,6 +218,6 @@ export function describeGroup(trace: ClusterTrace, group: EventGroup): { label: 
   const [{ kind, topic }] = group
   const describe = kind === 'write' || topic === 'request' ? describeWrites : describeActions
   const { label, details } = describe(trace, group)
-  const sublabel = shortenNames(trace, details.filter(Boolean).join('; '))
+  const sublabel = shortenNames(trace, details.filter(Boolean).join('; ').replaceAll('.; ', '; '))
   return { label: shortenNames(trace, label), ...(sublabel && { sublabel }) }
 }

@@ -7,6 +7,7 @@ import type { SequenceEvent } from './types.ts'
 
 type Subject = Pick<SequenceEvent, 'key'>
 
+const NODE_LEASES = 'leases.coordination.k8s.io/kube-node-lease/'
 const WORKLOADS = new Set([
   'deployments.apps',
   'replicasets.apps',
@@ -21,6 +22,7 @@ export const getName = ({ key }: Subject): string => key.split('/')[2] ?? ''
 export const isAboutPod = (event: Subject): boolean => getResource(event) === 'pods'
 export const isAboutWorkload = (event: Subject): boolean => WORKLOADS.has(getResource(event))
 export const isAboutSlice = (event: Subject): boolean => getResource(event) === 'endpointslices.discovery.k8s.io'
+export const isAboutLease = (event: Subject): boolean => getResource(event) === 'leases.coordination.k8s.io'
 export const isIntervention = ({ kind }: SequenceEvent): boolean => kind === 'command' || kind === 'fault'
 
 /** Returns the object as the event left it or, if it is gone, as it last was. */
@@ -46,10 +48,10 @@ export function listConditions(object: ApiObject | undefined): readonly Conditio
   return Array.isArray(status?.conditions) ? status.conditions.filter(Boolean) : []
 }
 
-/** Replicas are of one family, and so are all nodes. */
+/** Replicas are of one family, and so are all nodes, and their Leases. */
 export function getFamily(trace: ClusterTrace, event: SequenceEvent): string {
   const resource = getResource(event)
-  if (resource === 'nodes') return resource
+  if (resource === 'nodes' || event.key.startsWith(NODE_LEASES)) return resource
   const owner = isAboutPod(event) ? readSubject(trace, event)?.metadata.ownerReferences?.[0]?.uid : undefined
   return owner ?? event.key
 }

@@ -238,9 +238,9 @@ test.each<[string, (cluster: Cluster) => unknown, number]>([
     small.faults.start('kube-scheduler/cp-1')
     small.run('25s')
   })
-  const { messages } = selectSequence(failover)
+  const { messages } = selectSequence(failover, { actors: ['kube-scheduler'] })
   expect(messages.filter(({ sublabel }) => sublabel?.includes('has expired'))).toHaveLength(expiries)
-  expect(messages.filter(({ label }) => label.startsWith('acquire')).length).toBeLessThanOrEqual(1)
+  expect(messages.filter(({ label }) => label.includes('acquire')).length).toBeLessThanOrEqual(1)
 })
 
 test.each(['containerd', 'cri-o', 'docker'] as const)('the creation of one pod includes etcd and %s', (runtime) => {
