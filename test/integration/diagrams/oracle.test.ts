@@ -1,13 +1,36 @@
 import { expect, test } from 'vitest'
+import { enableHelm } from '#cli/helm/program'
 import { createCluster } from '#cluster/create'
+import { createTempDirectory } from '#test/support/cli'
+import { isHelmInstalled, writeChartOf } from '#test/support/helm'
 import { checkComponentStates } from '#test/support/picture-oracle/component-states'
 import { findWrongPictures } from '#test/support/picture-oracle/rules'
 import { STORIES } from '#test/support/picture-oracle/stories'
 import type { Story } from '#test/support/picture-oracle/types'
+import { skipUnlessInstalled } from '#test/support/prerequisites'
 
+enableHelm()
+const charts = createTempDirectory()
 const booted = createCluster({ nodes: 2, metricsServer: true })
 
 test.each(Object.entries(STORIES))('every picture agrees with the story %s', async (_name, story) => {
+  expect(await findWrongPictures(booted.fork(), story)).toEqual([])
+})
+
+test('every picture agrees with a Helm release that has a hook', async (context) => {
+  skipUnlessInstalled(context, 'helm', isHelmInstalled())
+  const hook = {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'migrate', annotations: { 'helm.sh/hook': 'pre-install,pre-upgrade' } },
+    spec: { restartPolicy: 'Never', containers: [{ name: 'app', image: 'busybox', command: ['sleep', '2'] }] },
+  }
+  const writeChart = (colour: string) =>
+    writeChartOf(charts, [hook, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'web' }, data: { colour } }])
+  const story: Story = (cluster) => {
+    cluster.helm(`install web ${writeChart('red')}`)
+    cluster.helm(`upgrade web ${writeChart('blue')}`)
+  }
   expect(await findWrongPictures(booted.fork(), story)).toEqual([])
 })
 

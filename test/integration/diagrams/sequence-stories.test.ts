@@ -250,6 +250,22 @@ test('a postStart hook names its container, and the connections of a container a
   expect(drawSequence(trace, { actors: ['netfilter'] })).toContain('DNAT')
 })
 
+test('elections and packets are drawn whatever the labels of their messages say', () => {
+  const trace = record({
+    options: { controlPlanes: 3, nodes: 1 },
+    given: [web(1), service('web')],
+    steps: [
+      [(c) => c.traffic('http://web', { perSecond: 0.01 }), '1s'],
+      [(c) => ['cp-1', 'cp-2'].map((host) => c.faults.stop(`etcd/${host}`)), '3s'],
+      [(c) => c.faults.start('etcd/cp-1'), '5s'],
+    ],
+  })
+  const rows = listRows(trace)
+  expect(rows.join()).toMatch(/DNAT.*grant pre-vote.*grant vote/)
+  for (const step of trace.steps) Object.assign(step, { label: 'reworded' })
+  expect(listRows(trace)).toEqual(rows)
+})
+
 test('a rejected renewal of a Lease is drawn', () => {
   const rule = { apiGroups: ['*'], apiVersions: ['*'], operations: ['UPDATE'], resources: ['leases'] }
   const version = 'admissionregistration.k8s.io/v1'
@@ -272,9 +288,9 @@ test("an error in a user's controller is drawn", () => {
     },
   })
   const steps: Step[] = [[object('example.com/v1', 'Site', 'blog', {}), '5s']]
-  expect(tell({ options: { nodes: 0, controllers: [controller] }, steps })).toMatch(
-    /^! site-controller .*Site blog: reconcile failed .*already exists/m,
-  )
+  const trace = record({ options: { nodes: 0, controllers: [controller] }, steps })
+  expect(listRows(trace).join('\n')).toMatch(/^! site-controller .*Site blog: reconcile failed .*already exists/m)
+  expect(selectSequence(trace, { object: 'site/blog' }).messages.some(({ isFailure }) => isFailure)).toBe(true)
 })
 
 test("the bookkeeping of a user's controller is drawn", () => {

@@ -102,8 +102,20 @@ function listChangedWords(before: unknown, after: unknown, name = ''): string[] 
 const findChange = (trace: ClusterTrace, update: Update) =>
   listChanges(trace).find(({ revision }) => revision?.revision === update.revision)
 
+/** Helm's record of a release is told by its status. Helm also saves it around each hook, which gets no row. */
+function findWrongReleaseRow(trace: ClusterTrace, rows: readonly SequenceMessage[], update: Update): string[] {
+  const { name, version, status } = update.after.metadata.labels ?? {}
+  const { step = -1 } = findChange(trace, update) ?? {}
+  const row = rows.find((each) => each.from === 'helm' && listRowSteps(each).includes(step))
+  const isNewStatus = status !== update.before.metadata.labels?.['status']
+  const expected = isNewStatus ? `release ${name}, revision ${version}: status ${status}` : 'no row'
+  const drawn = row?.label ?? 'no row'
+  return drawn === expected ? [] : [`Helm's write at step ${step} has "${drawn}" instead of "${expected}"`]
+}
+
 function findUnnamedFields(trace: ClusterTrace, rows: readonly SequenceMessage[], update: Update): string[] {
   const { before, after } = update
+  if (Reflect.get(after, 'type') === 'helm.sh/release.v1') return findWrongReleaseRow(trace, rows, update)
   const words = [...new Set(listChangedWords(before, after))]
   const subject = `the user's write of ${after.kind} ${after.metadata.name}`
   const change = findChange(trace, update)

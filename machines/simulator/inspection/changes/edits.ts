@@ -53,7 +53,7 @@ function expandField(field: FieldChange): FieldChange[] {
 export const isWithin = ({ path }: FieldChange, parent: string): boolean =>
   path === parent || path.startsWith(`${parent}.`) || path.startsWith(`${parent}[`)
 
-export const listAdded = (before: readonly string[], after: readonly string[]): string[] =>
+const listAdded = (before: readonly string[], after: readonly string[]): string[] =>
   after.filter((item) => !before.includes(item))
 
 export const listTaints = (object: ApiObject) =>

@@ -255,8 +255,11 @@ function findRejection(record: TraceRecord, request: ApiRequest): Action | undef
   const response = findSentEvent<ApiResponse>(record, 'api.response')
   if (response === undefined || response.code < 400 || ROUTINE_ERROR_CODES.has(response.code)) return undefined
   if (!MUTATING_VERBS.has(request.verb)) return undefined
+  const hasName = request.name || getBodyMetadata(request)?.name
+  const generatedName = !hasName && getBodyMetadata(request)?.generateName && response.status?.details?.name
   return {
     type: 'rejection',
+    ...(generatedName && { generatedName }),
     key: getRequestKey(request),
     verb: getVerb(request),
     label: `${getVerb(request)} rejected (${response.code})`,

@@ -116,10 +116,9 @@ const listEvents = ({ effects }: TraceRecord): RecordEventMessage[] =>
 function listReconcileErrors(record: TraceRecord): Activity[] {
   const error = listEvents(record).find(({ reason }) => reason === 'ReconcileError')
   if (error === undefined) return []
-  const { kind, name } = error.involvedObject
-  return [
-    { type: 'reconcile', key: '', label: `${kind} ${name}: reconcile failed`, detail: error.message, isFailure: true },
-  ]
+  const { apiVersion = '', kind = '', namespace = '', name = '' } = error.involvedObject
+  const reconciled = { group: apiVersion.split('/').at(-2) ?? '', kind, namespace, name }
+  return [{ type: 'reconcile', key: '', reconciled, label: 'reconcile failed', detail: error.message, isFailure: true }]
 }
 
 function listPreStopHook(record: TraceRecord, { pod, name }: ContainerKillerInput): Activity[] {
@@ -133,12 +132,13 @@ function listPreStopHook(record: TraceRecord, { pod, name }: ContainerKillerInpu
 function listStartActivities(record: TraceRecord, context: PodWorkerContext): Activity[] {
   const key = getPodKey(context.pod)
   const hasStartedHook = hasEntered<typeof podWorkerMachine>(record, 'syncing.startingContainer.runningHook')
-  const setbacks = listEvents(record).flatMap(({ reason, message, involvedObject }): Activity[] => {
+  const setbacks = listEvents(record).flatMap(({ kind, reason, involvedObject }): Activity[] => {
     const container = /\{(.*)\}/.exec(involvedObject.fieldPath ?? '')?.[1] ?? ''
     if (reason === 'FailedPostStartHook')
       return [{ type: 'hook', key, container, label: 'postStart hook failed', isFailure: true }]
     if (reason !== 'BackOff') return []
-    if (message.includes('pulling')) return [{ type: 'back-off', key, label: 'back off before the next pull' }]
+    // Only the back-off of a restart is a warning.
+    if (kind === 'Normal') return [{ type: 'back-off', key, label: 'back off before the next pull' }]
     const wait = formatDuration(findRestartBackoff(context, container)?.ms ?? 0)
     return [{ type: 'back-off', key, container, label: `back off ${wait} before the restart` }]
   })

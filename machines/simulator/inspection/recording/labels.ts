@@ -39,6 +39,29 @@ export function formatMessageLabel(event: EventObject): string {
   }
 }
 
+const MESSAGE_KINDS = new Map<string, TraceStep['messageKind']>([
+  ['MsgPreVote', 'pre-vote-request'],
+  ['MsgPreVoteResp', 'pre-vote-response'],
+  ['MsgVote', 'vote-request'],
+  ['MsgVoteResp', 'vote-response'],
+  ['MsgHeartbeat', 'raft-heartbeat'],
+  ['MsgApp', 'raft-append'],
+  ['packet', 'packet'],
+  ['packet.reply', 'packet-reply'],
+  ['cri.response', 'cri-response'],
+])
+
+export function findMessageKind(event: EventObject): TraceStep['messageKind'] {
+  if (event.type === 'api.request') return (event as ApiRequest).verb === 'get' ? 'api-get' : undefined
+  if (event.type === 'api.response') {
+    const { code } = event as ApiResponse
+    if (code === 404) return 'api-not-found'
+    return code >= 200 && code < 300 ? 'api-success' : undefined
+  }
+  if (event.type.startsWith('etcd.')) return 'etcd'
+  return event.type.startsWith('cache.') ? 'cache' : MESSAGE_KINDS.get(event.type)
+}
+
 /** Shortens the ID of a container or sandbox in an address to eight digits. */
 export const shortenAddress = (address: string): string => address.replace(/(?<=\/[0-9a-f]{8})[0-9a-f]{56}\b/, '')
 

@@ -100,6 +100,11 @@ function describeEtcdLoss(trace: ClusterTrace, group: EventGroup): string | unde
   return before.leaders.length > 0 && leaders.length === 0 ? 'etcd has lost its leader' : undefined
 }
 
+function describeFaultEnd({ faults }: ClusterTrace, { endedFaultId }: SequenceEvent): string | undefined {
+  const period = faults.findLast((fault) => fault.id === endedFaultId && fault.period)?.period
+  return period && `the fault is over: ${period.text}`
+}
+
 function toBanner(trace: ClusterTrace, group: EventGroup, kind: 'command' | 'fault'): Row {
   const [first] = group
   const { step, atMs, outage } = first
@@ -108,7 +113,7 @@ function toBanner(trace: ClusterTrace, group: EventGroup, kind: 'command' | 'fau
   const row: Row = { step, atMs, from: API_SERVER, to: API_SERVER, kind: isRecovery(first) ? 'recovery' : kind, label }
   if (kind === 'command') return row
   const loss = row.kind === 'fault' && describeEtcdLoss(trace, group)
-  const fault = shortenNames(trace, label.replace(/^fault: end: /, 'the fault is over: '))
+  const fault = shortenNames(trace, describeFaultEnd(trace, first) ?? label)
   return { ...row, label: loss ? `${fault}: ${loss}` : fault }
 }
 

@@ -6,11 +6,9 @@ import { memoizeByTrace } from '../../trace/memoize.ts'
 import type { ClusterTrace, TracedActivity } from '../../trace/trace.ts'
 import { markFailure } from './failures.ts'
 import { USER_LANES } from './lanes.ts'
+import { WORD } from './names.ts'
 import { getName } from './subjects.ts'
 import type { SequenceEvent } from './types.ts'
-
-const GENERATED_SUFFIX_LENGTH = 5
-const QUOTED_NAME = /(?<=")[\w.-]+(?=")/g
 
 function toRequest(trace: ClusterTrace, change: Change): SequenceEvent {
   const { label, verb = label, decisionStep: step } = change
@@ -40,8 +38,7 @@ function listRequests(trace: ClusterTrace, changes: readonly Change[]): Sequence
     if (topic !== 'delete') {
       const isPartOfDeletion = deletions.has(identify(change)) || budgetWrites.get(decisionStep)?.includes(change)
       if (isPartOfDeletion) return []
-      // A removal has a detail if it comes from the removal of a finalizer.
-      const isForced = topic === 'removal' && !change.detail && USER_LANES.includes(change.component)
+      const isForced = topic === 'removal' && !change.removesFinalizers && USER_LANES.includes(change.component)
       return [isForced ? { ...change, topic: 'delete', label: 'delete', detail: 'removed at once' } : change]
     }
     let state = revision?.json === undefined ? '' : 'now Terminating'
@@ -53,13 +50,22 @@ function listRequests(trace: ClusterTrace, changes: readonly Change[]): Sequence
   })
 }
 
+function resolveKey(trace: ClusterTrace, { key, reconciled }: Pick<TracedActivity, 'key' | 'reconciled'>): string {
+  if (reconciled === undefined) return key
+  const { group, kind, namespace, name } = reconciled
+  const resource = [...trace.resources.values()].find((each) => each.group === group && each.kind === kind)
+  return `${resource?.name ?? kind}/${namespace}/${name}`
+}
+
 function toEvent(trace: ClusterTrace, { type, detail, ...activity }: TracedActivity, id: number): SequenceEvent {
-  const { step, key, label } = activity
+  const { step, label } = activity
+  const key = resolveKey(trace, activity)
   const { atMs = 0, actor = -1, sender = -1, cause = -1 } = trace.steps[step] ?? {}
   const { component = '', host = '' } = trace.actors[type === 'rules' ? sender : actor] ?? {}
   return {
     ...activity,
     id,
+    key,
     kind: 'action',
     topic: type,
     atMs,
@@ -76,14 +82,10 @@ function toEvent(trace: ClusterTrace, { type, detail, ...activity }: TracedActiv
 }
 
 /** Each rejected creation gets a new generated name. Its error gets the name of the request, such as `web-5f7-*`. */
-function createNameMasker(changes: readonly Change[]): (event: SequenceEvent) => SequenceEvent {
-  const rejected = new Set(changes.filter(({ topic }) => topic === 'rejection').map(getName))
-  const stored = new Set(changes.filter(({ kind }) => kind === 'write').map(getName))
-  const mask = (word: string): string => {
-    const pattern = `${word.slice(0, -GENERATED_SUFFIX_LENGTH)}*`
-    return pattern !== '*' && rejected.has(pattern) && !stored.has(word) ? pattern : word
-  }
-  return (event) => (event.reason ? { ...event, reason: event.reason.replaceAll(QUOTED_NAME, mask) } : event)
+function createNameMasker({ actions }: ClusterTrace): (event: SequenceEvent) => SequenceEvent {
+  const patterns = new Map(actions.map((action) => [action.generatedName, getName(action)]))
+  const mask = (word: string): string => patterns.get(word) ?? word
+  return (event) => (event.reason ? { ...event, reason: event.reason.replaceAll(WORD, mask) } : event)
 }
 
 /** Lists the changes and the activities of a run, in order. */
@@ -111,5 +113,5 @@ export const listSequenceEvents = memoizeByTrace((trace): readonly SequenceEvent
     .sort((a, b) => a.step - b.step || rank(a) - rank(b))
     .filter(isNew)
     .map((event) => markFailure(trace, event))
-    .map(createNameMasker(changes))
+    .map(createNameMasker(trace))
 })

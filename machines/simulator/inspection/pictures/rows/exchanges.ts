@@ -57,24 +57,25 @@ export function listRaftRows(trace: ClusterTrace): SequenceMessage[] {
   const contacts = new Map<number, number>()
   let hasLostQuorum = false
   for (const step of listSteps(trace, 'etcd')) {
-    const { actor, sender, label, states } = trace.steps[step] as TraceStep
+    const { actor, sender, messageKind, states } = trace.steps[step] as TraceStep
     const contact = contacts.get(actor)
-    const [vote, prefix, isResponse] = /^Msg(Pre)?Vote(Resp)?$/.exec(label) ?? []
-    const isFromLeader = label === 'MsgHeartbeat' || label === 'MsgApp'
+    const isPreVote = messageKind === 'pre-vote-request' || messageKind === 'pre-vote-response'
+    const isVote = isPreVote || messageKind === 'vote-request' || messageKind === 'vote-response'
+    const isFromLeader = messageKind === 'raft-heartbeat' || messageKind === 'raft-append'
     const [previousRole, role] = [trace.getStates(actor, step - 1), states].map(getRaftRole)
     const hasNewRole = previousRole !== undefined && role !== undefined && role !== previousRole
-    const isVote = vote !== undefined
     if ((isVote || hasNewRole) && contact !== undefined && contact >= 0)
       rows.push(toLeaderRow(contact, 'last heartbeat'))
     if (isVote || hasNewRole) contacts.set(actor, -1)
     if (isVote) {
       const { reject } = (trace.getDetails(step).event ?? {}) as { reject?: boolean }
+      const isResponse = messageKind === 'pre-vote-response' || messageKind === 'vote-response'
       const verb = isResponse ? (reject ? 'reject' : 'grant') : 'request'
-      const term = prefix && !reject ? `proposed ${getTerm(step)}` : getTerm(step)
-      rows.push(toArrow(trace, step, `${verb} ${prefix ? 'pre-vote' : 'vote'}`, term))
+      const term = isPreVote && !reject ? `proposed ${getTerm(step)}` : getTerm(step)
+      rows.push(toArrow(trace, step, `${verb} ${isPreVote ? 'pre-vote' : 'vote'}`, term))
     }
     if (isFromLeader && contact === -1)
-      rows.push(toLeaderRow(step, label === 'MsgApp' ? 'append entries' : 'heartbeat'))
+      rows.push(toLeaderRow(step, messageKind === 'raft-append' ? 'append entries' : 'heartbeat'))
     if (isFromLeader && sender >= 0) contacts.set(actor, step)
     if (!hasNewRole) continue
     const { term } = (getActorState(trace, actor, step).context ?? {}) as { term?: number }
@@ -105,7 +106,8 @@ export function listLeaseRows(trace: ClusterTrace): SequenceMessage[] {
     const toRequest = ({ component, host }: Change, step: number, label: string, sublabel: string) =>
       ({ step, atMs: trace.getTimeMs(step), from: `${component}/${host}`, to: API_SERVER, label, sublabel }) as const
     const attempts = (getWriter(takeover)?.steps ?? []).filter(
-      (step) => renewal.step < step && step <= takeover.decisionStep && trace.steps[step]?.label === 'response 200',
+      (step) =>
+        renewal.step < step && step <= takeover.decisionStep && trace.steps[step]?.messageKind === 'api-success',
     )
     const holder = renewal.host === takeover.host ? `an earlier process on ${renewal.host}` : renewal.host
     const toAttempt = (step: number): SequenceMessage => {
@@ -129,8 +131,8 @@ export function listLeaseRows(trace: ClusterTrace): SequenceMessage[] {
 
 /** Returns whether a container passes a packet to a process of its own pod, such as CoreDNS, which needs no lane. */
 function isWithinPod({ steps, actors }: ClusterTrace, step: number): boolean {
-  const { label, sender = -1, actor = -1 } = steps[step] ?? {}
-  return label === 'packet' && actors[sender]?.component === 'container' && actors[actor]?.machine !== 'netfilter'
+  const { messageKind, sender = -1, actor = -1 } = steps[step] ?? {}
+  return messageKind === 'packet' && actors[sender]?.component === 'container' && actors[actor]?.machine !== 'netfilter'
 }
 
 /** Lists the hops of packets, with the address translations between them. */

@@ -6,7 +6,13 @@ import { listFaultRows } from './changes.ts'
 import { createLaneResolver, type LaneResolver, listReplicated, NODE_COMPONENTS, OUTSIDE_LANE } from './lanes.ts'
 
 /** Reads and successful responses, which would double the length of an object's diagram. */
-const ROUTINE_LABEL = /^(get |response (2|404)|etcd\.|cri\.response)/
+const ROUTINE_KINDS = new Set<TraceStep['messageKind']>([
+  'api-get',
+  'api-success',
+  'api-not-found',
+  'etcd',
+  'cri-response',
+])
 
 export function listMessageRows(
   trace: ClusterTrace,
@@ -18,7 +24,7 @@ export function listMessageRows(
   const getActorLane = createActorLaneResolver(trace, getLane)
   const writes = new Map([...trace.objects.values()].flat().map((revision) => [revision.cause, revision]))
   const causes = key === undefined ? undefined : collectCauses(trace, key)
-  const isRoutine = (id: number) => !writes.has(id) && ROUTINE_LABEL.test(trace.steps[id]?.label ?? '')
+  const isRoutine = (id: number) => !writes.has(id) && ROUTINE_KINDS.has(trace.steps[id]?.messageKind)
   const messages = trace.steps.flatMap(({ atMs, isBackground }, id) => {
     const isSelected = isBackground ? background : causes === undefined || (causes.has(id) && !isRoutine(id))
     if (!isSelected || !isInRange(atMs, filter)) return []
@@ -89,7 +95,7 @@ function toMessage(trace: ClusterTrace, id: number, getLane: ActorLaneResolver):
   if (
     origin === undefined ||
     isRelay(sender) ||
-    origin.label.startsWith('cache.') ||
+    origin.messageKind === 'cache' ||
     (sender === undefined && !origin.isRequest)
   )
     return undefined

@@ -1,8 +1,10 @@
 /** Words each row as a short sentence. A shared lane names the node, and the container if its pod has several. */
-import type { Lease, PersistentVolumeClaim, Pod, ReplicaSet } from '#protocol/objects'
+import type { ApiObject, Lease, Node, PersistentVolumeClaim, Pod, ReplicaSet } from '#protocol/objects'
 import { uniqueBy } from '#runtime/base/collections'
 import { findPodVersion } from '../../application/pod-versions.ts'
 import { isReleaseKey } from '../../changes/changes.ts'
+import { describeWrite } from '../../changes/describe-write.ts'
+import { listTaints } from '../../changes/edits.ts'
 import type { Change } from '../../changes/types.ts'
 import type { ClusterTrace } from '../../trace/trace.ts'
 import { formatEndpointIp, formatNames, shortenNames } from './names.ts'
@@ -25,10 +27,7 @@ interface Sentence {
 }
 
 const MAX_LISTED_DETAILS = 3
-const TAINT_DOMAIN = /node\.(cloudprovider\.)?kubernetes\.io\//g
-/** Matches the second `with` in `with web-A1; with web-A2`. */
-const REPEATED_PREPOSITION = /(?<=\b(with|without) \S+); \1(?= )/g
-const ADDRESS_AFTER_NAME = / \([\d.a-f:]+\)/g
+const TAINT_DOMAINS = new Set(['node.kubernetes.io', 'node.cloudprovider.kubernetes.io'])
 
 /** Returns the name of an event's object. A short name needs no namespace, because it is unique. */
 export function formatName(trace: ClusterTrace, event: SequenceEvent): string {
@@ -43,7 +42,8 @@ export function formatName(trace: ClusterTrace, event: SequenceEvent): string {
 /** For example `Pods web-A1, web-A2`. */
 export function formatObjects(trace: ClusterTrace, group: Readonly<EventGroup>): string {
   const names = new Set(group.map((event) => formatName(trace, event)))
-  const [kind] = group[0].objectName.split(' ')
+  const resource = getResource(group[0])
+  const kind = trace.resources.get(resource)?.kind ?? resource
   return `${kind}${names.size > 1 ? 's' : ''} ${formatNames([...names])}`.trim()
 }
 
@@ -79,15 +79,36 @@ export function formatCounts(group: readonly Pick<Change, 'label' | 'readyCount'
 function listReasons(trace: ClusterTrace, group: EventGroup): (string | undefined)[] {
   if (group.every(({ reason }) => reason === group[0].reason)) return [group[0].reason]
   const explained = group.filter(({ reason }) => reason)
-  return uniqueBy(explained, (event) =>
-    event.reason?.replaceAll(getName(event), '').replaceAll(/(\d+\.){3}\d+/g, ''),
-  ).map((event) => [formatName(trace, event), event.reason].filter(Boolean).join(': '))
+  const omitIdentity = (event: SequenceEvent) => {
+    const { podIP = '' } = (readSubject(trace, event) as Pod | undefined)?.status ?? {}
+    return event.reason?.replaceAll(getName(event), '').replaceAll(podIP, '')
+  }
+  return uniqueBy(explained, omitIdentity).map((event) =>
+    [formatName(trace, event), event.reason].filter(Boolean).join(': '),
+  )
+}
+
+/** Names the endpoints that came and went, in order, as in `with web-B1, web-B2; without web-A1`. */
+function listEndpointChanges(trace: ClusterTrace, group: EventGroup): string[] {
+  const phrases: { preposition: string; names: string[] }[] = []
+  const add = (preposition: string, names: readonly string[] = []): void => {
+    if (names.length > 0 && phrases.at(-1)?.preposition !== preposition) phrases.push({ preposition, names: [] })
+    phrases.at(-1)?.names.push(...names.map((name) => shortenNames(trace, name)))
+  }
+  for (const { endpoints } of group) {
+    add('with', endpoints?.added)
+    add('without', endpoints?.removed)
+    add('on', endpoints?.ports)
+  }
+  return phrases.map(({ preposition, names }) => `${preposition} ${formatNames(names)}`)
 }
 
 function listDetails(trace: ClusterTrace, group: EventGroup): Sentence['details'] {
-  const details = [...new Set(group.flatMap(({ detail }) => detail?.replaceAll(ADDRESS_AFTER_NAME, '') || []))]
+  const details = group[0].endpoints
+    ? listEndpointChanges(trace, group)
+    : [...new Set(group.flatMap(({ detail }) => detail || []))]
   const more = details.length - MAX_LISTED_DETAILS
-  const listed = details.slice(0, MAX_LISTED_DETAILS).join('; ').replaceAll(REPEATED_PREPOSITION, ',')
+  const listed = details.slice(0, MAX_LISTED_DETAILS).join('; ')
   return [...listReasons(trace, group), listed, more > 0 && `and ${more} more`]
 }
 
@@ -156,6 +177,21 @@ function describeRelease(trace: ClusterTrace, event: SequenceEvent): Sentence | 
   return { label: `release ${name}, revision ${version}: status ${status}`, details: ['recorded in a Secret'] }
 }
 
+function shortenTaintKeys(node: ApiObject): Node {
+  const taints = listTaints(node).map((taint) => {
+    const [domain = '', key = domain] = taint.key.split('/')
+    return TAINT_DOMAINS.has(domain) ? { ...taint, key } : taint
+  })
+  return { ...(node as Node), spec: { ...(node as Node).spec, taints } }
+}
+
+/** The taints that Kubernetes sets need no domain. */
+function describeTaints(trace: ClusterTrace, event: SequenceEvent): string {
+  const before = readPreviousSubject(trace, event)
+  const after = readSubject(trace, event)
+  return before && after ? describeWrite(shortenTaintKeys(before), shortenTaintKeys(after)).label : event.label
+}
+
 function describeWrites(trace: ClusterTrace, group: EventGroup): Sentence {
   const [first] = group
   const { topic, label, scale } = first
@@ -170,10 +206,11 @@ function describeWrites(trace: ClusterTrace, group: EventGroup): Sentence {
   }
   if (topic === 'create' || topic === 'delete')
     return { label: `${label} ${objects}`, details: [describeObject(trace, first), ...details] }
-  if (topic === 'request' || (topic === 'removal' && !first.detail)) return { label: `${label} ${objects}`, details }
+  if (topic === 'request' || (topic === 'removal' && !first.removesFinalizers))
+    return { label: `${label} ${objects}`, details }
   const showsTrend = first.readyCount !== undefined && (group.length > 1 || !isAboutWorkload(first))
   let predicate = showsTrend ? formatCounts(group) : label
-  if (first.taints !== undefined && !first.isUserEdit) predicate = label.replaceAll(TAINT_DOMAIN, '')
+  if (first.taints !== undefined && !first.isUserEdit) predicate = describeTaints(trace, first)
   return { label: describeClaimUpdate(trace, first) ?? `${formatSubject(trace, group)}: ${predicate}`, details }
 }
 
@@ -214,10 +251,16 @@ function describeActions(trace: ClusterTrace, group: EventGroup): Sentence {
   return { label: subject === '' ? label : `${subject}: ${label}`, details: listDetails(trace, group) }
 }
 
+/** A full stop needs no semicolon after it. */
+function joinDetails(details: Sentence['details']): string {
+  const parts = details.flatMap((detail) => detail || [])
+  return parts.map((part, i) => (i === parts.length - 1 || part.endsWith('.') ? part : `${part};`)).join(' ')
+}
+
 export function describeGroup(trace: ClusterTrace, group: EventGroup): { label: string; sublabel?: string } {
   const [{ kind, topic }] = group
   const describe = kind === 'write' || topic === 'request' ? describeWrites : describeActions
   const { label, details } = describe(trace, group)
-  const sublabel = shortenNames(trace, details.filter(Boolean).join('; ').replaceAll('.; ', '; '))
+  const sublabel = shortenNames(trace, joinDetails(details))
   return { label: shortenNames(trace, label), ...(sublabel && { sublabel }) }
 }

@@ -60,8 +60,8 @@ const listPeriodRows = (trace: ClusterTrace, results: readonly TracedTrafficResu
 /** The requests of programs are drawn from pod to pod, and a few others hop by hop. */
 export function listNetworkRows(trace: ClusterTrace, filter: RunFilter, firstStep: number): Row[] {
   const requests = listRequestRows(trace, (atMs) => atMs >= trace.getTimeMs(firstStep) && isInRange(atMs, filter))
-  const packets = trace.steps.flatMap(({ label, atMs }, step) =>
-    (label === 'packet' || label === 'packet.reply') && isInRange(atMs, filter) ? step : [],
+  const packets = trace.steps.flatMap(({ messageKind, atMs }, step) =>
+    (messageKind === 'packet' || messageKind === 'packet-reply') && isInRange(atMs, filter) ? step : [],
   )
   const results = trace.trafficResults.filter(
     ({ step }) => step >= firstStep && isInRange(trace.getTimeMs(step), filter),
