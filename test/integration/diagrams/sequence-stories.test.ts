@@ -1,12 +1,14 @@
 /** Ordinary runs make short sequence diagrams, which still have every failure. */
 import { expect, test } from 'vitest'
+import { setup } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { drawSequence } from '#inspection/pictures/draw'
 import { selectSequence } from '#inspection/pictures/sequence'
 import { recordTrace } from '#inspection/recording/recorder'
 import type { ClusterTrace } from '#inspection/trace/trace'
-import { defineController } from '#machines/index'
+import { defineController, fromClient } from '#machines/index'
+import { findWrongRows } from '#test/support/picture-oracle/sequence-rows'
 
 const object = (apiVersion: string, kind: string, name: string, spec: object) => ({
   apiVersion,
@@ -266,6 +268,44 @@ test('elections and packets are drawn whatever the labels of their messages say'
   expect(listRows(trace)).toEqual(rows)
 })
 
+test('init containers, the delay of a probe and the end of traffic are named', () => {
+  const readinessProbe = { ...check, initialDelaySeconds: 4 }
+  const initContainers = [{ name: 'fetch', image: 'busybox', command: ['true'] }]
+  const sendTraffic = (c: Cluster) => {
+    const traffic = c.traffic('http://web', { perSecond: 5 })
+    c.run('3s')
+    traffic.stop()
+  }
+  const wiki = deployment('wiki', 1, { readinessProbe }, { initContainers })
+  expect(
+    tell({
+      given: [web(1), service('web')],
+      steps: [
+        [sendTraffic, '1s'],
+        [wiki, '15s'],
+      ],
+    }),
+  ).toMatch(/stops its traffic to web.*start init container fetch.*the readiness probe waits 4s/s)
+})
+
+test('the states of a spawned machine lead to its write', () => {
+  const create = fromClient((client) => {
+    client.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'late', namespace: 'default' } })
+  })
+  const machine = setup({ actors: { create } }).createMachine({
+    id: 'writer',
+    initial: 'idle',
+    states: {
+      idle: { after: { 1000: 'waiting' } },
+      waiting: { after: { 5000: 'writing' } },
+      writing: { invoke: { src: 'create' } },
+    },
+  })
+  const trace = record({ steps: [[(c) => c.spawn(machine, { host: 'node-1' }), '7s']] })
+  expect(listRows(trace).join()).toMatch(/enter state waiting.*5s later.*enter state writing.*create ConfigMap late/)
+  expect(findWrongRows(trace, selectSequence(trace))).toEqual([])
+})
+
 test('a rejected renewal of a Lease is drawn', () => {
   const rule = { apiGroups: ['*'], apiVersions: ['*'], operations: ['UPDATE'], resources: ['leases'] }
   const version = 'admissionregistration.k8s.io/v1'
@@ -289,7 +329,9 @@ test("an error in a user's controller is drawn", () => {
   })
   const steps: Step[] = [[object('example.com/v1', 'Site', 'blog', {}), '5s']]
   const trace = record({ options: { nodes: 0, controllers: [controller] }, steps })
-  expect(listRows(trace).join('\n')).toMatch(/^! site-controller .*Site blog: reconcile failed .*already exists/m)
+  expect(listRows(trace).join('\n')).toMatch(
+    /^! site-controller .*Site blog: reconcile failed .*response 409.*already exists/m,
+  )
   expect(selectSequence(trace, { object: 'site/blog' }).messages.some(({ isFailure }) => isFailure)).toBe(true)
 })
 

@@ -40,7 +40,7 @@ import { findHelmStart, formatKubectlCommand, isKubectlCommand } from './labels.
 type Action = Omit<TracedAction, 'step'>
 
 /** Clients expect these responses, and retry or move on. */
-const ROUTINE_ERROR_CODES = new Set([404, 409, 410])
+export const ROUTINE_ERROR_CODES = new Set([404, 409, 410])
 
 export const getPodKey = ({ metadata }: Pod): string => `pods/${metadata.namespace}/${metadata.name}`
 

@@ -18,6 +18,7 @@ import type { PodWorkerContext } from '#node/kubelet/pod/worker'
 import type { podWorkerMachine } from '#node/kubelet/pod-worker'
 import { getProbeSpec, type ProbeState } from '#node/kubelet/probe/probe-state'
 import type { containerMachine } from '#node/workload/container'
+import type { ApiResponse } from '#protocol/api'
 import type { RecordEventMessage } from '#protocol/cache'
 import type { CriRequest } from '#protocol/cri'
 import type { ContainerKillerInput, ImagePullRequest, ProbeResultUpdate, ProbeWorkerInput } from '#protocol/kubelet'
@@ -26,7 +27,7 @@ import { hasEntered } from '#protocol/states'
 import type { ContainerExited, ContainerInput } from '#protocol/workload'
 import type { ActorStepSnapshots, TraceRecord } from '#runtime/actor-system/trace'
 import type { TracedActivity } from '../trace/trace.ts'
-import { findSentEvent, getPodKey } from './actions.ts'
+import { findSentEvent, getPodKey, ROUTINE_ERROR_CODES } from './actions.ts'
 
 type Activity = Omit<TracedActivity, 'step'>
 
@@ -118,7 +119,11 @@ function listReconcileErrors(record: TraceRecord): Activity[] {
   if (error === undefined) return []
   const { apiVersion = '', kind = '', namespace = '', name = '' } = error.involvedObject
   const reconciled = { group: apiVersion.split('/').at(-2) ?? '', kind, namespace, name }
-  return [{ type: 'reconcile', key: '', reconciled, label: 'reconcile failed', detail: error.message, isFailure: true }]
+  const code = record.event.type === 'api.response' ? (record.event as ApiResponse).code : 0
+  // Otherwise the error would seem to belong to the write in the row above.
+  const prefix = ROUTINE_ERROR_CODES.has(code) ? `a request that is not drawn got the response ${code}; ` : ''
+  const label = 'reconcile failed and is queued again'
+  return [{ type: 'reconcile', key: '', reconciled, label, detail: prefix + error.message, isFailure: true }]
 }
 
 function listPreStopHook(record: TraceRecord, { pod, name }: ContainerKillerInput): Activity[] {

@@ -48,6 +48,7 @@ const MESSAGE_KINDS = new Map<string, TraceStep['messageKind']>([
   ['MsgApp', 'raft-append'],
   ['packet', 'packet'],
   ['packet.reply', 'packet-reply'],
+  ['traffic.stop', 'traffic-stop'],
   ['cri.response', 'cri-response'],
 ])
 

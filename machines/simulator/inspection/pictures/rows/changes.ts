@@ -14,6 +14,7 @@ import { listLeaseRows, listRaftRows } from './exchanges.ts'
 import { listExternalCallRows } from './external-calls.ts'
 import { getSignature, groupEvents } from './groups.ts'
 import { API_SERVER, CONTAINER_LANE, createLaneResolver, type LaneResolver, listReplicated } from './lanes.ts'
+import { listMachineStateRows } from './machine-states.ts'
 import { countRetries } from './retries.ts'
 import { selectEvents } from './selection.ts'
 import { isIntervention } from './subjects.ts'
@@ -104,6 +105,7 @@ export function listChangeRows(
     ...listScenarioRows(trace, key).filter(isShown),
     ...calls.responses,
     ...(isClassic ? listWatchRows(trace, events, reactions, getLane) : []),
+    ...listMachineStateRows(trace, drawn, getLane).filter(isShown),
     ...rows.flatMap((row) => addCommandFailure(trace, row)).filter(isShown),
     ...calls.requests,
     ...elections,

@@ -31,7 +31,27 @@ function summarizeRows(rows: readonly Row[]): string[] {
   return [subjects && `for ${subjects}`, results.size > 0 ? `ending with ${formatNames([...results.values()])}` : '']
 }
 
-function toFoldRow(rows: readonly Row[], { start, end, rounds }: Fold): SequenceMessage {
+/** Names the failures among the repeated steps that do not recur. `failures` has the drawn ones by their numbers. */
+function describeAbsentFailures(
+  hidden: readonly Row[],
+  failures: ReadonlyMap<number, Row>,
+  first: number,
+  last: number,
+): string {
+  // A failure is certainly absent if nothing fails between its lanes.
+  const identify = ({ from, to }: Row): string => `${from} ${to}`
+  const recurring = new Set(hidden.filter(({ isFailure }) => isFailure).map(identify))
+  const numbers = [...failures].flatMap(([number, row]) =>
+    first <= number && number <= last && !recurring.has(identify(row)) ? `${number}` : [],
+  )
+  return numbers.length === 0 ? '' : `without ${numbers.length === 1 ? 'step' : 'steps'} ${formatNames(numbers)}`
+}
+
+function toFoldRow(
+  rows: readonly Row[],
+  { start, end, rounds }: Fold,
+  failures: ReadonlyMap<number, Row>,
+): SequenceMessage {
   const hidden = rows.slice(start, end)
   const { step, atMs, to } = rows[start] as Row
   const first = rounds.reduce((lowest, { repeats }) => Math.min(lowest, repeats[0]), Infinity)
@@ -42,6 +62,7 @@ function toFoldRow(rows: readonly Row[], { start, end, rounds }: Fold): Sequence
   const again = first === last ? `Step ${first} again, ${hidden.length} times` : `Steps ${range} again${times}`
   const label = isExact ? again : `${hidden.length} more steps like ${range}`
   const details = isExact && rounds.length === 1 ? [describeRenaming(rounds[0])] : summarizeRows(hidden)
+  if (!isExact) details.push(describeAbsentFailures(hidden, failures, first, last))
   const spanMs = (hidden.at(-1)?.atMs ?? atMs) - atMs
   const sublabel = [spanMs >= MIN_WAIT_MS && `over ${formatSpan(spanMs)}`, ...details].filter(Boolean).join('; ')
   const folded = hidden.map(toMessage)
@@ -79,12 +100,14 @@ export function foldRows(trace: ClusterTrace, rows: readonly Row[]): SequenceMes
   const subjects = rows.flatMap(({ facts }) => facts?.subjects ?? [])
   const finder = new RepetitionFinder(rows, new Set([...subjects, ...trace.actors.map(({ host }) => host)]))
   const parts: (SequenceMessage | Fold)[] = []
+  const failures = new Map<number, Row>()
   let fold: Fold | undefined
   for (const [index, row] of rows.entries()) {
     if (fold !== undefined && index < fold.end) continue
     const repetition = finder.find(index)
     if (repetition === undefined) {
       const number = finder.markDrawn(index)
+      if (row.isFailure && number !== undefined) failures.set(number, row)
       parts.push({ ...toMessage(row), ...(number !== undefined && { number }) })
     } else if (fold?.end === index) {
       fold.rounds.push(repetition)
@@ -94,5 +117,5 @@ export function foldRows(trace: ClusterTrace, rows: readonly Row[]): SequenceMes
       parts.push(fold)
     }
   }
-  return referToErrors(parts.map((part) => ('rounds' in part ? toFoldRow(rows, part) : part)))
+  return referToErrors(parts.map((part) => ('rounds' in part ? toFoldRow(rows, part, failures) : part)))
 }

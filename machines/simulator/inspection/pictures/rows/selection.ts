@@ -2,7 +2,7 @@
 import type { Autoscaler } from '#api/printers/autoscaler-row'
 import type { ApiObject, Pod } from '#protocol/objects'
 import { findWorkloadKey } from '../../application/workloads.ts'
-import { isReleaseKey } from '../../changes/changes.ts'
+import { isReleaseKey, listChanges } from '../../changes/changes.ts'
 import { getBoxAddress } from '../../summaries/processes.ts'
 import type { ClusterTrace } from '../../trace/trace.ts'
 import { API_SERVER } from './lanes.ts'
@@ -56,10 +56,28 @@ function isRoutineAction({ topic, call }: SequenceEvent): boolean {
   return call === 'RunPodSandbox' || ['scheduling', 'kill', 'back-off', 'pull', 'probe'].includes(topic)
 }
 
-/** An autoscaler reports every new measurement, but decides only on its replicas and on what limits them. */
+/** An autoscaler reports every measurement. What matters is its replicas, their limits, and the side of the target. */
 function summarizeAutoscaler(object: ApiObject | undefined): string {
+  const { spec, status } = (object ?? {}) as Partial<Autoscaler>
   const reasons = listConditions(object).map(({ reason }) => reason)
-  return [(object as Autoscaler | undefined)?.status?.desiredReplicas, ...reasons].join()
+  const isAboveTarget = spec?.metrics?.some(({ resource }, i) => {
+    const utilization = status?.currentMetrics?.[i]?.resource?.current.averageUtilization ?? 0
+    return utilization > (resource?.target.averageUtilization ?? Infinity)
+  })
+  return [status?.desiredReplicas, isAboveTarget, ...reasons].join()
+}
+
+/** Collects the rules that a routine write has changed without changing where they lead. */
+function collectRepeatedRules(trace: ClusterTrace, events: readonly SequenceEvent[]): Set<SequenceEvent> {
+  const routes = new Map<string, string>()
+  const repeated = new Set<SequenceEvent>()
+  for (const event of events.filter(({ topic }) => topic === 'rules')) {
+    const subject = `${event.host} ${event.key}`
+    const route = `${event.endpointIps} ${event.reason}`
+    if (routes.get(subject) === route && listChanges(trace)[event.cause]?.isBackground) repeated.add(event)
+    routes.set(subject, route)
+  }
+  return repeated
 }
 
 function isBookkeeping(trace: ClusterTrace, event: SequenceEvent): boolean {
@@ -126,6 +144,7 @@ export function selectEvents(
   isRequested: (event: SequenceEvent) => boolean,
 ): Set<SequenceEvent> {
   const prompt = collectPromptEvents(events)
+  const repeatedRules = collectRepeatedRules(trace, events)
   const outcomes = collectOutcomes(events)
   const preconditions = collectPreconditions(trace, events)
   const identify = ({ component, key }: SequenceEvent): string => `${component} ${key}`
@@ -137,7 +156,7 @@ export function selectEvents(
     if (event.isBackground || event.isBelowThreshold || isReleaseProgress(trace, event)) return false
     if (event.condition?.type === 'DisruptionTarget' && explainedDeletions.has(identify(event))) return false
     if (event.isFailure || outcomes.has(event) || isUserWrite(trace, event)) return true
-    if (API_SERVICE_KEYS.has(event.key)) return false
+    if (API_SERVICE_KEYS.has(event.key) || repeatedRules.has(event)) return false
     if (event.kind !== 'write') return !isRoutineAction(event) && !prompt.has(event)
     const isCause = [...(deciders.get(event.id) ?? [])].some((component) => component !== event.component)
     return isCause || !isBookkeeping(trace, event)

@@ -1,5 +1,5 @@
 /** Words each row as a short sentence. A shared lane names the node, and the container if its pod has several. */
-import type { ApiObject, Lease, Node, PersistentVolumeClaim, Pod, ReplicaSet } from '#protocol/objects'
+import type { ApiObject, Job, Lease, Node, PersistentVolumeClaim, Pod, ReplicaSet } from '#protocol/objects'
 import { uniqueBy } from '#runtime/base/collections'
 import { findPodVersion } from '../../application/pod-versions.ts'
 import { isReleaseKey } from '../../changes/changes.ts'
@@ -55,12 +55,17 @@ function formatSubject(trace: ClusterTrace, group: EventGroup): string {
   const names = formatNames(group.map((event) => formatName(trace, event)))
   const { containers, initContainers = [], ephemeralContainers = [] } = pod.spec
   const hasSeveral = containers.length + initContainers.length + ephemeralContainers.length > 1
-  return hasSeveral && first.container ? `container ${first.container} of ${names}` : names
+  const init = initContainers.find(({ name }) => name === first.container)
+  const role = init?.restartPolicy === 'Always' ? 'sidecar' : 'init'
+  const noun = init === undefined ? 'container' : `${role} container`
+  return hasSeveral && first.container ? `${noun} ${first.container} of ${names}` : names
 }
 
-function formatHosts(group: EventGroup): string {
+function formatHosts(group: EventGroup, preposition = 'on'): string {
   const hosts = [...new Set(group.map(({ host }) => host))]
-  return hosts.length > MAX_LISTED_DETAILS ? `on ${hosts.length} nodes` : `on ${formatNames(hosts)}`
+  return hosts.length > MAX_LISTED_DETAILS
+    ? `${preposition} ${hosts.length} nodes`
+    : `${preposition} ${formatNames(hosts)}`
 }
 
 /** Gives the count before the first write, wherever it turned, and after the last, as in `3 → 2 → 4 ready endpoints`. */
@@ -122,6 +127,8 @@ function formatBindings(trace: ClusterTrace, group: EventGroup): string {
 /** Gives the size of a workload, and the template of a pod whose name does not tell it. */
 function describeObject(trace: ClusterTrace, event: SequenceEvent): string | undefined {
   if (isAboutWorkload(event) && event.topic === 'create') {
+    if (getResource(event) === 'jobs.batch')
+      return `backoffLimit: ${(readSubject(trace, event) as Job).spec.backoffLimit}`
     const { replicas } = (readSubject(trace, event) as ReplicaSet).spec
     return replicas === undefined ? undefined : `replicas: ${replicas}`
   }
@@ -156,6 +163,8 @@ function listCircumstances(trace: ClusterTrace, event: SequenceEvent): Sentence[
   }
   if (topic === 'delete' && component === 'garbage-collector-controller')
     return (object.metadata.ownerReferences ?? []).map(({ kind, name }) => `owned by ${kind} ${name}`)
+  if (isAboutPod(event) && event.phase === 'Succeeded' && object.metadata.deletionTimestamp)
+    return ['it exited with code 0 during its deletion']
   if (event.isNewTemplate) return [usesRecreate(trace, event) && 'strategy: Recreate']
   if (isAboutWorkload(event) && condition?.type === 'Progressing') {
     const { spec, status } = object as ReplicaSet
@@ -217,7 +226,7 @@ function describeWrites(trace: ClusterTrace, group: EventGroup): Sentence {
 function describeRules(trace: ClusterTrace, group: EventGroup): Sentence {
   const [{ endpointIps, step, reason }] = group
   const service = formatObjects(trace, group)
-  const details = [reason, formatHosts(group)]
+  const details = [reason, formatHosts(group, endpointIps?.length ? 'in the rules of' : 'on')]
   if (endpointIps === undefined) return { label: `remove the rules of ${service}`, details }
   if (endpointIps.length === 0) return { label: `${service} has no endpoints: refuse connections`, details }
   const targets = endpointIps.map((ip) => formatEndpointIp(trace, ip, step))
@@ -231,6 +240,23 @@ function hasRunBefore(trace: ClusterTrace, event: SequenceEvent): boolean {
   return (state?.running ?? state?.terminated ?? lastState?.terminated) !== undefined
 }
 
+/** Names the claims that the containers mount, and the delay that keeps them from being ready. */
+function describeStart(trace: ClusterTrace, group: EventGroup): string[] {
+  const claims: string[] = []
+  let delay = 0
+  for (const event of group) {
+    const { containers = [], volumes = [] } = (readSubject(trace, event) as Pod | undefined)?.spec ?? {}
+    const container = containers.find(({ name }) => name === event.container)
+    const mounted = volumes.filter(({ name }) => container?.volumeMounts?.some((mount) => mount.name === name))
+    claims.push(...mounted.flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []))
+    delay = container?.readinessProbe?.initialDelaySeconds ?? 0
+  }
+  return [
+    claims.length > 0 ? `mounts ${formatNames(claims)}` : '',
+    delay > 0 ? `the readiness probe waits ${delay}s` : '',
+  ]
+}
+
 function describeActions(trace: ClusterTrace, group: EventGroup): Sentence {
   const [{ topic, label, isFailure }] = group
   const subject = formatSubject(trace, group)
@@ -238,7 +264,10 @@ function describeActions(trace: ClusterTrace, group: EventGroup): Sentence {
   if (topic === 'cri') return { label, details: [formatHosts(group)] }
   if (topic === 'start') {
     const isAgain = group.every((event) => hasRunBefore(trace, event))
-    return { label: `start ${subject}${isAgain ? ' again' : ''}`, details: [formatHosts(group)] }
+    return {
+      label: `start ${subject}${isAgain ? ' again' : ''}`,
+      details: [formatHosts(group), ...describeStart(trace, group)],
+    }
   }
   if (topic === 'signal' && !isFailure)
     return { label: `stop ${subject}`, details: [`${label} ${formatHosts(group)}`, describeObject(trace, group[0])] }

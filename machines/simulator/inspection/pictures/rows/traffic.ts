@@ -1,6 +1,6 @@
 /** Draws requests over the network. Continuous traffic would bury the changes, so it is summarized. */
 import { groupBy } from '#runtime/base/collections'
-import { findOrigin } from '../../changes/changes.ts'
+import { findOrigin, listChanges } from '../../changes/changes.ts'
 import { isInRange, type RunFilter } from '../../changes/run-filter.ts'
 import { listRequestRows } from '../../trace/program-requests.ts'
 import type { ClusterTrace, TracedTrafficResult } from '../../trace/trace.ts'
@@ -8,7 +8,7 @@ import { listPacketRows } from './exchanges.ts'
 import { CLIENT_LANE } from './lanes.ts'
 import { shortenNames } from './names.ts'
 import type { Row } from './types.ts'
-import { formatSpan } from './waits.ts'
+import { formatSpan, MIN_WAIT_MS } from './waits.ts'
 
 const MAX_PACKET_STEPS = 40
 /** With fewer successes than this between them, two failures belong to one outage. */
@@ -57,6 +57,20 @@ const listPeriodRows = (trace: ClusterTrace, results: readonly TracedTrafficResu
     i > 0 && period[0].counter === 'succeeded' ? toRecoveryRow(trace, period) : toPeriodRow(trace, period),
   )
 
+/** Marks the last request of traffic that is stopped while the cluster goes on changing. */
+function listStopRows(trace: ClusterTrace): Row[] {
+  const lastChangeMs = listChanges(trace).findLast(({ isBackground }) => !isBackground)?.atMs ?? 0
+  const lastResults = new Map(trace.trafficResults.map((result) => [trace.steps[result.step]?.actor, result]))
+  const stopped = new Set(
+    trace.steps.filter(({ messageKind }) => messageKind === 'traffic-stop').map(({ actor }) => actor),
+  )
+  return [...lastResults].flatMap(([actor = -1, { step, target }]) => {
+    const atMs = trace.getTimeMs(step)
+    if (!stopped.has(actor) || lastChangeMs - atMs < MIN_WAIT_MS) return []
+    return { step, atMs, from: CLIENT_LANE, to: CLIENT_LANE, label: `a client stops its traffic to ${target}` }
+  })
+}
+
 /** The requests of programs are drawn from pod to pod, and a few others hop by hop. */
 export function listNetworkRows(trace: ClusterTrace, filter: RunFilter, firstStep: number): Row[] {
   const requests = listRequestRows(trace, (atMs) => atMs >= trace.getTimeMs(firstStep) && isInRange(atMs, filter))
@@ -67,6 +81,7 @@ export function listNetworkRows(trace: ClusterTrace, filter: RunFilter, firstSte
     ({ step }) => step >= firstStep && isInRange(trace.getTimeMs(step), filter),
   )
   const periods = groupBy(results, ({ target }) => target).flatMap((each) => listPeriodRows(trace, each))
+  const stops = listStopRows(trace).filter(({ step, atMs }) => step >= firstStep && isInRange(atMs, filter))
   const showsHops =
     filter.actors?.includes(CLIENT_LANE) || (requests.length === 0 && packets.length <= MAX_PACKET_STEPS)
   const hops = showsHops ? listPacketRows(trace, packets) : []
@@ -74,5 +89,5 @@ export function listNetworkRows(trace: ClusterTrace, filter: RunFilter, firstSte
   const isRoutine = ({ step, isFailure }: Row): boolean => !isFailure && findOrigin(trace, step)?.topic === 'start'
   const arrows = showsHops && (filter.actors !== undefined || !hops.every(isRoutine)) ? hops : requests
   // A request that times out has no arrow for its failure.
-  return [...arrows, ...periods.filter(({ isFailure }) => isFailure || arrows.length === 0)]
+  return [...arrows, ...[...periods, ...stops].filter(({ isFailure }) => isFailure || arrows.length === 0)]
 }

@@ -217,7 +217,7 @@ test('a change that arrives during a sync of kube-proxy prompts the next one, an
   })
   const { messages } = selectSequence(served)
   expect(messages.filter(({ to }) => to === 'kube-proxy').map(({ label, sublabel }) => `${label} ${sublabel}`)).toEqual(
-    ['Service web has no endpoints: refuse connections on node-1', 'route Service web → web-A1 on node-1'],
+    ['Service web has no endpoints: refuse connections on node-1', 'route Service web → web-A1 in the rules of node-1'],
   )
   expect(messages.map(({ label }) => label)).toContain('hooked: postStart hook: GET /<redacted>')
 })
