@@ -84,7 +84,8 @@ export const jobApplication = defineApplication('jobs', {}, ({ apply, run, event
   const jobs = [
     createJob('plain', { completions: 4, parallelism: 2 }),
     createJob('indexed', { completions: 3, completionMode: 'Indexed' }, { restartPolicy: 'OnFailure' }),
-    createJob('with-sidecar', { completions: 2 }, { initContainers: [SIDECAR] }),
+    // With `Never`, upstream's `computePodActions` gives no new sandbox to a pod that loses power after its sidecar starts.
+    createJob('with-sidecar', { completions: 2 }, { initContainers: [SIDECAR], restartPolicy: 'OnFailure' }),
   ]
   for (const job of jobs) {
     apply(job)
