@@ -39,10 +39,19 @@ const FLOW_STYLES = [
   { ...COMPACT, isNarrow: true, textWidthPx: 70, placement: 'SIMPLE' },
 ]
 
+/** Whether the full chart is too large to show all levels, so that its layout depends on the states to reveal. */
+export const isDrawnByLevel = (statechart: Statechart, focus: string): boolean =>
+  createStatechartView(statechart, { focus, namesAllEvents: true }).nodes.length > MAX_NODES
+
 /** Lays out all levels below `focus`, in the style that has to be reduced least to fit into `panel`. */
-async function layoutStatechartToFit(statechart: Statechart, focus: string, panel: Size): Promise<StatechartLayout> {
+async function layoutStatechartToFit(
+  statechart: Statechart,
+  focus: string,
+  panel: Size,
+  revealed: readonly string[],
+): Promise<StatechartLayout> {
+  if (isDrawnByLevel(statechart, focus)) return layoutStatechart(statechart, { focus, namesAllEvents: true, revealed })
   const view = createStatechartView(statechart, { focus, namesAllEvents: true })
-  if (view.nodes.length > MAX_NODES) return layoutStatechart(statechart, { focus, namesAllEvents: true })
   return layoutViewToFit(view, getRoomAboveNotes(view, panel))
 }
 
@@ -104,15 +113,19 @@ export async function chooseChartForm(statechart: Statechart, focus: string, pan
   return 'outline'
 }
 
-/** @param taken The ids of the transitions that an outline labels. */
+/**
+ * @param taken The ids of the transitions that an outline labels.
+ * @param revealed The paths of the states that a full chart shows, however large the machine is.
+ */
 export async function layoutChartForm(
   statechart: Statechart,
   focus: string,
   form: ChartForm,
   panel: Size,
   taken: readonly number[],
+  revealed: readonly string[] = [],
 ): Promise<StatechartLayout> {
-  if (form === 'full') return layoutStatechartToFit(statechart, focus, panel)
+  if (form === 'full') return layoutStatechartToFit(statechart, focus, panel, revealed)
   const flow = form === 'flow' && findMainFlow(statechart, focus)
   if (flow) return layoutFlowToFit(flow, panel)
 

@@ -1,7 +1,13 @@
 import type { ComponentChildren, RefObject } from 'preact'
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
-import { type ChartForm, chooseChartForm, findMainFlow, layoutChartForm } from '#runtime/diagrams/statechart/fit'
+import {
+  type ChartForm,
+  chooseChartForm,
+  findMainFlow,
+  isDrawnByLevel,
+  layoutChartForm,
+} from '#runtime/diagrams/statechart/fit'
 import { markLatestPass } from '#runtime/diagrams/statechart/latest-pass'
 import type { StatechartLayout } from '#runtime/diagrams/statechart/layout'
 import {
@@ -79,13 +85,16 @@ function useChart(
   statechart: Statechart,
   focus: string,
   wanted: ChartForm | undefined,
-  taken: readonly number[],
+  overlay: StatechartOverlay,
   canvas: RefObject<HTMLElement | null>,
 ): { chart: Chart | undefined; isPending: boolean } {
   const [result, setResult] = useState<Chart & { statechart: Statechart; key: string }>()
   const panel = useRoom(canvas)
   const place = `${focus} ${panel?.width} ${panel?.height}`
-  const key = `${place} ${wanted} ${wanted === 'full' ? '' : taken}`
+  const taken = overlay.takenTransitions ?? []
+  const isLarge = useMemo(() => isDrawnByLevel(statechart, focus), [statechart, focus])
+  const marked = isLarge ? [...listActivePaths(overlay), ...(overlay.failedStates ?? [])] : []
+  const key = `${place} ${wanted} ${wanted === 'full' ? '' : taken} ${marked}`
   useEffect(() => {
     if (panel === undefined) return undefined
     let isCurrent = true
@@ -93,8 +102,9 @@ function useChart(
     const layOut = async () => {
       const form = wanted ?? (await getOrCompute(forms, place, () => chooseChartForm(statechart, focus, panel)))
       const labelled = form === 'outline' ? taken : []
-      const layout = await getOrCompute(layouts, `${place} ${form} ${labelled}`, () =>
-        layoutChartForm(statechart, focus, form, panel, labelled),
+      const revealed = form === 'full' ? marked : []
+      const layout = await getOrCompute(layouts, `${place} ${form} ${labelled} ${revealed}`, () =>
+        layoutChartForm(statechart, focus, form, panel, labelled, revealed),
       )
       if (isCurrent) setResult({ statechart, key, form, layout })
     }
@@ -164,7 +174,7 @@ export function StatechartView(props: StatechartViewProps) {
   const showsFlow = hasFlow && (wanted ?? 'flow') === 'flow'
   const zoom = useZoom(`${statechart.id} ${focus} ${wanted}`)
   const { canvas } = zoom
-  const { chart, isPending } = useChart(statechart, focus, wanted, overlay?.takenTransitions ?? [], canvas)
+  const { chart, isPending } = useChart(statechart, focus, wanted, overlay ?? {}, canvas)
   const [showTable, setShowTable] = useState(false)
   const chooseForm = (value: string) => {
     setShowTable(value === 'table')

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import { drawStatechart } from '#runtime/diagrams/statechart/draw'
+import { layoutChartForm } from '#runtime/diagrams/statechart/fit'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
 import { createSelectedStepsView } from '#runtime/diagrams/statechart/slide'
 import { createStatechartView } from '#runtime/diagrams/statechart/view'
@@ -48,6 +49,14 @@ test.each([
   const branch = { initial: 'inner', states: { inner: { initial: 's0', states } } }
   const machine = createMachine({ initial: 'a', states: { a: branch, b: branch, c: branch } })
   expect((await drawStatechart(machine, options)).includes('data-state="b.inner.s3"')).toBe(isShown)
+})
+
+test('the full chart of a large machine shows the active state', async () => {
+  const states = Object.fromEntries(Array.from({ length: 16 }, (_, i) => [`s${i}`, {}]))
+  const branch = { initial: 'inner', states: { inner: { initial: 's0', states } } }
+  const statechart = describeStatechart(createMachine({ initial: 'a', states: { a: branch, b: branch, c: branch } }))
+  const { nodes } = await layoutChartForm(statechart, '', 'full', { width: 800, height: 600 }, [], ['b.inner.s3'])
+  expect(nodes.map(({ state }) => state?.path)).toContain('b.inner.s3')
 })
 
 test('a completion that shares an arrow of a main flow is not called a default branch', () => {
