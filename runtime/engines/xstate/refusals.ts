@@ -93,7 +93,7 @@ export function refuseIfMutation(owner: string, error: unknown): void {
   refuse(
     `${owner} mutates the context or other frozen data: ${error.message}. ` +
       'Forks, searches and the paths of a model share contexts, and replays share input and events. ' +
-      'Return a changed copy from assign, such as [...context.items, item].',
+      'Work on a copy: use toSorted instead of sort, or [...items, item] instead of push. To keep the copy, return it from assign.',
     { cause: error },
   )
 }

@@ -195,6 +195,11 @@ test('a fake in the input is not frozen', () => {
   expect(rows).toEqual([1])
 })
 
+test('the advice on frozen data covers sorting', () => {
+  const items = Object.freeze(['b', 'a']) as string[]
+  expect(getRefusal(defineTree(() => items.sort()))).toContain('toSorted')
+})
+
 test('an event with a callback is frozen', () => {
   const event = { type: 'ask', reply: () => undefined }
   createSimulation().spawn(createMachine({})).send(event)
