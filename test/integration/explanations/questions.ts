@@ -316,8 +316,8 @@ export const QUESTIONS: Readonly<Record<string, Question>> = {
     question: /(not ready|CrashLoopBackOff)\?$/,
     lines: [
       /^kubectl apply/,
-      /liveness probe failed .*connection refused/,
-      /has restarted \d times.*killed it at least .*failed liveness probe/,
+      /liveness probe failed .*\(threshold reached \d times\).*connection refused/,
+      /has restarted \d times.*has killed it \(.*failed liveness probe/,
     ],
   },
   'a readiness probe that never passes': {

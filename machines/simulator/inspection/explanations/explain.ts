@@ -309,13 +309,17 @@ function formatGap(omitted: readonly Link[]): string {
   return `… ${omitted.length} more changes${edits.length > 0 ? `, in which ${edits.join('; ')}` : ''}`
 }
 
+/** A change of a probe stands for as many attempts as its threshold requires. */
+const formatRepeats = (topic: Link['change']['topic'], count: number): string =>
+  topic === 'probe' ? `threshold reached ${count} times` : `${count} times`
+
 function shorten(links: readonly Link[], limit: number): DraftLine[] {
-  const toLine = ({ change: { id, atMs, step, kind, sentence }, reason, count }: Link): DraftLine => ({
+  const toLine = ({ change: { id, atMs, step, kind, topic, sentence }, reason, count }: Link): DraftLine => ({
     atMs,
     step,
     change: id,
     keptLength: kind === 'write' ? sentence.length : 0,
-    text: `${sentence}${count > 1 ? ` (${count} times)` : ''}${reason === undefined ? '' : `: ${reason}`}`,
+    text: `${sentence}${count > 1 ? ` (${formatRepeats(topic, count)})` : ''}${reason === undefined ? '' : `: ${reason}`}`,
   })
   const minor = links.filter(({ rank }) => rank === 1).slice(0, Math.max(0, links.length - limit))
   const major = links.filter((link) => !minor.includes(link))
