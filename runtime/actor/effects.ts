@@ -134,6 +134,13 @@ export interface RecordDiagnosticNoteEffect {
   readonly topic: string
   readonly key: string
   readonly value: object
+  /** If set, the last value is kept instead, with the fields of `NoteSeries`. Another series restarts the count. */
+  readonly series?: string
+}
+export interface NoteSeries {
+  readonly series: string
+  /** How many notes with the same key have followed the first of the series. */
+  readonly repeatCount: number
 }
 export const MAX_DIAGNOSTIC_NOTES_PER_TOPIC = 1_000
 /** A side effect that the runtime performs on behalf of an actor. */

@@ -315,7 +315,13 @@ const createNodeWriter = (verb: 'update' | 'updateStatus', status: object) =>
     client.list('nodes').map((node) => client[verb]({ ...node, status: { ...node.status, ...status } })),
   )
 
+const createApplier = (values: readonly number[]) =>
+  createCaller((client) => values.map((value) => client.apply(configMap('a', value))))
+
 test.each([
+  ['writes that change nothing', createApplier([1, 1, 1, 1]), /"apply configmaps default\/a" 3 times .* at [\d.]+s$/],
+  ['one needless write', createApplier([1, 1]), /^$/],
+  ['a change after needless writes', createApplier([1, 1, 1, 1, 2]), /^$/],
   ['an empty watch', createWatcher('nodes', { labelSelector: 'a=b' }), /seen no nodes with labelSelector "a=b"/],
   ['a watch with objects', createWatcher('nodes', {}), /^$/],
   ['an ignored status', createNodeWriter('update', { phase: 'Pending' }), /nodes with a new status, which the API/],

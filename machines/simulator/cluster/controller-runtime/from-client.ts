@@ -10,8 +10,9 @@ import { REQUEST_TIMEOUT_MS } from '#client/requests'
 import { assertSynchronousResult, isProgrammingError } from '#cluster-core/condition'
 import { getRole } from '#faults/targets'
 import { listRequestSecrets } from '#inspection/redaction/cluster-redactor'
-import { noteIgnoredStatus } from '#inspection/summaries/spawned-actors'
+import { noteIgnoredStatus, noteWrite } from '#inspection/summaries/spawned-actors'
 import type { ApiDiscoverResponse, ApiRequest, ApiResponse } from '#protocol/api'
+import { objectKey } from '#protocol/objects'
 import {
   type CallLostEvent,
   call,
@@ -105,9 +106,19 @@ function recordEvent<Input>(
   const request = history.requests.at(-1) as ClientRequest
   if (isStatusIgnored(getProfile(history), request, response))
     scope.emit({ type: 'effects', effects: [noteIgnoredStatus(getRootAddress(scope.sessionId), request.resource)] })
+  recordWrite(request, response, scope)
   const answered = { ...history, responses: [...history.responses, response] }
   // A failed discovery fails its request. A second attempt could change that request, which the function must repeat.
   return needsDiscovery(history) ? { ...answered, customResources: [] } : answered
+}
+
+function recordWrite(sent: ClientRequest, { object }: ApiResponse, scope: AnyActorScope): void {
+  if (!['update', 'patch'].includes(sent.verb) || object?.metadata.resourceVersion === undefined) return
+  const verb = sent.patchType === 'apply' ? 'apply' : sent.verb
+  const resource = sent.subresource === undefined ? sent.resource : `${sent.resource}/${sent.subresource}`
+  const request = `${verb} ${resource} ${objectKey(object)}`
+  const write = { root: getRootAddress(scope.sessionId), request, atMs: getStepElapsedMs() }
+  scope.emit({ type: 'effects', effects: [noteWrite(write, object.metadata.resourceVersion)] })
 }
 
 const getProfile = ({ customResources }: History<unknown>): ApiProfile =>

@@ -1,6 +1,6 @@
 /** What a report says about the user's spawned actors. Each line is a recorded fact, which need not be a cause. */
 import { isRecord } from '#base/collections/records'
-import type { Address, Effect } from '#runtime/actor/contract'
+import type { Address, Effect, NoteSeries } from '#runtime/actor/contract'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { listActorSubtree } from '#runtime/actor-system/lifecycle'
 import { countRestarts, isSupervised } from '#runtime/actor-system/supervision'
@@ -52,12 +52,46 @@ function describeIgnoredStatuses({ notes }: ActorSystem): string[] {
   )
 }
 
-/** Describes the empty watches, ignored statuses, last errors of children, restarts, and actors that no longer run. */
+const WRITE_TOPIC = 'actor-write'
+/** A correct actor may repeat a write once or twice, while its watch lags or after a restart. */
+const MIN_REPEAT_COUNT = 3
+
+interface ActorWrite {
+  readonly root: Address
+  /** The verb and the object, as in `patch configmaps default/settings`. */
+  readonly request: string
+  readonly atMs: number
+}
+
+/** Records a successful write. If it returns the same `resourceVersion` as the one before, it has changed nothing. */
+export function noteWrite(write: ActorWrite, resourceVersion: string): Effect {
+  return {
+    do: 'note',
+    topic: WRITE_TOPIC,
+    key: `${write.root} ${write.request}`,
+    value: write,
+    series: resourceVersion,
+  }
+}
+
+function describeRepeatedWrites({ notes }: ActorSystem): string[] {
+  const writes = (notes.get(WRITE_TOPIC)?.values() ?? []) as (ActorWrite & NoteSeries)[]
+  return writes
+    .filter(({ repeatCount }) => repeatCount >= MIN_REPEAT_COUNT)
+    .sort((a, b) => b.repeatCount - a.repeatCount)
+    .map(
+      ({ root, request, repeatCount, atMs }) =>
+        `${root} has repeated "${request}" ${repeatCount} times in a row without changing the object, last at ${formatVirtualTime(atMs)}`,
+    )
+}
+
+/** Describes the empty watches, ineffective writes, last errors of children, restarts, and actors that no longer run. */
 export function describeSpawnedActors(system: ActorSystem): string[] {
   const roots = listSpawnedActors(system)
   const sorts = [
     roots.flatMap((root) => describeWatches(system, root)),
     describeIgnoredStatuses(system),
+    describeRepeatedWrites(system),
     describeLastErrors(system, roots),
     roots.flatMap((root) => describeRestarts(system, root)),
     listSpawnedActors(system, 'stopped').map((root) =>
