@@ -9,22 +9,25 @@ export function checkApplicationsRecover(totals: SoakTotals, firstSeed: number, 
   const progress = new ThrottledLogger()
   for (let seed = firstSeed; seed < firstSeed + count; seed++) {
     progress.log(() => `recovery: ${seed - firstSeed} of ${count} seeds, ${totals.failed} failed`)
-    const report = findFailure(seed)
-    if (report === undefined) {
-      totals.passed++
-      continue
-    }
-    totals.failed++
-    console.log(`${report}\n  Repeat:  npm run soak -- --only recovery --from ${seed} --recovery-seeds 1`)
+    const outcome = runSeed(seed)
+    if (outcome !== 'untested') totals[outcome]++
+    if (outcome === 'failed')
+      console.log(`  Repeat:  npm run soak -- --only recovery --from ${seed} --recovery-seeds 1`)
   }
 }
 
-function findFailure(seed: number): string | undefined {
+/** Prints the report of a run that does not pass. */
+function runSeed(seed: number): keyof SoakTotals | 'untested' {
   const { title, runner } = planRecoveryRun(seed)
   try {
     const verdict = runner.withStrategy(runSearch)
-    return verdict.ok ? undefined : formatSearch(title, runner, verdict)
+    if (verdict.ok) return 'passed'
+    console.log(formatSearch(title, runner, verdict))
+    // About one seed in some thousands draws its first fault after the end of the script.
+    const lacksOnlyFaults = verdict.inconclusive.every(({ property }) => property === 'random faults')
+    return verdict.status === 'inconclusive' && lacksOnlyFaults ? 'untested' : 'failed'
   } catch (error) {
-    return `FAIL  ${title}: ${inspect(error)}`
+    console.log(`FAIL  ${title}: ${inspect(error)}`)
+    return 'failed'
   }
 }

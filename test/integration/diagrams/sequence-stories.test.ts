@@ -285,7 +285,7 @@ test('init containers, the delay of a probe and the end of traffic are named', (
         [wiki, '15s'],
       ],
     }),
-  ).toMatch(/stops its traffic to web.*start init container fetch.*the readiness probe waits 4s/s)
+  ).toMatch(/stops its traffic to web.*start init container fetch.*readiness delay: 4s/s)
 })
 
 test('the states of a spawned machine lead to its write', () => {

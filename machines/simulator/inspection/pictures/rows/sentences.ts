@@ -26,6 +26,8 @@ interface Sentence {
   readonly details: readonly (string | false | undefined)[]
 }
 
+import { MIN_WAIT_MS } from './waits.ts'
+
 const MAX_LISTED_DETAILS = 3
 const TAINT_DOMAINS = new Set(['node.kubernetes.io', 'node.cloudprovider.kubernetes.io'])
 
@@ -240,7 +242,7 @@ function hasRunBefore(trace: ClusterTrace, event: SequenceEvent): boolean {
   return (state?.running ?? state?.terminated ?? lastState?.terminated) !== undefined
 }
 
-/** Names the claims that the containers mount, and the delay that keeps them from being ready. */
+/** Names the claims that the containers mount, and an initial delay of their readiness probe that explains a wait. */
 function describeStart(trace: ClusterTrace, group: EventGroup): string[] {
   const claims: string[] = []
   let delay = 0
@@ -253,7 +255,7 @@ function describeStart(trace: ClusterTrace, group: EventGroup): string[] {
   }
   return [
     claims.length > 0 ? `mounts ${formatNames(claims)}` : '',
-    delay > 0 ? `the readiness probe waits ${delay}s` : '',
+    delay * 1_000 >= MIN_WAIT_MS ? `readiness delay: ${delay}s` : '',
   ]
 }
 

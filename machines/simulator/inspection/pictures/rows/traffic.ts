@@ -31,6 +31,30 @@ function splitIntoPeriods(results: readonly TracedTrafficResult[]): Period[] {
   return periods
 }
 
+/** Returns the greatest number of requests in a row that have succeeded during an outage. */
+function measureLongestStreak(outage: Period): number {
+  let streak = 0
+  let longest = 0
+  for (const { counter } of outage) {
+    streak = counter === 'failed' ? 0 : streak + 1
+    longest = Math.max(longest, streak)
+  }
+  return longest
+}
+
+/**
+ * While one of several pods is dead, some requests succeed by chance. If the proxy's rules change during such a streak,
+ * the requests before that change belong to the outage. Otherwise the recovery would be drawn above its cure.
+ */
+function extendPartialOutage(trace: ClusterTrace, outage: Period, recovery: Period): void {
+  const streak = measureLongestStreak(outage)
+  const afterStreak = recovery[streak]
+  if (streak === 0 || afterStreak === undefined) return
+  const change = trace.activities.findLast(({ type, step }) => type === 'rules' && step < afterStreak.step)
+  const earlierCount = recovery.findIndex(({ step }) => step > (change?.step ?? -1))
+  outage.push(...recovery.splice(0, earlierCount))
+}
+
 function toPeriodRow(trace: ClusterTrace, period: Period): Row {
   const [{ step, target }] = period
   const atMs = trace.getTimeMs(step)
@@ -52,10 +76,16 @@ function toRecoveryRow(trace: ClusterTrace, period: Period): Row {
   return { ...row, label: period.length < MIN_RECOVERY_REQUESTS ? `the last ${row.label}` : `${row.label} again` }
 }
 
-const listPeriodRows = (trace: ClusterTrace, results: readonly TracedTrafficResult[]): Row[] =>
-  splitIntoPeriods(results).map((period, i) =>
+function listPeriodRows(trace: ClusterTrace, results: readonly TracedTrafficResult[]): Row[] {
+  const periods = splitIntoPeriods(results)
+  for (const [i, period] of periods.entries()) {
+    const next = periods[i + 1]
+    if (period[0].counter === 'failed' && next !== undefined) extendPartialOutage(trace, period, next)
+  }
+  return periods.map((period, i) =>
     i > 0 && period[0].counter === 'succeeded' ? toRecoveryRow(trace, period) : toPeriodRow(trace, period),
   )
+}
 
 /** Marks the last request of traffic that is stopped while the cluster goes on changing. */
 function listStopRows(trace: ClusterTrace): Row[] {
