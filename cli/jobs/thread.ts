@@ -7,7 +7,6 @@ import { SecretRedactor } from '#inspection/redaction/redact'
 import type { InputWatcher } from '../input/input-watcher.ts'
 import { exportFilterState, withRedactor } from '../output/filter.ts'
 import { showLookAheadProgress } from '../output/look-ahead-progress.ts'
-import { listInputDigests, watchInputs } from './checkout.ts'
 import { JobHost, MAX_PREPARED_CONTEXTS } from './host.ts'
 import type { Job, JobContext, JobOutcome, ReportProgress } from './types.ts'
 
@@ -45,7 +44,9 @@ async function executeTask(task: ThreadTask): Promise<JobOutcome> {
   reportProgress('')
   isRunning = true
   if (context?.id !== task.contextId) context = deserialize(task.contextBytes) as JobContext
-  if (context.reportsInputs) inputWatcher ??= watchInputs()
+  // Only a queue worker needs this module, whose dependencies would slow the start of every thread.
+  const checkout = context.reportsInputs ? await import('./checkout.ts') : undefined
+  inputWatcher ??= checkout?.watchInputs()
   inputWatcher?.beginRun()
   const outcome = await host.execute(context, task.job, undefined, reportProgress)
   hasFailed ||= 'error' in outcome
@@ -55,6 +56,6 @@ async function executeTask(task: ThreadTask): Promise<JobOutcome> {
   // A scenario's console output is lost if the thread ends before the main thread has read it.
   for (const stream of [process.stdout, process.stderr])
     if (stream.writableLength > 0) await new Promise((resolve) => stream.write('', resolve))
-  const inputs = context.reportsInputs && inputWatcher ? listInputDigests(inputWatcher) : undefined
+  const inputs = inputWatcher && checkout?.listInputDigests(inputWatcher)
   return { ...outcome, filterState: exportFilterState(), inputs }
 }
