@@ -246,7 +246,7 @@ describe('why', () => {
           7.008s  replicaset-controller created Pod default/web-7887448d46-2tmdx
           7.010s  kube-scheduler bound Pod default/web-7887448d46-2tmdx to node-1
           7.032s  kubectl apply -f - --server-side
-          7.035s  etcd reached its quota and raised the alarm NOSPACE
+          7.034s  etcd reached its quota and raised the alarm NOSPACE
          11.516s  kubelet pulled an image for Pod default/web-7887448d46-2tmdx: docker.io/library/nginx:latest
          11.636s  kubelet started container nginx of Pod default/web-7887448d46-2tmdx
          32.003s  kubelet could not patch Pod default/web-7887448d46-2tmdx: etcdserver: mvcc: database space exceeded
@@ -279,7 +279,7 @@ describe('why', () => {
       "Why is Deployment default/web not ready (1/2 available)?
        1m12.012s  etcd was restored from a snapshot
        1m12.610s  kubectl scale deployment/web --replicas=2
-       1m13.015s  kubectl scaled the Deployment from 1 to 2
+       1m13.014s  kubectl scaled the Deployment from 1 to 2
        1m33.015s  etcd was restored without a sufficient revision bump, so caches have missed the restore and the writes after it"
     `)
     expect(why(cluster, 'configmap/kept')).not.toContain('restore')
