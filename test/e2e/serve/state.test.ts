@@ -139,6 +139,26 @@ describe('a data directory', () => {
     },
   )
 
+  test('keeps the configuration of the pod network, and still enforces policies', async () => {
+    const dataDir = createDirectory()
+    const first = await start({ nodes: 2, dataDir })
+    first.cluster.kubectl('run open --image=nginx --port=80')
+    first.cluster.kubectl('run closed --image=nginx --port=80')
+    first.cluster.apply({
+      apiVersion: 'networking.k8s.io/v1',
+      kind: 'NetworkPolicy',
+      metadata: { name: 'closed' },
+      spec: { podSelector: { matchLabels: { run: 'closed' } } },
+    })
+    first.cluster.waitForReady()
+    await first.close()
+    const { cluster } = await start({ dataDir })
+    expect(cluster.system.peek('containerd/node-1')?.context).toMatchObject({ podCIDR: expect.any(String) })
+    cluster.waitForReady()
+    const request = (pod: string) => cluster.request(`http://${cluster.pod(pod).object?.status?.podIP}`)
+    expect([request('open').status, request('closed').status]).toEqual([200, undefined])
+  })
+
   test('is left untouched when it is locked, corrupt, newer or for another cluster', async () => {
     const expectRefusal = async (dataDir: string, message: string, options = {}) => {
       const before = readFiles(dataDir)
