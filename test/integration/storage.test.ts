@@ -47,6 +47,16 @@ const deployment = (type: string) =>
     },
   })
 const CSI = { storageClassName: 'disk' }
+const staticVolume = (spec: object) =>
+  object('v1', 'PersistentVolume', 'static', {
+    spec: {
+      accessModes: ['ReadWriteOnce'],
+      capacity: { storage: '1Gi' },
+      csi: { driver: 'disk.example.com', volumeHandle: 'a' },
+      ...spec,
+    },
+  })
+const STATIC_CLAIM = claim({ storageClassName: '' })
 const REPORT = 'cat /data/log > /dev/termination-log'
 
 const events = (cluster: Cluster, reason: string) =>
@@ -145,6 +155,57 @@ describe('data', () => {
   })
 })
 
+test.each([
+  ['the mount option ro', [staticVolume({ mountOptions: ['ro'] }), STATIC_CLAIM], undefined],
+  ['a read-only inline CSI volume', [], { csi: { driver: 'a.io', readOnly: true } }],
+  ['a read-only inline disk', [], { gcePersistentDisk: { pdName: 'a', readOnly: true } }],
+])('%s refuses writes', (_, objects, volume) => {
+  const cluster = start(...objects, pod('a', 'node-1', 'touch /data/a 2> /dev/termination-log', volume))
+  expect(waitForReport(cluster, 'a')).toContain('Read-only file system')
+})
+
+describe.each([
+  ['a provisioned CSI volume', [claim(CSI)]],
+  ['a static CSI volume', [staticVolume({ persistentVolumeReclaimPolicy: 'Delete' }), STATIC_CLAIM]],
+])('the disk of %s', (_, objects) => {
+  test.each([
+    ['is deleted with its claim', 'Delete', ['pvc'], 'b\n'],
+    ['is deleted if the volume is deleted first', 'Delete', ['pv', 'pvc'], 'b\n'],
+    ['is kept after a change to Retain', 'Retain', ['pv', 'pvc'], 'a\nb\n'],
+  ])('%s', (_name, persistentVolumeReclaimPolicy, kinds, expected) => {
+    const cluster = start(...objects)
+    append(cluster, 'a', 'node-1')
+    const { metadata, spec } = cluster.get('persistentvolumes')[0] as PersistentVolume
+    cluster.kubectl(['patch', 'pv', metadata.name, '-p', JSON.stringify({ spec: { persistentVolumeReclaimPolicy } })])
+    for (const kind of ['pod', ...kinds]) cluster.kubectl(`delete ${kind} --all --wait=false`)
+    cluster.runUntil(() => cluster.get('persistentvolumes').length === 0)
+    cluster.apply([staticVolume({ csi: spec.csi }), STATIC_CLAIM])
+    expect(append(cluster, 'b', 'node-1')).toBe(expected)
+  })
+})
+
+describe('a projected volume', () => {
+  const settings = object('v1', 'ConfigMap', 'settings', { data: { log: 'setting' } })
+  const fromSettings = (items: object[] = []) => ({ configMap: { name: 'settings', items } })
+  const fromName = (path: string) => ({ downwardAPI: { items: [{ path, fieldRef: { fieldPath: 'metadata.name' } }] } })
+
+  test.each([
+    ['cleans the path of a key', [fromSettings([{ key: 'log', path: './log', mode: 0o400 }])], '400 setting'],
+    ['cleans the path of a field', [fromName('.//log')], '644 a'],
+    ['lets a later key replace a field', [fromName('log'), fromSettings()], '644 setting'],
+    ['lets a later field replace a key', [fromSettings(), fromName('log')], '644 a'],
+  ])('%s', (_, sources, expected) => {
+    const script = 'echo -n $(stat -Lc %a /data/log) $(cat /data/log) > /dev/termination-log'
+    expect(waitForReport(start(settings, pod('a', 'node-1', script, { projected: { sources } })), 'a')).toBe(expected)
+  })
+})
+
+test('an emptyDir with an unknown medium is not mounted', () => {
+  const cluster = start(pod('a', 'node-1', 'true', { emptyDir: { medium: 'memory' } }))
+  cluster.run('10s')
+  expect(events(cluster, 'FailedMount')).toEqual([expect.stringContaining('unknown storage medium "memory"')])
+})
+
 describe('a ReadWriteOnce disk', () => {
   function rollToOtherNode(strategy: string) {
     const deployed = deploy(strategy)
@@ -224,6 +285,15 @@ describe('expansion', () => {
     cluster.run('70s')
     expect([claimStatus(cluster)?.capacity, claimStatus(cluster)?.conditions]).toEqual([{ storage: '3Gi' }, undefined])
     expect(events(cluster, 'ExternalExpanding')).toHaveLength(1)
+  })
+
+  test('is not finished by a pod with a read-only claim', () => {
+    const volume = { persistentVolumeClaim: { claimName: 'data', readOnly: true } }
+    const cluster = start(claim(CSI), pod('a', 'node-1', 'sleep 999', volume))
+    cluster.runUntil(() => cluster.pod('a').ready)
+    cluster.apply(claim(CSI, '2Gi'))
+    cluster.run('2m')
+    expect(claimStatus(cluster)?.capacity).toEqual({ storage: '1Gi' })
   })
 
   test('is forbidden unless the StorageClass allows it', () => {

@@ -11,7 +11,7 @@ import {
 } from '#protocol/objects'
 import { csiAttachmentMachine, getPendingAction } from './attacher.ts'
 import { CSI_NODES, csiNodeMachine } from './node-registrar.ts'
-import { csiClaimMachine, csiVolumeMachine, getClassToProvision, shouldDeleteVolume } from './provisioner.ts'
+import { csiClaimMachine, csiVolumeMachine, getClassToProvision, getReclaimStep } from './provisioner.ts'
 import { csiExpansionMachine, needsControllerExpansion } from './resizer.ts'
 
 const CLAIMS = 'persistentvolumeclaims'
@@ -42,7 +42,7 @@ const deleter: ControllerDefinition = {
   object: csiVolumeMachine.id,
   caches: [{ resource: VOLUMES }, { resource: VOLUME_ATTACHMENTS }],
   mapToKeys: (resource, { key, current }) =>
-    resource === VOLUMES && current && shouldDeleteVolume(current as PersistentVolume) ? [key] : [],
+    resource === VOLUMES && current && getReclaimStep(current as PersistentVolume) ? [key] : [],
 }
 
 // The attacher and the resizer ignore their own status writes, which would otherwise defeat the retry backoff.

@@ -1,5 +1,10 @@
 /** Creates a disk and a PersistentVolume for a claim, and deletes both once released (kubernetes-csi/external-provisioner). */
-import { formatUniqueVolumeName, getUniqueVolumeName, VOLUME_ATTACHMENTS } from '#api/storage/attachment'
+import {
+  formatUniqueVolumeName,
+  getUniqueVolumeName,
+  parseUniqueVolumeName,
+  VOLUME_ATTACHMENTS,
+} from '#api/storage/attachment'
 import {
   getClaimRequestBytes,
   getClaimSelectedNode,
@@ -9,8 +14,10 @@ import {
   STORAGE_PROVISIONER_ANNOTATION,
 } from '#api/storage/binding'
 import { toCsiDriverName } from '#api/storage/drivers'
+import type { PlannedApiWrite } from '#client/controller/reconciler'
 import { buildEvent } from '#client/controller/sync'
 import { buildCreateRequest, buildDeleteRequest, buildPatchRequest, toObjectRequestTarget } from '#client/requests'
+import type { UserInfo } from '#protocol/api'
 import type { InformerCaches, ObjectReconcilerInput } from '#protocol/cache'
 import {
   type PersistentVolumeClaim as Claim,
@@ -24,6 +31,8 @@ import { hashString } from '#runtime/actor/contract'
 import { findCloudDisks, getVolumeZone, isCsiDriverName, ZONE_LABEL } from './drivers.ts'
 import { createSidecarMachine, type DriverOperation } from './sidecar.ts'
 
+/** Keeps a PersistentVolume until its disk is deleted, even if the volume is deleted before its claim. */
+const PROVISIONER_FINALIZER = 'external-provisioner.volume.kubernetes.io/finalizer'
 const GIBIBYTE = 2 ** 30
 const getVolumeName = ({ metadata }: Claim): string => `pvc-${metadata.uid}`
 
@@ -106,7 +115,11 @@ function buildVolume(
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolume',
-    metadata: { name, annotations: { [PROVISIONED_BY_ANNOTATION]: provisioner } },
+    metadata: {
+      name,
+      annotations: { [PROVISIONED_BY_ANNOTATION]: provisioner },
+      ...(reclaimPolicy === 'Delete' && { finalizers: [PROVISIONER_FINALIZER] }),
+    },
     spec: {
       accessModes,
       capacity: { storage: getDiskSize(claim, disks) },
@@ -211,16 +224,36 @@ export const csiClaimMachine = createSidecarMachine<Claim>({
   },
 })
 
-const getProvisioner = ({ metadata }: PersistentVolume): string | undefined => {
-  const name = metadata.annotations?.[PROVISIONED_BY_ANNOTATION]
-  return name && toCsiDriverName(name)
+/** A volume that was created by hand belongs to the provisioner of its driver (`isProvisionerForVolume`). */
+function getProvisioner(volume: PersistentVolume): string | undefined {
+  const name = volume.metadata.annotations?.[PROVISIONED_BY_ANNOTATION]
+  if (name !== undefined) return toCsiDriverName(name)
+  const uniqueName = getUniqueVolumeName(volume)
+  return uniqueName && parseUniqueVolumeName(uniqueName)[0]
 }
 
-export const shouldDeleteVolume = (volume: PersistentVolume): boolean =>
-  isCsiDriverName(getProvisioner(volume)) &&
-  volume.metadata.deletionTimestamp === undefined &&
-  volume.status?.phase === 'Released' &&
-  volume.spec.persistentVolumeReclaimPolicy === 'Delete'
+/** Returns what the provisioner still has to do for a volume (`handleProtectionFinalizer`, `shouldDelete`). */
+export function getReclaimStep(volume: PersistentVolume): 'add-finalizer' | 'remove-finalizer' | 'delete' | undefined {
+  if (!isCsiDriverName(getProvisioner(volume))) return undefined
+  const { metadata, spec, status } = volume
+  const hasFinalizer = metadata.finalizers?.includes(PROVISIONER_FINALIZER)
+  if (spec.persistentVolumeReclaimPolicy !== 'Delete') return hasFinalizer ? 'remove-finalizer' : undefined
+  if (metadata.deletionTimestamp !== undefined && !hasFinalizer) return undefined
+  if (status?.phase === 'Released') return 'delete'
+  // Provisioners that predate CSI do not use the finalizer.
+  const needsFinalizer = status?.phase === 'Bound' && getUniqueVolumeName(volume) !== undefined
+  return needsFinalizer && !hasFinalizer ? 'add-finalizer' : undefined
+}
+
+/** A strategic merge patch keeps the other finalizers, which the protection controller changes at the same time. */
+function setFinalizer(user: UserInfo, volume: PersistentVolume, isPresent: boolean): PlannedApiWrite {
+  const field = isPresent ? 'finalizers' : '$deleteFromPrimitiveList/finalizers'
+  const patch = { metadata: { uid: volume.metadata.uid, [field]: [PROVISIONER_FINALIZER] } }
+  return {
+    request: buildPatchRequest(user, toObjectRequestTarget('persistentvolumes', volume), 'strategic', patch),
+    ignoreReasons: ['NotFound'],
+  }
+}
 
 export const csiVolumeMachine = createSidecarMachine<PersistentVolume>({
   id: 'csi-volume',
@@ -230,7 +263,7 @@ export const csiVolumeMachine = createSidecarMachine<PersistentVolume>({
     states: {
       idle: 'Idle',
       callingDriver: 'Delete the disk: if it is released and detached, and the reclaim policy is Delete',
-      writing: 'Delete the PersistentVolume',
+      writing: 'Delete the PersistentVolume: or only update its finalizer',
       done: 'Done',
     },
     optional: ['callingDriver', 'writing'],
@@ -241,7 +274,9 @@ export const csiVolumeMachine = createSidecarMachine<PersistentVolume>({
   },
   plan: (view, { key, user }) => {
     const volume = view.persistentvolumes?.objects.get(key)
-    if (volume === undefined || !shouldDeleteVolume(volume)) return undefined
+    const step = volume && getReclaimStep(volume)
+    if (volume === undefined || step === undefined) return undefined
+    if (step !== 'delete') return { writes: [setFinalizer(user, volume, step === 'add-finalizer')] }
     const attachment = view[VOLUME_ATTACHMENTS]?.objects
       .values()
       .find(({ spec }) => spec.source?.persistentVolumeName === key)
@@ -251,9 +286,10 @@ export const csiVolumeMachine = createSidecarMachine<PersistentVolume>({
     return {
       object: volume,
       driver: getProvisioner(volume) ?? '',
+      origin: volume.metadata.annotations?.[PROVISIONED_BY_ANNOTATION] ? undefined : [volume, 'spec'],
       request: { call: 'DeleteDisk', target: getUniqueVolumeName(volume) ?? key, zone: getVolumeZone(volume) },
       error: attachment && `persistentvolume ${key} is still attached to node ${attachment.spec.nodeName}`,
-      after: { writes: [{ request, ignoreReasons: ['NotFound'] }] },
+      after: { writes: [{ request, ignoreReasons: ['NotFound'] }, setFinalizer(user, volume, false)] },
     }
   },
   reportError: (volume, error) => ({ events: [buildEvent(volume, 'Warning', 'VolumeFailedDelete', error)] }),

@@ -44,6 +44,8 @@ export interface DriverOperation<T extends ApiObject = ApiObject> {
   readonly before?: ApiUpdates
   readonly after: ApiUpdates
 }
+/** A sync that only writes to the API, and does not call the driver. */
+type ApiOperation = Required<Pick<ApiUpdates, 'writes'>>
 /** The `meta.slide` of a sidecar. It says in pictures what `plan` does, because all sidecars have the same states. */
 interface SidecarFlow {
   readonly title: string
@@ -56,7 +58,11 @@ export interface Sidecar<T extends ApiObject> {
   readonly description: string
   readonly flow: SidecarFlow
   /** Returns undefined if there is nothing to do. */
-  readonly plan: (view: InformerCaches, input: ObjectReconcilerInput, at: number) => DriverOperation<T> | undefined
+  readonly plan: (
+    view: InformerCaches,
+    input: ObjectReconcilerInput,
+    at: number,
+  ) => DriverOperation<T> | ApiOperation | undefined
   readonly reportError: (object: T, error: string, input: ObjectReconcilerInput, at: number) => ApiUpdates
 }
 export interface SidecarContext extends ObjectReconcilerInput {
@@ -65,7 +71,7 @@ export interface SidecarContext extends ObjectReconcilerInput {
   readonly outcome: 'pending' | 'succeeded' | 'failed'
 }
 type Events = SyncRequested | ApiResponse | CloudResponse | CloudErrorResponse | CallLostEvent
-const { update, effect, updateWithEffects, when } = createActionHelpers<SidecarContext, Events>()
+const { effect, updateWithEffects, when } = createActionHelpers<SidecarContext, Events>()
 
 const queueUpdates = (
   { recorder }: SidecarContext,
@@ -97,7 +103,7 @@ function formatRpcError(event: Events): string {
 }
 
 const guards = {
-  'no operation is needed': when(({ operation }) => operation === undefined),
+  'no operation is needed': when(({ operation, writes }) => operation === undefined && writes.length === 0),
   'writes remain': when(({ writes }) => writes.length > 0),
   'operation succeeded': when(({ outcome }) => outcome === 'succeeded'),
   'operation failed': when(({ outcome }) => outcome === 'failed'),
@@ -110,8 +116,12 @@ const guards = {
 }
 
 const createActions = <T extends ApiObject>({ plan, reportError }: Sidecar<T>) => ({
-  'plan operation': update('sync.requested', (context, { view }, { at }) => ({ operation: plan(view, context, at) })),
-  'record intent': updateWithEffects((context) => queueUpdates(context, 'pending', context.operation?.before)),
+  'plan operation': updateWithEffects('sync.requested', (context, { view }, { at }) => {
+    const operation = plan(view, context, at) ?? { writes: [] }
+    if ('writes' in operation) return [{ operation: undefined, writes: operation.writes }, []]
+    const [change, effects] = queueUpdates(context, 'pending', operation.before)
+    return [{ ...change, operation }, effects]
+  }),
   'call driver': effect(callDriver),
   'record success': updateWithEffects((context) => queueUpdates(context, 'succeeded', context.operation?.after)),
   'record error': updateWithEffects((context, event, { at }) => {
@@ -147,7 +157,7 @@ export const createSidecarMachine = <T extends ApiObject>(sidecar: Sidecar<T>) =
     ),
     initial: 'idle',
     states: {
-      idle: { on: { 'sync.requested': { target: 'deciding', actions: ['plan operation', 'record intent'] } } },
+      idle: { on: { 'sync.requested': { target: 'deciding', actions: 'plan operation' } } },
       deciding: {
         always: [
           { guard: 'no operation is needed', target: 'done' },

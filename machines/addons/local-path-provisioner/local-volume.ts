@@ -23,7 +23,7 @@ export interface LocalPathConfig {
 
 export function buildLocalPathVolume(
   claim: PersistentVolumeClaim,
-  { reclaimPolicy = 'Delete', mountOptions }: StorageClass,
+  { reclaimPolicy = 'Delete' }: StorageClass,
   { nodeLabels }: LocalPathConfig = {},
 ): PersistentVolume {
   const [name, node] = [getProvisionedVolumeName(claim), getClaimSelectedNode(claim) as string]
@@ -45,7 +45,6 @@ export function buildLocalPathVolume(
       capacity: { storage: resources?.requests?.['storage'] ?? '0' },
       claimRef: toObjectReference(claim),
       hostPath: { path: `${BASE_DIRECTORY}/${name}_${namespace}_${claimName}`, type: 'DirectoryOrCreate' },
-      ...(mountOptions === undefined ? {} : { mountOptions }),
       nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [matchHostname(hostname)] }] } },
       persistentVolumeReclaimPolicy: reclaimPolicy,
       storageClassName: getStorageClassName(claim),

@@ -1,8 +1,9 @@
 /** Adds the protection finalizer to new PVs and PVCs. A controller removes it once they are no longer in use. */
+import { PVC_PROTECTION_FINALIZER } from '#api/storage/pod-claims'
 import type { MutatingAdmissionPlugin } from './plugin.ts'
 
 const PROTECTION_FINALIZERS: Readonly<Record<string, string>> = {
-  persistentvolumeclaims: 'kubernetes.io/pvc-protection',
+  persistentvolumeclaims: PVC_PROTECTION_FINALIZER,
   persistentvolumes: 'kubernetes.io/pv-protection',
 }
 

@@ -3,11 +3,13 @@
 import { getContainerManifestSource } from '#api/assumptions/origin'
 import { getBehaviourAnnotation, parseBehaviourAnnotation } from '#api/meta/behaviour-annotation'
 import { parseMilliValue } from '#api/meta/quantity'
+import { cleanPath } from '#base/clean-path'
 import { getOwnProperty } from '#base/collections/own-property'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import type { ContainerConfig, ContainerResources, Image, Mount, PodSandboxConfig } from '#protocol/cri'
 import type { core, Pod } from '#protocol/objects'
 import { isTmpfsVolume } from '../eviction/stats.ts'
+import { isReadOnlyVolume } from '../volume-manager/volumes.ts'
 import {
   createExpansionBudget,
   type DownwardApiContext,
@@ -181,7 +183,7 @@ export function buildContainerMounts(
     return {
       volume: name,
       containerPath: mountPath,
-      readonly: readOnly || files !== undefined || volume?.image !== undefined,
+      readonly: readOnly || files !== undefined || volume?.image !== undefined || isReadOnlyVolume(volume),
       ...(volume !== undefined && isTmpfsVolume(volume) && { isTmpfs: true }),
       ...(volume?.image !== undefined && { image: volume.image.reference ?? '' }),
       ...(path === undefined || path === '' ? {} : { subPath: path }),
@@ -190,6 +192,8 @@ export function buildContainerMounts(
     }
   })
 }
+
+const cleanItemPath = (path: string): string => cleanPath(path).slice(1)
 
 const DEFAULT_FILE_MODE = 0o644
 /** What `fsGroup` adds to the files of a read-only volume (`roMask` in pkg/volume/volume_linux.go). */
@@ -201,7 +205,8 @@ function resolvePermissions(pod: Pod, volume: core.Volume, paths: readonly strin
   const items = [...listProjections(volume).flatMap((each) => each.items), ...listDownwardApiVolumeItems(volume)]
   const modes: [string, number][] = []
   for (const path of paths) {
-    let mode = items.findLast((item) => item.path === path)?.mode ?? source?.defaultMode ?? DEFAULT_FILE_MODE
+    let mode =
+      items.findLast((item) => cleanItemPath(item.path) === path)?.mode ?? source?.defaultMode ?? DEFAULT_FILE_MODE
     if (fsGroup !== undefined) mode |= FS_GROUP_READ_MASK
     if (mode !== DEFAULT_FILE_MODE) modes.push([path, mode])
   }
@@ -225,15 +230,24 @@ export function projectVolumeFiles(
   if (configMap === undefined && secret === undefined && downwardAPI === undefined && projected === undefined) {
     return undefined
   }
-  const resolved = resolveVolumeFiles(volume, objects)
-  if ('error' in resolved) return getOwnProperty(downward.volumeFiles, volume.name)
-  const downwardFiles = listDownwardApiVolumeItems(volume).map(({ path, fieldRef, resourceFieldRef }) => [
-    path,
-    resourceFieldRef === undefined
-      ? formatDownwardApiFile(pod, fieldRef?.fieldPath ?? '', downward)
-      : resolveResourceFieldRef(pod, pod.spec.containers[0] as core.Container, resourceFieldRef, downward),
-  ])
-  return { ...resolved.files, ...Object.fromEntries(downwardFiles) }
+  // If several sources have the same path, the last one wins, whatever their types.
+  const parts = projected?.sources?.map((source) => ({ name: volume.name, projected: { sources: [source] } }))
+  const entries = []
+  for (const part of parts ?? [volume]) {
+    const resolved = resolveVolumeFiles(part, objects)
+    if ('error' in resolved) return getOwnProperty(downward.volumeFiles, volume.name)
+    const downwardFiles = listDownwardApiVolumeItems(part).map(
+      ({ path, fieldRef, resourceFieldRef }) =>
+        [
+          path,
+          resourceFieldRef === undefined
+            ? formatDownwardApiFile(pod, fieldRef?.fieldPath ?? '', downward)
+            : resolveResourceFieldRef(pod, pod.spec.containers[0] as core.Container, resourceFieldRef, downward),
+        ] as const,
+    )
+    entries.push(...Object.entries(resolved.files), ...downwardFiles)
+  }
+  return Object.fromEntries(entries.map(([path, content]) => [cleanItemPath(path), content]))
 }
 
 /** Formats a downward API file. Labels and annotations are written as `key="value"` lines, sorted by key. */

@@ -20,6 +20,7 @@ import { type ActionResult, type Address, call, deriveRandom, type Effect, send,
 import { needsImmediateReadinessProbe, parseContainerId } from '../status/container-statuses.ts'
 import { applyProbeResultToPodStatus, markSandboxReady } from '../status/pod-status.ts'
 import { getDelayToKubeletTickAtOrAfterMs } from '../ticks.ts'
+import { validateMedium } from '../volume-manager/volumes.ts'
 import { generatePodSandboxConfig } from './container-config.ts'
 import {
   type ContainerToKill,
@@ -398,7 +399,7 @@ export function getVolumeMountError({ pod, objects }: Context): string | undefin
     const [missing] = listDownwardApiVolumeItems(volume).flatMap(
       (item) => findMissingContainer(pod, item.resourceFieldRef) ?? [],
     )
-    const problem = 'error' in files ? files.error : missing
+    const problem = 'error' in files ? files.error : (missing ?? validateMedium(volume))
     if (problem !== undefined) return `MountVolume.SetUp failed for volume "${volume.name}" : ${problem}`
   }
   return undefined

@@ -3,7 +3,7 @@
 import { matchesNodeSelectorTerms } from '#api/selectors/selector'
 import { getUniqueVolumeName } from '#api/storage/attachment'
 import { PROVISIONED_BY_ANNOTATION, RESTORED_ANNOTATION } from '#api/storage/binding'
-import { checkEphemeralClaimOwner } from '#api/storage/pod-claims'
+import { checkEphemeralClaimOwner, PVC_PROTECTION_FINALIZER } from '#api/storage/pod-claims'
 import type { VolumeSource } from '#protocol/cri/containers'
 import type { core, Node, PersistentVolume, PersistentVolumeClaim, Pod } from '#protocol/objects'
 import { remoteFilesystemActor } from './remote-filesystem.ts'
@@ -17,6 +17,17 @@ export const listManagedVolumes = ({ spec }: Pod): readonly core.Volume[] =>
         [...volumeMounts, ...volumeDevices].some(({ name }) => name === volume.name),
       ),
   )
+
+/** Whether the volume's source, of whatever type, sets `readOnly`. */
+export const isReadOnlyVolume = (volume: core.Volume | undefined): boolean =>
+  Object.values(volume ?? {}).some((source) => (source as { readOnly?: boolean } | undefined)?.readOnly)
+
+/** The API server accepts any medium of an emptyDir, and leaves this check to the kubelet (pkg/volume/emptydir). */
+export function validateMedium({ emptyDir }: core.Volume): string | undefined {
+  const medium = emptyDir?.medium
+  if (!medium || /^(Memory|HugePages(-.*)?)$/.test(medium)) return undefined
+  return `unknown storage medium "${medium}"`
+}
 
 export const getClaimName = ({ metadata }: Pod, { name, persistentVolumeClaim }: core.Volume): string =>
   persistentVolumeClaim?.claimName ?? `${metadata.name}-${name}`
@@ -35,9 +46,10 @@ export function getVolumeSource(
     csi,
     nfs = volume.nfs,
     claimRef,
+    mountOptions = [],
     persistentVolumeReclaimPolicy,
   } = persistentVolume?.spec ?? {}
-  const readOnly = [volume.persistentVolumeClaim, csi, nfs].some((source) => source?.readOnly)
+  const readOnly = mountOptions.includes('ro') || [csi, nfs].some((source) => source?.readOnly)
   // Recycling empties a volume, so each claim has data of its own.
   const suffix = persistentVolumeReclaimPolicy === 'Recycle' ? `#${claimRef?.uid}` : ''
   const capacity = persistentVolume?.spec?.capacity?.['storage']
@@ -58,7 +70,9 @@ export const formatClaimError = (pod: Pod, volume: core.Volume, cause: string): 
 
 /** Models `getPVCExtractPV`. */
 export function validateClaim(pod: Pod, volume: core.Volume, claim: PersistentVolumeClaim): string | undefined {
-  if (claim.metadata.deletionTimestamp !== undefined) return 'PVC is being deleted'
+  // A protected claim outlives its pods, so a restarted kubelet must keep mounting it (kubernetes#130335).
+  const isProtected = claim.metadata.finalizers?.includes(PVC_PROTECTION_FINALIZER)
+  if (claim.metadata.deletionTimestamp !== undefined && !isProtected) return 'PVC is being deleted'
   if (claim.status?.phase !== 'Bound' || !claim.spec.volumeName) return 'PVC is not bound'
   const ownerError = volume.ephemeral && checkEphemeralClaimOwner(pod, claim)
   if (ownerError) return ownerError
@@ -85,6 +99,9 @@ export function validateSingleUse(pod: Pod, volume: core.Volume): string | undef
 /** Returns the FailedMount message if the node cannot mount the volume. */
 export function validateMount({ metadata, spec }: PersistentVolume, node: Node): string | undefined {
   const terms = spec.nodeAffinity?.required?.nodeSelectorTerms
-  if (terms === undefined || matchesNodeSelectorTerms(terms, node)) return undefined
-  return `MountVolume.NodeAffinity check failed for volume "${metadata.name}" : no matching NodeSelectorTerms`
+  if (terms !== undefined && !matchesNodeSelectorTerms(terms, node))
+    return `MountVolume.NodeAffinity check failed for volume "${metadata.name}" : no matching NodeSelectorTerms`
+  if (spec.hostPath !== undefined && spec.mountOptions?.length)
+    return `MountVolume.MountOptionSupport check failed for volume "${metadata.name}" : mount options are not supported for this volume type`
+  return undefined
 }

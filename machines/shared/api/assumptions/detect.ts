@@ -227,7 +227,13 @@ const RULES: ReadonlyMap<string, readonly Rule[]> = new Map(
       ),
       rule('load-balancer-annotation', 'metadata.annotations', hasAnnotation(IGNORED_LOAD_BALANCER_ANNOTATION)),
     ],
-    persistentvolumes: volumeRules('spec'),
+    persistentvolumes: [
+      ...volumeRules('spec'),
+      rule('host-path', 'spec.local.path', (path) => !UNIVERSAL_HOST_PATH.test(String(path))),
+      rule('storage-parameter', 'spec.csi', (csi) =>
+        Object.keys(csi as object).some((key) => key.endsWith('SecretRef')),
+      ),
+    ],
     persistentvolumeclaims: [PLACEHOLDER_RULE, rule('volume-data-source', 'spec.dataSourceRef')],
     'certificatesigningrequests.certificates.k8s.io': [
       rule('issued-credential', 'status.certificate'),

@@ -5,12 +5,13 @@ import type { SimulationGap } from '#runtime/actor/contract'
 export const STORAGE_GAPS = {
   'attached-volume': {
     category: 'unmodelled',
-    assumed: 'Inline disks and block volumes without a CSI driver mount at once, without Multi-Attach errors.',
+    assumed:
+      'Inline disks and block volumes without a CSI driver mount at once, without Multi-Attach errors. An inline disk starts empty in each pod.',
     override: 'Use a PersistentVolume with `spec.csi`.',
   },
   'remote-volume': {
     category: 'unmodelled',
-    assumed: 'NFS, inline CSI and other remote volumes start empty, and their server is always available.',
+    assumed: 'NFS, inline CSI and other remote volumes start empty, and their server or driver accepts every mount.',
     override: 'Test the mount on a real cluster.',
   },
   'volume-data-source': {
@@ -25,7 +26,8 @@ export const STORAGE_GAPS = {
   },
   'storage-parameter': {
     category: 'assumed',
-    assumed: 'StorageClass parameters are valid and, except for those that select a regional disk, have no effect.',
+    assumed:
+      'StorageClass parameters and the Secrets of CSI volumes are valid, and have no effect except to select a regional disk.',
     override: 'Restrict zones with `allowedTopologies`, or create the PersistentVolume yourself.',
   },
   'tmpfs-limit': {
@@ -60,7 +62,7 @@ export const STORAGE_GAPS = {
   },
   'host-path': {
     category: 'assumed',
-    assumed: 'A hostPath that must already exist does so on every node, with the type that the volume asks for.',
+    assumed: 'A hostPath or local volume that must already exist does so on every node, with the right type.',
     override: 'Check the path on your nodes, or use `DirectoryOrCreate` or `FileOrCreate`.',
   },
   'nested-path': {

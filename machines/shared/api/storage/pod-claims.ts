@@ -4,6 +4,9 @@
  */
 import type { PersistentVolumeClaim as Claim, Pod } from '#protocol/objects'
 
+/** Keeps a deleted claim until no pod uses it. */
+export const PVC_PROTECTION_FINALIZER = 'kubernetes.io/pvc-protection'
+
 /** A PVC that a pod references by name or through a generic ephemeral volume. */
 export interface PodClaimReference {
   readonly name: string

@@ -45,7 +45,7 @@ export const STORED_GATE_EFFECTS = {
     'Authorization ignores selectors, a certificate UID and the audience of the tokens that nodes request.',
   memory: 'Memory is not throttled, swapped or set aside for huge pages, and a tmpfs has no size limit.',
   submounts: 'A volume has no submounts that could be made read-only.',
-  csi: 'Portworx volumes are not migrated to CSI, and provisioners put no finalizer on a PersistentVolume.',
+  csi: 'Portworx volumes are not migrated to CSI, and only CSI provisioners put a finalizer on a PersistentVolume.',
   'service-ips': 'Cluster IPs have no IPAddress objects, and a new ServiceCIDR is Ready at once.',
   validation: 'Validation errors keep the wording of the releases that were recorded.',
   'cel-cost': 'The run-time cost of a CEL expression is approximate.',

@@ -1,7 +1,7 @@
 /** The finalizers that Kubernetes removes by itself, and what each of them waits for. */
 
 import { CRD_CLEANUP_FINALIZER } from '#api/crd/crd'
-import { getPodClaims } from '#api/storage/pod-claims'
+import { getPodClaims, PVC_PROTECTION_FINALIZER } from '#api/storage/pod-claims'
 import { type ApiObject, isTerminating } from '#protocol/objects'
 import { type Blocker, type DiagnosisReader, describeEvent, formatName, toDetails } from './blocker.ts'
 
@@ -56,7 +56,7 @@ export const BUILT_IN_FINALIZERS: ReadonlyMap<string, BuiltInFinalizer> = new Ma
   ['orphan', { program: CONTROLLER_MANAGER }],
   ['foregroundDeletion', { program: CONTROLLER_MANAGER, awaits: DEPENDENTS }],
   ['batch.kubernetes.io/job-tracking', { program: CONTROLLER_MANAGER }],
-  ['kubernetes.io/pvc-protection', { program: CONTROLLER_MANAGER, awaits: CONSUMERS }],
+  [PVC_PROTECTION_FINALIZER, { program: CONTROLLER_MANAGER, awaits: CONSUMERS }],
   ['kubernetes.io/pv-protection', { program: CONTROLLER_MANAGER, awaits: CLAIMS }],
   [CRD_CLEANUP_FINALIZER, { program: 'kube-apiserver', awaits: INSTANCES }],
 ])

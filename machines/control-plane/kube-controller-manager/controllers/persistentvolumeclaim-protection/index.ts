@@ -2,13 +2,13 @@
  * Uses a finalizer to prevent the removal of a PersistentVolumeClaim that a pod uses
  * (pkg/controller/volume/pvcprotection).
  */
-import { getPodClaims } from '#api/storage/pod-claims'
+import { getPodClaims, PVC_PROTECTION_FINALIZER } from '#api/storage/pod-claims'
 import type { ControllerDefinition } from '#client/controller/definition'
 import { needsFinalizerSync } from '#client/controller/protection'
 import { type ControllerRegistration, defineQueueController } from '#client/controller/registration'
 import type { CacheDelta, InformerCaches } from '#protocol/cache'
 import type { Pod } from '#protocol/objects'
-import { PVC_PROTECTION_FINALIZER, protectedClaimMachine } from './protected-claim.ts'
+import { protectedClaimMachine } from './protected-claim.ts'
 
 export const claimProtectionController: ControllerDefinition = {
   name: 'persistentvolumeclaim-protection',

@@ -3,6 +3,7 @@
  * pkg/controller/volume/pvcprotection).
  */
 import { setup } from 'xstate'
+import { PVC_PROTECTION_FINALIZER } from '#api/storage/pod-claims'
 import { isDeletionCandidate, needsFinalizerSync, toggleFinalizer } from '#client/controller/protection'
 import { finishSync } from '#client/controller/sync'
 import { getObjectsInNamespace } from '#client/namespace-objects'
@@ -18,8 +19,6 @@ import type { ObjectReconcilerInput, SyncRequested } from '#protocol/cache'
 import type { ApiObject, PersistentVolumeClaim as Claim, Pod } from '#protocol/objects'
 import { type CallLostEvent, call, closeChannel, createActionHelpers, initialContext } from '#runtime/actor/contract'
 import { isClaimUsedByPod } from './usage.ts'
-
-export const PVC_PROTECTION_FINALIZER = 'kubernetes.io/pvc-protection'
 
 interface Context extends ObjectReconcilerInput {
   readonly claim: Claim | undefined

@@ -20,10 +20,10 @@ test('builds a hostPath volume on the selected node, pre-bound to the claim', ()
       capacity: { storage: '1Gi' },
       claimRef: { namespace: 'default', name: 'a', uid: 'uid-a' },
       hostPath: { path: '/var/local-path-provisioner/pvc-uid-a_default_a' },
-      mountOptions: ['ro'],
       persistentVolumeReclaimPolicy: 'Retain',
     },
   })
+  expect(volume.spec.mountOptions).toBeUndefined()
   expect(JSON.stringify(volume.spec.nodeAffinity)).toContain('"values":["node-1"]')
 })
 test.each([

@@ -26,6 +26,10 @@ const WEBHOOKS = `webhooks: [{name: a.b.io, sideEffects: None, admissionReviewVe
   clientConfig: {url: 'https://a.io'}, rules: ${rules('%')}}]`
 const claim = (mode = 'ReadWriteOnce') =>
   manifest('v1', 'PersistentVolumeClaim', `spec: {accessModes: [${mode}], resources: {requests: {storage: 1Mi}}}`)
+const persistentVolume = (spec: string) =>
+  manifest('v1', 'PersistentVolume', `spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, ${spec}}`)
+const NODE_AFFINITY =
+  'nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: a, operator: Exists}]}]}}'
 const CLAIMED = 'volumes: [{name: v, persistentVolumeClaim: {claimName: a}}]'
 const script = (text: string) =>
   `image: busybox, command: [sh, -c, '${text}'], volumeMounts: [{name: v, mountPath: /v}]`
@@ -74,6 +78,13 @@ test.each<[feature: SimulationGapId, reported: string, unreported: string, templ
     hostPod('a', '/data', 'mkdir /v/a; touch /v/a/f') + hostPod('b', '%', 'ls /v', LATE_START),
   ],
   ['image-file', '..data/k', 'k', SECRET + pod(PRIVATE_FILES, script('cat /v/%'))],
+  ['host-path', 'local', 'hostPath', persistentVolume(`%: {path: /mnt/a}, ${NODE_AFFINITY}`)],
+  [
+    'storage-parameter',
+    'nodeStageSecretRef',
+    'volumeAttributes',
+    persistentVolume('csi: {driver: a.io, volumeHandle: a, %: {name: a, namespace: a}}'),
+  ],
   ['block-device', '{name: v, devicePath: /dev/v}', '', pod(CLAIMED, 'image: nginx, volumeDevices: [%]')],
   ['single-pod-volume', 'ReadWriteOncePod', 'ReadWriteOnce', claim('%') + pod(`${CLAIMED}, nodeName: node-1`)],
   ['storage-capacity', 'true', 'false', manifest('storage.k8s.io/v1', 'CSIDriver', 'spec: {storageCapacity: %}')],
