@@ -91,9 +91,11 @@ export function findRequestOutcome(event: EventObject): TraceStep['requestOutcom
   return (event as ApiResponse).code >= 500 ? 'failed' : 'answered'
 }
 
+const KUBECTL_FLOW_MACHINES = new Set(['kubectl-apply', 'kubectl-drain', 'kubectl-wait'])
+
 /** Whether an actor is a whole kubectl command, and not a flow that a command line runs. */
 export const isKubectlCommand = (machine: string, address: string): boolean =>
-  machine === 'kubectl' || (machine.startsWith('kubectl-') && !address.endsWith('/flow'))
+  machine === 'kubectl' || (KUBECTL_FLOW_MACHINES.has(machine) && !address.endsWith('/flow'))
 
 /** Returns the Helm command of a request that the script has sent, but not of a copy that a server passes on. */
 export function findHelmCommand({ from, event }: Pick<TraceRecord, 'from' | 'event'>): ApiRequest['helmCommand'] {
