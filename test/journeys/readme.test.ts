@@ -83,5 +83,5 @@ test('the janitor deletes only the failed pod, also if it crashes while it waits
   const { code, out, err } = await orrery('run cleanup.ts')
   expect(code, out + err).toBe(0)
   expect(out).toMatch(/user +kubectl run bad/)
-  expect(out).toMatch(/janitor\/workstation +kubectl delete pods/)
+  expect(out).toMatch(/janitor +kubectl delete pods/)
 })
