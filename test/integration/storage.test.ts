@@ -157,11 +157,41 @@ describe('data', () => {
 
 test.each([
   ['the mount option ro', [staticVolume({ mountOptions: ['ro'] }), STATIC_CLAIM], undefined],
+  ['ro in a list of mount options', [staticVolume({ mountOptions: ['noatime,ro'] }), STATIC_CLAIM], undefined],
   ['a read-only inline CSI volume', [], { csi: { driver: 'a.io', readOnly: true } }],
+  ['a read-only inline NFS volume', [], { nfs: { server: 'a', path: '/a', readOnly: true } }],
   ['a read-only inline disk', [], { gcePersistentDisk: { pdName: 'a', readOnly: true } }],
 ])('%s refuses writes', (_, objects, volume) => {
   const cluster = start(...objects, pod('a', 'node-1', 'touch /data/a 2> /dev/termination-log', volume))
   expect(waitForReport(cluster, 'a')).toContain('Read-only file system')
+})
+
+test('the kubelet ignores readOnly in the NFS source of a PersistentVolume', () => {
+  const volume = staticVolume({ csi: undefined, nfs: { server: 'a', path: '/a', readOnly: true } })
+  expect(append(start(volume, STATIC_CLAIM), 'a', 'node-1')).toBe('a\n')
+})
+
+describe('an in-tree disk with the reclaim policy Delete', () => {
+  function release(annotations: Record<string, string>) {
+    const spec = { csi: undefined, gcePersistentDisk: { pdName: 'a' }, persistentVolumeReclaimPolicy: 'Delete' }
+    const cluster = start({ ...staticVolume(spec), metadata: { name: 'static', annotations } }, STATIC_CLAIM)
+    append(cluster, 'a', 'node-1')
+    cluster.kubectl('delete pod,pvc --all --wait=false')
+    cluster.run('1m')
+    return cluster
+  }
+
+  test('has no provisioner if it was created by hand', () => {
+    expect(release({}).get('persistentvolumes')).toMatchObject([
+      { metadata: { finalizers: ['kubernetes.io/pv-protection'] }, status: { phase: 'Failed' } },
+    ])
+  })
+
+  test('is left to the CSI driver that replaced its provisioner', () => {
+    const cluster = release({ 'pv.kubernetes.io/provisioned-by': 'kubernetes.io/gce-pd' })
+    expect(cluster.get('persistentvolumes')).toEqual([])
+    expect(events(cluster, 'VolumeFailedDelete')).not.toContainEqual(expect.stringContaining('no volume plugin'))
+  })
 })
 
 describe.each([

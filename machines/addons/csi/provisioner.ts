@@ -1,10 +1,5 @@
 /** Creates a disk and a PersistentVolume for a claim, and deletes both once released (kubernetes-csi/external-provisioner). */
-import {
-  formatUniqueVolumeName,
-  getUniqueVolumeName,
-  parseUniqueVolumeName,
-  VOLUME_ATTACHMENTS,
-} from '#api/storage/attachment'
+import { formatUniqueVolumeName, getUniqueVolumeName, VOLUME_ATTACHMENTS } from '#api/storage/attachment'
 import {
   getClaimRequestBytes,
   getClaimSelectedNode,
@@ -224,12 +219,10 @@ export const csiClaimMachine = createSidecarMachine<Claim>({
   },
 })
 
-/** A volume that was created by hand belongs to the provisioner of its driver (`isProvisionerForVolume`). */
+/** A CSI volume that was created by hand belongs to the provisioner of its driver (`isProvisionerForVolume`). */
 function getProvisioner(volume: PersistentVolume): string | undefined {
   const name = volume.metadata.annotations?.[PROVISIONED_BY_ANNOTATION]
-  if (name !== undefined) return toCsiDriverName(name)
-  const uniqueName = getUniqueVolumeName(volume)
-  return uniqueName && parseUniqueVolumeName(uniqueName)[0]
+  return name === undefined ? volume.spec.csi?.driver : toCsiDriverName(name)
 }
 
 /** Returns what the provisioner still has to do for a volume (`handleProtectionFinalizer`, `shouldDelete`). */

@@ -49,7 +49,8 @@ export function getVolumeSource(
     mountOptions = [],
     persistentVolumeReclaimPolicy,
   } = persistentVolume?.spec ?? {}
-  const readOnly = mountOptions.includes('ro') || [csi, nfs].some((source) => source?.readOnly)
+  // The NFS plugin takes `readOnly` from the pod alone, and ignores that of a PersistentVolume (pkg/volume/nfs).
+  const readOnly = csi?.readOnly === true || mountOptions.some((options) => options.split(',').includes('ro'))
   // Recycling empties a volume, so each claim has data of its own.
   const suffix = persistentVolumeReclaimPolicy === 'Recycle' ? `#${claimRef?.uid}` : ''
   const capacity = persistentVolume?.spec?.capacity?.['storage']

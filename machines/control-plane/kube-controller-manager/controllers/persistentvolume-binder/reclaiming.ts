@@ -1,5 +1,6 @@
 /** Decides how to reclaim a released PersistentVolume (`reclaimVolume`, `findDeletablePlugin`). */
 import { PROVISIONED_BY_ANNOTATION } from '#api/storage/binding'
+import { toCsiDriverName } from '#api/storage/drivers'
 import type { PersistentVolume as Volume } from '#protocol/objects'
 
 export type VolumeReclaimAction =
@@ -19,7 +20,7 @@ export function getVolumeReclaimAction(volume: Volume): VolumeReclaimAction {
 }
 
 function getDeleteAction({ metadata, spec: { csi, hostPath, nfs } }: Volume): VolumeReclaimAction {
-  const provisioner = metadata.annotations?.[PROVISIONED_BY_ANNOTATION] ?? ''
+  const provisioner = toCsiDriverName(metadata.annotations?.[PROVISIONED_BY_ANNOTATION] ?? '')
   if ((provisioner !== '' && !provisioner.startsWith('kubernetes.io/')) || csi !== undefined) return { is: 'none' }
   if (hostPath !== undefined)
     return /\/tmp\/.+/.test(hostPath.path)
