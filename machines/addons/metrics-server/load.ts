@@ -8,13 +8,22 @@ import { parseMilliValue, parseQuantityValue } from '#api/meta/quantity'
 import { matchesLabelSelector } from '#api/selectors/selector'
 import { getObjectsInNamespace } from '#client/namespace-objects'
 import type { InformerCache, InformerCaches } from '#protocol/cache'
-import { type Deployment, objectKey, type Pod } from '#protocol/objects'
+import { type ApiObject, type core, type Deployment, objectKey, type Pod } from '#protocol/objects'
 import { SortedMap } from '#runtime/base/sorted-map'
 import { addResourceUsage, type ResourceUsage } from './usage.ts'
 
 export const WORKLOAD_LOAD_ANNOTATION = 'orrery.dev/load'
-/** The workload resources that support the load annotation. */
-export const RESOURCES_WITH_LOAD_ANNOTATION = ['deployments.apps', 'statefulsets.apps'] as const
+/** The workload resources that support the load annotation. They are those that an autoscaler can scale. */
+export const RESOURCES_WITH_LOAD_ANNOTATION = [
+  'deployments.apps',
+  'statefulsets.apps',
+  'replicasets.apps',
+  'replicationcontrollers',
+] as const
+
+/** Returns the Deployment that controls a ReplicaSet. It copies its annotations there, and they must not count twice. */
+export const findControllingDeployment = ({ metadata }: ApiObject) =>
+  metadata.ownerReferences?.find(({ controller, kind }) => controller && kind === 'Deployment')
 
 function parseLoadAnnotation(annotation: string): ResourceUsage {
   const quantities = new Map(
@@ -32,7 +41,7 @@ export function computeLoadPerPod(view: InformerCaches): SortedMap<ResourceUsage
   for (const resource of RESOURCES_WITH_LOAD_ANNOTATION)
     for (const workload of (view[resource] as InformerCache<Deployment> | undefined)?.objects.values() ?? []) {
       const annotation = workload.metadata.annotations?.[WORKLOAD_LOAD_ANNOTATION]
-      if (annotation === undefined) continue
+      if (annotation === undefined || findControllingDeployment(workload) !== undefined) continue
       const pods = listReadyPods(workload, view)
       const share = divideUsage(parseLoadAnnotation(annotation), pods.length)
       for (const pod of pods)
@@ -48,10 +57,17 @@ const divideUsage = ({ cpuMillis, memoryBytes }: ResourceUsage, count: number): 
   memoryBytes: Math.floor(memoryBytes / count),
 })
 
-const listReadyPods = ({ metadata, spec }: Deployment, view: InformerCaches): readonly Pod[] =>
-  (getObjectsInNamespace(view.pods, metadata.namespace)?.values() ?? []).filter(
+function listReadyPods(workload: Deployment, view: InformerCaches): readonly Pod[] {
+  const { kind, metadata, spec } = workload as ApiObject & { readonly spec: object }
+  // The selector of a ReplicationController is a plain set of labels.
+  const selector =
+    kind === 'ReplicationController'
+      ? { matchLabels: (spec as core.ReplicationControllerSpec).selector ?? {} }
+      : workload.spec.selector
+  return (getObjectsInNamespace(view.pods, metadata.namespace)?.values() ?? []).filter(
     (pod) =>
       pod.metadata.deletionTimestamp === undefined &&
       isStatusConditionTrue(pod.status, 'Ready') &&
-      matchesLabelSelector(spec.selector, pod.metadata.labels),
+      matchesLabelSelector(selector, pod.metadata.labels),
   )
+}

@@ -48,7 +48,8 @@ export function* createObject(
     body: object,
   })
   if (!isSuccessResponse(response)) throw new CommandError(toFileFailure(response, 'creating', file))
-  printResult(session, info, response.object as ApiObject, operation)
+  // The API server stores no Binding, and answers its creation with a Status.
+  printResult(session, info, response.object ?? object, operation)
 }
 
 export function* requireManifests(session: Session) {

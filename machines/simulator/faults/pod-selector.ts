@@ -101,9 +101,17 @@ export function listMatchingPods(target: PodTarget, { system, options }: Cluster
   return findWorkload(target, { system, options })?.pods ?? []
 }
 
-/** Lists the matching pods that have not finished and are not being deleted. */
-export const listLivePods = (target: PodTarget, cluster: ClusterHosts): readonly Pod[] =>
-  listMatchingPods(target, cluster).filter((pod) => !isPodTerminal(pod) && !pod.metadata.deletionTimestamp)
+const namesOnePod = ({ pods }: PodTarget): boolean =>
+  typeof pods === 'string' && /^(po|pods?)\//i.test(omitNamespace(pods))
+
+/**
+ * Lists the matching pods that have not finished. A terminating pod counts only if the target names it, because a fault
+ * in "one pod of the Deployment" is meant for one of its replicas.
+ */
+export function listLivePods(target: PodTarget, cluster: ClusterHosts): readonly Pod[] {
+  const unfinished = listMatchingPods(target, cluster).filter((pod) => !isPodTerminal(pod))
+  return namesOnePod(target) ? unfinished : unfinished.filter(({ metadata }) => !metadata.deletionTimestamp)
+}
 
 /** Returns false while the API cannot be read. */
 export function hasPodEnded({ metadata }: Pod, { system, options }: ClusterHosts): boolean {
@@ -169,8 +177,8 @@ function describeSelector(target: PodTarget): string {
 
 /** Returns a text such as `1 pod of deployment/web` or `pod/db-0`. */
 export function describePods(target: PodTarget): string {
-  const { pods, count = 1, chosen = [] } = target
-  if (typeof pods === 'string' && /^(po|pods?)\//.test(omitNamespace(pods))) return describeSelector(target)
+  const { count = 1, chosen = [] } = target
+  if (namesOnePod(target)) return describeSelector(target)
   const others = chosen.length > 3 ? ` and ${chosen.length - 3} more` : ''
   const names = chosen.length === 0 ? '' : ` (${chosen.slice(0, 3).join(', ')}${others})`
   const amount = typeof count === 'string' && count !== 'all' ? `${count} of the` : count

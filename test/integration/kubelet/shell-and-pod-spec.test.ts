@@ -182,7 +182,7 @@ describe('an annotation of the simulator', () => {
       'declared-load: undefined',
       'invalid-profile: orrery.dev/behaviour belongs in the pod template',
       'invalid-profile: orrery.dev/load must look like cpu=2,memory=1Gi',
-      'invalid-profile: orrery.dev/load belongs in the metadata of a Deployment or StatefulSet',
+      'invalid-profile: orrery.dev/load belongs in the metadata of a Deployment, StatefulSet, ReplicaSet or ReplicationController',
     ])
   })
 })

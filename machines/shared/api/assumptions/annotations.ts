@@ -49,7 +49,8 @@ export const formatAnnotationWarning = ({ feature, detail }: SimulationGapOccurr
 
 function findAnnotationError(key: string, value: string, kind: string, spec?: core.PodSpec): string | undefined {
   if (key === 'orrery.dev/load') {
-    if (kind !== 'Deployment' && kind !== 'StatefulSet') return 'belongs in the metadata of a Deployment or StatefulSet'
+    if (!['Deployment', 'StatefulSet', 'ReplicaSet', 'ReplicationController'].includes(kind))
+      return 'belongs in the metadata of a Deployment, StatefulSet, ReplicaSet or ReplicationController'
     const quantities = value.split(',').map((entry) => /^(?:cpu|memory)=(.+)$/.exec(entry.trim())?.[1] ?? '?')
     return quantities.every((each) => parseQuantity(each) !== undefined) ? undefined : 'must look like cpu=2,memory=1Gi'
   }

@@ -205,13 +205,13 @@ const UNROUTED_RESOURCES = ['grpc', 'tls', 'tcp', 'udp'].map((prefix) => `${pref
 const RULES: ReadonlyMap<string, readonly Rule[]> = new Map(
   Object.entries({
     pods: podRules('Pod'),
-    replicationcontrollers: podRules('ReplicationController'),
+    replicationcontrollers: [...podRules('ReplicationController'), LOAD_RULE],
     'deployments.apps': [
       ...podRules('Deployment'),
       LOAD_RULE,
       rule('rollback-annotation', 'metadata.annotations', hasAnnotation(/^deprecated\.deployment\.rollback\.to=/)),
     ],
-    'replicasets.apps': podRules('ReplicaSet'),
+    'replicasets.apps': [...podRules('ReplicaSet'), LOAD_RULE],
     'statefulsets.apps': [...podRules('StatefulSet'), LOAD_RULE],
     'daemonsets.apps': podRules('DaemonSet'),
     'jobs.batch': podRules('Job'),

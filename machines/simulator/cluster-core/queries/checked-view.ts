@@ -44,6 +44,8 @@ const API_OBJECT_FIELDS = ['metadata', 'spec', 'status']
 /** The key under which a view gives its `Requery`. */
 const REQUERY = Symbol('requery')
 interface Requery<View> {
+  /** The fields as they were when the view was made. Reading them is not reported. */
+  readonly fields: View
   formatQuery(): string
   read(): View
 }
@@ -64,7 +66,8 @@ export function createCheckedView<View extends object>(source: ViewSource, defin
   }
   return new Proxy(definition.read(source), {
     get(fields, field) {
-      if (field === REQUERY) return { formatQuery: definition.formatQuery, read: readPresent } satisfies Requery<View>
+      if (field === REQUERY)
+        return { fields, formatQuery: definition.formatQuery, read: readPresent } satisfies Requery<View>
       const value: unknown = Reflect.get(fields, field)
       if (typeof field === 'symbol' || PROBED_NAMES.has(field)) return value
       if (!(field in fields)) throw createUnknownFieldError(definition.formatQuery(), field, fields)
@@ -91,14 +94,30 @@ export function createCheckedView<View extends object>(source: ViewSource, defin
  * @throws {UsageError} When that condition's status has changed since the view was made.
  */
 export function toObjectWithCondition(value: unknown, type: string): ApiObject | undefined {
-  const requery: Requery<{ readonly object?: ApiObject }> | undefined = Reflect.get(Object(value), REQUERY)
-  if (requery === undefined) return value as ApiObject | undefined
-  const { object } = value as { readonly object?: ApiObject }
-  if (getObjectCondition(object, type)?.status === getObjectCondition(requery.read().object, type)?.status)
-    return object
-  throw new UsageError(
-    `the condition ${type} has changed since this view was made. Query again: ${requery.formatQuery()}`,
-  )
+  if (Reflect.get(Object(value), REQUERY) === undefined) return value as ApiObject | undefined
+  const view = value as ViewOf<ApiObject>
+  requireUnchangedPart(view, `the condition ${type}`, (object) => getObjectCondition(object, type)?.status)
+  return view.object
+}
+
+interface ViewOf<T> {
+  readonly object: T | undefined
+}
+
+/**
+ * Requires that a part of a view's object is as it was when the view was made.
+ *
+ * @param description Names the part, as in `the condition Ready`.
+ * @throws {UsageError} When the part has changed.
+ */
+export function requireUnchangedPart<T>(
+  view: ViewOf<T>,
+  description: string,
+  select: (object: T | undefined) => unknown,
+): void {
+  const requery: Requery<ViewOf<T>> = Reflect.get(view, REQUERY)
+  if (deepEqual(select(requery.fields.object), select(requery.read().object))) return
+  throw new UsageError(`${description} has changed since this view was made. Query again: ${requery.formatQuery()}`)
 }
 
 function createUnknownFieldError(query: string, field: string, fields: object): UsageError {

@@ -155,7 +155,7 @@ function resolveHost(history: ObjectHistory, pod: Pod, { host, port }: HostMenti
   if (intended === undefined) return undefined
   const { name, namespace } = intended
   if (mayOperatorCreate(history, name, namespace)) return { problem: undefined }
-  return { problem: describeMissingService(history, name, namespace) }
+  return describeMissingService(history, name, namespace)
 }
 
 /** A URL, up to the next one of a list, or a DSN such as `user:password@tcp(db:3306)/shop`. */

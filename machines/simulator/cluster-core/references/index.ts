@@ -31,15 +31,17 @@ interface ReferenceResult {
   readonly description: string
   /** Undefined unless the reference is broken. */
   readonly message: string | undefined
+  /** As in `Reference`. */
+  readonly missingService: string | undefined
 }
 
 /** Resolves every reference that a rule knows. Of those with the same description, a broken one is kept. */
 export function resolveReferences(history: ObjectHistory, options: ReferenceOptions): ReferenceResult[] {
   const results = REFERENCE_RULES.flatMap((rule) =>
-    rule.resolve(history, options).map(({ from, claim, problem, fix = rule.fix }) => {
+    rule.resolve(history, options).map(({ from, claim, problem, missingService, fix = rule.fix }) => {
       const object = getId(from)
       const description = `${object} ${claim}`
-      return { object, description, message: problem && `${description}, but ${problem}. ${fix}` }
+      return { object, description, missingService, message: problem && `${description}, but ${problem}. ${fix}` }
     }),
   )
   return groupBy(results, ({ description }) => description).map((all) => all.find(({ message }) => message) ?? all[0])

@@ -26,6 +26,7 @@ import {
   describeMissingService,
   formatAlternatives,
   listVersionsOf,
+  type Reference,
   type ReferenceRule,
 } from './rule.ts'
 import { mayOperatorCreate } from './suppliers.ts'
@@ -92,17 +93,20 @@ export const listRouteBackends = (list: ListObjects, listTargets = list): RouteB
   ...list(HTTP_ROUTES).flatMap((route) => resolveHttpRouteBackends(listTargets, route)),
 ]
 
-function describeBackendProblem(history: ObjectHistory, backend: RouteBackend): string | undefined {
-  const { name, namespace, port, problem } = backend
+function describeBackendProblem(history: ObjectHistory, backend: RouteBackend): Omit<Reference, 'from' | 'claim'> {
+  const { route, name, namespace, port, problem } = backend
+  if (problem === 'RefNotPermitted') return describeMissingGrant(route, namespace)
   // With this port, the AWS Load Balancer Controller reads the name as that of an action in an annotation.
-  if (problem === undefined || port === 'use-annotation') return undefined
-  if (problem === 'BackendNotFound')
-    return mayOperatorCreate(history, name, namespace) ? undefined : describeMissingService(history, name, namespace)
+  if (problem === undefined || port === 'use-annotation') return { problem: undefined }
+  if (problem === 'BackendNotFound') {
+    if (mayOperatorCreate(history, name, namespace)) return { problem: undefined }
+    return describeMissingService(history, name, namespace)
+  }
   const { ports = [] } = (history.find('services', name, namespace) as Service).spec
   const names = ports.map((each) => (each.name ? `${each.port} named ${each.name}` : String(each.port)))
   const alternatives = formatAlternatives('ports', String(port), names)
-  if (problem === 'PortNotFound') return `the Service never had that port ${alternatives}`
-  return `that is a targetPort, which only ingress-nginx is known to accept ${alternatives}`
+  if (problem === 'PortNotFound') return { problem: `the Service never had that port ${alternatives}` }
+  return { problem: `that is a targetPort, which only ingress-nginx is known to accept ${alternatives}` }
 }
 
 export const routeBackend: ReferenceRule = {
@@ -110,9 +114,7 @@ export const routeBackend: ReferenceRule = {
     listRouteBackends(history.list, history.listVersions).map((backend) => ({
       from: backend.route,
       claim: `routes to port ${backend.port ?? '<none>'} of the Service ${backend.namespace}/${backend.name}`,
-      ...(backend.problem === 'RefNotPermitted'
-        ? describeMissingGrant(backend.route, backend.namespace)
-        : { problem: describeBackendProblem(history, backend) }),
+      ...describeBackendProblem(history, backend),
     })),
   fix: 'Name a Service that the route may use, and one of its ports.',
 }

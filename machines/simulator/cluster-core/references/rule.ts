@@ -15,6 +15,8 @@ export interface Reference {
   readonly claim: string
   /** Follows "but", and says what exists instead. Undefined if the reference has resolved, or is assumed to. */
   readonly problem: string | undefined
+  /** The Service whose absence is the problem, as `Service/namespace/name`. */
+  readonly missingService?: string
   /** Replaces the rule's `fix` for this problem. */
   readonly fix?: string
 }
@@ -76,8 +78,15 @@ export function listNeighbours(
   return namesakes.length > 0 ? namesakes : objects.filter(({ metadata }) => metadata.namespace === namespace)
 }
 
-export function describeMissingService(history: ObjectHistory, name: string, namespace: string | undefined): string {
+export function describeMissingService(
+  history: ObjectHistory,
+  name: string,
+  namespace: string | undefined,
+): Pick<Reference, 'problem' | 'missingService'> {
   const keys = listNeighbours(history.list('services'), name, namespace).map(objectKey)
   const candidates = keys.filter((key) => key !== 'default/kubernetes')
-  return `no such Service ever existed ${formatAlternatives('Services', `${namespace}/${name}`, candidates)}`
+  return {
+    problem: `no such Service ever existed ${formatAlternatives('Services', `${namespace}/${name}`, candidates)}`,
+    missingService: `Service/${namespace}/${name}`,
+  }
 }

@@ -96,11 +96,14 @@ export interface Kubectl {
     options?: FlagOptions<'ignoreDaemonsets' | 'deleteEmptydirData' | 'force' | 'gracePeriod' | 'timeout' | 'dryRun'>,
   ): KubectlResult
   /**
-   * Sends one API request and waits for its response. A missing `namespace` is that of the body, else that of
-   * `config set-context`, else `default`, but a `list` without one spans all namespaces. A cluster-scoped resource
-   * ignores it.
+   * Sends one API request and waits for its response. `resource` is any name that a query takes, such as `deploy` or
+   * `deployments.apps`. A missing `apiVersion` or `name` is that of the body.
    *
-   * @throws {UsageError} For the verb `watch`, and for a `create`, `update` or `patch` without a `body`.
+   * A missing `namespace` is that of the body, else that of `config set-context`, else `default`, but a `list` without
+   * one spans all namespaces. A cluster-scoped resource ignores it.
+   *
+   * @throws {UsageError} For a resource or `apiVersion` that is not served, for the verb `watch`, and for a `create`,
+   *   `update` or `patch` without a `body`.
    * @throws {KubectlError} When the response is an error, or none arrives in time.
    */
   request(request: Omit<ApiRequest, 'type' | 'user'>, limit?: LimitOptions): ApiResponse
@@ -147,7 +150,7 @@ export function createKubectl(runner: KubectlRunner): Kubectl {
     cordon: (node, options) => runOnObject('cordon', node, [], options),
     uncordon: (node, options) => runOnObject('uncordon', node, [], options),
     drain: (node, options) => runOnObject('drain', node, [], options),
-    request: (request, limit) => runner.request(request, limit),
+    request: (request, limit) => runner.requestForScript(request, limit),
   }
   const kubectl = (line: CommandLine, options?: CommandLineOptions) => runLine('run', line, options).stdout
   return Object.assign(kubectl, methods)

@@ -8,6 +8,7 @@ import { describeFault, type Fault } from '#faults/kinds'
 import type { Explanation } from '#inspection/changes/types'
 import { formatCauses, formatFaults } from '#inspection/explanations/format'
 import type { ConflictingOperation, FaultPeriod } from '#inspection/trace/trace'
+import { groupBy } from '#runtime/base/collections'
 import { formatVirtualTime } from '#runtime/base/options/duration'
 import {
   type Coverage as BaseCoverage,
@@ -100,6 +101,12 @@ export interface Diagnostic extends DiagnosticFields {
 /** Advice about a test. The IDs are defined in cluster/options/warnings.ts, and listed in docs/reference/warnings.md. */
 export interface Warning extends Diagnostic {
   readonly id: WarningId
+  /**
+   * The Service whose absence has caused the warning. A verdict has one warning for it, and lacks this field.
+   *
+   * @internal
+   */
+  readonly missingService?: string | undefined
 }
 
 /** Something that must happen in at least one run of a test, such as a `sometimes` condition becoming true. */
@@ -380,7 +387,7 @@ export function judge(
   const judged = addWarnings<Verdict>(verdict, keepFirstOfEachProblem(relevant), levels)
   if (!isExcerpt) return judged
   const shown = unmet.filter(({ id }) => getWarningLevel(levels, id) !== 'off')
-  return { ...judged, warnings: keepFirstOfEachProblem([...judged.warnings, ...shown]) }
+  return { ...judged, warnings: keepFirstOfEachProblem([...judged.warnings, ...mergeByMissingService(shown, levels)]) }
 }
 
 /**
@@ -398,7 +405,7 @@ export function addWarnings<V extends Verdict>(
   const hasRealFailure = verdict.failures.some(({ id }) => id === undefined)
   const failures = [...verdict.failures]
   const warnings = [...verdict.warnings]
-  for (const warning of added) {
+  for (const warning of mergeByMissingService(added, levels)) {
     const level = getWarningLevel(levels, warning.id)
     if (level === 'off') continue
     if (level === 'warn' || hasRealFailure) warnings.push(warning)
@@ -408,6 +415,27 @@ export function addWarnings<V extends Verdict>(
     }
   }
   return { ...verdict, ...decideStatus(failures, verdict.inconclusive), failures, warnings }
+}
+
+const MAX_NAMED_OBJECTS = 5
+
+/**
+ * Keeps the first of the warnings that one missing Service has caused, and names the other objects in it. Warnings with
+ * different levels stay apart, so that the level of each object still counts.
+ */
+function mergeByMissingService(warnings: readonly Warning[], levels: WarningLevels | undefined): Warning[] {
+  const getKey = (warning: Warning): string | Warning => {
+    const { id, missingService } = warning
+    if (missingService === undefined) return warning
+    return `${parseWarningId(id).name} ${getWarningLevel(levels, id)} ${missingService}`
+  }
+  return groupBy(warnings, getKey).map(([{ missingService: _, ...first }, ...rest]) => {
+    const others = [...new Set(rest.map(({ object }) => object))].filter((object) => object !== first.object)
+    if (others.length === 0) return first
+    const more = others.length > MAX_NAMED_OBJECTS ? ` and ${others.length - MAX_NAMED_OBJECTS} more` : ''
+    const named = `${others.slice(0, MAX_NAMED_OBJECTS).join(', ')}${more}`
+    return { ...first, message: `${first.message} The same Service is missing for ${named}.` }
+  })
 }
 
 /** Merges the runs' summaries of their real cluster into one. Returns no field for a simulation. */

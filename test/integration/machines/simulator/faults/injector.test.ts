@@ -24,6 +24,7 @@ test.each<[string, unknown[]]>([
   ['pause', ['kubelet/node-1', '1m']],
   ['powerOn', ['node-1', { start: { after: '5m' } }]],
   ['partition', ['node-1', 'cp-1', 60_000]],
+  ['partition', ['node-1', { duration: '1m' }]],
   ['partition', ['node-1', 'cp-1', {}, { duration: '1m' }]],
   ['heal', ['node-1', 'cp-1', '1m']],
   ['shutdown', ['node-1', {}, '1m']],
@@ -35,6 +36,15 @@ test.each<[string, unknown[]]>([
     new RegExp(`^faults.${method} .* use faults.inject`),
   )
   expect(faults.list()).toEqual([])
+})
+
+test('partition and heal without a second argument act on all other hosts', () => {
+  const cluster = base.fork()
+  cluster.faults.partition('node-1')
+  cluster.runUntil((c) => !c.node('node-1').ready)
+  cluster.faults.heal('node-1')
+  cluster.runUntil((c) => c.node('node-1').ready)
+  expect(cluster.faults.list()).toMatchObject([{ fault: { to: '*' }, status: 'ended' }])
 })
 
 test('partition refuses an unknown option', () => {

@@ -554,3 +554,74 @@ describe('random faults', () => {
     ])
   })
 })
+
+describe('a terminating pod', () => {
+  function forkTerminating(): Cluster {
+    const cluster = forkApp(toPod('slow', { lifecycle: { preStop: { sleep: { seconds: 25 } } } }))
+    cluster.kubectl('label pod slow app=slow')
+    cluster.kubectl('delete pod slow --wait=false')
+    return cluster
+  }
+
+  test.each<Fault>([
+    { kind: 'crash', pods: 'pod/slow' },
+    { kind: 'delete', pods: 'pod/slow', force: true },
+  ])('ends early after %j', (fault) => {
+    const cluster = forkTerminating()
+    cluster.faults.inject(fault)
+    cluster.runUntil((c) => !c.exists('pod', 'slow'), { within: '10s' })
+  })
+
+  test.each<Fault>([
+    { kind: 'fail-http', pods: 'pod/slow' },
+    { kind: 'partition', pods: 'pod/slow' },
+  ])('answers no request after %j', (fault) => {
+    const cluster = forkTerminating()
+    const url = `http://${cluster.pod('slow').object?.status?.podIP}`
+    expect(cluster.request(url).status).toBe(200)
+    cluster.faults.inject(fault)
+    expect(cluster.request(url).status).not.toBe(200)
+  })
+
+  test('is not chosen by its labels', () => {
+    const inject = () => forkTerminating().faults.inject({ kind: 'crash', pods: { labels: { app: 'slow' } } })
+    expect(inject).toThrow('no container is running')
+  })
+})
+
+describe('a load', () => {
+  const readCpu = (cluster: Cluster, app: string) => {
+    cluster.run('1m')
+    const rows = cluster.kubectl(`top pods -l app=${app} --no-headers`).trim().split('\n')
+    return rows.map((row) => Math.round(Number.parseInt(row.split(/ +/)[1] ?? '', 10) / 100) * 100)
+  }
+
+  test.each([
+    ['rs', toWorkload('ReplicaSet', 'db', {}, { replicas: 2 })],
+    [
+      'rc',
+      { ...toWorkload('ReplicationController', 'db', {}, { replicas: 2, selector: { app: 'db' } }), apiVersion: 'v1' },
+    ],
+  ])('is shared by the pods of an %s', (type, workload) => {
+    const cluster = forkApp(workload)
+    cluster.load(`${type}/db`, { cpu: '2' })
+    expect(readCpu(cluster, 'db')).toEqual([1_000, 1_000])
+    expect(readCpu(cluster, 'web')).toEqual([0, 0])
+    expect(cluster.assumptions.map(({ feature }) => feature)).toContain('declared-load')
+  })
+
+  test('counts once, although a Deployment copies it to its ReplicaSet', () => {
+    const cluster = forkApp()
+    cluster.load('deployment/web', { cpu: '400m' })
+    expect(readCpu(cluster, 'web')).toEqual([200, 200])
+    cluster.load('deployment/web')
+    expect(readCpu(cluster, 'web')).toEqual([0, 0])
+  })
+
+  test('is an error where it would have no effect', () => {
+    const cluster = forkApp()
+    expect(() => cluster.load('pod/api', { cpu: '1' })).toThrow('a Pod cannot have a load')
+    const replicaSet = `rs/${cluster.get('rs', 'default')[0]?.metadata.name}`
+    expect(() => cluster.load(replicaSet, { cpu: '1' })).toThrow('Set the load of deployment/web.')
+  })
+})

@@ -181,7 +181,7 @@ describe('a field that a view lacks', () => {
 
   test.each(['nodeName', 'restartCount', 'length', 'x'])('is refused: %s', (field) => {
     expect(() => Reflect.get(view, field)).toThrow(
-      `the view cluster.pod('${podName}') has no field "${field}". Its fields are: object, node, ready, phase, restarts, actor, machine.`,
+      `the view cluster.pod('${podName}') has no field "${field}". Its fields are: object, node, ready, phase, restarts, actor, container, machine.`,
     )
   })
 
@@ -238,3 +238,51 @@ function recordCall(argument: unknown) {
   spy(argument)
   return spy
 }
+
+describe('the status of a container', () => {
+  const booted = deployed.fork()
+  booted.apply(`{apiVersion: v1, kind: Pod, metadata: {name: api}, spec: {
+    initContainers: [{name: migrate, image: busybox, command: ['true']}, {name: proxy, image: envoy, restartPolicy: Always}],
+    containers: [{name: app, image: nginx}]}}`)
+  const beforeScheduling = booted.pod('api').container('app')
+  booted.runUntil((c) => c.pod('api').ready)
+
+  test('is found for every kind of container', () => {
+    const cluster = booted.fork()
+    const body = { spec: { ephemeralContainers: [{ name: 'debug', image: 'busybox', command: ['sleep', '600'] }] } }
+    const target = { resource: 'pods', name: 'api', subresource: 'ephemeralcontainers' } as const
+    cluster.kubectl.request({ verb: 'patch', patchType: 'strategic', ...target, body })
+    cluster.runUntil((c) => c.pod('api').container('debug')?.state?.running !== undefined)
+    const pod = cluster.pod('api')
+    expect(pod.container('migrate')?.state?.terminated?.exitCode).toBe(0)
+    expect(['proxy', 'app'].map((name) => pod.container(name)?.image)).toEqual([
+      expect.stringContaining('envoy'),
+      expect.stringContaining('nginx'),
+    ])
+  })
+
+  test('is undefined before the kubelet reports it, and without the pod', () => {
+    expect([beforeScheduling, booted.pod('missing').container('app')]).toEqual([undefined, undefined])
+  })
+
+  test('is an error for a name that the pod lacks', () => {
+    expect(() => booted.pod('api').container('ap')).toThrow(
+      new UsageError('the pod default/api has no container "ap". Its containers are: migrate, proxy, app.'),
+    )
+  })
+
+  test('is an error once it has changed, whereas that of another container is not', () => {
+    const cluster = booted.fork()
+    const pod = cluster.pod('api')
+    cluster.faults.crash('pod/api')
+    cluster.runUntil((c) => c.pod('api').container('app')?.restartCount === 1)
+    expect(() => pod.container('app')).toThrow(CHANGED)
+    expect(pod.container('proxy')?.restartCount).toBe(0)
+  })
+
+  test('is shown when a wait for it fails', () => {
+    const wait = () =>
+      booted.fork().runUntil((c) => c.pod('api').container('app')?.restartCount === 1, { within: '1s' })
+    expect(wait).toThrow(/restartCount\W+0/)
+  })
+})

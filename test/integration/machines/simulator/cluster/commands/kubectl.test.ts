@@ -259,3 +259,50 @@ test.each(['create', 'update', 'patch'] as const)('a request to %s without a bod
     'needs the field "body"',
   )
 })
+
+describe('the target of a request', () => {
+  test.each(['deployments', 'deploy', 'Deployment', 'deployments.v1.apps'])('may be named %s', (resource) => {
+    const { object } = base.fork().kubectl.request({ verb: 'get', resource, name: 'web' })
+    expect(object).toMatchObject({ kind: 'Deployment', metadata: { name: 'web' } })
+  })
+
+  test('must be served, so that a misspelling does not pass for a missing object', () => {
+    const { request } = base.fork().kubectl
+    expect(() => request({ verb: 'get', resource: 'deplyments', name: 'web' })).toThrow('unknown resource type')
+    expect(() => request({ verb: 'get', resource: 'deploy', apiVersion: 'apps/v2', name: 'web' })).toThrow(
+      'does not serve deployments.apps in the version apps/v2',
+    )
+  })
+
+  test('has the version and the name of the body', () => {
+    const cluster = base.fork()
+    const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' }
+    const autoscaler = (targetCPUUtilizationPercentage: number) => ({
+      apiVersion: 'autoscaling/v1',
+      kind: 'HorizontalPodAutoscaler',
+      metadata: { name: 'web' },
+      spec: { scaleTargetRef, maxReplicas: 3, targetCPUUtilizationPercentage },
+    })
+    const readTarget = () => cluster.object('hpa', 'web')?.spec.metrics?.[0]?.resource?.target.averageUtilization
+    cluster.kubectl.request({ verb: 'create', resource: 'hpa', body: autoscaler(40) })
+    expect(readTarget()).toBe(40)
+    cluster.kubectl.request({ verb: 'update', resource: 'hpa', body: autoscaler(50) })
+    expect(readTarget()).toBe(50)
+  })
+
+  test('does not have the version of a subresource', () => {
+    const cluster = base.fork()
+    const body = { apiVersion: 'autoscaling/v1', kind: 'Scale', metadata: { name: 'web' }, spec: { replicas: 1 } }
+    cluster.kubectl.request({ verb: 'update', resource: 'deploy', subresource: 'scale', body })
+    expect(cluster.deployment('web').desiredReplicas).toBe(1)
+  })
+})
+
+test('create binds a pod with a Binding', () => {
+  const cluster = base.fork()
+  const spec = { schedulerName: 'manual', containers: [{ name: 'app', image: 'nginx' }] }
+  cluster.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' }, spec })
+  const stdin = '{apiVersion: v1, kind: Binding, metadata: {name: a}, target: {kind: Node, name: node-2}}'
+  cluster.kubectl('create -f -', { stdin })
+  expect(cluster.pod('a').node).toBe('node-2')
+})

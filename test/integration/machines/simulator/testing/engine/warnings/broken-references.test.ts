@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import { MANIFEST_CHECK } from '#check/front-end'
 import { MATCHER } from '#cli/library/vitest/front-end'
@@ -52,6 +52,31 @@ test.each([
   const verdict = play(commands)
   expect(verdict.status).toBe('passed')
   expect(listIds(verdict)).toEqual(expected)
+})
+
+describe('a Service that several objects miss', () => {
+  const commands = [
+    'create deployment api --image nginx',
+    'set env deployment/api deployment/web DB_HOST=db DB_URL=postgres://db:5432/shop',
+    'create ingress shop --class traefik --rule=shop.example.com/=db:80',
+    'set env deployment/web CACHE_HOST=cache',
+  ]
+
+  test('gives one warning, which names the others', () => {
+    const [db, cache, ...rest] = play(commands).warnings
+    expect(db?.id).toBe(WARNING)
+    expect(db?.message).toMatch(/ The same Service is missing for Deployment.default.api, Deployment.default.web.$/)
+    expect(cache?.message).toMatch(/^Deployment.default.web names cache /)
+    expect(rest).toEqual([])
+  })
+
+  test('is still reported for the others if one of them has another level', () => {
+    const verdict = play(commands, {
+      warnings: { [WARNING]: 'off', 'broken-reference:Deployment/default/web': 'fail' },
+    })
+    expect(listIds(verdict)).toEqual(['broken-reference:Deployment/default/api'])
+    expect(verdict.failures.map(({ object }) => object)).toEqual(['Deployment/default/web', 'Deployment/default/web'])
+  })
 })
 
 test('a deleted target counts after etcd has compacted it away', () => {

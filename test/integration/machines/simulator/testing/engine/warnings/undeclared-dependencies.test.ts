@@ -159,6 +159,12 @@ test.each<[string, string, ...ScenarioBody[]]>([
   expect(listIds(play(manifests, steps))).toEqual([])
 })
 
+test('a deleted Service gives one warning for all of its clients', () => {
+  const steps = [command('delete service db'), request, requestTo('http://shop')]
+  const warnings = listWarnings(play(API + createApp('shop', { container: VARIABLE }), steps))
+  expect(warnings).toMatchObject([{ id: WARNING, message: expect.stringContaining('for Deployment/default/shop.') }])
+})
+
 const createHook = (host: string, container: string) => `
 {apiVersion: batch/v1, kind: Job, metadata: {name: migrate, annotations: {helm.sh/hook: pre-install, helm.sh/hook-delete-policy: hook-succeeded}},
   spec: {template: {spec: {restartPolicy: Never, containers: [{name: migrate, image: example/api, ${setVariable('DB_URL', `postgres://${host}`)}, ${container}}]}}}}`

@@ -1,0 +1,20 @@
+/** Refuses a target of `cluster.load` on which the load would have no effect. */
+
+import { findControllingDeployment, RESOURCES_WITH_LOAD_ANNOTATION } from '#addons/metrics-server/load'
+import type { ObjectReader } from '#cluster-core/queries/object-reader'
+import { UsageError } from '#runtime/base/options/usage-error'
+
+/** @param target As `TYPE/NAME`. kubectl reports another form, and an object that does not exist. */
+export function requireLoadTarget(reader: ObjectReader, target: string, namespace: string): void {
+  const [type = '', name] = target.split('/')
+  if (name === undefined) return
+  const resource = reader.resolve(type)
+  if (!RESOURCES_WITH_LOAD_ANNOTATION.some((each) => each === resource.name))
+    throw new UsageError(
+      `load: a ${resource.kind} cannot have a load. Name a Deployment, StatefulSet, ReplicaSet or ReplicationController, or add to the usage of any pod with the faults consume-cpu and consume-memory.`,
+    )
+  const object = reader.find(resource, name, namespace)
+  const owner = object && findControllingDeployment(object)
+  if (owner !== undefined)
+    throw new UsageError(`load: a Deployment controls ${target}. Set the load of deployment/${owner.name}.`)
+}

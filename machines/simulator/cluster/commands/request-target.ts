@@ -1,0 +1,35 @@
+/** Completes the request of a script as kubectl would: from a short name of its resource, and from its body. */
+
+import { getStorageResourceName, toRequestResourceFields } from '#api/conversion/index'
+import { type ApiProfile, findResourceByKind, type ResourceInfo } from '#api/schema/schema'
+import type { ObjectReader } from '#cluster-core/queries/object-reader'
+import type { ApiObject } from '#protocol/objects'
+import { UsageError } from '#runtime/base/options/usage-error'
+import type { AdminRequest } from './command-effects.ts'
+
+/**
+ * Returns the request with the fields that a real client puts into the URL: the resource, its version and the name.
+ *
+ * @throws {UsageError} When the API does not serve the resource, or not in the given `apiVersion`.
+ */
+export function resolveRequestTarget(reader: ObjectReader, request: AdminRequest): AdminRequest {
+  const { profile } = reader
+  const named = reader.resolve(request.resource)
+  const body = request.body as Partial<ApiObject> | undefined
+  // The body of a subresource, such as a Scale, has a version of its own.
+  const isBodyOfResource = (body?.kind ?? named.kind) === named.kind
+  const apiVersion = request.apiVersion ?? (isBodyOfResource ? body?.apiVersion : undefined)
+  const version = apiVersion === undefined ? named : findVersion(profile, named, apiVersion)
+  if (version === undefined && request.apiVersion !== undefined)
+    throw new UsageError(
+      `kubectl.request: the API does not serve ${named.name} in the version ${apiVersion}; use for example ${named.apiVersion}`,
+    )
+  const name = request.name ?? (request.verb === 'create' ? undefined : body?.metadata?.name)
+  // The API server rejects a body whose version it does not serve.
+  return { ...request, ...toRequestResourceFields(profile, version ?? named), ...(name && { name }) }
+}
+
+function findVersion(profile: ApiProfile, named: ResourceInfo, apiVersion: string): ResourceInfo | undefined {
+  const found = findResourceByKind(profile, apiVersion, named.kind)
+  return found && getStorageResourceName(found) === getStorageResourceName(named) ? found : undefined
+}
