@@ -117,7 +117,8 @@ function fixFile(file: string, targets: readonly PatchTarget[], options: FixOpti
       if (!(error instanceof UnsafeEditError)) throw error
       refused.push(refuse(target.id, error))
     }
-  const objects = targets.map(({ id }) => id).filter((id) => !refused.some(({ object }) => object === id))
+  const ids = [...new Set(targets.map(({ id }) => id))]
+  const objects = ids.filter((id) => !refused.some(({ object }) => object === id))
   if (objects.length === 0) return { files: [], refused }
   try {
     if (!isRegularFile(file) || !readFileSync(file).equals(bytes))
@@ -139,10 +140,13 @@ export function fixFiles(findings: readonly Finding[], options: FixOptions): Fix
   const skipped: FixResult['skipped'][number][] = []
   for (const group of groupBy(patches, ({ object }) => object)) {
     const id = group[0].object
-    const manifest = options.manifests.findLast((each) => getManifestId(each) === id)
-    const { file = '', renderedBy } = manifest?.source ?? {}
-    if (manifest !== undefined && renderedBy === undefined && options.sources.has(file))
-      targets.push({ id, manifest, patches: group.map(({ patch }) => patch) })
+    const definitions = options.manifests.filter((each) => getManifestId(each) === id)
+    // An object may repeat unchanged. A patch of only one copy would make the copies conflict.
+    const copies = definitions.filter(({ object }) => deepEqual(object, definitions.at(-1)?.object))
+    const renderedBy = copies.find(({ source }) => source?.renderedBy)?.source?.renderedBy
+    const isInFiles = copies.length > 0 && copies.every(({ source }) => options.sources.has(source?.file ?? ''))
+    if (isInFiles && renderedBy === undefined)
+      targets.push(...copies.map((manifest) => ({ id, manifest, patches: group.map(({ patch }) => patch) })))
     else skipped.push({ object: id, reason: renderedBy ? `it is rendered by ${renderedBy}` : 'it is not from a file' })
   }
   const getFile = ({ manifest }: PatchTarget) => manifest.source?.file ?? ''

@@ -43,6 +43,14 @@ test('applies several patches to the right item of a List, and keeps the mode', 
   expectFileMode(file, 0o664)
 })
 
+test('patches every copy of an object that repeats unchanged', () => {
+  const twice = `${WEB}---\n${WEB}`
+  const files = [write('copies/a.yaml', twice), write('copies/b.yaml', WEB)]
+  expect(load(join(directory, 'copies'))([THREE_REPLICAS]).refused).toEqual([])
+  const fixed = WEB.replace('2', '3')
+  expect(files.map(read)).toEqual([`${fixed}---\n${fixed}`, fixed])
+})
+
 test('a preview writes nothing, and its diff gives the fixed file', () => {
   const file = write('preview.yaml', WEB)
   const { files } = load(file)([THREE_REPLICAS], false)
