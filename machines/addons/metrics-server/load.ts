@@ -8,7 +8,7 @@ import { parseMilliValue, parseQuantityValue } from '#api/meta/quantity'
 import { matchesLabelSelector } from '#api/selectors/selector'
 import { getObjectsInNamespace } from '#client/namespace-objects'
 import type { InformerCache, InformerCaches } from '#protocol/cache'
-import { type ApiObject, type core, type Deployment, objectKey, type Pod } from '#protocol/objects'
+import { type ApiObject, type core, type Deployment, type meta, objectKey, type Pod } from '#protocol/objects'
 import { SortedMap } from '#runtime/base/sorted-map'
 import { addResourceUsage, type ResourceUsage } from './usage.ts'
 
@@ -21,9 +21,14 @@ export const RESOURCES_WITH_LOAD_ANNOTATION = [
   'replicationcontrollers',
 ] as const
 
-/** Returns the Deployment that controls a ReplicaSet. It copies its annotations there, and they must not count twice. */
-export const findControllingDeployment = ({ metadata }: ApiObject) =>
-  metadata.ownerReferences?.find(({ controller, kind }) => controller && kind === 'Deployment')
+type Workload = Deployment | (ApiObject & { readonly spec: core.ReplicationControllerSpec })
+
+/**
+ * Whether a Deployment has created the ReplicaSet. It copies its annotations there and never removes them, so a load on
+ * such a ReplicaSet does not count, even once it is orphaned.
+ */
+export const isCreatedByDeployment = ({ kind, metadata }: ApiObject): boolean =>
+  kind === 'ReplicaSet' && metadata.annotations?.['deployment.kubernetes.io/revision'] !== undefined
 
 function parseLoadAnnotation(annotation: string): ResourceUsage {
   const quantities = new Map(
@@ -39,9 +44,9 @@ function parseLoadAnnotation(annotation: string): ResourceUsage {
 export function computeLoadPerPod(view: InformerCaches): SortedMap<ResourceUsage> {
   let shares = SortedMap.of<ResourceUsage>()
   for (const resource of RESOURCES_WITH_LOAD_ANNOTATION)
-    for (const workload of (view[resource] as InformerCache<Deployment> | undefined)?.objects.values() ?? []) {
+    for (const workload of (view[resource] as InformerCache<Workload> | undefined)?.objects.values() ?? []) {
       const annotation = workload.metadata.annotations?.[WORKLOAD_LOAD_ANNOTATION]
-      if (annotation === undefined || findControllingDeployment(workload) !== undefined) continue
+      if (annotation === undefined || isCreatedByDeployment(workload)) continue
       const pods = listReadyPods(workload, view)
       const share = divideUsage(parseLoadAnnotation(annotation), pods.length)
       for (const pod of pods)
@@ -57,13 +62,11 @@ const divideUsage = ({ cpuMillis, memoryBytes }: ResourceUsage, count: number): 
   memoryBytes: Math.floor(memoryBytes / count),
 })
 
-function listReadyPods(workload: Deployment, view: InformerCaches): readonly Pod[] {
-  const { kind, metadata, spec } = workload as ApiObject & { readonly spec: object }
+function listReadyPods({ kind, metadata, spec }: Workload, view: InformerCaches): readonly Pod[] {
   // The selector of a ReplicationController is a plain set of labels.
-  const selector =
-    kind === 'ReplicationController'
-      ? { matchLabels: (spec as core.ReplicationControllerSpec).selector ?? {} }
-      : workload.spec.selector
+  const selector = (
+    kind === 'ReplicationController' ? { matchLabels: spec.selector } : spec.selector
+  ) as meta.LabelSelector
   return (getObjectsInNamespace(view.pods, metadata.namespace)?.values() ?? []).filter(
     (pod) =>
       pod.metadata.deletionTimestamp === undefined &&

@@ -6,17 +6,20 @@ import { isHook, listHookEvents } from './hooks.ts'
 import type { LocatedManifest } from './problems.ts'
 import { formatObjectProblem, getManifestId } from './source-position.ts'
 
-/** Whether two definitions of one object would give another result if only one of them were applied. */
+/** Whether an input must not have both of these definitions of one object. */
 export function isConflict(first: LocatedManifest, second: LocatedManifest): boolean {
-  if (deepEqual(first.object, second.object)) return false
   // Files that are meant to be applied alone often each begin with their Namespace.
   if (first.resource === 'namespaces') return false
   // A hook may stand in for an object until that is installed, and each event may have its own.
   if (isHook(first) || isHook(second))
     return listHookEvents(first).some((event) => listHookEvents(second).includes(event))
+  const isSameApplication = first.source?.application === second.source?.application
+  const isEqual = deepEqual(first.object, second.object)
   // Applications that are installed together often each bring the same CRD.
-  const isSharedCrd = first.resource === CRD_RESOURCE && first.source?.application !== second.source?.application
-  return !isSharedCrd
+  if (first.resource === CRD_RESOURCE) return isSameApplication && !isEqual
+  // kubectl applies a copy without effect, but Helm 3 creates each object of a release, and fails at the copy.
+  const isInOneRelease = isSameApplication && [first, second].every(({ source }) => source?.renderedBy === 'helm')
+  return !isEqual || isInOneRelease
 }
 
 function describePlace({ source }: LocatedManifest): string {
@@ -41,9 +44,7 @@ export function describeDuplicates(manifests: readonly LocatedManifest[]): strin
   return groupDefinitions(manifests).flatMap((group) =>
     group.flatMap((manifest, i) => {
       const first = group.slice(0, i).find((earlier) => isConflict(earlier, manifest))
-      return first
-        ? formatObjectProblem(manifest, `is defined twice, in different ways: here and ${describePlace(first)}`)
-        : []
+      return first ? formatObjectProblem(manifest, `is defined twice: here and ${describePlace(first)}`) : []
     }),
   )
 }

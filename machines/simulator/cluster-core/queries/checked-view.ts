@@ -105,7 +105,7 @@ interface ViewOf<T> {
 }
 
 /**
- * Requires that a part of a view's object is as it was when the view was made.
+ * Requires that a part of a view's object is as it was when the view was made, and returns the present object.
  *
  * @param description Names the part, as in `the condition Ready`.
  * @throws {UsageError} When the part has changed.
@@ -114,9 +114,10 @@ export function requireUnchangedPart<T>(
   view: ViewOf<T>,
   description: string,
   select: (object: T | undefined) => unknown,
-): void {
+): T | undefined {
   const requery: Requery<ViewOf<T>> = Reflect.get(view, REQUERY)
-  if (deepEqual(select(requery.fields.object), select(requery.read().object))) return
+  const present = requery.read().object
+  if (deepEqual(select(requery.fields.object), select(present))) return present
   throw new UsageError(`${description} has changed since this view was made. Query again: ${requery.formatQuery()}`)
 }
 

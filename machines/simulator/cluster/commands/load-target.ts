@@ -1,6 +1,6 @@
 /** Refuses a target of `cluster.load` on which the load would have no effect. */
 
-import { findControllingDeployment, RESOURCES_WITH_LOAD_ANNOTATION } from '#addons/metrics-server/load'
+import { isCreatedByDeployment, RESOURCES_WITH_LOAD_ANNOTATION } from '#addons/metrics-server/load'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
 import { UsageError } from '#runtime/base/options/usage-error'
 
@@ -14,7 +14,6 @@ export function requireLoadTarget(reader: ObjectReader, target: string, namespac
       `load: a ${resource.kind} cannot have a load. Name a Deployment, StatefulSet, ReplicaSet or ReplicationController, or add to the usage of any pod with the faults consume-cpu and consume-memory.`,
     )
   const object = reader.find(resource, name, namespace)
-  const owner = object && findControllingDeployment(object)
-  if (owner !== undefined)
-    throw new UsageError(`load: a Deployment controls ${target}. Set the load of deployment/${owner.name}.`)
+  if (object !== undefined && isCreatedByDeployment(object))
+    throw new UsageError(`load: a Deployment has created ${target}. Set the load of that Deployment.`)
 }

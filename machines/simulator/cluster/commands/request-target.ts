@@ -20,11 +20,13 @@ export function resolveRequestTarget(reader: ObjectReader, request: AdminRequest
   const isBodyOfResource = (body?.kind ?? named.kind) === named.kind
   const apiVersion = request.apiVersion ?? (isBodyOfResource ? body?.apiVersion : undefined)
   const version = apiVersion === undefined ? named : findVersion(profile, named, apiVersion)
-  if (version === undefined && request.apiVersion !== undefined)
+  if (version === undefined && request.apiVersion !== undefined && request.subresource === undefined)
     throw new UsageError(
       `kubectl.request: the API does not serve ${named.name} in the version ${apiVersion}; use for example ${named.apiVersion}`,
     )
-  const name = request.name ?? (request.verb === 'create' ? undefined : body?.metadata?.name)
+  // A new object is posted to its collection, whereas an Eviction is posted to its pod.
+  const isForCollection = request.verb === 'create' && request.subresource === undefined
+  const name = request.name ?? (isForCollection ? undefined : body?.metadata?.name)
   // The API server rejects a body whose version it does not serve.
   return { ...request, ...toRequestResourceFields(profile, version ?? named), ...(name && { name }) }
 }

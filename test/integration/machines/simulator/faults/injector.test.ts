@@ -47,6 +47,22 @@ test('partition and heal without a second argument act on all other hosts', () =
   expect(cluster.faults.list()).toMatchObject([{ fault: { to: '*' }, status: 'ended' }])
 })
 
+test.each(['cp-1', 'pod/a'])('heal without a second argument ends a partition of %s from the host', (from) => {
+  const cluster = base.fork()
+  cluster.kubectl('run a --image=nginx')
+  cluster.runUntil((c) => c.pod('a').ready)
+  cluster.faults.partition(from, 'node-1')
+  cluster.faults.heal('node-1')
+  expect(cluster.faults.list()).toMatchObject([{ status: 'ended' }])
+})
+
+test('reset without a second argument acts on all other hosts', () => {
+  const cluster = base.fork()
+  const operations = observeOperations(cluster)
+  cluster.faults.reset('node-1')
+  expect(operations).toContainEqual({ op: 'reset', from: 'node-1', to: 'cp-1' })
+})
+
 test('partition refuses an unknown option', () => {
   expect(() => base.fork().faults.partition('node-1', 'cp-1', { oneway: true } as never)).toThrow('oneWay')
 })

@@ -615,6 +615,7 @@ describe('a load', () => {
     cluster.load('deployment/web', { cpu: '400m' })
     expect(readCpu(cluster, 'web')).toEqual([200, 200])
     cluster.load('deployment/web')
+    cluster.kubectl('delete deployment web --cascade=orphan')
     expect(readCpu(cluster, 'web')).toEqual([0, 0])
   })
 
@@ -622,6 +623,6 @@ describe('a load', () => {
     const cluster = forkApp()
     expect(() => cluster.load('pod/api', { cpu: '1' })).toThrow('a Pod cannot have a load')
     const replicaSet = `rs/${cluster.get('rs', 'default')[0]?.metadata.name}`
-    expect(() => cluster.load(replicaSet, { cpu: '1' })).toThrow('Set the load of deployment/web.')
+    expect(() => cluster.load(replicaSet, { cpu: '1' })).toThrow('Set the load of that Deployment.')
   })
 })

@@ -290,6 +290,14 @@ describe('the target of a request', () => {
     expect(readTarget()).toBe(50)
   })
 
+  test('is the pod that an Eviction names', () => {
+    const cluster = base.fork()
+    const name = cluster.deployment('web').pods[0]?.metadata.name ?? ''
+    const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } }
+    cluster.kubectl.request({ verb: 'create', resource: 'po', subresource: 'eviction', body })
+    expect(cluster.object('pods', name)?.metadata.deletionTimestamp).toBeDefined()
+  })
+
   test('does not have the version of a subresource', () => {
     const cluster = base.fork()
     const body = { apiVersion: 'autoscaling/v1', kind: 'Scale', metadata: { name: 'web' }, spec: { replicas: 1 } }
