@@ -5,7 +5,12 @@ import { type Agent, request } from 'node:https'
 import { isIP, isIPv6 } from 'node:net'
 import { parseExactJson, stringifyExactJson } from '#base/encoding/int64'
 import { findJsonDepthError, findJsonSyntaxError } from '#control-plane/kube-apiserver/http/json-error'
-import { INVALID_CA_BUNDLE_ERROR, type WebhookHttpRequest, type WebhookHttpResponse } from '#protocol/webhook'
+import {
+  formatStatusError,
+  INVALID_CA_BUNDLE_ERROR,
+  type WebhookHttpRequest,
+  type WebhookHttpResponse,
+} from '#protocol/webhook'
 import { findRefusalReason } from './allowed-hosts.ts'
 
 type WebhookOutcome = Omit<WebhookHttpResponse, 'type'>
@@ -66,28 +71,12 @@ async function readBody(response: AsyncIterable<Buffer>): Promise<string> {
   return Buffer.concat(chunks).toString()
 }
 
-/** The messages of `NewGenericServerResponse`. */
-const STATUS_MESSAGES: Readonly<Record<number, string>> = {
-  400: 'the server rejected our request for an unknown reason',
-  401: 'the server has asked for the client to provide credentials',
-  404: 'the server could not find the requested resource',
-  405: 'the server does not allow this method on the requested resource',
-  409: 'the server reported a conflict',
-  422: 'the server rejected our request due to an error in our request',
-  429: 'the server has received too many requests and has asked us to try again later',
-  503: 'the server is currently unable to handle the request',
-  504: 'the server was unable to return a response in the time allotted, but may still be processing the request',
-}
-
 /** Upstream parses the body as YAML, in which plain text is a string. */
 const PLAIN_TEXT_ERROR = String.raw`json: cannot unmarshal string into Go value of type struct { APIVersion string "json:\"apiVersion,omitempty\""; Kind string "json:\"kind,omitempty\"" }`
 
 function decodeResponse({ statusCode: code = 0, headers }: IncomingMessage, text: string): WebhookOutcome {
   const contentType = headers['content-type']
-  if (code > 206) {
-    const message = (contentType?.startsWith('text/') ?? true) ? text.slice(0, 2_048).trim() : 'unknown'
-    return { error: STATUS_MESSAGES[code] ?? formatStatusError(code, message) }
-  }
+  if (code > 206) return { error: formatStatusError(code, text, contentType) }
   if (text === '')
     return {
       error: `0-length response with status code: ${code} and content type: ${contentType ?? 'application/json'}`,
@@ -96,13 +85,6 @@ function decodeResponse({ statusCode: code = 0, headers }: IncomingMessage, text
   return error === undefined
     ? { body: parseExactJson(text) }
     : { error: `couldn't get version/kind; json parse error: ${error}` }
-}
-
-function formatStatusError(code: number, message: string): string {
-  if (code === 403 || code === 415) return message
-  return code >= 500
-    ? `an error on the server (${JSON.stringify(message)}) has prevented the request from succeeding`
-    : `the server responded with the status code ${code} but did not return more information`
 }
 
 interface ConnectionError extends NodeJS.ErrnoException {

@@ -6,7 +6,7 @@ import { setup } from 'xstate'
 import { toServiceAccountUser } from '#api/authentication/service-account-token'
 import { generateUid } from '#api/meta/names'
 import { type CacheDelta, type InformerCacheChanged, type ReflectorInput, reflectorActor } from '#protocol/cache'
-import type { FakeNodeChanged, KwokInput, KwokProtocol } from '#protocol/kwok'
+import { type FakeNodeChanged, isFakeNode, type KwokInput, type KwokProtocol } from '#protocol/kwok'
 import type { Node } from '#protocol/objects'
 import {
   type Address,
@@ -24,8 +24,6 @@ import { SortedMap } from '#runtime/base/sorted-map'
 import { type KwokNodeInput, kwokNodeActor } from './node.ts'
 import { type KwokPodsInput, kwokPodsActor } from './pods.ts'
 
-/** The value of `--manage-nodes-with-annotation-selector`. */
-const [ANNOTATION, FAKE] = ['kwok.x-k8s.io/node', 'fake']
 const USER = toServiceAccountUser('kube-system', 'kwok-controller')
 
 interface KwokContext extends KwokInput {
@@ -108,7 +106,7 @@ function syncManagedNodes(
     }
     if (current === undefined) continue
     if (managed.has(key)) effects.push(send(getNodeActorAddress(context, key), createNodeChangedEvent(current as Node)))
-    else if (isFake(current as Node)) {
+    else if (isFakeNode(current as Node)) {
       managed = managed.set(key, true)
       effects.push(spawnNodeActor(context, current as Node))
     }
@@ -116,7 +114,6 @@ function syncManagedNodes(
   return [{ managed }, effects]
 }
 
-const isFake = ({ metadata }: Node): boolean => metadata.annotations?.[ANNOTATION] === FAKE
 const createNodeChangedEvent = (node: Node): FakeNodeChanged => ({ type: 'fakeNode.changed', node })
 
 function spawnNodeActor(context: KwokContext, node: Node): Effect {

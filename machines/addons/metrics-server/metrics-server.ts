@@ -7,6 +7,7 @@ import { type InformerCaches, type ReflectorInput, reflectorActor } from '#proto
 import { declareCauses } from '#protocol/causes'
 import { getRuntimeAddress } from '#protocol/container-runtimes'
 import type { ContainerStatus, CriErrorResponse, CriResponse } from '#protocol/cri'
+import { isFakeNode } from '#protocol/kwok'
 import type { MetricsServerInput, MetricsServerProtocol } from '#protocol/metrics'
 import type { Node, Pod } from '#protocol/objects'
 import type { ContainerFaultChanged } from '#protocol/workload'
@@ -61,15 +62,13 @@ const USER = {
   name: 'system:serviceaccount:kube-system:metrics-server',
   groups: ['system:serviceaccounts', 'system:authenticated'],
 }
-const KWOK_NODE_ANNOTATION = 'kwok.x-k8s.io/node'
-const isKwokNode = ({ metadata }: Node): boolean => metadata.annotations?.[KWOK_NODE_ANNOTATION] === 'fake'
 const listNodes = ({ view }: Context): readonly Node[] => view.nodes?.objects.values() ?? []
 
 /** kwok nodes have no container runtime to query, so their usage is derived from the pod cache. */
 function startScrape(context: Context, at: number): Partial<Context> {
   const sources = { ...context, shares: computeLoadPerPod(context.view) }
   const nodes = listNodes(context)
-  const podsByKwokNode = new Map(nodes.filter(isKwokNode).map(({ metadata }) => [metadata.name, [] as Pod[]]))
+  const podsByKwokNode = new Map(nodes.filter(isFakeNode).map(({ metadata }) => [metadata.name, [] as Pod[]]))
   if (podsByKwokNode.size > 0)
     for (const pod of context.view.pods?.objects.values() ?? [])
       if (pod.status?.phase === 'Running') podsByKwokNode.get(pod.spec.nodeName ?? '')?.push(pod)
@@ -129,7 +128,7 @@ export const metricsServerMachine = setup({
     'start scrape': update((context, _, { at }) => startScrape(context, at)),
     'query all nodes': effect((context) =>
       listNodes(context)
-        .filter((node) => !isKwokNode(node))
+        .filter((node) => !isFakeNode(node))
         .map(({ metadata: { name }, status }) =>
           call(
             getRuntimeAddress(name, status?.nodeInfo?.containerRuntimeVersion),

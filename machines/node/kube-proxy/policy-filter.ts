@@ -3,7 +3,7 @@ import { evaluatePolicies, type PolicyVerdict } from '#api/selectors/network-pol
 import type { PolicyDirection, PolicyFlow } from '#api/selectors/network-policy-rules'
 import { findNextHop, type RouteTable } from '#base/net/route-table'
 import { nodeNetworkActor } from '#protocol/cni'
-import { CLUSTER_DNS_IP, type Packet, type PodIdentity } from '#protocol/packet'
+import { CLUSTER_DNS_IP, isWebhookCall, type Packet, type PodIdentity } from '#protocol/packet'
 import type { NetfilterTables } from './hooks.ts'
 import { describeUndeclaredTarget } from './service-hint.ts'
 import type { NodeSockets } from './sockets.ts'
@@ -41,7 +41,9 @@ function findPod(node: FilteringNode, { sender }: Packet, ip: string): PodIdenti
   return findLocalPod(node, ip) ?? (ip === sender?.ip ? sender : node.policy?.podsByIp.get(ip))
 }
 
-function findStandIn({ sender, sourceIp, hops }: Packet): PolicyFlow['standIn'] {
+function findStandIn(packet: Packet): PolicyFlow['standIn'] {
+  const { sender, sourceIp, hops } = packet
+  if (isWebhookCall(packet)) return 'webhook-client'
   if (sender?.isDefaultClient && sender.ip === sourceIp) return 'default-client'
   return hops.some(({ hop }) => hop === 'ingress') ? 'proxy' : undefined
 }

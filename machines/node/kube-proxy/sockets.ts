@@ -42,11 +42,12 @@ export function closeSockets(sockets: NodeSockets, owner: Address): NodeSockets 
 }
 
 /** Lists the processes that may listen on a packet's destination, most specific first. */
-export function listListeners(sockets: NodeSockets, { destinationIp, port }: Packet): Address[] {
+export function listListeners(sockets: NodeSockets, { destinationIp, port, target }: Packet): Address[] {
+  const isTarget = (socket: Socket): boolean => target !== undefined && socket.target === target
   const rank = ({ ports, anyPort }: Socket): number => Number(anyPort) + Number(!ports.includes(port))
   return (sockets.get(destinationIp) ?? [])
-    .filter(({ ports, anyPort }) => anyPort || ports.includes(port))
-    .sort((a, b) => rank(a) - rank(b))
+    .filter((socket) => socket.anyPort || socket.ports.includes(port) || isTarget(socket))
+    .sort((a, b) => rank(a) - rank(b) || Number(isTarget(b)) - Number(isTarget(a)))
     .map(({ owner }) => owner)
 }
 

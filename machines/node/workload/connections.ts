@@ -18,7 +18,7 @@ import { appendToAccessLog, appendToLog } from './log.ts'
 import { listKnownPorts } from './network/container-ports.ts'
 import { FAULT_BODY } from './responses.ts'
 import type { LoggedRequest } from './web/access-log.ts'
-import { serveStaticFile, type WebRequest, type WebResponse } from './web/static-files.ts'
+import { serveStaticFile, type WebResponse } from './web/static-files.ts'
 import { formatBindError } from './web/stock-servers.ts'
 
 /** The outcome of a connection. `no-response` means that it was accepted but no data was sent back. */
@@ -88,7 +88,7 @@ export function logRequest(
 function connectToProgram(
   context: ContainerContext,
   port: number,
-  request: WebRequest | undefined,
+  request: LoggedRequest | undefined,
   clock: HostClock,
 ): ConnectionResult {
   if (context.isListenerClosed || isCallingAtStart(context)) return [{}, 'refused', []]
@@ -126,19 +126,39 @@ function connectToProgram(
 function connectByProfile(
   context: ContainerContext,
   port: number,
-  request: WebRequest | undefined,
+  request: LoggedRequest | undefined,
   clock: HostClock,
 ): ConnectionResult {
+  if (request?.isWebhookCall) return connectToWebhook(context, port, request, clock)
   const outcome = respondByProfile(context, port, request, clock)
   const notes = recordContainerSimulationGap(context.config, listPortGaps(context, port))
   if (outcome === 'refused') return [{}, outcome, notes]
   return [{}, outcome, [...notes, ...noteAssumedPort(context, port)]]
 }
 
+/**
+ * Charts often leave the port of a webhook undeclared, so its use is an assumption without a warning. A well-known
+ * server that is not in its default configuration may have opened the port too.
+ */
+function connectToWebhook(
+  context: ContainerContext,
+  port: number,
+  request: LoggedRequest,
+  clock: HostClock,
+): ConnectionResult {
+  const { behaviour, webServer } = context.program
+  const { serves: known, ...withoutPorts } = behaviour
+  const isUndeclared = listPortGaps(context, port).length > 0
+  const mayBeReconfigured = isUndeclared && webServer === undefined && Boolean(known?.length)
+  const server = mayBeReconfigured ? { ...context, program: { ...context.program, behaviour: withoutPorts } } : context
+  const notes = recordContainerSimulationGap(context.config, listPortGaps(server, port))
+  return [{}, respondByProfile(server, port, request, clock), notes]
+}
+
 function respondByProfile(
   context: ContainerContext,
   port: number,
-  request: WebRequest | undefined,
+  request: LoggedRequest | undefined,
   clock: HostClock,
 ): ConnectionOutcome {
   const { program } = context

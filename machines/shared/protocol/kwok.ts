@@ -75,3 +75,6 @@ export interface KwokProtocol {
   readonly events: InformerCacheChanged
 }
 export const kwokActor = defineActor<KwokProtocol>('kwok')
+
+/** Whether kwok manages the node, by the value of `--manage-nodes-with-annotation-selector`. */
+export const isFakeNode = ({ metadata }: Node): boolean => metadata.annotations?.['kwok.x-k8s.io/node'] === 'fake'

@@ -79,3 +79,27 @@ export interface WebhookHttpResponse {
   readonly body?: unknown
   readonly error?: string
 }
+
+/** The messages of `NewGenericServerResponse`. */
+const STATUS_MESSAGES: Readonly<Record<number, string>> = {
+  400: 'the server rejected our request for an unknown reason',
+  401: 'the server has asked for the client to provide credentials',
+  404: 'the server could not find the requested resource',
+  405: 'the server does not allow this method on the requested resource',
+  409: 'the server reported a conflict',
+  422: 'the server rejected our request due to an error in our request',
+  429: 'the server has received too many requests and has asked us to try again later',
+  503: 'the server is currently unable to handle the request',
+  504: 'the server was unable to return a response in the time allotted, but may still be processing the request',
+}
+
+/** Returns client-go's error for a response with an unsuccessful status. */
+export function formatStatusError(code: number, body: string, contentType = 'text/plain'): string {
+  const known = STATUS_MESSAGES[code]
+  if (known !== undefined) return known
+  const message = contentType.startsWith('text/') ? body.slice(0, 2_048).trim() : 'unknown'
+  if (code === 403 || code === 415) return message
+  return code >= 500
+    ? `an error on the server (${JSON.stringify(message)}) has prevented the request from succeeding`
+    : `the server responded with the status code ${code} but did not return more information`
+}

@@ -1,6 +1,9 @@
+import { rootCertificates } from 'node:tls'
 import { expect, test } from 'vitest'
 import type { RegisteredApiService } from '#api/meta/api-service'
+import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
+import { runScenario } from '#machines/testing'
 import { BACKEND, createConfigMap, register, rule, SERVICE_CONFIG } from '#test/support/fixtures/webhooks'
 
 const base = createCluster({ nodes: 1 })
@@ -76,4 +79,154 @@ test('a pod on the host network serves a webhook', () => {
   register(cluster, 'Validating', { guard: SERVICE_CONFIG })
   expect(cluster.get('pods', 'default')).toMatchObject([{ spec: { hostNetwork: true } }])
   expect(createConfigMap(cluster, 'a').code).toBe(201)
+})
+
+const TIMEOUT = 'timeout=3s": context deadline exceeded'
+const REFUSED = /dial tcp 10\.96\.[\d.]+:443: connect: connection refused/
+const GUARD = { guard: { ...SERVICE_CONFIG, timeoutSeconds: 3 } }
+const listFeatures = ({ assumptions }: Cluster) => assumptions.map(({ feature }) => feature)
+
+function withGuard(start: Cluster, template?: object): Cluster {
+  const cluster = start.fork()
+  if (template !== undefined) cluster.kubectl.patch('deployment/hook', { spec: { template } })
+  cluster.run('1m')
+  register(cluster, 'Validating', GUARD)
+  return cluster
+}
+const withProfile = (profile: string) => ({
+  metadata: { annotations: { 'orrery.dev/behaviour.hook': profile } },
+})
+function setTargetPort(cluster: Cluster, targetPort: number): void {
+  cluster.kubectl.patch('service/hook', { spec: { ports: [{ port: 443, targetPort }] } }, { type: 'merge' })
+  cluster.run('2s')
+}
+function applyPolicy(cluster: Cluster, ingress: string): void {
+  cluster.apply(`
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: hook}
+spec: {podSelector: {}, ingress: [${ingress}]}`)
+  cluster.run('2s')
+}
+
+test.each<[string, object | undefined, (cluster: Cluster) => unknown, string | RegExp]>([
+  ['is paused', undefined, ({ faults }) => faults.pause('deployment/hook'), TIMEOUT],
+  ['is cut off', undefined, ({ faults }) => faults.partition('deployment/hook', 'cp-1'), TIMEOUT],
+  ['is too slow', withProfile('requestTime: 3100ms'), () => {}, TIMEOUT],
+  [
+    'answers 503',
+    withProfile('serves: 8443/=503'),
+    () => {},
+    'failed to call webhook: the server is currently unable to handle the request',
+  ],
+  ['listens on another port', withProfile('serves: 9443'), () => {}, REFUSED],
+  [
+    'is paused on the host network',
+    { spec: { hostNetwork: true } },
+    ({ faults }) => faults.pause('deployment/hook'),
+    TIMEOUT,
+  ],
+])('a call fails if the pod %s', (_, template, disturb, message) => {
+  const cluster = withGuard(base, template)
+  disturb(cluster)
+  expect(() => createConfigMap(cluster, 'a')).toThrow(message)
+  register(cluster, 'Validating', { guard: { ...GUARD.guard, failurePolicy: 'Ignore' } })
+  expect(createConfigMap(cluster, 'a').code).toBe(201)
+  cluster.run('1s')
+  expect(cluster.actors({ machine: 'network-client' })).toEqual([])
+})
+
+test.each([
+  ['answers just in time', 'requestTime: 2900ms'],
+  ['answers 404', 'serves: 8443/=404'],
+])('a call succeeds if the pod %s', (_, profile) => {
+  expect(createConfigMap(withGuard(base, withProfile(profile)), 'a').code).toBe(201)
+})
+
+test('only the container with the port decides, even if it is a sidecar', () => {
+  const sidecar = { name: 'tls', image: 'example.com/tls', restartPolicy: 'Always', ports: [{ containerPort: 9443 }] }
+  const cluster = withGuard(base, { spec: { initContainers: [sidecar] } })
+  setTargetPort(cluster, 9443)
+  cluster.faults.inject({ kind: 'pause', pods: 'deployment/hook', container: 'hook' })
+  expect(createConfigMap(cluster, 'a').code).toBe(201)
+  cluster.faults.inject({ kind: 'pause', pods: 'deployment/hook', container: 'tls' })
+  expect(() => createConfigMap(cluster, 'b')).toThrow(TIMEOUT)
+})
+
+test.each([
+  ['an unknown image', {}],
+  ['an unknown image on the host network', { hostNetwork: true }],
+  ['nginx with its own configuration', { containers: [{ name: 'hook', image: 'nginx', args: ['-c', '/tls.conf'] }] }],
+])('an undeclared port of %s is assumed to be open, without a warning', (_, spec) => {
+  const cluster = withGuard(base, { spec })
+  setTargetPort(cluster, 9443)
+  const { warnings } = runScenario(
+    ({ kubectl }) => {
+      kubectl('create configmap a')
+    },
+    { cluster },
+  )
+  expect(warnings).toEqual([])
+  expect(createConfigMap(cluster, 'b').code).toBe(201)
+  expect(cluster.assumptions).toContainEqual(expect.objectContaining({ detail: 'port 9443 is assumed to be open' }))
+})
+
+test.each([
+  ['no rule', '', 'denied'],
+  ["the Service's port", '{ports: [{port: 443}]}', 'denied'],
+  ['the pods of its namespace', '{from: [{podSelector: {}}]}', 'denied'],
+  ['a scraper', '{from: [{namespaceSelector: {}, podSelector: {matchLabels: {app: prometheus}}}]}', 'denied'],
+  ['a block on another port', '{from: [{ipBlock: {cidr: 172.16.0.0/28}}], ports: [{port: 80}]}', 'denied'],
+  ["the container's port", '{ports: [{port: 8443}]}', 'allowed'],
+  ['a block', '{from: [{ipBlock: {cidr: 172.16.0.0/28}}]}', 'assumed'],
+  ['a tunnel in the pod range', '{from: [{ipBlock: {cidr: 10.244.0.0/32}}]}', 'assumed'],
+  [
+    'kube-system',
+    '{from: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: kube-system}}}]}',
+    'assumed',
+  ],
+])('under a NetworkPolicy for %s, a call is judged by its port and peers', (_, ingress, expected) => {
+  const cluster = withGuard(base)
+  applyPolicy(cluster, ingress)
+  expect(cluster.kubectl.attempt('create configmap a').stderr.includes(TIMEOUT)).toBe(expected === 'denied')
+  expect(listFeatures(cluster).includes('policy-peer')).toBe(expected === 'assumed')
+})
+
+test.each([
+  ['Calico', { cni: 'calico' }, true],
+  ['Flannel', { cni: 'flannel' }, false],
+  ['kube-proxy on the control plane', { systemPods: true }, true],
+] as const)('with %s, a call reaches its pod', (_, options, enforcesPolicies) => {
+  const start = createCluster({ nodes: 1, ...options })
+  start.apply(BACKEND)
+  const cluster = withGuard(start)
+  expect(createConfigMap(cluster, 'a').code).toBe(201)
+  const restricted = cluster.fork()
+  applyPolicy(restricted, '')
+  expect(restricted.kubectl.attempt('create configmap b').stderr.includes(TIMEOUT)).toBe(enforcesPolicies)
+  cluster.kubectl.scale('deployment/hook', 0)
+  cluster.run('5s')
+  expect(() => createConfigMap(cluster, 'b')).toThrow(REFUSED)
+})
+
+test('a pod on a fake node is assumed to answer', () => {
+  const start = createCluster({ nodes: 0, fakeNodes: 1 })
+  start.apply(BACKEND)
+  const cluster = withGuard(start, { spec: { tolerations: [{ operator: 'Exists' }] } })
+  expect(createConfigMap(cluster, 'a').code).toBe(201)
+  expect(listFeatures(cluster)).toContain('webhook-endpoint')
+})
+
+test.each([
+  ['is missing', undefined, true],
+  ['is a line break', '\n', true],
+  ['has a block without a certificate', '-----BEGIN CERTIFICATE-----\nYWJj\n-----END CERTIFICATE-----\n', true],
+  ['has a certificate', rootCertificates[0], false],
+])('only an unusable caBundle is an assumption: one that %s', (_, pem, isAssumed) => {
+  const cluster = base.fork()
+  const clientConfig = { ...SERVICE_CONFIG.clientConfig, caBundle: pem && btoa(pem) }
+  register(cluster, 'Validating', { guard: { clientConfig } })
+  expect(createConfigMap(cluster, 'a').code).toBe(201)
+  const found = cluster.assumptions.filter(({ feature }) => feature === 'webhook-ca-bundle')
+  expect(found).toMatchObject(isAssumed ? [{ category: 'assumed', field: 'webhooks[0].clientConfig.caBundle' }] : [])
 })

@@ -6,7 +6,7 @@
 import type { ApiRequest, Status } from '#protocol/api'
 import { getRuntimeAddress, type RuntimeAddress } from '#protocol/container-runtimes'
 import { kubeletActor } from '#protocol/kubelet'
-import type { ProxiedMessage } from '#protocol/network'
+import { type ProxiedMessage, toEndpointTarget } from '#protocol/network'
 import type { Endpoints, Node, Pod, Service } from '#protocol/objects'
 import { deriveRandom } from '#runtime/actor/contract'
 import { newBadRequest, newFailureStatus, newNotFound } from '../statuses.ts'
@@ -20,6 +20,10 @@ export interface PodProxyTarget {
   readonly kubelet?: string
   readonly ip: string
   readonly port: number
+  /** The node of a Service's endpoint. */
+  readonly node?: string | undefined
+  /** The pod of a Service's endpoint, as `Pod/namespace/name`. */
+  readonly target?: string
 }
 /** The HTTP path to request and, for port forwarding, the port. */
 export interface PodProxyOptions {
@@ -91,7 +95,13 @@ export function resolveServiceEndpoint(
     ports
       .filter((candidate) => (candidate.name ?? '') === portName)
       .flatMap((candidate) =>
-        addresses.map(({ ip, nodeName }) => ({ runtime: findRuntime(cache, nodeName), ip, port: candidate.port })),
+        addresses.map(({ ip, nodeName, targetRef }) => ({
+          runtime: findRuntime(cache, nodeName),
+          ip,
+          port: candidate.port,
+          node: nodeName,
+          ...toEndpointTarget(targetRef),
+        })),
       ),
   )
   return (

@@ -1,9 +1,9 @@
 /** Sends one review to an admission or conversion webhook (k8s.io/apiserver/pkg/util/webhook). */
 import { setup } from 'xstate'
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
+import { hasValidCaBundle } from '#api/authentication/x509'
 import { generateUid } from '#api/meta/names'
-import type { RuntimeAddress } from '#protocol/container-runtimes'
-import type { PodLookupResponse } from '#protocol/network'
+import type { HttpRequestFinished } from '#protocol/http-client'
 import { WEBHOOK_GATEWAY_ADDRESS, type WebhookFunctions, type WebhookHttpResponse } from '#protocol/webhook'
 import {
   type CallLostEvent,
@@ -15,6 +15,7 @@ import {
   send,
 } from '#runtime/actor/contract'
 import { answerReview, hasWebhookFunction } from './functions.ts'
+import { closePodRequest, findPodRequestError, formatPostError, startPodRequest, TIMEOUT_ERROR } from './pod-request.ts'
 import type { WebhookCall, WebhookResult, WebhookReview, WebhookTarget } from './types.ts'
 
 export interface WebhookCallInput extends WebhookCall {
@@ -31,7 +32,7 @@ export const webhookCallActor = defineActor<WebhookCallProtocol, [host: string, 
   'webhook-call',
 )
 
-type Events = WebhookHttpResponse | PodLookupResponse | CallLostEvent
+type Events = WebhookHttpResponse | HttpRequestFinished | CallLostEvent
 const { effect, when, delay } = createActionHelpers<WebhookCallInput, Events>()
 
 const report = (
@@ -47,12 +48,14 @@ const report = (
     ...(isFunctionError && { isFunctionError }),
   })
 const reportPostError = (context: WebhookCallInput, reason: string | undefined) =>
-  report(context, { error: `Post "${context.target.url}": ${reason}` })
+  report(context, { error: formatPostError(context.target, reason) })
+
+const assumeReachableEndpoint = ({ webhook }: WebhookCallInput) =>
+  recordSimulatorAssumption({ ...webhook.source, feature: 'webhook-endpoint' })
 
 const transportActions = {
-  'connect to node': effect(({ target }) =>
-    call(target.runtime as RuntimeAddress, { type: 'pod.lookupRequest', ip: target.ip ?? '' }),
-  ),
+  'send review to pod': effect((context, _, { self }) => startPodRequest(context, context.target, self)),
+  'close connection': effect((_, __, { self }) => closePodRequest(self)),
   'send review to gateway': effect(({ target: { url }, webhook: { clientConfig, timeoutSeconds }, review }) =>
     call(WEBHOOK_GATEWAY_ADDRESS, {
       type: 'webhook.request',
@@ -64,10 +67,19 @@ const transportActions = {
   ),
   'report response': effect('webhook.response', report),
   'report dial error': effect((context) => reportPostError(context, context.target.dialError)),
-  'report missing pod': effect((context) =>
-    reportPostError(context, `dial tcp ${context.target.serviceAddress}: connect: connection refused`),
+  'report request error': effect('request.finished', (context, event) =>
+    report(context, { error: findPodRequestError(context.target, event) }),
   ),
-  'report timeout': effect((context) => reportPostError(context, 'context deadline exceeded')),
+  'report timeout': effect((context) => reportPostError(context, TIMEOUT_ERROR)),
+  'assume reachable endpoint': effect(assumeReachableEndpoint),
+  'assume reachable external host': effect('request.finished', (context, { result }) =>
+    result.hops.at(-1)?.hop === 'external' ? assumeReachableEndpoint(context) : [],
+  ),
+  'assume trust without CA bundle': effect(({ webhook: { source, clientConfig } }) => {
+    if (hasValidCaBundle(clientConfig)) return []
+    const field = `${source.field}.clientConfig.caBundle`
+    return recordSimulatorAssumption({ ...source, field, feature: 'webhook-ca-bundle' })
+  }),
   'record assumption': effect(({ webhook: { source, clientConfig }, review: { kind } }) => {
     const podFeature = kind === 'AdmissionReview' ? 'admission-webhook' : 'conversion-webhook'
     return recordSimulatorAssumption({ ...source, feature: clientConfig.service ? podFeature : 'webhook-url' })
@@ -80,15 +92,13 @@ export const createWebhookCallMachine = (functions: WebhookFunctions) =>
     delays: { 'webhook timeout': delay(({ webhook }) => webhook.timeoutSeconds * 1_000) },
     guards: {
       'Service is unreachable': when(({ target }) => target.dialError !== undefined),
-      'pod has no running container': when(
-        'pod.lookupResponse',
-        ({ target }, { containers }) => containers.length === 0 && !target.usesHostNetwork,
+      'endpoint is simulated': when(({ target }) => target.route !== undefined),
+      'request has failed': when(
+        'request.finished',
+        ({ target }, event) => findPodRequestError(target, event) !== undefined,
       ),
-      'endpoint is on a node': when(({ target }) => target.runtime !== undefined),
-      'webhook has a URL and no function': when(
-        (context) => context.webhook.clientConfig.service === undefined && !hasWebhookFunction(functions, context),
-      ),
-      'webhook has a function': when((context) => hasWebhookFunction(functions, context)),
+      'webhook has a Service': when(({ webhook }) => webhook.clientConfig.service !== undefined),
+      'webhook has no function': when((context) => !hasWebhookFunction(functions, context)),
     },
     actions: {
       ...transportActions,
@@ -110,20 +120,25 @@ export const createWebhookCallMachine = (functions: WebhookFunctions) =>
       routing: {
         always: [
           { guard: 'Service is unreachable', target: 'done', actions: 'report dial error' },
-          { guard: 'endpoint is on a node', target: 'connectingToPod' },
-          { guard: 'webhook has a URL and no function', target: 'waitingForServer' },
+          { guard: 'endpoint is simulated', target: 'waitingForPod' },
+          {
+            guard: 'webhook has a Service',
+            target: 'answering',
+            actions: ['assume reachable endpoint', 'assume trust without CA bundle'],
+          },
+          { guard: 'webhook has no function', target: 'waitingForServer' },
           { target: 'answering' },
         ],
       },
-      connectingToPod: {
-        description: 'An endpoint stays ready for a while after its pod or node is lost.',
-        entry: 'connect to node',
+      waitingForPod: {
+        description: 'The review travels as any other request does. Of the response, only a 5xx status counts.',
+        entry: 'send review to pod',
+        exit: 'close connection',
         on: {
-          'pod.lookupResponse': [
-            { guard: 'pod has no running container', target: 'done', actions: 'report missing pod' },
-            { target: 'answering' },
+          'request.finished': [
+            { guard: 'request has failed', target: 'done', actions: 'report request error' },
+            { target: 'answering', actions: ['assume reachable external host', 'assume trust without CA bundle'] },
           ],
-          'call.lost': { target: 'answering', description: 'A pod serves without its runtime; a fake node has none.' },
         },
       },
       waitingForServer: {
@@ -135,8 +150,8 @@ export const createWebhookCallMachine = (functions: WebhookFunctions) =>
         description: 'Without a function, the webhook is assumed to accept the object unchanged.',
         entry: 'answer review',
         always: [
-          { guard: 'webhook has a function', target: 'done' },
-          { target: 'done', actions: 'record assumption' },
+          { guard: 'webhook has no function', target: 'done', actions: 'record assumption' },
+          { target: 'done' },
         ],
       },
       done: { type: 'final' },

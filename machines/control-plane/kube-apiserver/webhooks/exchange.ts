@@ -3,13 +3,16 @@
  * far, and each step runs a new generator through them.
  */
 
-import { cleanPath } from '#base/clean-path'
-import type { Endpoints, Pod, Service } from '#protocol/objects'
-import { deriveRandom, type EventDeliveryMetadata, type SpawnEffect, spawn } from '#runtime/actor/contract'
-import { resolveServiceEndpoint } from '../pod-subresources/proxy-location.ts'
-import { getResourceCache, type WatchCache } from '../watch-cache/watch-cache.ts'
+import {
+  deriveRandom,
+  type EventDeliveryMetadata,
+  getAddressHost,
+  type SpawnEffect,
+  spawn,
+} from '#runtime/actor/contract'
 import { webhookCallActor } from './call.ts'
-import type { Webhook, WebhookExchange, WebhookResult, WebhookTarget } from './types.ts'
+import { resolveWebhookTarget, type WebhookClient } from './target.ts'
+import type { WebhookExchange, WebhookResult } from './types.ts'
 
 export interface WebhookProgress {
   /** The results of the current exchange, in call order. */
@@ -20,8 +23,7 @@ export interface WebhookProgress {
 }
 export const NO_WEBHOOK_CALLS: WebhookProgress = { results: [], pendingCount: 0, startedCount: 0 }
 
-interface WebhookCaller {
-  readonly cache: WatchCache
+interface WebhookCaller extends WebhookClient {
   readonly webhookProgress: WebhookProgress
 }
 
@@ -35,11 +37,11 @@ export const storeWebhookResult = ({ webhookProgress: progress }: WebhookCaller,
 
 /** Starts the exchange's next calls or, when it is complete, applies the context changes that it returns. */
 export function advanceWebhookExchange<C extends WebhookCaller>(
-  { cache, webhookProgress }: C,
+  caller: C,
   exchange: WebhookExchange<Partial<NoInfer<C>>>,
   { self, seed }: EventDeliveryMetadata,
 ): readonly [Partial<C>, readonly SpawnEffect[]] {
-  const { results, pendingCount, startedCount } = webhookProgress
+  const { results, pendingCount, startedCount } = caller.webhookProgress
   if (pendingCount > 0) return [{}, []]
   const remaining = [...results]
   let next = exchange.next()
@@ -49,55 +51,16 @@ export function advanceWebhookExchange<C extends WebhookCaller>(
   const spawns = next.value.map((call, i) =>
     spawn(webhookCallActor.beside(self, startedCount + i), 'webhook-call', {
       ...call,
-      target: resolveWebhookTarget(cache, call.webhook, deriveRandom(seed, 'webhook', startedCount + i)),
+      target: resolveWebhookTarget(
+        caller,
+        getAddressHost(self),
+        call.webhook,
+        deriveRandom(seed, 'webhook', startedCount + i),
+      ),
       caller: self,
       index: results.length + i,
     }),
   )
   const progress = { results, pendingCount: spawns.length, startedCount: startedCount + spawns.length }
   return [{ webhookProgress: progress } as Partial<C>, spawns]
-}
-
-/** As with kubeadm, the API server dials a Service's cluster IP, which refuses connections if no endpoint is ready. */
-function resolveWebhookTarget(
-  cache: WatchCache,
-  { clientConfig, timeoutSeconds }: Webhook,
-  seed: number,
-): WebhookTarget {
-  const query = `?timeout=${timeoutSeconds}s`
-  // client-go applies `path.Join` to the path. envtest relies on that, because it writes URLs such as `host//validate`.
-  if (clientConfig.service === undefined)
-    return {
-      url: `${clientConfig.url?.replace(/^(https:\/\/[^/]*)(.*)/, (_, origin, path) => origin + cleanPath(path))}${query}`,
-    }
-  const { namespace, name, port = 443, path } = clientConfig.service
-  const url = `https://${name}.${namespace}.svc:${port}${cleanPath(path)}${query}`
-  const key = `${namespace}/${name}`
-  const service = getResourceCache(cache, 'services').objects.get(key) as Service | undefined
-  if (service === undefined) return { url, dialError: `service "${name}" not found` }
-  const { type, clusterIP, ports } = service.spec
-  if (type === 'ExternalName') return { url }
-  if (clusterIP === 'None') return { url, dialError: 'cannot route to service with ClusterIP "None"' }
-  if (!ports?.some((each) => each.port === port))
-    return { url, dialError: `no service port ${port} found for service "${name}"` }
-  const endpoint = resolveServiceEndpoint(cache, key, { id: name, name, port: `${port}` }, seed)
-  const serviceAddress = `${clusterIP}:${port}`
-  return 'code' in endpoint
-    ? { url, dialError: `dial tcp ${serviceAddress}: connect: connection refused` }
-    : {
-        url,
-        runtime: endpoint.runtime,
-        ip: endpoint.ip,
-        usesHostNetwork: isRunningOnHostNetwork(cache, key, endpoint.ip),
-        serviceAddress,
-      }
-}
-
-function isRunningOnHostNetwork(cache: WatchCache, serviceKey: string, ip: string): boolean {
-  const { subsets } = getResourceCache(cache, 'endpoints').objects.get(serviceKey) as Endpoints
-  const { targetRef } = subsets?.flatMap(({ addresses }) => addresses ?? []).find((address) => address.ip === ip) ?? {}
-  const pod = getResourceCache(cache, 'pods').objects.get(`${targetRef?.namespace}/${targetRef?.name}`) as
-    | Pod
-    | undefined
-  return pod?.spec.hostNetwork === true && pod.status?.phase === 'Running'
 }

@@ -2,10 +2,10 @@
 
 import type { RuleWithOperations } from '#api/validation/admissionregistration/match-rules'
 import type { ApiRequest, ApiResponse, WatchEvents, WatchFailed } from '#protocol/api'
-import type { RuntimeAddress } from '#protocol/container-runtimes'
 import type { ApiObject, admission, LabelSelector } from '#protocol/objects'
+import type { Packet } from '#protocol/packet'
 import type { AdmissionRequest } from '#protocol/webhook'
-import type { Address, CallId } from '#runtime/actor/contract'
+import type { Address, CallId, Recipient } from '#runtime/actor/contract'
 import type { ApiserverFlags } from '../flags.ts'
 import type { LocalApiServerAddress } from '../messages.ts'
 import type { ServedApi } from '../served-resources.ts'
@@ -54,13 +54,19 @@ export interface WebhookTarget {
   readonly url: string
   /** Why the webhook's Service cannot be reached. */
   readonly dialError?: string
-  /** The container runtime of the endpoint's node. */
-  readonly runtime?: RuntimeAddress | undefined
-  readonly ip?: string
-  /** The runtime cannot find such a pod by its IP, so the pod's status decides. */
-  readonly usesHostNetwork?: boolean
-  /** The cluster IP and port. */
-  readonly serviceAddress?: string
+  /** Undefined for a URL, and for a Service whose endpoint is not simulated. */
+  readonly route?: WebhookRoute
+}
+
+/** How the packet of a call enters the data path. */
+export interface WebhookRoute {
+  readonly source: { readonly ip: string; readonly firstHop: Recipient<Packet> }
+  /** The cluster IP and port or, if the API server has chosen the endpoint, its address. */
+  readonly destination: { readonly host: string; readonly port: number }
+  /** The chosen endpoint's pod, as `Pod/namespace/name`. */
+  readonly pod?: string | undefined
+  /** The cluster IP and port, which errors name. */
+  readonly serviceAddress: string
 }
 
 export interface WebhookResult {

@@ -41,6 +41,7 @@ export function bindContainerPorts(context: Container): readonly Effect[] {
       ip,
       ports,
       anyPort,
+      ...(ip === nodeIP && { target: `Pod/${context.network.pod}` }),
       exclusivePort,
       ...(shellPorts.length > 0 && { claim }),
     } satisfies SocketBound),

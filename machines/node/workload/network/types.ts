@@ -25,7 +25,7 @@ export interface RequestSource {
 export interface NetworkRequest {
   readonly host: string
   readonly port: number
-  /** The Service whose external address `host` is, as `Service/namespace/name`. It only explains failures. */
+  /** The Service or pod whose address `host` is, as in `Packet.target`. */
   readonly service?: string
   /** The namespace of the default client, which NetworkPolicies see as an unlabelled pod. */
   readonly clientNamespace?: string

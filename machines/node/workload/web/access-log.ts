@@ -6,6 +6,7 @@ import type { FileServer, WebRequest, WebResponse } from './static-files.ts'
 
 export interface LoggedRequest extends WebRequest {
   readonly clientIp?: string | undefined
+  readonly isWebhookCall?: boolean
   readonly headers?: HttpRequestMessage['headers']
 }
 

@@ -5,14 +5,24 @@ import type { SimulationGap } from '#runtime/actor/contract'
 export const API_SERVER_GAPS = {
   'admission-webhook': {
     category: 'assumed',
-    assumed:
-      'A webhook that a simulated pod serves allows every request unchanged while it has a ready endpoint, even behind a NetworkPolicy.',
+    assumed: 'A webhook that a simulated pod serves allows every request unchanged, unless the call fails.',
     override: 'Supply its logic as a function in the `webhooks.admission` option.',
   },
   'conversion-webhook': {
     category: 'assumed',
     assumed: 'A conversion webhook that a simulated pod serves changes only `apiVersion`.',
     override: 'Supply its logic as a function in the `webhooks.conversion` option.',
+  },
+  'webhook-ca-bundle': {
+    category: 'assumed',
+    assumed:
+      'A webhook whose `caBundle` is missing or has no certificate is trusted, because something injects a valid one later.',
+    override: 'Set the `caBundle`, or check on a real cluster that a job or cert-manager injects it.',
+  },
+  'webhook-endpoint': {
+    category: 'assumed',
+    assumed: "A webhook's Service answers at once if it leads to a fake node or to an address that is not simulated.",
+    override: "Run the webhook's pod on an ordinary node.",
   },
   'converted-field-ownership': {
     category: 'unmodelled',

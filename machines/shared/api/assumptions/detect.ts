@@ -3,6 +3,7 @@
 import { VENDOR_POLICY_RESOURCES } from '#protocol/cni'
 import { PROCESS_ANNOTATION_PREFIX } from '#protocol/host'
 import type { ApiObject, core } from '#protocol/objects'
+import { hasValidCaBundle } from '../authentication/x509.ts'
 import type { CrdVersion } from '../crd/crd.ts'
 import { formatObjectId, type SimulationGapOccurrence } from './assumption.ts'
 import type { SimulationGapId } from './features.ts'
@@ -133,6 +134,10 @@ function hasConvertedSelectableFields(spec: unknown): boolean {
     versions.some(({ storage, selectableFields }) => !storage && selectableFields?.length)
   )
 }
+
+/** Such a bundle matters without any call, because upstream's `EstablishingController` waits for a valid one. */
+const isInvalidCaBundle = (caBundle: unknown): boolean =>
+  caBundle !== '' && !hasValidCaBundle({ caBundle: String(caBundle) })
 
 const COMPONENT_CONFIG_MAPS: ReadonlySet<string> = new Set([
   'kube-system/coredns',
@@ -329,6 +334,7 @@ const RULES: ReadonlyMap<string, readonly Rule[]> = new Map(
       rule('operator', 'spec'),
       rule('api-warning', 'spec.versions', mayRatchetRules),
       VALIDATION_RULE,
+      rule('webhook-ca-bundle', 'spec.conversion.webhook.clientConfig.caBundle', isInvalidCaBundle),
       rule('converted-field-selector', 'spec', hasConvertedSelectableFields),
     ],
   }),

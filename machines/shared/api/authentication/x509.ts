@@ -2,6 +2,7 @@
 
 import type { AsnType, BaseStringBlock, ObjectIdentifier } from 'asn1js'
 import { fromBER } from 'asn1js'
+import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { decodeBase64 } from '#base/encoding/base64'
 import { parseTime } from '#base/time/time'
 import type { ApiObject, certificates } from '#protocol/objects'
@@ -46,9 +47,21 @@ function decodeDer(bytes: Uint8Array): AsnType | undefined {
 /** Returns the signed fields of the first PEM block in a base64-encoded API field. */
 function getSignedFields(field: string | undefined): readonly AsnType[] {
   const pem = new TextDecoder().decode(decodeBase64(field ?? '').bytes)
-  const body = /^-----BEGIN [A-Z ]+-----([^-]*)/m.exec(pem)?.[1] ?? ''
-  return getChildren(getChildren(decodeDer(decodeBase64(body.replace(/\s/g, '')).bytes))[0])
+  return decodeSignedFields(/^-----BEGIN [A-Z ]+-----([^-]*)/m.exec(pem)?.[1] ?? '')
 }
+
+const decodeSignedFields = (pemBody: string): readonly AsnType[] =>
+  getChildren(getChildren(decodeDer(decodeBase64(pemBody.replace(/\s/g, '')).bytes))[0])
+
+/** A certificate has at least a serial number, an algorithm, an issuer, a validity, a subject and a key. */
+const MIN_CERTIFICATE_FIELDS = 6
+
+/** Whether any block of a webhook's `caBundle` is a certificate, as `AppendCertsFromPEM` requires. */
+export const hasValidCaBundle = memoizeByIdentity(({ caBundle }: { readonly caBundle?: string }): boolean => {
+  const pem = new TextDecoder().decode(decodeBase64(caBundle ?? '').bytes)
+  const blocks = [...pem.matchAll(/^-----BEGIN CERTIFICATE-----([^-]*)-----END CERTIFICATE-----/gm)]
+  return blocks.some(([, body = '']) => decodeSignedFields(body).length >= MIN_CERTIFICATE_FIELDS)
+})
 
 /** Returns undefined if `spec.request` is malformed. */
 export function parseCertificateRequest({ spec }: SigningRequest): CertificateRequest | undefined {

@@ -27,6 +27,7 @@ export type PlatformPeer =
   | 'ingress proxy'
   | 'cluster DNS'
   | 'API server'
+  | 'API server as a client'
   | 'external host'
   | 'pod'
   | 'node'
@@ -48,6 +49,8 @@ const MANAGED_API_SERVER_PORT = 443
 const OPENSHIFT_DNS_PORT = 5353
 /** Programs that a policy admits to collect metrics. None of them is a proxy. */
 const SCRAPER_NAME = /^(?:prometheus|vmagent|grafana-agent|alloy|datadog|opentelemetry-collector|otel-collector)\b/
+/** A part of the labels that platforms give to their API servers, the agents of their tunnels, or their namespaces. */
+const CONTROL_PLANE_NAME = /kube-system|api-?server|control-plane|host-network|konnectivity|tunnel|vpn|aks-link/
 const PROXY_IMAGE =
   /(?:^|\/)(?:traefik|kong|contour|ingress-nginx\/controller|nginx-ingress(?:-controller)?|nginx-gateway-fabric|haproxy-ingress|kubernetes-ingress|envoyproxy\/gateway)(?:[:@]|$)/
 /** The Gateway API asks implementations to put this label on the pods that they create for a Gateway (GEP-1762). */
@@ -89,6 +92,7 @@ export function findPlatformPeer(flow: PolicyFlow, direction: PolicyDirection): 
 
 function findPlatformSource({ standIn, source, sourceIp }: PolicyFlow): PlatformPeer {
   if (standIn === 'proxy') return 'ingress proxy'
+  if (standIn === 'webhook-client') return 'API server as a client'
   if (source !== undefined) return 'pod'
   return isPrivateIp(sourceIp) ? 'node' : 'outside client'
 }
@@ -105,6 +109,7 @@ export function mayAllowOnPlatform(
   if (!ports.some((port) => matchesPorts(rule, { ...flow, port }))) return false
   if (matchesPeers(table, rule, flow)) return true
   return rule.peers.some((peer) => {
+    if (target === 'API server as a client') return maySelectWebhookClient(table, rule.policy, peer)
     if (peer.ipBlock !== undefined) return mayContain(peer.ipBlock, rule, flow, target)
     if (target === 'cluster DNS') return maySelectDns(table, rule.policy, peer)
     return target === 'ingress proxy' && maySelectProxy(table, rule.policy, peer, flow)
@@ -142,6 +147,22 @@ function maySelectDns(
   return listWantedLabels(peer).some((wanted) => DNS_LABELS.some((label) => deepEqual(label, wanted)))
 }
 
+/**
+ * A call of a webhook comes from the control plane's host, from its tunnel device in the pod range, or from an agent in
+ * `kube-system`, such as that of Konnectivity. Any block may therefore contain its source.
+ */
+function maySelectWebhookClient(
+  table: NetworkPolicyTable,
+  policy: NetworkPolicyObject,
+  peer: networking.NetworkPolicyPeer,
+): boolean {
+  if (peer.ipBlock !== undefined) return true
+  if (CONTROL_PLANE_NAME.test(formatLabelSelector(peer.namespaceSelector ?? {}))) return true
+  if (!selectsPeerNamespace(table, policy, peer, 'kube-system')) return false
+  const wanted = listWantedLabels(peer)
+  return wanted.length === 0 || wanted.some((label) => CONTROL_PLANE_NAME.test(label.join('=')))
+}
+
 function selectsOnlyScrapers(peer: networking.NetworkPolicyPeer): boolean {
   const names = listWantedLabels(peer).filter(([key]) => key === 'app' || key === 'app.kubernetes.io/name')
   return names.length > 0 && names.every(([, name]) => SCRAPER_NAME.test(name))
@@ -165,7 +186,12 @@ function maySelectProxy(
 }
 
 /** Whether the block may contain the target's address on the real platform. */
-function mayContain(block: networking.IPBlock, rule: PolicyRule, flow: PolicyFlow, target: PlatformPeer): boolean {
+function mayContain(
+  block: networking.IPBlock,
+  rule: PolicyRule,
+  flow: PolicyFlow,
+  target: Exclude<PlatformPeer, 'API server as a client'>,
+): boolean {
   const range = parseCidr(block.cidr)
   const podRange = parseCidr(flow.clusterCIDR)
   // IPv6 blocks contain no simulated address, and 0.0.0.0/0 means the same on every platform.

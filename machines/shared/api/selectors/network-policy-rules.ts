@@ -14,8 +14,8 @@ export type PolicyDirection = 'egress' | 'ingress'
 export interface PolicyFlow extends Connection {
   readonly source: PodIdentity | undefined
   readonly destination: PodIdentity | undefined
-  /** Set if the source exists only in the simulation. */
-  readonly standIn: 'default-client' | 'proxy' | undefined
+  /** Set if the source, or its address, exists only in the simulation. */
+  readonly standIn: 'default-client' | 'proxy' | 'webhook-client' | undefined
   /** See `Packet.gateway`. */
   readonly gateway?: string | undefined
   readonly clusterCIDR: string

@@ -51,12 +51,12 @@ const isTask = ({ config: { origin }, graceMs }: ContainerContext): boolean =>
 
 /**
  * Whether a request comes from the test, directly or through a dependent. Only such requests cause warnings, unlike
- * probes, health checks and background scripts. Those of a Job count, because a test runs a Job for its result.
+ * probes, webhook calls, health checks and background scripts. Those of a Job count, because a test runs a Job for its result.
  */
 export function isTestRequest(system: ActorSystem, { payload, client }: Packet): boolean {
   // A mere connection would not make the container call its dependencies, unless it comes from a dependent.
   const isFromDependent = 'callChain' in payload
-  if (payload.kind === 'http' ? payload.isProbe : !isFromDependent) return false
+  if (payload.kind === 'http' ? payload.isProbe || payload.isWebhookCall : !isFromDependent) return false
   const machine = system.machineId(client)
   // A sender outside any container is the test's own traffic, unless it is a load balancer's health check.
   if (machine !== 'network-client') return machine !== undefined && machine !== 'cloud-load-balancer'
