@@ -130,3 +130,32 @@ test('an apply to the scale of a missing object is not found', () => {
   })
   expect(response.code).toBe(404)
 })
+
+/** Replaces the schema of `spec` in one version. */
+function setSpecFields(cluster: Cluster, version: 0 | 1, value: object): void {
+  const path = `/spec/versions/${version}/schema/openAPIV3Schema/properties/spec/properties`
+  cluster.kubectl.patch(`crd/${resource}`, [{ op: 'replace', path, value }], { type: 'json' })
+  cluster.run('1s')
+}
+
+test('a stored object is pruned and defaulted by its own version before it is converted', () => {
+  const cluster = base.fork()
+  setSpecFields(cluster, 0, { size: { type: 'integer', default: 7 } })
+  expect([read(cluster, 'v1'), read(cluster, 'v2')]).toEqual([{ size: 7 }, {}])
+  cluster.kubectl.patch('gears.v1.example.com/a', {}, { type: 'merge' })
+  expect(cluster.object<Gear>(resource, 'a')?.spec).toEqual({ size: 7 })
+  expect(cluster.object(resource, 'a')?.metadata.generation).toBe(1)
+})
+
+test('an object in an old storage version does not get the defaults of the new one when it is read', () => {
+  const cluster = base.fork()
+  cluster.apply(JSON.stringify(buildGearCrd(SERVICE_CONFIG.clientConfig, 'v2')))
+  setSpecFields(cluster, 1, { teeth: { type: 'integer' }, size: { type: 'integer', default: 7 } })
+  expect(read(cluster, 'v2')).toEqual({ teeth: 3 })
+})
+
+test('a conversion by a paused pod fails after 30 s', () => {
+  const cluster = base.fork()
+  cluster.faults.pause('deployment/hook')
+  expect(() => read(cluster, 'v2')).toThrow('timeout=30s": context deadline exceeded')
+})

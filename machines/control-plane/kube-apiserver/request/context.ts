@@ -71,6 +71,8 @@ export interface WriteRequestContext extends WriteRequestInput {
   readonly converter: ConversionWebhook | undefined
   /** `current` as it was read from etcd, before conversion. */
   readonly stored: ApiObject | undefined
+  /** The last `current` that has been brought into the requested version. */
+  readonly convertedCurrent?: ApiObject
   readonly convertedValue: ApiObject | undefined
   readonly webhookProgress: WebhookProgress
   readonly webhookWarnings: readonly string[]

@@ -1,5 +1,6 @@
 /** The actions and guards with which a write request calls webhooks. */
 import { recordSimulatorAssumption, type SimulationGapOccurrence } from '#api/assumptions/assumption'
+import { coerceToOwnSchema } from '#api/conversion/custom-resources'
 import { deepEqual } from '#base/collections/equality'
 import type { ApiObject } from '#protocol/objects'
 import { buildAdmissionAttributes } from '../admission/policies/attributes.ts'
@@ -10,6 +11,7 @@ import {
   rejectWrite,
 } from '../registry/attempt.ts'
 import { getManagedFields, isApplyRequest } from '../registry/field-managers.ts'
+import { getServedResources } from '../served-resources.ts'
 import { newInternalError, withUnavailableBackend } from '../statuses.ts'
 import { withoutResourceVersion, withResourceVersion } from '../storage/versioner.ts'
 import { type ConversionWebhook, convertObject } from '../webhooks/conversion.ts'
@@ -20,7 +22,6 @@ import {
   buildRegistryWriteAttempt,
   getObjectRevision,
   getPreAdmissionObject,
-  getRequestedResourceOrThrow,
   type WriteRequestContext,
 } from './context.ts'
 import { update, updateWithEffects, when } from './events.ts'
@@ -66,10 +67,12 @@ function* convertCurrent(
   const converted = yield* convertObject(
     converter as ConversionWebhook,
     profile,
-    current as ApiObject,
+    coerceToOwnSchema(profile, current as ApiObject),
     resourceInfo.apiVersion,
   )
-  return typeof converted === 'string' ? failConversion(converted) : { current: converted, step: undefined }
+  return typeof converted === 'string'
+    ? failConversion(converted)
+    : { current: converted, convertedCurrent: converted, step: undefined }
 }
 
 /** The response is converted back from the storage version, so it shows what a lossy conversion drops. */
@@ -78,8 +81,10 @@ function* convertForStorage(
   { profile, resourceInfo }: RegistryWriteAttempt,
 ): RequestExchange {
   const [converter, step] = [context.converter as ConversionWebhook, context.step as PersistObjectOutcome]
-  const convertedValue = yield* convertObject(converter, profile, step.value, converter.storageApiVersion)
-  if (typeof convertedValue === 'string') return failConversion(convertedValue)
+  const converted = yield* convertObject(converter, profile, step.value, converter.storageApiVersion)
+  if (typeof converted === 'string') return failConversion(converted)
+  // Upstream applies the storage version's defaults only on reading. They are stored, because queries see storage.
+  const convertedValue = coerceToOwnSchema(profile, converted)
   const value = yield* convertObject(converter, profile, convertedValue, resourceInfo.apiVersion)
   if (typeof value === 'string') return failConversion(value)
   const { stored } = context
@@ -135,17 +140,14 @@ export const webhookGuards = {
   'webhooks may match request': when(({ needsWebhooks, converter }) => needsWebhooks || converter !== undefined),
   'resource has a conversion webhook': when(({ converter }) => converter !== undefined),
   'current object needs conversion': when(
-    (context) =>
-      context.converter !== undefined &&
-      context.current !== undefined &&
-      context.current.apiVersion !== getRequestedResourceOrThrow(context).apiVersion,
+    ({ converter, current, convertedCurrent }) =>
+      converter !== undefined && current !== undefined && current !== convertedCurrent,
   ),
-  'unchanged object is stored in an old version': when(
-    ({ converter, step, stored, request }) =>
-      converter !== undefined &&
-      step?.actionType === 'keep' &&
-      request.verb !== 'delete' &&
-      stored?.apiVersion !== converter.storageApiVersion,
-  ),
+  'unchanged object is stored in an old version': when(({ converter, step, stored, request, servedApi }) => {
+    if (converter === undefined || step?.actionType !== 'keep' || request.verb === 'delete') return false
+    if (stored?.apiVersion !== converter.storageApiVersion) return true
+    // The version itself may have gained a default or lost a field.
+    return !deepEqual(stored, coerceToOwnSchema(getServedResources(servedApi).profile, stored))
+  }),
   'webhook calls are complete': when(({ webhookProgress }) => webhookProgress.pendingCount === 0),
 }

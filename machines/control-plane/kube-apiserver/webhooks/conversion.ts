@@ -3,7 +3,6 @@
 import type { WebhookConversion } from 'kubernetes-types/apiextensions/v1.js'
 import { formatObjectId } from '#api/assumptions/assumption'
 import { CRD_RESOURCE, type CustomResourceDefinition } from '#api/crd/crd'
-import { applyDefaults } from '#api/defaults/defaults'
 import { decodeObject } from '#api/schema/decoding'
 import { type ApiProfile, findResourceByKind, findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import { validateAnnotations, validateLabels } from '#api/validation/common/labels'
@@ -84,10 +83,7 @@ export function* convertObjects(
     const object = restoreMetadata(original, returned[i] ?? {}, apiVersion)
     if (typeof object === 'string') return `${subject} returned ${object}`
     const pruned = ((target && decodeObject(target.schema, object, true).value) ?? object) as ApiObject
-    converted.set(
-      original,
-      deepFreeze(target?.apiVersion === webhook.storageApiVersion ? applyDefaults(target, pruned) : pruned),
-    )
+    converted.set(original, deepFreeze(pruned))
   }
   return all.map((object) => converted.get(object) ?? object)
 }

@@ -1,5 +1,6 @@
 /** Serves a get, list, watch or deletecollection of a custom resource that has a conversion webhook. */
 import { setup } from 'xstate'
+import { coerceToOwnSchema } from '#api/conversion/custom-resources'
 import type { ApiRequest, ApiResponse, WatchEvents, WatchFailed } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import {
@@ -61,7 +62,8 @@ function* convertFirstMessage({ queue, cache, servedApi, request }: Context): We
   const webhook = findConversionWebhook(cache, request.resource) as ConversionWebhook
   const { profile } = getServedResources(servedApi)
   const { apiVersion, scale } = getConversionTarget(webhook, profile, request)
-  const converted = yield* convertObjects(webhook, profile, objects, apiVersion)
+  const decoded = objects.map((object) => coerceToOwnSchema(profile, object))
+  const converted = yield* convertObjects(webhook, profile, decoded, apiVersion)
   if (typeof converted === 'string') {
     const status = withUnavailableBackend('webhook', newInternalError(converted))
     return { queue: [request.verb === 'watch' ? { type: 'watch.failed', status } : toErrorResponse(status)] }
