@@ -176,6 +176,8 @@ test.each([
   ['a scraper', '{from: [{namespaceSelector: {}, podSelector: {matchLabels: {app: prometheus}}}]}', 'denied'],
   ['a block on another port', '{from: [{ipBlock: {cidr: 172.16.0.0/28}}], ports: [{port: 80}]}', 'denied'],
   ["the container's port", '{ports: [{port: 8443}]}', 'allowed'],
+  ['another namespace', '{from: [{namespaceSelector: {matchLabels: {name: monitoring}}}]}', 'denied'],
+  ['an unknown label', '{from: [{namespaceSelector: {matchLabels: {managedby: aks}}}]}', 'assumed'],
   ['a block', '{from: [{ipBlock: {cidr: 172.16.0.0/28}}]}', 'assumed'],
   ['a tunnel in the pod range', '{from: [{ipBlock: {cidr: 10.244.0.0/32}}]}', 'assumed'],
   [

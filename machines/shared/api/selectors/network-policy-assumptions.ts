@@ -157,8 +157,11 @@ function maySelectWebhookClient(
   peer: networking.NetworkPolicyPeer,
 ): boolean {
   if (peer.ipBlock !== undefined) return true
-  if (CONTROL_PLANE_NAME.test(formatLabelSelector(peer.namespaceSelector ?? {}))) return true
-  if (!selectsPeerNamespace(table, policy, peer, 'kube-system')) return false
+  const namespaces = formatLabelSelector(peer.namespaceSelector ?? {})
+  if (CONTROL_PLANE_NAME.test(namespaces)) return true
+  // Platforms put labels of their own on `kube-system`, but they do not rename it.
+  const mayBePlatformLabel = !/\bname\b/.test(namespaces) && isUnmatchedSelector(table, policy, peer)
+  if (!mayBePlatformLabel && !selectsPeerNamespace(table, policy, peer, 'kube-system')) return false
   const wanted = listWantedLabels(peer)
   return wanted.length === 0 || wanted.some((label) => CONTROL_PLANE_NAME.test(label.join('=')))
 }
