@@ -230,3 +230,14 @@ test.each([
   const found = cluster.assumptions.filter(({ feature }) => feature === 'webhook-ca-bundle')
   expect(found).toMatchObject(isAssumed ? [{ category: 'assumed', field: 'webhooks[0].clientConfig.caBundle' }] : [])
 })
+
+test('an endpoint outside the cluster is assumed to answer', () => {
+  const cluster = base.fork()
+  cluster.apply(`
+{apiVersion: v1, kind: Service, metadata: {name: outside}, spec: {ports: [{port: 443}]}}
+---
+{apiVersion: v1, kind: Endpoints, metadata: {name: outside}, subsets: [{addresses: [{ip: 172.17.0.1}], ports: [{port: 9443}]}]}`)
+  register(cluster, 'Validating', { guard: { clientConfig: { service: { namespace: 'default', name: 'outside' } } } })
+  expect(createConfigMap(cluster, 'a').code).toBe(201)
+  expect(listFeatures(cluster)).toContain('webhook-endpoint')
+})

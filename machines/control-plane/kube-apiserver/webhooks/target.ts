@@ -64,7 +64,7 @@ function routeToService(
   // the call depend on a node that it does not pass in a real cluster.
   if (endpoint === undefined) return { dialError: formatRefusal(serviceAddress) }
   if (hostNetwork === undefined) return {}
-  const firstHop = endpoint.node === undefined ? ROUTER_ADDRESS : nodeNetworkActor.at(endpoint.node)
+  const firstHop = node === undefined ? ROUTER_ADDRESS : nodeNetworkActor.at(node.metadata.name)
   const destination = { host: endpoint.ip, port: endpoint.port }
   return { route: { source: { ip: hostNetwork.ip, firstHop }, destination, pod: endpoint.target, serviceAddress } }
 }
