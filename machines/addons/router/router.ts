@@ -25,7 +25,7 @@ import {
 } from '#runtime/actor/contract'
 import { SortedMap } from '#runtime/base/sorted-map'
 
-interface RouterContext extends Pick<RouterInput, 'internalCIDRs'> {
+interface RouterContext extends Pick<RouterInput, 'internalCIDRs' | 'externalHosts'> {
   readonly routes: RouteTable
   /** Where the policy agent reaches the API. It is undefined until the first NetworkPolicy. */
   readonly apiserver: ApiServerAddress | undefined
@@ -33,7 +33,7 @@ interface RouterContext extends Pick<RouterInput, 'internalCIDRs'> {
 type Events = ProtocolEvent<RouterProtocol>
 const { update, effect, updateWithEffects, when } = createActionHelpers<RouterContext, Events, RouterProtocol>()
 
-function routePacket({ routes, internalCIDRs }: RouterContext, packet: Packet): Effects {
+function routePacket({ routes, internalCIDRs, externalHosts }: RouterContext, packet: Packet): Effects {
   const { destinationIp, payload } = packet
   const drop = (reason: string) => replyToPacket(packet, { kind: 'dropped', hop: 'route', reason })
   const isInternal = internalCIDRs.some((cidr) => isIpInCidr(cidr, destinationIp))
@@ -43,7 +43,7 @@ function routePacket({ routes, internalCIDRs }: RouterContext, packet: Packet): 
   const destination = destinationIp === EXTERNAL_HOST_IP && payload.kind === 'http' ? payload.host : destinationIp
   const via = findNextHop(routes, destination)
   if (via !== undefined) return forwardPacket(packet, via, 'route', `${via.replace('netfilter/', '')} is unreachable`)
-  return isInternal || isFromOutside ? drop(`no route to ${destination}`) : respondAsExternalHost(packet)
+  return isInternal || isFromOutside ? drop(`no route to ${destination}`) : respondAsExternalHost(packet, externalHosts)
 }
 
 /** A removed node cannot withdraw its pod CIDR, so the route gives way when another node is assigned that range. */
@@ -87,8 +87,9 @@ export const routerMachine = setup({
   id: 'router',
   description: 'Distributes routes between nodes, and carries traffic to and from the outside.',
   context: contextFromInput(
-    ({ internalCIDRs, staticRoutes }: RouterInput): RouterContext => ({
+    ({ internalCIDRs, externalHosts, staticRoutes }: RouterInput): RouterContext => ({
       internalCIDRs,
+      externalHosts,
       apiserver: undefined,
       routes: SortedMap.of([['static', staticRoutes]]),
     }),

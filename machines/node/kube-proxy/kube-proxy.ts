@@ -6,7 +6,7 @@
  */
 
 import { setup } from 'xstate'
-import { getFeatures } from '#api/versions/features'
+import { type Features, getFeatures, isEnabled } from '#api/versions/features'
 import type { ApiServerAddress } from '#protocol/api'
 import { type InformerCacheChanged, reflectorActor } from '#protocol/cache'
 import { declareCauses } from '#protocol/causes'
@@ -14,7 +14,6 @@ import type { EndpointSlice, Node } from '#protocol/objects'
 import { offerPacketToNextListener, type Packet, replyToPacket, type SocketBound } from '#protocol/packet'
 import {
   type ActionResult,
-  type Address,
   createActionHelpers,
   defineActor,
   type Effect,
@@ -92,14 +91,28 @@ const RULE_WRITE_MS = 30
 const getNetfilterAddress = ({ node }: KubeProxyContext) => netfilterActor.at(node)
 const getTopology = ({ node, zone }: KubeProxyContext): ProxyNodeTopology => ({ node, zone })
 
-const spawnReflector = ({ node, apiserver }: KubeProxyContext, self: Address, resource: string): Effect =>
+const NOT_HEADLESS = '!service.kubernetes.io/headless'
+const NO_OTHER_PROXY = '!service.kubernetes.io/service-proxy-name'
+
+/** Returns the selectors with which `ProxyServer.Run` hides objects from an informer. */
+function getSelectors(node: string, resource: string, features: Features) {
+  if (resource === 'nodes') return { fieldSelector: `metadata.name=${node}` }
+  if (!isEnabled(features, 'SeparateProxySelectors')) return { labelSelector: `${NOT_HEADLESS},${NO_OTHER_PROXY}` }
+  return { labelSelector: resource === 'services' ? NO_OTHER_PROXY : NOT_HEADLESS }
+}
+
+const spawnReflector = (
+  { node, apiserver }: KubeProxyContext,
+  delivery: EventDeliveryMetadata,
+  resource: string,
+): Effect =>
   spawn(reflectorActor.at(node, 'kube-proxy', resource), 'reflector', {
     apiserver,
     user: { name: 'system:kube-proxy', groups: ['system:authenticated'] },
     resource,
-    ...(resource === 'nodes' ? { fieldSelector: `metadata.name=${node}` } : {}),
+    ...getSelectors(node, resource, getFeatures(delivery)),
     indexes: [],
-    subscribers: [{ to: self }],
+    subscribers: [{ to: delivery.self }],
   })
 
 function trackNode(context: KubeProxyContext, { cache }: InformerCacheChanged): Partial<KubeProxyContext> {
@@ -170,12 +183,12 @@ export const kubeProxyMachine = setup({
     ),
   },
   actions: {
-    'start the reflectors': effect((context, _, { self }) =>
-      WATCHED_RESOURCES.map((resource) => spawnReflector(context, self, resource)),
+    'start the reflectors': effect((context, _, delivery) =>
+      WATCHED_RESOURCES.map((resource) => spawnReflector(context, delivery, resource)),
     ),
-    'watch the Node': updateWithEffects((context, _, { self }) => [
+    'watch the Node': updateWithEffects((context, _, delivery) => [
       { watchesNode: true },
-      context.watchesNode ? [] : spawnReflector(context, self, 'nodes'),
+      context.watchesNode ? [] : spawnReflector(context, delivery, 'nodes'),
     ]),
     'track Node changes': update('cache.changed', trackNode),
     'respond to health check': effect('packet', respondToHealthCheck),

@@ -50,7 +50,10 @@ export function routeConnection(
   return { frontend, endpoint, sourceIp: isMasqueraded ? tables.nodeIP : sourceIp, change }
 }
 
-function findFrontend(tables: ProxyTables, { destinationIp, port, protocol }: Connection): ServiceFrontend | undefined {
+function findFrontend(tables: ProxyTables, connection: Connection): ServiceFrontend | undefined {
+  const { port, protocol } = connection
+  // The rules treat all of 127.0.0.0/8 alike.
+  const destinationIp = connection.loopbackIp?.startsWith('127.') ? '127.0.0.1' : connection.destinationIp
   const find = (ip: string) => tables.rules.byFrontend.get(toServiceFrontendKey(ip, port, protocol))?.[0]
   const nodePort = find('node')
   return find(destinationIp) ?? (nodePort && getNodePortIps(tables).includes(destinationIp) ? nodePort : undefined)
@@ -98,5 +101,5 @@ const needsMasquerade = (config: NetfilterConfig, { kind, service }: ServiceFron
     ? config.masqueradeAll === true || !isPodIp(config.clusterCIDR, sourceIp)
     : !service.externalPolicyLocal
 
-const isPodIp = (clusterCIDR: string, ip: string): boolean =>
+export const isPodIp = (clusterCIDR: string, ip: string): boolean =>
   isIpInCidr(clusterCIDR, ip) || isIpInCidr(SECONDARY_POD_CIDR, ip)

@@ -1,5 +1,6 @@
 /** The processes attached to each IP address of a node. */
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
+import type { PortMapping } from '#protocol/cri/sandboxes'
 import type { Packet, SocketBound } from '#protocol/packet'
 import type { Address, Effect } from '#runtime/actor/contract'
 import type { SortedMap } from '#runtime/base/sorted-map'
@@ -51,13 +52,18 @@ export function listListeners(sockets: NodeSockets, { destinationIp, port, targe
     .map(({ owner }) => owner)
 }
 
-/** Translates a `hostPort` to its pod, as the CNI plugin `portmap` does. */
+/** The CNI plugin `portmap` restricts a mapping to its `hostIP`, unless that is unspecified (`fillDnatRules`). */
+function matchesPortMapping({ hostIp, hostPort, protocol }: PortMapping, packet: Packet): boolean {
+  if (hostPort !== packet.port || protocol !== packet.protocol) return false
+  return !hostIp || hostIp === '0.0.0.0' || hostIp === (packet.loopbackIp ?? packet.destinationIp)
+}
+
+/** Translates a packet for the node itself to the pod that has its `hostPort`, if any. */
 export function translateHostPort(sockets: NodeSockets, packet: Packet): Packet {
   for (const { ip, hostPorts } of sockets.values().flat()) {
-    const mapping = hostPorts?.find(
-      ({ hostPort, protocol }) => hostPort === packet.port && protocol === packet.protocol,
-    )
-    if (mapping !== undefined) return { ...packet, destinationIp: ip, port: mapping.containerPort }
+    const mapping = hostPorts?.find((each) => matchesPortMapping(each, packet))
+    if (mapping === undefined) continue
+    return { ...packet, destinationIp: ip, port: mapping.containerPort, loopbackIp: undefined }
   }
   return packet
 }

@@ -18,20 +18,22 @@ const normalizeName = (name: string): string => name.toLowerCase().replace(/\.$/
 export const isListedHost = (hosts: readonly string[], name: string): boolean =>
   hosts.map(normalizeName).includes(normalizeName(name))
 
-export function resolvePublicName({ name, record }: DnsQuery, externalHosts: readonly string[] = []): DnsResponse {
-  const isListed = isListedHost(externalHosts, name)
-  if (!isListed && !isPublicName(name)) return { type: 'dns.response', code: 'NXDOMAIN', answers: [] }
+export function resolvePublicName(query: DnsQuery, externalHosts: readonly string[] = []): DnsResponse {
+  const { name, record } = query
+  // Only a wildcard record would give a search domain every name, including that of each missing Service.
+  const isAssumed = !query.hasSearchDomain && isPublicName(name)
+  if (!isAssumed && !isListedHost(externalHosts, name)) return { type: 'dns.response', code: 'NXDOMAIN', answers: [] }
   const answer = { name: name.replace(/\.?$/, '.'), record, ttlSeconds: 30, value: EXTERNAL_HOST_IP }
   return { type: 'dns.response', code: 'NOERROR', answers: record === 'A' ? [answer] : [] }
 }
 
 /** Responds in place of a server that is not simulated. */
-export function respondAsExternalHost(packet: Packet): Effect {
+export function respondAsExternalHost(packet: Packet, externalHosts?: readonly string[]): Effect {
   const { payload, destinationIp: server } = packet
   return replyToPacket(
     addPacketHop(packet, 'external', `${server} is assumed to respond`),
     payload.kind === 'dns'
-      ? { kind: 'dns', response: resolvePublicName(payload) }
+      ? { kind: 'dns', response: resolvePublicName(payload, externalHosts) }
       : { kind: 'response', status: 200, body: undefined, server },
   )
 }

@@ -7,6 +7,8 @@ export type DnsRecordType = 'A' | 'AAAA' | 'SRV' | 'CNAME' | 'PTR' | 'TXT'
 export interface DnsQuery {
   readonly name: string
   readonly record: DnsRecordType
+  /** The client has formed `name` by appending a search domain. */
+  readonly hasSearchDomain?: boolean
 }
 export interface DnsRecord {
   readonly name: string
@@ -31,6 +33,8 @@ export interface Connection {
   readonly sourceIp: string
   readonly destinationIp: string
   readonly port: number
+  /** The loopback address that the client has called, which `destinationIp` gives as the client's own address. */
+  readonly loopbackIp?: string | undefined
 }
 export interface Endpoint {
   readonly ip: string

@@ -7,6 +7,8 @@ export interface RouterInput {
   /** The pod and Service CIDRs, which clients outside the cluster cannot reach. */
   readonly internalCIDRs: readonly string[]
   readonly staticRoutes: readonly NetworkRoute[]
+  /** Names that the name servers outside the cluster resolve like public ones. */
+  readonly externalHosts: readonly string[]
 }
 
 /** Makes the router start kindnet's policy agent, unless that runs already. */

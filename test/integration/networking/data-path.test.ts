@@ -105,6 +105,62 @@ describe('clients in containers', () => {
   })
 })
 
+describe('a search domain outside the cluster', () => {
+  const dnsConfig = 'dnsConfig: {searches: [corp.example.com]}'
+  let searching: Cluster
+  beforeAll(() => {
+    searching = deployWeb(
+      { externalHosts: ['db.corp.example.com'] },
+      manifest('Pod', 'cluster-dns', `${dnsConfig}, containers: [${busybox('sleep 3600')}]`),
+      manifest('Pod', 'node-dns', `dnsPolicy: Default, ${dnsConfig}, containers: [${busybox('sleep 3600')}]`),
+    )
+  })
+
+  describe.each(['cluster-dns', 'node-dns'])('with %s', (pod) => {
+    test.each([
+      ['missing', undefined],
+      ['missing.default', undefined],
+      ['db', 'db.corp.example.com.'],
+      ['example.org', 'example.org.'],
+      ['other.corp.example.com', 'other.corp.example.com.'],
+    ])('resolves %s as %s', (host, name) => {
+      expect(searching.fork().request(host, { from: `pod/${pod}` }).records[0]?.name).toBe(name)
+    })
+
+    test('has only the listed names for the nslookup of BusyBox, which appends the domain itself', () => {
+      const lookUp = (host: string) => searching.fork().exec(pod, `nslookup ${host}`).stdout
+      expect(lookUp('missing')).toContain("can't find missing.corp.example.com")
+      expect(lookUp('db')).toContain('Name:\tdb.corp.example.com')
+    })
+  })
+})
+
+test.each([
+  ['1.35', 'endpointslice', 'headless', false],
+  ['1.35', 'endpointslice', 'service-proxy-name', false],
+  ['1.35', 'service', 'headless', false],
+  ['1.36', 'endpointslice', 'headless', false],
+  ['1.36', 'endpointslice', 'service-proxy-name', true],
+  ['1.36', 'service', 'headless', true],
+  ['1.36', 'service', 'service-proxy-name', false],
+] as const)('kube-proxy %s uses the %s with the label %s: %s', (kubernetesVersion, resource, label, isUsed) => {
+  const cluster = createCluster({ nodes: 1, kubernetesVersion })
+  cluster.apply(manifest('Service', 'manual', 'ports: [{port: 80}]'))
+  cluster.apply(`
+apiVersion: discovery.k8s.io/v1
+kind: EndpointSlice
+metadata: { name: manual, labels: { kubernetes.io/service-name: manual } }
+addressType: IPv4
+ports: [{ name: '', port: 80 }]
+endpoints: [{ addresses: [192.0.2.7] }]`)
+  const getStatusAfter = (change: string) => {
+    cluster.kubectl(`label ${resource}/manual service.kubernetes.io/${change}`)
+    cluster.run('3s')
+    return cluster.request('manual').status
+  }
+  expect([getStatusAfter(`${label}=`), getStatusAfter(`${label}-`)]).toEqual([isUsed ? 200 : undefined, 200])
+})
+
 describe('requests and traffic', () => {
   test.each<[string, NonNullable<TrafficOptions['from']>, string | undefined]>([
     ['tcp://web:80', 'deployment/web', undefined],

@@ -71,7 +71,10 @@ function runNslookup(invocation: ToolInvocation<typeof NSLOOKUP_OPTIONS>): Shell
   }
   const names = listQueryNames(host, resolver.searches, run.image)
   const next = names[results.length]
-  if (next !== undefined) return awaitRequest(invocation, { host: next, record: type as DnsRecordType, resolver })
+  if (next !== undefined) {
+    const hasSearchDomain = resolver.searches.some((domain) => next === `${host}.${domain}.`)
+    return awaitRequest(invocation, { host: next, record: type as DnsRecordType, hasSearchDomain, resolver })
+  }
   // Without a type, BusyBox also asks for AAAA records, which no name has here.
   const asksTwice = options.type === undefined && type === 'A' && hasStandaloneNslookup(run.image)
   const answers = results.flatMap((result, i) => {

@@ -33,6 +33,8 @@ export interface NetworkRequest {
   readonly payload?: PacketPayload
   /** Default `A`. */
   readonly record?: DnsRecordType
+  /** The client has itself appended a search domain to `host`. */
+  readonly hasSearchDomain?: boolean
   readonly resolver: ResolverConfig
   /** The limit for the whole request. */
   readonly timeoutMs: number

@@ -49,9 +49,9 @@ export function storeSlowdown(step: ProcessStep, slowdown: string | undefined): 
     if (socket.kind === 'incoming' && socket.delayReason !== undefined) acknowledgeRequest(step, id)
 }
 
-function isListening({ listeners }: NodeProcessContext, { port, isLoopback, protocol }: Packet): boolean {
+function isListening({ listeners }: NodeProcessContext, { port, loopbackIp, protocol }: Packet): boolean {
   const listener = listeners[port]
-  return listener !== undefined && protocol === 'TCP' && (!listener.isLoopbackOnly || isLoopback === true)
+  return listener !== undefined && protocol === 'TCP' && (!listener.isLoopbackOnly || loopbackIp !== undefined)
 }
 
 const findConnection = (step: ProcessStep, client: Address, connection: number): SocketId | undefined =>
@@ -62,7 +62,7 @@ const findConnection = (step: ProcessStep, client: Address, connection: number):
 
 function accept({ context, inputs }: ProcessStep, packet: Packet, mode: SocketMode): SocketId {
   const socket = -++context.acceptedCount
-  const [localIp, remoteIp] = packet.isLoopback ? ['127.0.0.1', '127.0.0.1'] : [packet.destinationIp, packet.sourceIp]
+  const [localIp, remoteIp] = packet.loopbackIp ? ['127.0.0.1', '127.0.0.1'] : [packet.destinationIp, packet.sourceIp]
   const remotePort = toEphemeralPort(socket)
   inputs.push({ type: 'socket.accepted', socket, mode, localIp, localPort: packet.port, remoteIp, remotePort })
   return socket

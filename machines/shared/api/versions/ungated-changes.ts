@@ -25,6 +25,8 @@ export const UNGATED_CHANGES = {
   GarbageCollectorVersionPrecondition: '1.34',
   /** kube-proxy waits a whole `minSyncPeriod` after every sync, and no longer allows a burst (kubernetes#131615). */
   ProxySyncWithoutBurst: '1.34',
+  /** kube-proxy reads the label `headless` only on slices, and `service-proxy-name` only on Services (kubernetes#134623). */
+  SeparateProxySelectors: '1.36',
   /** A pod with sidecars is Pending in a new sandbox, and no longer during a crash loop (kubernetes#128516). */
   PodInitializedFromRuntime: '1.33',
   /** A Service's `targetPort` may be the name of a sidecar's port (kubernetes#128850). */

@@ -5,7 +5,7 @@ import { createTestPacket, getPacketOutcome } from '#test/support/packets'
 
 const announce = (via: string, cidr: string) => ({ type: 'routes.written', owner: via, routes: [{ cidr, via }] })
 const start = () =>
-  startMachine(routerMachine, { internalCIDRs: ['10.244.0.0/16'], staticRoutes: [] })
+  startMachine(routerMachine, { internalCIDRs: ['10.244.0.0/16'], externalHosts: [], staticRoutes: [] })
     .on(announce('netfilter/node-1', '10.244.0.0/23'))
     .on(announce('netfilter/node-2', '10.244.1.0/24'))
 
