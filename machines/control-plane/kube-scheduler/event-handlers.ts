@@ -21,7 +21,7 @@ import {
 } from './cache/cache.ts'
 import { toPodInfo } from './cache/pod-info.ts'
 import { applyStorageChange } from './cache/storage.ts'
-import type { SchedulerProfile } from './framework/profile.ts'
+import { hasFeature, type SchedulerProfile } from './framework/profile.ts'
 import { schedulingGatesPlugin } from './plugins/scheduling-gates.ts'
 import {
   classifyAssignedPodUpdate,
@@ -35,7 +35,13 @@ import {
   STORAGE_KIND_BY_RESOURCE,
 } from './queue/cluster-events.ts'
 import { isOutOfTreePlugin, isPodWorthRequeuing } from './queue/hints.ts'
-import { addNominatedPod, deleteNominatedPod, type PodNominations, updateNominatedPod } from './queue/nominations.ts'
+import {
+  addNominatedPod,
+  deleteNominatedPod,
+  getNominatedNodeName,
+  type PodNominations,
+  updateNominatedPod,
+} from './queue/nominations.ts'
 import {
   addPodToQueue,
   deleteQueuedPod,
@@ -169,7 +175,16 @@ function handlePendingPodChange(
       cache,
     }
   }
-  return handlePendingPodUpdate(state, key, previous, current, { profiles, at })
+  const updated = handlePendingPodUpdate(state, key, previous, current, { profiles, at })
+  const keepsNomination = getNominatedNodeName(previous) === getNominatedNodeName(current)
+  return keepsNomination ? updated : requeueAfterNomination(updated, previous, at)
+}
+
+/** Pods of equal or lower priority treat a nominated pod as if it ran, so the end of its nomination is like a deletion. */
+function requeueAfterNomination(state: SchedulerHandlerState, previous: Pod, at: number): SchedulerHandlerState {
+  if (getNominatedNodeName(previous) === '' || !hasFeature(state.cache, 'RequeueAfterNomination')) return state
+  const maxPriority = toPodInfo(previous).priority
+  return moveAllToActiveOrBackoffQueue(state, [{ event: 'AssignedPodDelete', previous, maxPriority }], at)
 }
 
 const clearNomination = (cache: SchedulerCache, key: string): SchedulerCache =>
@@ -182,7 +197,8 @@ function handlePendingPodDelete(state: SchedulerHandlerState, previous: Pod, at:
   const key = objectKey(previous)
   const next = { ...state, queue: deleteQueuedPod(state.queue, key), cache: clearNomination(state.cache, key) }
   const podState = next.cache.podStates.get(key)
-  if (podState?.assumed !== true || podState.info.pod.metadata.uid !== previous.metadata.uid) return next
+  if (podState?.assumed !== true || podState.info.pod.metadata.uid !== previous.metadata.uid)
+    return requeueAfterNomination(next, previous, at)
   return moveAllToActiveOrBackoffQueue(
     { ...next, cache: forgetAssumedPod(next.cache, key) },
     [{ event: 'AssignedPodDelete', previous }],
@@ -258,15 +274,11 @@ export function moveAllToActiveOrBackoffQueue(
 ): SchedulerHandlerState {
   const { cache } = state
   let { queue } = state
-  for (const { event, previous, current } of events) {
+  for (const change of events) {
     const outOfTree = queue.rejectedBy.keys().filter(isOutOfTreePlugin)
-    for (const key of listPodsRejectedByPlugins(queue, [...PLUGINS_BY_SCHEDULING_EVENT[event], ...outOfTree])) {
+    for (const key of listPodsRejectedByPlugins(queue, [...PLUGINS_BY_SCHEDULING_EVENT[change.event], ...outOfTree])) {
       const queued = queue.pods.get(key)
-      if (
-        queued !== undefined &&
-        queued.subQueue !== 'gated' &&
-        isPodWorthRequeuing(queued, { event, previous, current }, cache)
-      )
+      if (queued !== undefined && queued.subQueue !== 'gated' && isPodWorthRequeuing(queued, change, cache))
         queue = movePodToActiveOrBackoffQueue(queue, key, at)
     }
   }

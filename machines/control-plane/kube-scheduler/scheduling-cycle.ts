@@ -143,7 +143,7 @@ export const createSchedulerContext = (input: SchedulerInput, at: number, featur
   extenders: input.extenders ?? [],
   startedAt: at,
   syncedResources: [],
-  cache: EMPTY_SCHEDULER_CACHE,
+  cache: { ...EMPTY_SCHEDULER_CACHE, features },
   queue: input.backOff === undefined ? EMPTY_SCHEDULING_QUEUE : { ...EMPTY_SCHEDULING_QUEUE, backOff: input.backOff },
   client: createSchedulerRateLimiter(input.client?.qps, input.client?.burst),
   attempt: undefined,

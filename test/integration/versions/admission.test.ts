@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { createCluster } from '#cluster/create'
 import { Client } from '#test/support/api-server/fuzz-client'
+import { deploy, podYaml } from './pod-helpers.ts'
 
 const POLICY = `
 apiVersion: admissionregistration.k8s.io/v1
@@ -127,4 +128,29 @@ test('a policy mutates an object in the version that it names', () => {
   expect(cluster.object('hpa', 'v2')?.spec?.metrics).toMatchObject([
     { resource: { target: { averageUtilization: 42 } } },
   ])
+})
+
+test('an object that has outlived its namespace can be updated only from 1.37', () => {
+  const labelOrphan = (kubernetesVersion: '1.36' | '1.37') => {
+    const cluster = createCluster({ kubernetesVersion, nodes: 0 })
+    cluster.kubectl('create namespace gone')
+    cluster.apply('{apiVersion: v1, kind: ConfigMap, metadata: {name: a, namespace: gone, finalizers: [a.test/b]}}')
+    cluster.kubectl('delete namespace gone --wait=false')
+    cluster.run('20s')
+    const body = { ...cluster.object('namespaces', 'gone'), spec: { finalizers: [] } }
+    cluster.kubectl.request({ verb: 'update', resource: 'namespaces', name: 'gone', subresource: 'finalize', body })
+    cluster.run('1s')
+    cluster.kubectl('label configmap a -n gone b=c')
+  }
+  expect(() => labelOrphan('1.36')).toThrow('namespaces "gone" not found')
+  expect(() => labelOrphan('1.37')).not.toThrow()
+})
+
+test('from 1.35, a bound pod cannot be nominated', () => {
+  const nominate = (release: '1.34' | '1.35') =>
+    deploy(release, podYaml('containers: [{name: a, image: nginx}]')).kubectl(
+      `patch pod a --subresource=status -p '{"status":{"nominatedNodeName":"node-2"}}'`,
+    )
+  expect(() => nominate('1.34')).not.toThrow()
+  expect(() => nominate('1.35')).toThrow('may not be set on pods that are already bound to a node')
 })

@@ -4,6 +4,7 @@ import { observeSymptoms } from '#check/observation/symptoms'
 import { createCluster } from '#cluster/create'
 import { listWorkloads } from '#cluster/waits/readiness'
 import { formatExplanation } from '#inspection/explanations/format'
+import { deploy, podYaml } from './pod-helpers.ts'
 
 const TAINTED_NODE =
   '{apiVersion: v1, kind: Node, metadata: {name: node-1}, spec: {taints: [{key: gpu, value: large, effect: NoSchedule}]}}'
@@ -55,4 +56,73 @@ test.each([
   const text = formatExplanation(cluster.why('pod/web'))
   expect(text).toContain('Insufficient cpu')
   expect(text).not.toContain('does not tolerate')
+})
+
+const NGINX = 'containers: [{name: a, image: nginx}]'
+const avoid = (...labels: string[]) => {
+  const terms = labels.map((label) => `{topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {${label}}}}`)
+  return `affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [${terms.join()}]}}`
+}
+const webPodYaml = (spec: string, name: string) =>
+  podYaml(spec, name).replace('metadata: {', 'metadata: {labels: {app: web}, ')
+
+// Without a queueing hint, a rejected pod waits five minutes for its next attempt.
+describe('a rejected pod is tried again at once', () => {
+  const AVOIDER = podYaml(`${avoid('app: web')}, ${NGINX}`)
+  const WEB = webPodYaml(NGINX, 'waiting')
+  const TWO_TERMS = podYaml(`${avoid('app: web', 'app: db')}, ${NGINX}`, 'waiting')
+  const PRIORITY = '{apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, metadata: {name: high}, value: 10}'
+  const withPorts = (ports: readonly number[], fields = '') =>
+    `containers: [{name: a, image: nginx, ports: [${ports.map((port) => `{containerPort: ${port}, hostPort: ${port}}`)}], ${fields}}]`
+  // The victim outlasts the test, so the preemptor stays nominated.
+  const SLOW_STOP = 'lifecycle: {preStop: {sleep: {seconds: 900}}}'
+  const NOMINATION = [
+    PRIORITY,
+    podYaml(`terminationGracePeriodSeconds: 900, ${withPorts([80], SLOW_STOP)}`, 'victim'),
+    webPodYaml(`priorityClassName: high, ${withPorts([80, 81])}`, 'a'),
+  ]
+  const NEEDS_PORT = podYaml(withPorts([81]), 'waiting')
+  const AVOIDS_WEB = podYaml(`${avoid('app: web')}, ${NGINX}`, 'waiting')
+  const URGENT = {
+    priorityClassName: 'system-cluster-critical',
+    containers: [{ name: 'a', image: 'nginx', ports: [{ containerPort: 80, hostPort: 80 }] }],
+  }
+  const RUN_URGENT_POD = `run urgent --image=nginx --overrides='${JSON.stringify({ spec: URGENT })}'`
+
+  test.each([
+    ['a pod that avoided it is deleted', '1.35', '1.36', [AVOIDER, WEB], 'delete pod a'],
+    ['it loses the label that another pod avoids', '1.35', '1.36', [AVOIDER, WEB], 'label pod waiting app-'],
+    [
+      'a pod that one of its terms avoids is deleted',
+      '1.36',
+      '1.37',
+      [webPodYaml(NGINX, 'a'), TWO_TERMS],
+      'delete pod a',
+    ],
+    ['a nominated pod is deleted', '1.32', '1.33', [...NOMINATION, NEEDS_PORT], 'delete pod a'],
+    ['a nominated pod that it avoids is deleted', '1.35', '1.36', [...NOMINATION, AVOIDS_WEB], 'delete pod a'],
+    ['a nomination gives way to a higher priority', '1.32', '1.33', [...NOMINATION, NEEDS_PORT], RUN_URGENT_POD],
+  ] as const)('if %s: not in %s, but in %s', (_, before, since, manifests, command) => {
+    const getNodeAfterCommand = (release: typeof before | typeof since) => {
+      const cluster = deploy(release)
+      for (const manifest of manifests) {
+        cluster.apply(manifest)
+        cluster.run('15s')
+      }
+      expect(cluster.object('pods', 'waiting')?.spec.nodeName).toBeUndefined()
+      cluster.kubectl(command)
+      cluster.run('20s')
+      return cluster.object('pods', 'waiting')?.spec.nodeName
+    }
+    expect([getNodeAfterCommand(before), getNodeAfterCommand(since)]).toEqual([undefined, 'node-1'])
+  })
+})
+
+test.each([
+  ['1.33', 'node-1'],
+  ['1.34', undefined],
+] as const)("in %s, a second pod with a sidecar's host port gets the node %s", (release, node) => {
+  const spec = `initContainers: [{name: s, image: nginx, restartPolicy: Always, ports: [{containerPort: 80, hostPort: 80}]}], ${NGINX}`
+  const cluster = deploy(release, podYaml(spec, 'a'), podYaml(spec, 'b'))
+  expect(cluster.object('pods', 'b')?.spec.nodeName).toBe(node)
 })

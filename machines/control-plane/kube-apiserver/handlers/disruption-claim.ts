@@ -5,6 +5,7 @@
  */
 import { setup } from 'xstate'
 import { PDB_RESOURCE, pdbSelectsPod } from '#api/scheduling/disruption-budget'
+import { getFeatures } from '#api/versions/features'
 import {
   buildGetRequest,
   buildListRequest,
@@ -109,7 +110,8 @@ export const disruptionClaimMachine = setup({
       ({ pod, budgets: [budget] }) => pod !== undefined && budget !== undefined && canEvictUnhealthyPod(pod, budget),
     ),
     'PDB allows no disruption': when(
-      ({ budgets: [budget] }) => budget !== undefined && checkDisruptionBudget(budget) !== undefined,
+      ({ budgets: [budget] }, _, delivery) =>
+        budget !== undefined && checkDisruptionBudget(budget, getFeatures(delivery)) !== undefined,
     ),
     'eviction is a dry run': when(({ dryRun }) => dryRun),
   },
@@ -149,9 +151,11 @@ export const disruptionClaimMachine = setup({
     'deny eviction for multiple PDBs': effect((context) =>
       respondWithDecision(context, { rejection: newMultiplePdbsError() }),
     ),
-    'deny eviction': effect((context) =>
+    'deny eviction': effect((context, _, delivery) =>
       respondWithDecision(context, {
-        rejection: checkDisruptionBudget(context.budgets[0] as PodDisruptionBudget) ?? newWriteTimeoutError(),
+        rejection:
+          checkDisruptionBudget(context.budgets[0] as PodDisruptionBudget, getFeatures(delivery)) ??
+          newWriteTimeoutError(),
       }),
     ),
     'deny eviction with API error': effect('api.response', (context, { status }) =>

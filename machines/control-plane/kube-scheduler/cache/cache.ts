@@ -4,6 +4,7 @@
  */
 
 import type { Labels } from '#api/selectors/selector'
+import type { Features } from '#api/versions/features'
 import {
   type ApiObject,
   type Namespace,
@@ -57,6 +58,8 @@ export interface SchedulerSnapshot {
   readonly services: SortedMap<SortedMap<Service>>
   /** ReplicaSets, StatefulSets and ReplicationControllers by `<kind>/<key>`. */
   readonly owners: SortedMap<ApiObject>
+  /** The queueing hints differ between releases. Without features, those of the oldest one apply. */
+  readonly features: Features | undefined
 }
 export interface ImageStateSummary {
   /** The image size reported by the first node that had the image, as upstream. */
@@ -90,6 +93,7 @@ export const EMPTY_SCHEDULER_CACHE: SchedulerCache = {
   services: SortedMap.of(),
   owners: SortedMap.of(),
   podStates: SortedMap.of(),
+  features: undefined,
 }
 
 export const getNamespaceLabels = (snapshot: SchedulerSnapshot, namespace: string): Labels | undefined =>
@@ -173,6 +177,7 @@ const rebuildCache = (
     namespaces,
     services,
     owners,
+    features,
   }: SchedulerCache,
   nodes: SchedulerCache['nodes'],
   { podsByLabel, antiAffinityTerms, scoringTerms }: PodIndexes,
@@ -196,6 +201,7 @@ const rebuildCache = (
   services,
   owners,
   podStates,
+  features,
 })
 
 /** Adds or updates a node (`AddNode`, `UpdateNode`). */

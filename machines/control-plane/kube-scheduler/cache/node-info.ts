@@ -108,7 +108,8 @@ export function removePodFromNodeInfo(info: NodeInfo, key: string): NodeInfo {
   })
 }
 
-const toPortKey = ({ ip, protocol, port }: HostPort): string => `${ip} ${protocol} ${port}`
+const toPortKey = ({ ip, protocol, port, isSidecar }: HostPort): string =>
+  `${ip} ${protocol} ${port}${isSidecar ? ' sidecar' : ''}`
 
 type PodAggregates = Pick<
   NodeInfo,

@@ -34,6 +34,7 @@ export interface HostPort {
   readonly ip: string
   readonly protocol: string
   readonly port: number
+  readonly isSidecar?: true
 }
 export interface AffinityTerm {
   readonly namespaces: readonly string[]
@@ -148,12 +149,17 @@ function selectsNamespace(selector: LabelSelector | undefined, labels: Labels | 
 
 const NONE: readonly never[] = []
 
-/** Returns the pod's host ports, ignoring init containers and sidecars (`util.GetHostPorts`). */
+/** Returns the pod's host ports, ignoring init containers other than sidecars (`util.GetHostPorts`). */
 function getHostPorts({ spec }: Pod): readonly HostPort[] {
   const hostPorts: HostPort[] = []
-  for (const { ports = [] } of spec.containers)
+  const add = ({ ports = NONE }: core.Container, origin?: Pick<HostPort, 'isSidecar'>) => {
     for (const { hostPort = 0, hostIP, protocol } of ports)
-      if (hostPort > 0) hostPorts.push({ ip: hostIP || '0.0.0.0', protocol: protocol || 'TCP', port: hostPort })
+      if (hostPort > 0)
+        hostPorts.push({ ip: hostIP || '0.0.0.0', protocol: protocol || 'TCP', port: hostPort, ...origin })
+  }
+  for (const container of spec.initContainers ?? NONE)
+    if (container.restartPolicy === 'Always') add(container, { isSidecar: true })
+  for (const container of spec.containers) add(container)
   return hostPorts.length === 0 ? NONE : hostPorts
 }
 

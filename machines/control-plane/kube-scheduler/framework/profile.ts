@@ -61,7 +61,7 @@ export interface SchedulerProfile {
   readonly features?: Features | undefined
 }
 
-export const hasFeature = ({ features }: SchedulerProfile, feature: Feature): boolean =>
+export const hasFeature = ({ features }: Pick<SchedulerProfile, 'features'>, feature: Feature): boolean =>
   features !== undefined && isEnabled(features, feature)
 
 /** The default MultiPoint plugins (default_plugins.go). */

@@ -5,7 +5,7 @@ import { imageLocalityPlugin } from '../plugins/image-locality.ts'
 import { createInterPodAffinityPlugin } from '../plugins/inter-pod-affinity.ts'
 import { createNodeAffinityPlugin } from '../plugins/node-affinity.ts'
 import { nodeNamePlugin } from '../plugins/node-name.ts'
-import { nodePortsPlugin } from '../plugins/node-ports.ts'
+import { createNodePortsPlugin } from '../plugins/node-ports.ts'
 import { createBalancedAllocationPlugin } from '../plugins/node-resources-balanced-allocation.ts'
 import { createNodeResourcesFitPlugin } from '../plugins/node-resources-fit.ts'
 import { nodeUnschedulablePlugin } from '../plugins/node-unschedulable.ts'
@@ -73,7 +73,7 @@ function createInTreePlugins(profile: SchedulerProfile): readonly SchedulerPlugi
     nodeNamePlugin,
     hasFeature(profile, 'HideUntoleratedTaints') ? redactingTaintTolerationPlugin : taintTolerationPlugin,
     createNodeAffinityPlugin(args.NodeAffinity),
-    nodePortsPlugin,
+    createNodePortsPlugin(hasFeature(profile, 'SidecarHostPorts')),
     createNodeResourcesFitPlugin(args.NodeResourcesFit, hasFeature(profile, 'SkipPreemptionOnSmallNodes')),
     volumeRestrictionsPlugin,
     nodeVolumeLimitsPlugin,

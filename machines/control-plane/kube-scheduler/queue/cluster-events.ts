@@ -119,6 +119,8 @@ export interface SchedulingEvent {
   readonly event: SchedulingEventType
   readonly previous?: ApiObject | undefined
   readonly current?: ApiObject | undefined
+  /** The event cannot help a pod of a higher priority (`getLEPriorityPreCheck`). */
+  readonly maxPriority?: number
 }
 
 /**

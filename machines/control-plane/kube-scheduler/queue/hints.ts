@@ -21,6 +21,7 @@ export function isPodWorthRequeuing(
   snapshot: SchedulerSnapshot,
 ): boolean {
   const pendingPod = toPodInfo(pod)
+  if (change.maxPriority !== undefined && pendingPod.priority > change.maxPriority) return false
   const registeredPlugins = PLUGINS_BY_SCHEDULING_EVENT[change.event]
   return rejectedBy.some(
     (plugin) =>

@@ -8,8 +8,10 @@ import { deepEqual } from '#base/collections/equality'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { SchedulerSnapshot } from '../cache/cache.ts'
 import { type AffinityTerm, affinityTermMatchesPod, type PodInfo } from '../cache/pod-info.ts'
+import { hasFeature } from '../framework/profile.ts'
 import { hasDiskConflict } from '../plugins/volume-restrictions.ts'
 import { getSpreadConstraints, type SpreadConstraint } from '../topology/spread-constraints.ts'
+import { getNominatedNodeName } from './nominations.ts'
 
 type PodHintFn = (
   pendingPod: PodInfo,
@@ -33,15 +35,7 @@ export const podQueueingHints: Readonly<Record<string, PodHintFn>> = {
   NodeUnschedulable: (pendingPod, previous, current) =>
     isSamePod(pendingPod, previous, current) &&
     tolerationsTolerateTaint(current?.pod.spec.tolerations, UNSCHEDULABLE_TAINT),
-  InterPodAffinity({ requiredAffinity, requiredAntiAffinity }, previous, current) {
-    if (!isOnNode(previous ?? current) || !isOnNode(current ?? previous)) return false
-    const matchesAffinity = (pod: PodInfo | undefined) => podMatchesAllAffinityTerms(requiredAffinity, pod)
-    const matchesAntiAffinity = (pod: PodInfo | undefined) => podMatchesAllAffinityTerms(requiredAntiAffinity, pod)
-    return (
-      (matchesAffinity(current) && !matchesAffinity(previous)) ||
-      (matchesAntiAffinity(previous) && !matchesAntiAffinity(current))
-    )
-  },
+  InterPodAffinity: mayResolvePodAffinity,
   PodTopologySpread(pendingPod, previous, current, snapshot) {
     if ((current ?? previous)?.namespace !== pendingPod.namespace) return false
     const constraints = getSpreadConstraints(pendingPod, 'DoNotSchedule', snapshot)
@@ -89,9 +83,30 @@ function freesRequestedResources({ requests }: PodInfo, previous: PodInfo, curre
   )
 }
 
-/**
- * Requires all terms to match, even for anti-affinity, as the upstream hint does. Namespace selectors are evaluated
- * against empty labels.
- */
-const podMatchesAllAffinityTerms = (terms: readonly AffinityTerm[], pod: PodInfo | undefined): boolean =>
+/** Models `isSchedulableAfterPodChange` of InterPodAffinity. */
+function mayResolvePodAffinity(
+  pendingPod: PodInfo,
+  previous: PodInfo | undefined,
+  current: PodInfo | undefined,
+  snapshot: SchedulerSnapshot,
+): boolean {
+  const isWider = hasFeature(snapshot, 'WiderPodAffinityHint')
+  // Other pods may have avoided only the labels that the pending pod had before.
+  if (isWider && isSamePod(pendingPod, previous, current)) return true
+  const isPlaced = (pod: PodInfo) => isOnNode(pod) || (isWider && getNominatedNodeName(pod.pod) !== '')
+  if ([previous, current].some((pod) => pod !== undefined && !isPlaced(pod))) return false
+
+  const { requiredAffinity, requiredAntiAffinity } = pendingPod
+  if (matchesAllTerms(requiredAffinity, current) && !matchesAllTerms(requiredAffinity, previous)) return true
+  // One matching term keeps two pods apart, but the hint of earlier releases asks for all of them.
+  const isAvoided = hasFeature(snapshot, 'AnyAntiAffinityTermHint') ? matchesAnyTerm : matchesAllTerms
+  if (isAvoided(requiredAntiAffinity, previous) && !isAvoided(requiredAntiAffinity, current)) return true
+  const deleted = current === undefined ? previous : undefined
+  return isWider && deleted !== undefined && isAvoided(deleted.requiredAntiAffinity, pendingPod)
+}
+
+/** As in the upstream hint, namespace selectors are evaluated against empty labels. */
+const matchesAllTerms = (terms: readonly AffinityTerm[], pod: PodInfo | undefined): boolean =>
   pod !== undefined && terms.length > 0 && terms.every((term) => affinityTermMatchesPod(term, pod, NO_LABELS))
+const matchesAnyTerm = (terms: readonly AffinityTerm[], pod: PodInfo | undefined): boolean =>
+  terms.some((term) => matchesAllTerms([term], pod))

@@ -15,6 +15,18 @@ export const UNGATED_CHANGES = {
   HideUntoleratedTaints: '1.34',
   /** The scheduler does not try preemption on a node that would be too small for the pod even if it were empty. */
   SkipPreemptionOnSmallNodes: '1.34',
+  /** The end of a nomination requeues the pods of equal or lower priority. kube-scheduler 1.33.4 does so, and 1.32.3 does not. */
+  RequeueAfterNomination: '1.33',
+  /** The scheduler counts the host ports of sidecars. kube-scheduler 1.34.3 does so, and 1.33.4 does not. */
+  SidecarHostPorts: '1.34',
+  /** InterPodAffinity's hint reads a deleted pod's terms, nominated pods and own labels (kubernetes#135325, 135392, 135394). */
+  WiderPodAffinityHint: '1.36',
+  /** InterPodAffinity's hint needs only one of several anti-affinity terms to match (kubernetes#139161). */
+  AnyAntiAffinityTermHint: '1.37',
+  /** A refused eviction says so if its budget has failed to sync (kubernetes#133097). */
+  ExplainBudgetCondition: '1.35',
+  /** An object can be updated although its namespace no longer exists (kubernetes#140661). */
+  UpdateWithoutNamespace: '1.37',
   /** A shortened grace period no longer moves `deletionTimestamp` into the past. */
   DeletionTimestampNotInPast: '1.33',
   /** The Endpoints controller labels its objects with `endpoints.kubernetes.io/managed-by`. */

@@ -2,6 +2,7 @@
 
 import { getPdbStatus, updateDisruptionAllowedCondition, withPdbStatus } from '#api/scheduling/disruption-budget'
 import { fieldInvalid, fieldNotSupported } from '#api/validation/field-errors'
+import { type Features, isEnabled } from '#api/versions/features'
 import { deepEqual } from '#base/collections/equality'
 import { formatRfc3339 } from '#base/time/time'
 import { isPodReady } from '#client/controller/pod-utils'
@@ -89,18 +90,30 @@ const MAX_DISRUPTED_PODS = 2_000
  * Returns an error Status, or undefined if the budget allows another disruption (the first half of
  * `checkAndDecrement`).
  */
-export function checkDisruptionBudget({ metadata, status }: PodDisruptionBudget): Status | undefined {
+export function checkDisruptionBudget(budget: PodDisruptionBudget, features: Features): Status | undefined {
+  const { metadata, status } = budget
   const { name, generation = 0 } = metadata
   const { observedGeneration = 0, disruptionsAllowed = 0, disruptedPods = {} } = status ?? {}
-  const { desiredHealthy = 0, currentHealthy = 0 } = status ?? {}
   if (observedGeneration < generation) return newPdbStillProcessingError(name)
   if (disruptionsAllowed < 0) return newForbidden(PDB_RESOURCE, name, 'pdb disruptions allowed is negative')
   if (Object.keys(disruptedPods).length > MAX_DISRUPTED_PODS)
     return newForbidden(PDB_RESOURCE, name, TOO_MANY_DISRUPTED_MESSAGE)
   if (disruptionsAllowed > 0) return undefined
-  return newBudgetViolation(
-    `The disruption budget ${name} needs ${desiredHealthy} healthy pods and has ${currentHealthy} currently`,
+  return newBudgetViolation(`The disruption budget ${name} ${describeExhaustedBudget(budget, features)}`)
+}
+
+function describeExhaustedBudget({ status }: PodDisruptionBudget, features: Features): string {
+  const { desiredHealthy = 0, currentHealthy = 0, conditions } = status ?? {}
+  const counts = `needs ${desiredHealthy} healthy pods and has ${currentHealthy} currently`
+  if (!isEnabled(features, 'ExplainBudgetCondition')) return counts
+  const refusal = 'does not allow evicting pods currently'
+  const condition = conditions?.find(
+    (each) => each.type === 'DisruptionAllowed' && each.status === 'False' && each.message,
   )
+  // The counts are stale after a failed sync.
+  if (condition?.reason === 'SyncFailed') return `${refusal} because it failed sync: ${condition.message}`
+  if (currentHealthy <= desiredHealthy) return counts
+  return condition === undefined ? refusal : `${refusal} (${condition.reason}): ${condition.message}`
 }
 const PDB_RESOURCE = 'poddisruptionbudget.policy'
 const TOO_MANY_DISRUPTED_MESSAGE = 'DisruptedPods map too big - too many evictions not confirmed by PDB controller'

@@ -5,7 +5,7 @@ import { getOwnProperty } from '#base/collections/own-property'
 import type { core, Pod } from '#protocol/objects'
 import { MIRROR_POD_ANNOTATION } from '#protocol/static-pods'
 import { couldAllContainersRestart, shouldRestartAfterExit } from '../../../meta/restart-policy.ts'
-import type { Features } from '../../../versions/features.ts'
+import { type Features, isEnabled } from '../../../versions/features.ts'
 import { formatInclusiveRangeError, validateDns1123Subdomain } from '../../common/formats.ts'
 import {
   addInvalidFieldErrors,
@@ -237,6 +237,8 @@ export function validatePodStatusUpdate(errors: ErrorList, next: Pod, previous: 
   const nominated = updated.nominatedNodeName
   if (nominated && nominated !== before.nominatedNodeName) {
     addInvalidFieldErrors(errors, 'status.nominatedNodeName', nominated, validateDns1123Subdomain(nominated))
+    if (previous.spec.nodeName && isEnabled(features, 'ClearingNominatedNodeNameAfterBinding'))
+      errors.push(fieldForbidden('status.nominatedNodeName', 'may not be set on pods that are already bound to a node'))
   }
   if (updated.qosClass !== before.qosClass)
     errors.push(fieldInvalid('status.qosClass', updated.qosClass ?? '', FIELD_IMMUTABLE_MESSAGE))

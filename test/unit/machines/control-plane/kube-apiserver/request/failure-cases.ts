@@ -78,6 +78,7 @@ export default (): void => {
         },
       }
       const cache = makeCacheFromKvs(
+        NAMESPACE_KV,
         toKeyValue('/registry/services/specs/default/s', service, 5),
         toKeyValue('/registry/services/specs/default/t', other, 6),
       )

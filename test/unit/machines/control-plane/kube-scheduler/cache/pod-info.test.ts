@@ -45,10 +45,17 @@ describe('PodInfo', () => {
     const affinity = { podAffinity: { preferredDuringSchedulingIgnoredDuringExecution: preferred } }
     expect(toPodInfo(makePodWithRequests('a', { spec: { affinity } } as object)).preferredAffinity[0]?.weight).toBe(7)
   })
-  test('ignores the host ports of init containers', () => {
+  test('marks the host ports of sidecars, and ignores those of other init containers', () => {
     const ports = [{ containerPort: 80, hostPort: 8080 }, { containerPort: 81 }]
-    const spec = { containers: [{ name: 'c', ports }], initContainers: [{ name: 'i', restartPolicy: 'Always', ports }] }
+    const spec = {
+      containers: [{ name: 'c', ports }],
+      initContainers: [
+        { name: 'i', ports },
+        { name: 's', restartPolicy: 'Always', ports },
+      ],
+    }
     expect(toPodInfo(makePodWithRequests('a', { spec } as object)).hostPorts).toEqual([
+      { ip: '0.0.0.0', protocol: 'TCP', port: 8080, isSidecar: true },
       { ip: '0.0.0.0', protocol: 'TCP', port: 8080 },
     ])
   })

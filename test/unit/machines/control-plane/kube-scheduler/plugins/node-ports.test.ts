@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest'
-import { nodePortsPlugin } from '#control-plane/kube-scheduler/plugins/node-ports'
+import { createNodePortsPlugin } from '#control-plane/kube-scheduler/plugins/node-ports'
 import { makeNode, makePodWithRequests, makeSchedulerCache } from '#test/support/fixtures/scheduler'
 import { runPluginFilter, runPluginPrePhase } from './helpers.ts'
 
+const nodePortsPlugin = createNodePortsPlugin(true)
 const withHostPort = (hostPort: number, overrides: object = {}) => ({
   containers: [{ name: 'c', ports: [{ containerPort: 80, hostPort, ...overrides }] }],
 })

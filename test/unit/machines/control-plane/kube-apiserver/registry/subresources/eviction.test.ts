@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { resolveFeatures } from '#api/versions/features'
 import {
   canEvictUnhealthyPod,
   canIgnorePdb,
@@ -55,11 +56,28 @@ describe('a pod bypasses its budget', () => {
 })
 
 describe('a budget', () => {
+  const check = (pdb: PodDisruptionBudget) => checkDisruptionBudget(pdb, resolveFeatures({ kubernetesVersion: '1.34' }))
+
+  test.each([
+    [
+      'a failed sync',
+      1,
+      'SyncFailed',
+      'no scale',
+      'does not allow evicting pods currently because it failed sync: no scale',
+    ],
+    ['too few pods', 1, 'Other', 'paused', 'needs 1 healthy pods and has 1 currently'],
+    ['another condition', 2, 'Other', 'paused', 'does not allow evicting pods currently (Other): paused'],
+    ['a recent eviction', 2, 'InsufficientPods', '', 'does not allow evicting pods currently'],
+  ])('explains %s from 1.35', (_, currentHealthy, reason, message, expected) => {
+    const conditions = [{ type: 'DisruptionAllowed', status: 'False', reason, message }]
+    const exhausted = budget({ ...HEALTHY_STATUS, disruptionsAllowed: 0, currentHealthy, conditions })
+    const rejection = checkDisruptionBudget(exhausted, resolveFeatures({ kubernetesVersion: '1.35' }))
+    expect(rejection?.details?.causes?.[0]?.message).toBe(`The disruption budget b ${expected}`)
+  })
   test('denies eviction with 429 if its status is stale or it is exhausted', () => {
-    expect(checkDisruptionBudget(budget(HEALTHY_STATUS))).toBeUndefined()
-    expect(checkDisruptionBudget(budget({ ...HEALTHY_STATUS, observedGeneration: 1 }))).toEqual(
-      newPdbStillProcessingError('b'),
-    )
+    expect(check(budget(HEALTHY_STATUS))).toBeUndefined()
+    expect(check(budget({ ...HEALTHY_STATUS, observedGeneration: 1 }))).toEqual(newPdbStillProcessingError('b'))
     expect(newPdbStillProcessingError('b')).toMatchObject({
       ...{ code: 429, reason: 'TooManyRequests' },
       message: "Cannot evict pod as it would violate the pod's disruption budget.",
@@ -70,20 +88,18 @@ describe('a budget', () => {
         retryAfterSeconds: 10,
       },
     })
-    expect(checkDisruptionBudget(budget({ ...HEALTHY_STATUS, disruptionsAllowed: 0 }))?.details).toEqual({
+    expect(check(budget({ ...HEALTHY_STATUS, disruptionsAllowed: 0 }))?.details).toEqual({
       causes: [
         { reason: 'DisruptionBudget', message: 'The disruption budget b needs 1 healthy pods and has 2 currently' },
       ],
     })
   })
   test('denies eviction with 403 if disruptionsAllowed is negative or disruptedPods is too large', () => {
-    expect(checkDisruptionBudget(budget({ ...HEALTHY_STATUS, disruptionsAllowed: -1 }))?.message).toBe(
+    expect(check(budget({ ...HEALTHY_STATUS, disruptionsAllowed: -1 }))?.message).toBe(
       'poddisruptionbudget.policy "b" is forbidden: pdb disruptions allowed is negative',
     )
     const disruptedPods = Object.fromEntries(Array.from({ length: 2_001 }, (_, i) => [`p${i}`, 'x']))
-    expect(checkDisruptionBudget(budget({ ...HEALTHY_STATUS, disruptedPods }))?.message).toMatch(
-      /DisruptedPods map too big/,
-    )
+    expect(check(budget({ ...HEALTHY_STATUS, disruptedPods }))?.message).toMatch(/DisruptedPods map too big/)
   })
   test('records the disrupted pod, and updates its condition only when exhausted', () => {
     const [oneLeft, exhausted] = [
