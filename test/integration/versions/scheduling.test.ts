@@ -126,3 +126,17 @@ test.each([
   const cluster = deploy(release, podYaml(spec, 'a'), podYaml(spec, 'b'))
   expect(cluster.object('pods', 'b')?.spec.nodeName).toBe(node)
 })
+
+// The node's balance falls from 100 to 75 with a pod that requests half of its CPU and no memory.
+test.each([
+  ['1.32', 0, 100],
+  ['1.33', 0, undefined],
+  ['1.35', 0.5, 75],
+  ['1.36', 0.5, 62],
+] as const)('in %s, a pod that requests %d of a node has the balance score %s', (kubernetesVersion, share, score) => {
+  const cluster = createCluster({ kubernetesVersion, nodes: 2 })
+  const cpu = Number(cluster.object('nodes', 'node-1')?.status?.allocatable?.cpu) * share
+  cluster.apply(podYaml(`containers: [{name: a, image: nginx, resources: {requests: {cpu: ${cpu}}}}]`))
+  cluster.run('1s')
+  expect(cluster.explain('pod/a').nodes[0]?.scores.NodeResourcesBalancedAllocation?.raw).toBe(score)
+})

@@ -81,7 +81,10 @@ function createInTreePlugins(profile: SchedulerProfile): readonly SchedulerPlugi
     volumeZonePlugin,
     createPodTopologySpreadPlugin(args.PodTopologySpread),
     createInterPodAffinityPlugin(args.InterPodAffinity),
-    createBalancedAllocationPlugin(args.NodeResourcesBalancedAllocation),
+    createBalancedAllocationPlugin(args.NodeResourcesBalancedAllocation, {
+      skipsBestEffort: hasFeature(profile, 'SkipBalanceOfBestEffortPods'),
+      scoresChange: hasFeature(profile, 'ScoreChangeInBalance'),
+    }),
     imageLocalityPlugin,
   ] as readonly SchedulerPlugin[]
 }

@@ -1,7 +1,7 @@
 /** The NodeResourcesBalancedAllocation plugin prefers nodes whose resources would be utilized evenly. */
 
 import type { NodeInfo } from '../cache/node-info.ts'
-import type { SchedulerPlugin } from '../framework/plugin.ts'
+import { MAX_NODE_SCORE, type SchedulerPlugin, SKIP_PLUGIN } from '../framework/plugin.ts'
 import {
   getPodRequestList,
   getResourceAllocatableAmount,
@@ -13,16 +13,31 @@ export interface BalancedAllocationArgs {
   readonly resources: readonly ResourceWeight[]
 }
 
-export const createBalancedAllocationPlugin = ({
-  resources,
-}: BalancedAllocationArgs): SchedulerPlugin<unknown, readonly number[]> => ({
-  name: 'NodeResourcesBalancedAllocation',
-  sign: ({ requests, nonZero }) => [requests, nonZero],
-  preScore: (pod) => ({ state: getPodRequestList(pod, resources, false) }),
-  /** Models `balancedResourceScorer`, including its floating-point truncation: 0.29 × 100 is less than 29. */
-  score: (_, node, requestList) =>
-    Math.trunc((1 - computeStandardDeviation(computeUtilizations(node, resources, requestList))) * 100),
-})
+export function createBalancedAllocationPlugin(
+  { resources }: BalancedAllocationArgs,
+  { skipsBestEffort = false, scoresChange = false } = {},
+): SchedulerPlugin<unknown, readonly number[]> {
+  const noRequests = resources.map(() => 0)
+  /** Models `balancedResourceScore`, including its floating-point truncation: 0.29 × 100 is less than 29. */
+  const scoreBalance = (node: NodeInfo, requestList: readonly number[]) =>
+    Math.trunc((1 - computeStandardDeviation(computeUtilizations(node, resources, requestList))) * MAX_NODE_SCORE)
+  return {
+    name: 'NodeResourcesBalancedAllocation',
+    sign: ({ requests, nonZero }) => [requests, nonZero],
+    preScore(pod) {
+      const state = getPodRequestList(pod, resources, false)
+      // Pods without requests change no balance, so they would all go to the same node.
+      return skipsBestEffort && state.every((request) => request === 0) ? SKIP_PLUGIN : { state }
+    },
+    score(_, node, requestList) {
+      const withPod = scoreBalance(node, requestList)
+      if (!scoresChange) return withPod
+      // `balancedResourceScorer` maps the change to the upper half of the range, so that no change scores 75.
+      const half = MAX_NODE_SCORE / 2
+      return half + Math.trunc((half + withPod - scoreBalance(node, noRequests)) / 2)
+    },
+  }
+}
 
 function computeUtilizations(
   node: NodeInfo,

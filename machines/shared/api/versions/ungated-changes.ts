@@ -19,6 +19,10 @@ export const UNGATED_CHANGES = {
   RequeueAfterNomination: '1.33',
   /** The scheduler counts the host ports of sidecars. kube-scheduler 1.34.3 does so, and 1.33.4 does not. */
   SidecarHostPorts: '1.34',
+  /** NodeResourcesBalancedAllocation skips a pod without requests. kube-scheduler 1.33.4 does so, and 1.32.3 does not. */
+  SkipBalanceOfBestEffortPods: '1.33',
+  /** NodeResourcesBalancedAllocation scores how a pod changes a node's balance (kubernetes#135573). */
+  ScoreChangeInBalance: '1.36',
   /** InterPodAffinity's hint reads a deleted pod's terms, nominated pods and own labels (kubernetes#135325, 135392, 135394). */
   WiderPodAffinityHint: '1.36',
   /** InterPodAffinity's hint needs only one of several anti-affinity terms to match (kubernetes#139161). */
