@@ -152,8 +152,8 @@ const NONE: readonly never[] = []
 /** Returns the pod's host ports, ignoring init containers other than sidecars (`util.GetHostPorts`). */
 function getHostPorts({ spec }: Pod): readonly HostPort[] {
   const hostPorts: HostPort[] = []
-  const add = ({ ports = NONE }: core.Container, origin?: Pick<HostPort, 'isSidecar'>) => {
-    for (const { hostPort = 0, hostIP, protocol } of ports)
+  const add = ({ ports }: core.Container, origin?: Pick<HostPort, 'isSidecar'>) => {
+    for (const { hostPort = 0, hostIP, protocol } of ports ?? NONE)
       if (hostPort > 0)
         hostPorts.push({ ip: hostIP || '0.0.0.0', protocol: protocol || 'TCP', port: hostPort, ...origin })
   }
