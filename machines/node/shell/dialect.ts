@@ -12,10 +12,19 @@ export function selectDialect(name: string, image: string): ShellDialect {
   return name.endsWith('dash') || IMAGE_WITH_DASH.test(image) ? 'dash' : 'ash'
 }
 
+/** Whether the shell is only taken for ash. */
+export const isUnknownShell = (run: ShellRunContext, dialect: ShellDialect): boolean =>
+  dialect === 'ash' && !isBusyBoxImage(run.image)
+
 /** Records that a script uses `syntax`, on which shells differ, where `sh` may be any of them. */
 export function assumeDialect(run: ShellRunContext, dialect: ShellDialect, syntax: string): void {
-  if (dialect === 'ash' && !isBusyBoxImage(run.image))
-    recordShellSimulationGap(run, 'tool-variant', `sh reads ${syntax} as BusyBox does`)
+  if (isUnknownShell(run, dialect)) recordShellSimulationGap(run, 'tool-variant', `sh reads ${syntax} as BusyBox does`)
+}
+
+/** Records that a program reads the variables `names`, if the image's real shell may have dropped one of them. */
+export function assumeExports(run: ShellRunContext, process: ShellProcess, names: readonly string[]): void {
+  const name = process.assumedExports?.find((assumed) => names.includes(assumed))
+  if (name !== undefined) recordShellSimulationGap(run, 'tool-variant', `sh passes on ${name} as BusyBox does`)
 }
 
 const BUSYBOX_BASE_IMAGE = /(?:^|\/)(?:busybox|alpine)(?:[:@]|$)/

@@ -215,6 +215,8 @@ export interface ShellProcess {
   readonly status: number
   /** The environment: the variables that are exported. */
   readonly variables: Readonly<Record<string, string>>
+  /** The names such as `log-level` that have passed through an unknown `sh`, which drops them if it is dash. */
+  readonly assumedExports?: readonly string[]
   readonly unexported: Readonly<Record<string, string>>
   /** The names that were exported before they had a value. */
   readonly unsetExports: readonly string[]

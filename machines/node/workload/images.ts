@@ -156,7 +156,7 @@ export function findBuiltInImageBehaviour(image: string): ImageProfile | undefin
   const [host = ''] = registry.split(':')
   if (host.endsWith('.invalid')) return { pull: 'unknown host' }
   if (!host.endsWith('.test')) return PROFILES.get(`${registry}/${path}`)
-  return { pullMs: 40, sizeBytes: 2_130_616, toolsOnly: true, user: 0, ...getTestRegistryProfile(host, path) }
+  return { pullMs: 40, ...getTestRegistryProfile(host, path) }
 }
 
 /** For registries under `.test`, the image path selects the pull outcome: `slow4/app` takes four seconds. */
@@ -167,5 +167,5 @@ function getTestRegistryProfile(host: string, path: string): ImageProfile {
   if (folders.includes('flaky')) return { pull: 'flaky', pullMs: 25 }
   if (host === 'refused.test') return { pull: 'refused' }
   const seconds = /(?:^|\/)slow(\d{1,2})\//.exec(path)?.[1]
-  return seconds === undefined ? {} : { pullMs: Number(seconds) * 1_000 + 270, sizeBytes: 2_130_560 }
+  return seconds === undefined ? {} : { pullMs: Number(seconds) * 1_000 + 270 }
 }

@@ -17,6 +17,9 @@ const execProbe = (script: string) => `readinessProbe: {exec: {command: [sh, -c,
 const postStart = (command: string) => `image: app, lifecycle: {postStart: {exec: {command: ${command}}}}`
 const PORT = 'ports: [{containerPort: 8080}]'
 const LOOPBACK_PROBED = `image: app, ${PORT}, readinessProbe: {httpGet: {host: 127.0.0.1, port: 81}}`
+const DASHED_VARIABLE = 'env: [{name: log-level, value: debug}]'
+const printDashed = (image: string, shell = 'sh') =>
+  once(`image: ${image}, command: [${shell}, -c, 'printenv log-level'], ${DASHED_VARIABLE}`)
 const NON_ROOT = 'securityContext: {runAsNonRoot: true}'
 const MOUNT = 'volumeMounts: [{name: v, mountPath: /v}]'
 const afterInit = (init: string, script: string) =>
@@ -40,6 +43,14 @@ function getOutcome(cluster: Cluster): string {
 
 test.each([
   ['an unknown program in a run-once pod', once('image: app'), 'exit 0', 'unknown-image'],
+  ['an image from a .test registry', pod('image: registry.test/shop/api:1'), 'ready', 'unknown-image'],
+  ['a missing image from a .test registry', pod('image: registry.test/missing/api:1'), 'ImagePullBackOff', ''],
+  ['a dashed variable in BusyBox', printDashed('busybox'), 'exit 0', ''],
+  ['a dashed variable in Alpine', printDashed('alpine'), 'exit 0', ''],
+  ['a dashed variable in dash', printDashed('debian'), 'exit 1', ''],
+  ['a dashed variable in Bash', printDashed('app', 'bash'), 'exit 0', ''],
+  ['a dashed variable in an unknown shell', printDashed('app'), 'exit 0', 'tool-variant'],
+  ['a dashed variable that nothing reads', once(`${sh('app', 'printenv HOME')}, ${DASHED_VARIABLE}`), 'exit 0', ''],
   ['a client on a server image', once('image: redis, args: [redis-cli, ping]'), 'exit 0', 'unknown-program'],
   ['an unknown program in postStart', pod(postStart('[/opt/register.sh]')), 'ready', 'unknown-image unknown-program'],
   [

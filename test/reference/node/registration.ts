@@ -13,6 +13,7 @@ import { bootWithSeed } from '#test/support/boot-with-seed'
 import { ADMIN_USER } from '../controllers/scripted-kubelets.ts'
 import { RECORDED_RELEASE } from '../recorded-release.ts'
 import { createMergePatch, type JsonValue } from './matching.ts'
+import { TEST_REGISTRY_IMAGES } from './test-registry.ts'
 
 export interface NodeWrite {
   /** Seconds since the Node was created. */
@@ -45,7 +46,15 @@ const NODE = 'node-1'
 
 /** Creates a cluster whose only node has been powered off and whose Node and Lease have been deleted. */
 export function createClusterWithoutNode(seed: number, { capacity, labels, cgroups }: RecordedNodeConfig): Cluster {
-  const cluster = bootWithSeed({ ...RECORDED_RELEASE, nodes: 1, seed, capacity, cgroups, labels: { [NODE]: labels } })
+  const cluster = bootWithSeed({
+    ...RECORDED_RELEASE,
+    nodes: 1,
+    seed,
+    capacity,
+    cgroups,
+    labels: { [NODE]: labels },
+    images: TEST_REGISTRY_IMAGES,
+  })
   cluster.system.bindExternal(CLIENT_ADDRESS, () => {})
   cluster.run('5s')
   cluster.faults.powerOff(NODE)

@@ -15,6 +15,7 @@ import { bootWithSeed } from '#test/support/boot-with-seed'
 import { ADMIN_USER } from '../controllers/scripted-kubelets.ts'
 import { RECORDED_RELEASE } from '../recorded-release.ts'
 import { formatNodeSummary, formatPodSummary, NODE_SEQUENCE, type PodLike } from './pod-summary.ts'
+import { TEST_REGISTRY_IMAGES } from './test-registry.ts'
 
 export interface KubeletScenario {
   readonly name: string
@@ -98,7 +99,7 @@ export const RECORDED_NODE_OPTIONS = {
   cgroups: 1,
   capacity: { cpu: '2', memory: '24684084Ki', pods: '110', 'ephemeral-storage': '264212084Ki' },
   labels: { 'node-1': { zone: 'a' } },
-  images: [{ image: `*${DEFAULT_IMAGE}`, preloaded: true }],
+  images: [{ image: `*${DEFAULT_IMAGE}`, preloaded: true }, ...TEST_REGISTRY_IMAGES],
 } as const
 
 function bootCluster(seed: number, images: readonly ImageBehaviour[], fakeNodes = 0): Cluster {

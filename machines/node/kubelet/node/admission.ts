@@ -8,6 +8,7 @@ import { getOwnProperty } from '#base/collections/own-property'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import type { PodAdmissionRejection } from '#protocol/kubelet'
 import type { core, Node, Pod } from '#protocol/objects'
+import { isStaticPod } from '#protocol/static-pods'
 import { isSidecar } from '../pod/runtime-state.ts'
 
 /**
@@ -122,16 +123,22 @@ export function listExtraSysctls(features: Features): readonly string[] {
   return ['net.ipv4.tcp_slow_start_after_idle', 'net.ipv4.tcp_notsent_lowat']
 }
 
-function checkSysctls({ spec }: Pod, extra: readonly string[]): PodAdmissionRejection | undefined {
-  const unsafe = (spec.securityContext?.sysctls ?? []).find(
-    ({ name }) => !SAFE_SYSCTLS.includes(name) && !extra.includes(name),
-  )
-  if (unsafe === undefined) return undefined
-  return { reason: 'SysctlForbidden', message: `forbidden sysctl: "${unsafe.name}" not allowlisted` }
+/** If the first separator is a slash, slashes and dots swap their roles, as in sysctl.d(5) (`NormalizeName`). */
+function normalizeSysctlName(name: string): string {
+  if (!/^[^.]*\//.test(name)) return name
+  return name.replace(/[./]/g, (separator) => (separator === '/' ? '.' : '/'))
 }
 
-function checkPodOs({ spec }: Pod): PodAdmissionRejection | undefined {
-  const label = spec.nodeSelector?.['kubernetes.io/os']
+function checkSysctls({ spec }: Pod, extra: readonly string[]): PodAdmissionRejection | undefined {
+  const names = (spec.securityContext?.sysctls ?? []).map(({ name }) => normalizeSysctlName(name))
+  const unsafe = names.find((name) => !SAFE_SYSCTLS.includes(name) && !extra.includes(name))
+  if (unsafe === undefined) return undefined
+  return { reason: 'SysctlForbidden', message: `forbidden sysctl: "${unsafe}" not allowlisted` }
+}
+
+function checkPodOs({ metadata, spec }: Pod): PodAdmissionRejection | undefined {
+  // Despite its name, `rejectPodAdmissionBasedOnOSSelector` reads the pod's label and not its node selector.
+  const label = metadata.labels?.['kubernetes.io/os']
   if (label !== undefined && label !== 'linux') {
     const message = "Failed to admit pod as the `kubernetes.io/os` label doesn't match node label"
     return { reason: 'PodOSSelectorNodeLabelDoesNotMatch', message }
@@ -140,7 +147,10 @@ function checkPodOs({ spec }: Pod): PodAdmissionRejection | undefined {
   return { reason: 'PodOSNotSupported', message: "Failed to admit pod as the OS field doesn't match node OS" }
 }
 
-/** Returns a rejection for the first insufficient resource. Resources missing from `allocatable` are ignored. */
+/**
+ * Returns a rejection for the first insufficient resource. Resources missing from `allocatable` are ignored
+ * (`removeMissingExtendedResources`), except for huge pages.
+ */
 export function checkResources(
   { amounts }: PodResourceUsage,
   used: PodResourceUsage,
@@ -154,7 +164,7 @@ export function checkResources(
   ]
   for (const name of names) {
     const requested = getOwnProperty(amounts, name) ?? 0
-    const quantity = getOwnProperty(allocatable, name)
+    const quantity = getOwnProperty(allocatable, name) ?? (name.startsWith('hugepages-') ? '0' : undefined)
     if (requested === 0 || quantity === undefined) continue
     const capacity = parseAmount(name, quantity)
     const inUse = getOwnProperty(used.amounts, name) ?? 0
@@ -185,7 +195,7 @@ function checkPredicates(pod: Pod, used: PodResourceUsage, node: Node): PodAdmis
   if (portsConflict(computePodResourceUsage(pod).ports, used.ports)) {
     return predicateFailure('NodePorts', "node(s) didn't have free ports for the requested pod ports")
   }
-  return hasUntoleratedTaint(pod.spec, node)
+  return !isStaticPod(pod) && hasUntoleratedTaint(pod.spec, node)
     ? predicateFailure('TaintToleration', "node(s) had taints that the pod didn't tolerate")
     : undefined
 }
@@ -201,7 +211,7 @@ function portsConflict(requestedPorts: readonly string[], used: readonly string[
 const conflicts = (a: readonly string[], b: readonly string[]): boolean =>
   a[1] === b[1] && a[2] === b[2] && (a[0] === b[0] || a[0] === '0.0.0.0' || b[0] === '0.0.0.0')
 
-/** Kubelet admission considers only NoExecute taints. */
+/** Kubelet admission considers only NoExecute taints, and none for a static pod (`generalFilter`). */
 const hasUntoleratedTaint = ({ tolerations = [] }: core.PodSpec, node: Node): boolean =>
   (node.spec?.taints ?? []).some(
     (taint) => taint.effect === 'NoExecute' && !tolerations.some((toleration) => toleratesTaint(toleration, taint)),

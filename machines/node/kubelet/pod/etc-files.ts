@@ -3,10 +3,13 @@ import { CLUSTER_DOMAIN, getPodDnsConfig } from '#api/meta/pod-dns'
 import type { Pod } from '#protocol/objects'
 
 const MAX_HOSTNAME_LENGTH = 63
+const MAX_KERNEL_HOSTNAME_LENGTH = 64
+
+const truncateHostname = (name: string): string => name.slice(0, MAX_HOSTNAME_LENGTH).replace(/[-.]+$/, '')
 
 function generatePodHostNames({ metadata, spec }: Pod): { readonly short: string; readonly fqdn: string | undefined } {
-  if (spec.hostnameOverride) return { short: spec.hostnameOverride, fqdn: undefined }
-  const short = (spec.hostname || metadata.name).slice(0, MAX_HOSTNAME_LENGTH).replace(/[-.]+$/, '')
+  if (spec.hostnameOverride) return { short: truncateHostname(spec.hostnameOverride), fqdn: undefined }
+  const short = truncateHostname(spec.hostname || metadata.name)
   return {
     short,
     fqdn: spec.subdomain ? `${short}.${spec.subdomain}.${metadata.namespace}.svc.${CLUSTER_DOMAIN}` : undefined,
@@ -19,6 +22,15 @@ export function getPodKernelHostname(pod: Pod): string {
   if (hostNetwork === true && nodeName !== undefined) return nodeName
   const { short, fqdn = short } = generatePodHostNames(pod)
   return setHostnameAsFQDN === true ? fqdn : short
+}
+
+/** An FQDN is not truncated, so the sandbox fails if it does not fit into the kernel's field (`GetNodenameForKernel`). */
+export function validateKernelHostname(pod: Pod): string | undefined {
+  if (pod.spec.setHostnameAsFQDN !== true || pod.spec.hostNetwork === true) return undefined
+  const fqdn = getPodKernelHostname(pod)
+  if (fqdn.length <= MAX_KERNEL_HOSTNAME_LENGTH) return undefined
+  const lengths = `${MAX_KERNEL_HOSTNAME_LENGTH} characters is the max, ${fqdn.length} characters requested`
+  return `failed to construct FQDN from pod hostname and cluster domain, FQDN ${fqdn} is too long (${lengths})`
 }
 
 const LOOPBACK_HOSTS = '127.0.0.1\tlocalhost\n::1\tlocalhost ip6-localhost ip6-loopback\n'

@@ -1,11 +1,40 @@
 /** Image name validation, pull policy and pull messages (pkg/kubelet/images/image_manager.go). */
+import { parseImageName } from '#api/meta/image-name'
 import { formatDuration } from '#base/time/duration'
 import type { core } from '#protocol/objects'
 
 /** Returns the github.com/distribution/reference error for an invalid image name, or undefined if the name is valid. */
 export function validateImageName(image: string): string | undefined {
-  const detail = getReferenceErrorDetail(image)
-  return detail === undefined ? undefined : `couldn't parse image name "${image}": invalid reference format${detail}`
+  const error = findReferenceError(image)
+  return error === undefined ? undefined : `couldn't parse image name "${image}": ${error}`
+}
+
+const MAX_PATH_LENGTH = 255
+
+/** Follows `ParseNormalizedNamed`. */
+function findReferenceError(image: string): string | undefined {
+  if (/^[0-9a-f]{64}$/.test(image))
+    return `invalid repository name (${image}), cannot specify 64-byte hexadecimal strings`
+  if (!IMAGE_REFERENCE_PATTERN.test(image)) return `invalid reference format${getFormatErrorDetail(image)}`
+  if (parseImageName(image).path.length > MAX_PATH_LENGTH)
+    return `repository name must not be more than ${MAX_PATH_LENGTH} characters`
+  const digest = image.split('@')[1]
+  return digest === undefined ? undefined : validateDigest(digest)
+}
+
+const DIGEST_LENGTHS: ReadonlyMap<string, number> = new Map([
+  ['sha256', 64],
+  ['sha384', 96],
+  ['sha512', 128],
+])
+
+/** Follows `Digest.Validate` in github.com/opencontainers/go-digest. */
+function validateDigest(digest: string): string | undefined {
+  const [algorithm = '', hex = ''] = digest.split(':')
+  const length = DIGEST_LENGTHS.get(algorithm)
+  if (length === undefined) return 'unsupported digest algorithm'
+  if (hex.length !== length) return 'invalid checksum digest length'
+  return hex === hex.toLowerCase() ? undefined : 'invalid checksum digest format'
 }
 
 const DOMAIN_PATTERN =
@@ -15,8 +44,7 @@ const IMAGE_REFERENCE_PATTERN = new RegExp(
   `^(?:${DOMAIN_PATTERN}/)?${PATH_COMPONENT_PATTERN}(?:/${PATH_COMPONENT_PATTERN})*(?::[A-Za-z0-9_][A-Za-z0-9_.-]{0,127})?(?:@[A-Za-z][A-Za-z0-9]*:[0-9a-fA-F]{32,})?$`,
 )
 
-function getReferenceErrorDetail(image: string): string | undefined {
-  if (IMAGE_REFERENCE_PATTERN.test(image)) return undefined
+function getFormatErrorDetail(image: string): string {
   const slash = image.indexOf('/')
   const first = slash < 0 ? '' : image.slice(0, slash)
   const isDomain = first !== '' && (/[.:]/.test(first) || first === 'localhost' || first.toLowerCase() !== first)

@@ -330,6 +330,11 @@ export const storeCreatedSandbox = (reply: RunPodSandboxResponse): Partial<Conte
   sandbox: { id: reply.podSandboxId, ips: reply.ips },
 })
 
+export const reportSandboxFailure = (context: Context, error: string): ActionResult<Context> => [
+  { failed: true },
+  recordPodEvent(context, 'Warning', 'FailedCreatePodSandBox', `Failed to create pod sandbox: ${error}`),
+]
+
 export function reportSandboxReady(context: Context, at: number): ActionResult<Context> {
   if (!isEnabled(context.features, 'ReportSandboxBeforePull')) return [{}, []]
   const status = markSandboxReady(context.pod, context.status, at)

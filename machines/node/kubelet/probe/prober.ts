@@ -7,7 +7,8 @@ import { type ProbeKind, RUNTIME_REQUEST_TIMEOUT_MS } from '#protocol/kubelet'
 import type { core } from '#protocol/objects'
 import type { ContainerProtocol } from '#protocol/workload'
 import { type ActorAddress, call, type Effect } from '#runtime/actor/contract'
-import { resolveContainerPort, withLeadingSlash } from '../pod/start-container.ts'
+import { createExpansionBudget, ExpansionLimitError, expandEnvReferences } from '../pod/environment.ts'
+import { resolveContainerPort, toHttpRequestFields, withLeadingSlash } from '../pod/start-container.ts'
 import { formatGrpcError } from '../pod/sync-pod.ts'
 
 export interface ProbeTarget {
@@ -44,7 +45,7 @@ export function sendProbeRequest(
       type: 'cri.request',
       call: 'ExecSync',
       containerId,
-      command: exec.command ?? [],
+      command: expandProbeCommand(probe, container) ?? [],
       timeoutSeconds,
       probe: kind,
     }
@@ -62,12 +63,23 @@ export function sendProbeRequest(
   }
   return call(to.container, request, 'probe')
 }
-const toHttpRequestFields = ({ path = '/', scheme = 'HTTP', host, httpHeaders }: core.HTTPGetAction) => ({
-  path: withLeadingSlash(path),
-  scheme: scheme as 'HTTP' | 'HTTPS',
-  ...(host === undefined ? {} : { host }),
-  ...(httpHeaders === undefined ? {} : { headers: httpHeaders }),
-})
+
+/**
+ * Expands `$(NAME)` with the literal values in `env` (`ExpandContainerCommandOnlyStatic`). A variable with `valueFrom` is
+ * empty, and those of `envFrom` are unknown. Returns undefined if the result is too long for a process.
+ */
+function expandProbeCommand({ exec }: core.Probe, { env = [] }: core.Container): readonly string[] | undefined {
+  const command = exec?.command ?? []
+  if (!command.some((word) => word.includes('$'))) return command
+  const variables = Object.fromEntries(env.map(({ name, value = '' }) => [name, value]))
+  const budget = createExpansionBudget()
+  try {
+    return command.map((word) => expandEnvReferences(word, variables, budget))
+  } catch (error) {
+    if (error instanceof ExpansionLimitError) return undefined
+    throw error
+  }
+}
 
 /** Evaluates a probe response. A lost call means that the target is gone and is treated as connection refused. */
 export function evaluateProbeResponse(
@@ -85,9 +97,9 @@ export function evaluateProbeResponse(
 const evaluateExecResult = ({ exitCode, stdout, stderr }: ExecResult): ProbeOutcome =>
   exitCode === 0 ? SUCCESS : failure(`${stdout}${stderr}`)
 
-function evaluateCriFailure({ probe }: ProbeTarget, failed: CriErrorResponse): ProbeOutcome {
+function evaluateCriFailure({ probe, container }: ProbeTarget, failed: CriErrorResponse): ProbeOutcome {
   if (failed.code !== 'DeadlineExceeded') return { result: 'error', output: formatGrpcError(failed) }
-  const command = (probe.exec?.command ?? []).join(' ')
+  const command = (expandProbeCommand(probe, container) ?? []).join(' ')
   return failure(`command timed out: "${command}" timed out after ${formatDuration(getProbeTimeoutMs(probe))}`)
 }
 
@@ -139,8 +151,12 @@ export function getProbeTimeoutOutcome(target: ProbeTarget): ProbeOutcome {
   return evaluateCriFailure(target, { type: 'cri.failed', code: 'DeadlineExceeded', error: '' })
 }
 
-/** A probe of a named port that the container lacks is an error, not a failure (probe.ResolveContainerPort). */
-export function findProbePortError({ probe, container }: ProbeTarget): ProbeOutcome | undefined {
+/**
+ * Returns the outcome of a probe that cannot be sent. A named port that the container lacks is an error, not a failure
+ * (probe.ResolveContainerPort).
+ */
+export function findProbeSpecError({ probe, container }: ProbeTarget): ProbeOutcome | undefined {
+  if (expandProbeCommand(probe, container) === undefined) return { result: 'error', output: 'argument list too long' }
   const port = probe.httpGet?.port ?? probe.tcpSocket?.port
   if (typeof port !== 'string' || resolveContainerPort(port, container) !== 0) return undefined
   return { result: 'error', output: `strconv.Atoi: parsing "${port}": invalid syntax` }

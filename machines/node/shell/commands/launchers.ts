@@ -2,7 +2,7 @@
 
 import { getOwnProperty } from '#base/collections/own-property'
 import { findMountForPath, getFileEntry } from '#node/workload/files'
-import { assumeDialect, selectDialect } from '../dialect.ts'
+import { assumeDialect, assumeExports, isUnknownShell, selectDialect } from '../dialect.ts'
 import { checkShellLimit, consumeShellStepBudgetForText, UnsupportedScriptError } from '../limits.ts'
 import { parseShellArguments } from '../options.ts'
 import { parseShellScript } from '../parser.ts'
@@ -83,6 +83,7 @@ export const LAUNCHER_TOOLS: Tools = {
         return launch(invocation, createLiteralCommandStackFrame(args), { variables: Object.fromEntries(variables) })
       if (invocation.run.hasOtherPrograms && !startsEmpty)
         recordAssumedOutput(invocation, 'env omits the variables that the image sets')
+      assumeExports(invocation.run, process, [...variables.keys()])
       for (const [name, value] of variables) writeStdout(invocation, `${name}=${value}\n`)
       return 0
     },
@@ -92,6 +93,7 @@ export const LAUNCHER_TOOLS: Tools = {
     run(invocation) {
       const { run, process, operands: names } = invocation
       if (names.length === 0) return launch(invocation, createLiteralCommandStackFrame(['env']))
+      assumeExports(run, process, names)
       let status = 0
       for (const name of names) {
         const value = getOwnProperty(process.variables, name)
@@ -127,11 +129,13 @@ function launch(
 }
 
 function initializeShell(run: ShellRunContext, process: Mutable<ShellProcess>): void {
-  // Only Bash passes on names such as `discovery.type`.
-  const isInherited = (name: string): boolean => name !== 'IFS' && (isVariableName(name) || process.dialect === 'bash')
+  // Only dash drops names such as `discovery.type`. So does Debian's build of BusyBox, which no known image has.
+  const isInherited = (name: string): boolean => name !== 'IFS' && (isVariableName(name) || process.dialect !== 'dash')
   const variables = Object.fromEntries(Object.entries(process.variables).filter(([name]) => isInherited(name)))
   const level = process.dialect === 'dash' ? {} : { SHLVL: String((Number(variables['SHLVL']) || 0) + 1) }
   process.shellPid = process.pid
+  if (isUnknownShell(run, process.dialect))
+    process.assumedExports = Object.keys(variables).filter((name) => !isVariableName(name))
   process.variables = { ...variables, ...level, PWD: process.directory }
   process.unexported = { IFS: DEFAULT_IFS, OPTIND: '1', PPID: String(process.parent) }
   process.untrappable = Object.keys(process.traps).filter((name) => name !== 'EXIT')

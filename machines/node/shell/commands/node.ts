@@ -12,7 +12,7 @@ import {
 import { parseRunScript } from '#node/workload/start/package-scripts'
 import { resolveScript, toSourcePath } from '#node/workload/start/resolve-script'
 import { describeCommand } from '../describe-command.ts'
-import { isBusyBoxImage } from '../dialect.ts'
+import { assumeExports, isUnknownShell } from '../dialect.ts'
 import { UnsupportedScriptError } from '../limits.ts'
 import { needsChild, type ProcessBlockReason, recordShellSimulationGap } from '../process.ts'
 import { endsStartScript, INIT_PROGRAM, isBaseImageTool, mayAssumeEntry, precedesMainCommand } from '../unknown.ts'
@@ -93,8 +93,7 @@ function runInOwnProcess(
 ): ShellCommandOutcome {
   if (needsChild(process)) return startChildCommand(run, process, argv)
   const replacesShell = process.isShell && process.pid === process.shellPid
-  const isShellUnknown = process.dialect === 'ash' && !isBusyBoxImage(run.image)
-  if (replacesShell && isShellUnknown && !process.isExec)
+  if (replacesShell && isUnknownShell(run, process.dialect) && !process.isExec)
     recordShellSimulationGap(run, 'program-shell', `sh is ash, so ${argv[0]} replaces it`)
   Object.assign(process, { title: argv.join(' '), isShell: false })
   return start()
@@ -152,6 +151,7 @@ function startNode(invocation: NodeInvocation, words: readonly string[], unknown
   const [name = ''] = invocation.argv
   const isRunner = TYPESCRIPT_RUNNER.test(name)
   return runInOwnProcess(invocation, () => {
+    assumeExports(run, process, Object.keys(process.variables))
     const command = {
       ...(NODE_COMMAND.test(name) && !isRunner && { argv0: name }),
       ...(isRunner && { loadsTypeScript: true }),

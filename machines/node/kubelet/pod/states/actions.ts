@@ -7,6 +7,7 @@ import type { ContainerStatus, ExecResult, ProbeResponse, RunPodSandboxResponse 
 import { containerKillerActor } from '#protocol/kubelet'
 import { closeChannel, send, setTimer } from '#runtime/actor/contract'
 import { buildRejectedPodStatus } from '../../status/pod-status.ts'
+import { validateKernelHostname } from '../etc-files.ts'
 import { startPodVolumes, unmountPodVolumes } from '../persistent-volumes.ts'
 import { getAllContainersToKill } from '../pod-actions.ts'
 import { listContainersToUpdate, markContainerUpdated, reportResizeOutcome } from '../resize.ts'
@@ -59,6 +60,7 @@ import {
   planPodSync,
   purgeInitContainers,
   recordMissingPullSecrets,
+  reportSandboxFailure,
   reportSandboxReady,
   requestRunPodSandbox,
   requestStopPodSandbox,
@@ -218,15 +220,12 @@ export const podWorkerActions = {
   'create sandbox': effect(requestRunPodSandbox),
   'store sandbox': update('cri.response', (_, { reply }) => storeCreatedSandbox(reply as RunPodSandboxResponse)),
   'report sandbox ready': updateWithEffects((context, _, { at }) => reportSandboxReady(context, at)),
-  'record FailedCreatePodSandBox': updateWithEffects((context, event) => [
-    { failed: true },
-    recordPodEvent(
-      context,
-      'Warning',
-      'FailedCreatePodSandBox',
-      `Failed to create pod sandbox: ${formatGrpcError(toCriError(event, context.parts.runtime))}`,
-    ),
-  ]),
+  'record FailedCreatePodSandBox': updateWithEffects((context, event) =>
+    reportSandboxFailure(context, formatGrpcError(toCriError(event, context.parts.runtime))),
+  ),
+  'record invalid hostname': updateWithEffects((context) =>
+    reportSandboxFailure(context, validateKernelHostname(context.pod) ?? ''),
+  ),
   'record FailedPrepareDynamicResources': updateWithEffects((context) => {
     const message = `Failed to prepare dynamic resources: ${getResourceClaimError(context)}`
     return [{ failed: true }, recordPodEvent(context, 'Warning', 'FailedPrepareDynamicResources', message)]

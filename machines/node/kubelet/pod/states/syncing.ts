@@ -49,6 +49,7 @@ export const podSyncingState = podWorkerSetup.createStateConfig({
           target: 'finishingSync',
           actions: 'record FailedPrepareDynamicResources',
         },
+        { guard: 'hostname is too long', target: 'finishingSync', actions: 'record invalid hostname' },
         { guard: 'a sandbox is needed', target: 'creatingSandbox' },
         { guard: 'containers remain to resize', target: 'resizingContainer' },
         { guard: 'containers remain to start', target: 'startingContainer' },

@@ -7,7 +7,7 @@ import {
   EMPTY_RESOURCE_USAGE,
   subtractResourceUsage,
 } from '#node/kubelet/node/admission'
-import type { core, Node } from '#protocol/objects'
+import type { core, Node, Pod } from '#protocol/objects'
 import { makePendingPod } from '#test/support/fixtures/kubelet'
 
 const NODE: Node = {
@@ -64,18 +64,38 @@ test('rejects pods with an unsupported OS or unsafe sysctls', () => {
   )
   expect(
     checkPodAdmission(
-      podWithRequests({}, { nodeSelector: { 'kubernetes.io/os': 'windows' } }),
-      EMPTY_RESOURCE_USAGE,
-      NODE,
-    )?.reason,
-  ).toBe('PodOSSelectorNodeLabelDoesNotMatch')
-  expect(
-    checkPodAdmission(
       podWithRequests({}, { securityContext: { sysctls: [{ name: 'net.core.somaxconn', value: '1' }] } }),
       EMPTY_RESOURCE_USAGE,
       NODE,
     )?.message,
   ).toBe('forbidden sysctl: "net.core.somaxconn" not allowlisted')
+})
+const getRejectionReason = (pod: Pod) => checkPodAdmission(pod, EMPTY_RESOURCE_USAGE, NODE)?.reason
+test("the OS check reads the pod's label, and its node selector is ordinary affinity", () => {
+  const pod = podWithRequests({})
+  const withOsLabel = (os: string) => ({ ...pod, metadata: { ...pod.metadata, labels: { 'kubernetes.io/os': os } } })
+  expect(getRejectionReason(withOsLabel('windows'))).toBe('PodOSSelectorNodeLabelDoesNotMatch')
+  expect(getRejectionReason(withOsLabel('linux'))).toBeUndefined()
+  expect(getRejectionReason(podWithRequests({}, { nodeSelector: { 'kubernetes.io/os': 'windows' } }))).toBe(
+    'NodeAffinity',
+  )
+})
+test.each([
+  ['kernel/shm_rmid_forced', undefined],
+  ['net/ipv4.tcp_syncookies', 'forbidden sysctl: "net.ipv4/tcp_syncookies" not allowlisted'],
+  ['net.ipv4/tcp_syncookies', 'forbidden sysctl: "net.ipv4/tcp_syncookies" not allowlisted'],
+])('the first separator of the sysctl %s decides how it is read', (name, message) => {
+  const pod = podWithRequests({}, { securityContext: { sysctls: [{ name, value: '1' }] } })
+  expect(checkPodAdmission(pod, EMPTY_RESOURCE_USAGE, NODE)?.message).toBe(message)
+})
+test('a static pod needs no toleration', () => {
+  const pod = podWithRequests({}, { tolerations: [] })
+  const annotations = { 'kubernetes.io/config.source': 'file' }
+  expect(getRejectionReason(pod)).toBe('TaintToleration')
+  expect(getRejectionReason({ ...pod, metadata: { ...pod.metadata, annotations } })).toBeUndefined()
+})
+test('a node has no huge pages of a size that it does not list', () => {
+  expect(getRejectionReason(podWithRequests({ 'hugepages-32Mi': '32Mi' }))).toBe('OutOfhugepages-32Mi')
 })
 test('counts the largest init container plus the sidecars that precede it', () => {
   const cpu = (name: string, amount: string, restartPolicy?: string) => ({

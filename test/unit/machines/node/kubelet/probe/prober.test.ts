@@ -81,3 +81,17 @@ test('only gRPC probes retry a refused connection', () => {
   expect(shouldProbeRedial(GRPC, callLostEvent('probe'))).toBe(true)
   expect(shouldProbeRedial(GRPC, { type: 'probe.response' })).toBe(false)
 })
+
+test("the command of a probe is expanded with the literal values of the container's variables", () => {
+  const env = [
+    { name: 'USER', value: 'app' },
+    { name: 'POD', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
+  ]
+  const probe = { exec: { command: ['check', '$(USER)', '$(POD)', '$(date)', '$$(USER)'] } }
+  const request = sendProbeRequest(
+    { ...EXEC, probe, container: { name: 'c', env } },
+    { containerId: 'x', kind: 'readiness' },
+    { runtime: 'containerd/node-1', container: 'container/node-1/x' },
+  )
+  expect(request).toMatchObject({ event: { command: ['check', 'app', '', '$(date)', '$(USER)'] } })
+})

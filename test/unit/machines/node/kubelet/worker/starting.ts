@@ -117,6 +117,23 @@ export default (): void => {
       const again = actor.on(EMPTY_RELIST).after('sync retry delay', { at: actor.context.retryAt })
       expect(again.state).toBe('syncing.creatingSandbox')
     })
+    const withFqdnOfLength = (length: number, spec = {}) => {
+      const hostname = 'h'.repeat(length - '.s.default.svc.cluster.local'.length)
+      return makePendingPod({ hostname, subdomain: 's', setHostnameAsFQDN: true, ...spec })
+    }
+    test('an FQDN of 65 bytes as the hostname fails the sandbox without a call to the runtime', () => {
+      const actor = startPodWorker(withFqdnOfLength(65))
+      expect(actor.state).toBe('backingOff')
+      expect(getCriCalls(actor)).toEqual([])
+      expect(getEventReasons(actor)).toEqual(['FailedCreatePodSandBox'])
+      expect(getEventMessages(actor)[0]).toMatch(/is too long \(64 characters is the max, 65 characters requested\)$/)
+    })
+    test.each([
+      ['an FQDN of 64 bytes', withFqdnOfLength(64)],
+      ['a longer one that is not the hostname', withFqdnOfLength(65, { setHostnameAsFQDN: false })],
+    ])('creates the sandbox for %s', (_, pod) => {
+      expect(startPodWorker(pod).state).toBe('syncing.creatingSandbox')
+    })
     test('backs off when RunPodSandbox times out', () => {
       expect(startPodWorker().after('runtime request timeout').state).toBe('backingOff')
     })

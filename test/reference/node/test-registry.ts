@@ -1,0 +1,10 @@
+import type { ImageBehaviour } from '#protocol/workload'
+
+const BUSYBOX = { sizeBytes: 2_130_616, entrypoint: ['sh'], toolsOnly: true, user: 0 }
+
+/** The registry of the recordings served BusyBox under every name. Its slow images were a few bytes smaller. */
+export const TEST_REGISTRY_IMAGES: readonly ImageBehaviour[] = [
+  { image: '*.test/slow*/*', sizeBytes: 2_130_560 },
+  { image: '*.test/*', ...BUSYBOX },
+  { image: '*.test:*/*', ...BUSYBOX },
+]
