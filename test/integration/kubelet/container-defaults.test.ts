@@ -45,6 +45,7 @@ test.each([
   ['an unknown program in a run-once pod', once('image: app'), 'exit 0', 'unknown-image'],
   ['an image from a .test registry', pod('image: registry.test/shop/api:1'), 'ready', 'unknown-image'],
   ['a missing image from a .test registry', pod('image: registry.test/missing/api:1'), 'ImagePullBackOff', ''],
+  ['a NUL byte in a variable', once('image: app, env: [{name: KEY, value: "a\\0b"}]'), 'exit 128', ''],
   ['a dashed variable in BusyBox', printDashed('busybox'), 'exit 0', ''],
   ['a dashed variable in Alpine', printDashed('alpine'), 'exit 0', ''],
   ['a dashed variable in dash', printDashed('debian'), 'exit 1', ''],

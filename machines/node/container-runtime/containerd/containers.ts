@@ -113,8 +113,9 @@ function findCreateError(runtime: ContainerdContext, record: ContainerRecord, sa
   const { formatCreateError } = RUNTIME_PROFILES[runtime.name]
   if (formatCreateError === undefined) return undefined
   const input = buildContainerInput(runtime, record, sandbox, '')
-  const { runs, argv, isDenied = false } = resolveContainerProgram(input, createContainerFileSystem(input))
-  return runs === 'nothing' ? formatCreateError(argv[0] ?? '', isDenied) : undefined
+  const program = resolveContainerProgram(input, createContainerFileSystem(input))
+  const lacksExecutable = program.runs === 'nothing' && program.invalidVariable === undefined
+  return lacksExecutable ? formatCreateError(program.argv[0] ?? '', program.isDenied === true) : undefined
 }
 
 function persistAndSpawnContainer(

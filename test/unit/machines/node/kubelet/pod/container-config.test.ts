@@ -80,3 +80,7 @@ test('checks runAsNonRoot against the image user', () => {
   expect(verifyRunAsNonRoot(testPod, { name: 'c', securityContext: { runAsUser: 5 } }, NGINX_IMAGE)).toBeUndefined()
   expect(verifyRunAsNonRoot(makePendingPod(), c, NGINX_IMAGE)).toBeUndefined()
 })
+test('a hostnameOverride of 64 bytes is truncated like any other hostname', () => {
+  const pod = makePendingPod({ hostnameOverride: `${'h'.repeat(62)}.x` })
+  expect(generatePodSandboxConfig(pod, 0).hostname).toBe('h'.repeat(62))
+})
