@@ -1,4 +1,5 @@
 /** Parses the arguments of kubectl as cobra and pflag do, against the table of verbs. */
+import { parseInt64 } from '#api/selectors/requirement'
 import { getOwnProperty } from '#base/collections/own-property'
 import { parseDuration } from '#base/time/duration'
 import { findSimilarName, UsageError } from '#runtime/actor/contract'
@@ -204,6 +205,7 @@ const VALUE_PARSERS: Readonly<Record<Flag['type'], readonly [expected: string, p
     (text) => (/^(?:true|t|1)$/i.test(text) ? true : /^(?:false|f|0)$/i.test(text) ? false : undefined),
   ],
   integer: ['a whole number', (text) => (/^[+-]?\d+$/.test(text) ? Number(text) : undefined)],
+  int64: ['a whole number', parseInt64],
   duration: ['a duration such as 90s or 5m', parseDuration],
   string: ['text', String],
   list: ['text', String],

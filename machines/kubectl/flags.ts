@@ -6,6 +6,7 @@ interface FlagTypes {
   readonly string: string
   readonly list: readonly string[]
   readonly integer: number
+  readonly int64: bigint
   readonly duration: number
 }
 
@@ -214,7 +215,7 @@ export const FLAGS = {
     long: 'subresource',
     description: 'The subresource to ask about, such as `log`.',
   },
-  revision: { type: 'integer', description: 'The revision to show.' },
+  revision: { type: 'int64', description: 'The revision to show.' },
   rm: { type: 'boolean', description: 'Deletes the pod when its container has exited.' },
   role: { type: 'string', description: 'The Role to bind.' },
   rule: {
@@ -265,7 +266,7 @@ export const FLAGS = {
   },
   timeout: { type: 'duration', description: 'How long to wait, in virtual time.' },
   timestamps: { type: 'boolean', description: 'Starts each line with its time.' },
-  toRevision: { type: 'integer', description: 'The revision to return to. Default: the previous one.' },
+  toRevision: { type: 'int64', description: 'The revision to return to. Default: the previous one.' },
   tty: { type: 'boolean', short: 't', description: 'Asks for a terminal. As in a script, there is none.' },
   type: { type: 'string', description: 'The type of a patch (`strategic`, `merge` or `json`), a Service or a Secret.' },
   types: { type: 'list', description: 'Prints only `Normal` or `Warning` Events.' },

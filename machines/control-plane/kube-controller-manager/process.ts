@@ -106,10 +106,17 @@ function describeControllerActors(
   }
   return [
     describeRecorder(host, apiserver, component, user),
-    ...(rate === 'unlimited' ? [] : [describeActor(client, 'api-client', { ...rate, apiserver })]),
+    ...(rate === 'unlimited'
+      ? []
+      : [describeActor(client, 'api-client', { ...scaleRate(rate, controller), apiserver })]),
     describeActor(getControllerAddress(`${name}-controller`, host), `${name}-controller`, input),
   ]
 }
+
+const scaleRate = ({ perSecond, burst }: RateLimit, { rateFactors }: ControllerDescriptor): RateLimit => ({
+  perSecond: perSecond * (rateFactors?.perSecond ?? 1),
+  burst: burst * (rateFactors?.burst ?? 1),
+})
 
 const getRecorderAddress = (host: string, component: string) => eventRecorderActor.at(host, component)
 

@@ -1,4 +1,5 @@
 /** The six commands of `kubectl rollout` (kubectl/pkg/cmd/rollout and pkg/polymorphichelpers). */
+import { parseInt64 } from '#api/selectors/requirement'
 import { formatLabelSelector } from '#api/selectors/selector'
 import { deepEqual } from '#base/collections/equality'
 import { formatRfc3339 } from '#base/time/time'
@@ -117,7 +118,7 @@ function setPaused(target: LiveTarget, paused: boolean): Edit {
 }
 
 interface Revision {
-  readonly number: number
+  readonly number: bigint
   readonly template: core.PodTemplateSpec
   readonly annotations: Readonly<Record<string, string>>
 }
@@ -135,20 +136,22 @@ function* listRevisions(session: Session, target: LiveTarget): Steps<Revision[]>
   const isOwned = (object: ApiObject) => object.metadata.ownerReferences?.some(({ uid }) => uid === metadata.uid)
   return (list?.objects.values() ?? [])
     .filter(isOwned)
-    .map(toRevision)
-    .sort((a, b) => a.number - b.number)
+    .flatMap((object) => toRevision(object) ?? [])
+    .sort((a, b) => Number(a.number - b.number))
 }
 
-function toRevision(object: ApiObject): Revision {
+/** Returns undefined for a ReplicaSet whose revision is not an integer, which kubectl skips. */
+function toRevision(object: ApiObject): Revision | undefined {
   const { annotations = {} } = object.metadata
   if (object.kind !== 'ReplicaSet') {
     const { revision, data } = object as apps.ControllerRevision
     const { $patch: _, ...template } = (data as { spec: { template: { $patch?: string } } }).spec.template
-    return { number: revision, template, annotations }
+    return { number: BigInt(revision ?? 0), template, annotations }
   }
   const template = (object as ReplicaSet).spec.template as core.PodTemplateSpec
   const { 'pod-template-hash': _, ...labels } = template.metadata?.labels ?? {}
-  const number = Number(annotations[REVISION_ANNOTATION] ?? 0)
+  const number = parseInt64(annotations[REVISION_ANNOTATION] ?? '0')
+  if (number === undefined) return undefined
   return { number, template: { ...template, metadata: { ...template.metadata, labels } }, annotations }
 }
 
@@ -161,10 +164,11 @@ function* printHistory(session: Session, target: LiveTarget): Steps {
     if (revision === undefined) throw new CommandError('unable to find the specified revision')
     return session.write(`${title} with revision #${wanted}\n${formatObject('yaml', revision.template)}`)
   }
+  const width = Math.max('REVISION'.length, ...revisions.map(({ number }) => String(number).length)) + 2
   const rows = revisions.map(
-    ({ number, annotations }) => `${String(number).padEnd(10)}${annotations[CHANGE_CAUSE_ANNOTATION] || '<none>'}\n`,
+    ({ number, annotations }) => `${String(number).padEnd(width)}${annotations[CHANGE_CAUSE_ANNOTATION] || '<none>'}\n`,
   )
-  session.write(`${title} \nREVISION  CHANGE-CAUSE\n${rows.join('')}\n`)
+  session.write(`${title} \n${'REVISION'.padEnd(width)}CHANGE-CAUSE\n${rows.join('')}\n`)
 }
 
 function* undo(session: Session, target: LiveTarget): Steps {

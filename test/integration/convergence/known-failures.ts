@@ -33,7 +33,7 @@ export const KNOWN_CONVERGENCE_FAILURES: readonly KnownConvergenceFailure[] = [
     controller: 'job',
     faultPrefix: 'API server crashes',
     detailPrefix: 'unexpected Pod default/j-',
-    // See kubernetes/kubernetes#130103. The fix, #130333, is not in v1.32.5.
+    // See kubernetes/kubernetes#130103. The fix, #130333, came in v1.34, and needs the response to the last status update.
     explanation:
       'While the Job cache is stale, pods without the finalizer are not counted (syncJob), so the controller creates new pods for a completed Job.',
   },

@@ -79,6 +79,24 @@ export const UNGATED_CHANGES = {
   MutableRevisionHistoryLimit: '1.33',
   /** The status update that resumes a Job may change `startTime`. Before, it is refused. */
   JobStartTimeResetOnResume: '1.34',
+  /** A suspended Job with zero completions may complete without `startTime` (kubernetes#132614, in 1.33.3). */
+  SuspendedEmptyJobCompletes: '1.33',
+  /** A new Job does not inherit the pod failure backoff of a deleted Job of its name (kubernetes#132109, in 1.33.3). */
+  ForgetBackoffOfDeletedJob: '1.33',
+  /** The Job controller skips a Job that it has finished until its cache shows that (kubernetes#130333). */
+  FinishedJobExpectations: '1.34',
+  /** The error for a changed `startTime` of a Job calls the field immutable (kubernetes#136585). */
+  ImmutableJobStartTimeMessage: '1.36',
+  /** A Job counts its running pods as active while it waits to replace a failed one (kubernetes#139457). */
+  JobActiveDuringBackoff: '1.37',
+  /** A StatefulSet is synced at the moment when its next pod becomes available (kubernetes#135428). */
+  ExactStatefulSetAvailabilityCheck: '1.36',
+  /** `currentRevision` of a StatefulSet also advances with the OnDelete strategy (kubernetes#136833). */
+  CompleteOnDeleteUpdate: '1.37',
+  /** A Parallel StatefulSet replaces unavailable pods of an old revision beyond `maxUnavailable` (kubernetes#137666). */
+  ReplaceUnavailablePodsFirst: '1.37',
+  /** A new HPA is synced at once, and not after one sync period (kubernetes#138294). */
+  SyncNewAutoscalerAtOnce: '1.37',
   /** The values in a required node selector must be label values. */
   ValidateNodeSelectorValues: '1.33',
   /** A StatefulSet's `serviceName` and pod template are validated. */

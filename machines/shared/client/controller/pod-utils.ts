@@ -30,6 +30,22 @@ export function isPodAvailable(pod: Pod, minReadySeconds: number, at: number): b
   return since !== undefined && (minReadySeconds === 0 || since + minReadySeconds * 1_000 < at)
 }
 
+/**
+ * Returns the delay until the next of `pods` becomes available (`FindMinNextPodAvailabilityCheck`).
+ *
+ * @param available How many of them the status counts as available, which may be fewer than are available by now.
+ */
+export function getNextAvailabilityDelayMs(
+  pods: readonly Pod[],
+  available: number,
+  minReadySeconds: number,
+  at: number,
+): number | undefined {
+  const next = pods.flatMap((pod) => getPodReadyTime(pod) ?? []).sort((a, b) => a - b)[available]
+  // A pod is available only after that time.
+  return next === undefined ? undefined : Math.max(0, next + minReadySeconds * 1_000 - at) + 1
+}
+
 /** Returns the highest restart count among regular containers, and among sidecars. */
 export function maxContainerRestarts(pod: Pod): readonly [container: number, sidecar: number] {
   const sidecars = new Set(

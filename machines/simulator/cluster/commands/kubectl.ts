@@ -17,7 +17,14 @@ export interface CommandLineOptions extends LimitOptions {
 
 /** kubectl's flags in camel case, with kubectl's defaults. See docs/reference/kubectl.md. */
 type FlagOptions<Name extends keyof Flags = never> = LimitOptions & {
-  readonly [Key in Name | 'namespace' | 'as']?: (Key extends 'timeout' ? Duration : Flags[Key]) | undefined
+  readonly [Key in Name | 'namespace' | 'as']?:
+    | (Key extends keyof WiderFlags ? WiderFlags[Key] : Flags[Key])
+    | undefined
+}
+/** The flags whose options take more than the parsed type. */
+interface WiderFlags {
+  readonly timeout: Duration
+  readonly toRevision: number | bigint
 }
 /** A `null` value removes the key. */
 type KeyValues = Readonly<Record<string, string | null>>
@@ -172,7 +179,7 @@ function requireOptions<Options>(options: Options): Options {
 /** The parser of command lines then checks the flag and its value. */
 function formatOption([name, value]: readonly [string, unknown]): readonly string[] {
   if (value === undefined) return []
-  if (!['string', 'number', 'boolean'].includes(typeof value))
+  if (!['string', 'number', 'bigint', 'boolean'].includes(typeof value))
     throw new CommandLineError(`the option "${name}" must be a string, a number or a boolean`)
   if (name === 'namespace') return ['-n', String(value)]
   const unit = name === 'timeout' && typeof value === 'number' ? 'ms' : ''

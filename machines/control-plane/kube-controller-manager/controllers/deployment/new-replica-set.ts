@@ -6,7 +6,7 @@ import type { Features } from '#api/versions/features'
 import { newControllerRef } from '#client/controller/owner-references'
 import type { Deployment, ReplicaSet } from '#protocol/objects'
 import { computeDeploymentHash, getSpecReplicas, POD_TEMPLATE_HASH_LABEL } from './replica-sets.ts'
-import { getMaxRevision, setNewReplicaSetAnnotations, setReplicasAnnotations } from './revision.ts'
+import { getNextRevision, setNewReplicaSetAnnotations, setReplicasAnnotations } from './revision.ts'
 import { computeNewReplicaSetSize } from './scaling.ts'
 import { computeMaxSurge } from './surge.ts'
 
@@ -18,7 +18,7 @@ export function buildNewReplicaSet(
   const { metadata, spec } = deployment
   const hash = computeDeploymentHash(deployment, features)
   const labels = { ...spec.template.metadata?.labels, [POD_TEMPLATE_HASH_LABEL]: hash }
-  const annotations = setNewReplicaSetAnnotations(undefined, deployment, getMaxRevision(oldReplicaSets) + 1)
+  const annotations = setNewReplicaSetAnnotations(undefined, deployment, getNextRevision(oldReplicaSets))
   return {
     apiVersion: 'apps/v1',
     kind: 'ReplicaSet',

@@ -10,7 +10,12 @@ import type { Deployment, ReplicaSet } from '#protocol/objects'
 import { newDeploymentCondition, setDeploymentCondition } from './conditions.ts'
 import { hasProgressDeadline } from './progress.ts'
 import { findNewReplicaSet, findOldReplicaSets, getSpecReplicas } from './replica-sets.ts'
-import { getMaxRevision, REVISION_ANNOTATION, setNewReplicaSetAnnotations, setReplicasAnnotations } from './revision.ts'
+import {
+  getNextRevision,
+  REVISION_ANNOTATION,
+  setNewReplicaSetAnnotations,
+  setReplicasAnnotations,
+} from './revision.ts'
 import type { ScaleOperation } from './scaling.ts'
 import { computeMaxSurge } from './surge.ts'
 
@@ -76,7 +81,7 @@ export function annotateNewReplicaSet(
   replicaSets: readonly ReplicaSet[],
   current: ReplicaSet,
 ): ReplicaSet {
-  const revision = getMaxRevision(findOldReplicaSets(deployment, replicaSets)) + 1
+  const revision = getNextRevision(findOldReplicaSets(deployment, replicaSets))
   const annotations = setNewReplicaSetAnnotations(current.metadata.annotations, deployment, revision)
   const { minReadySeconds = 0 } = deployment.spec
   if (annotations === current.metadata.annotations && minReadySeconds === (current.spec.minReadySeconds ?? 0))

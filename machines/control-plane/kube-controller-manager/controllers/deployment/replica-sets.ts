@@ -31,7 +31,7 @@ export const compareReplicaSetsLargestThenNewest: Comparator = (a, b) =>
   getSpecReplicas(b) - getSpecReplicas(a) || compareNewestFirst(a, b)
 /** Orders ReplicaSets by ascending revision, then by age (`ReplicaSetsByRevision`). */
 export const compareByRevision: Comparator = (a, b) =>
-  getRevisionAnnotation(a) - getRevisionAnnotation(b) || compareOldestFirst(a, b)
+  Number(getRevisionAnnotation(a) - getRevisionAnnotation(b)) || compareOldestFirst(a, b)
 
 export const sumDesiredReplicas = (replicaSets: readonly ReplicaSet[]): number => sumBy(replicaSets, getSpecReplicas)
 export const sumActualReplicas = (replicaSets: readonly ReplicaSet[]): number =>

@@ -2,6 +2,7 @@
  * The revision and replica count annotations that a Deployment sets on its ReplicaSets
  * (deployment/util/deployment_util.go).
  */
+import { parseInt64 } from '#api/selectors/requirement'
 import { shallowMerge } from '#base/collections/shallow-merge'
 import type { Deployment, ReplicaSet } from '#protocol/objects'
 
@@ -24,10 +25,14 @@ const ANNOTATIONS_TO_SKIP: ReadonlySet<string> = new Set([
 const MAX_HISTORY_CHARACTERS = 2_000
 
 /** Returns the revision, or 0 if the annotation is missing or not a number. */
-export const getRevisionAnnotation = ({ metadata }: ReplicaSet | Deployment): number =>
-  parseInteger(metadata.annotations?.[REVISION_ANNOTATION]) ?? 0
+export const getRevisionAnnotation = ({ metadata }: ReplicaSet | Deployment): bigint =>
+  parseInt64(metadata.annotations?.[REVISION_ANNOTATION] ?? '') ?? 0n
 
-export const getMaxRevision = (sets: readonly ReplicaSet[]): number => Math.max(0, ...sets.map(getRevisionAnnotation))
+/** Returns the revision after the highest one (`MaxRevision`). It overflows as Go's int64 does. */
+export function getNextRevision(sets: readonly ReplicaSet[]): bigint {
+  const highest = sets.map(getRevisionAnnotation).reduce((max, revision) => (revision > max ? revision : max), 0n)
+  return BigInt.asIntN(64, highest + 1n)
+}
 
 export const getDesiredReplicasAnnotation = ({ metadata }: ReplicaSet): number | undefined =>
   parseInteger(metadata.annotations?.[DESIRED_REPLICAS_ANNOTATION])
@@ -55,14 +60,13 @@ export const setReplicasAnnotations = (
 export function setNewReplicaSetAnnotations(
   annotations: Annotations | undefined,
   deployment: Deployment,
-  revision: number,
+  revision: bigint,
 ): Annotations | undefined {
   const copied = Object.entries(deployment.metadata.annotations ?? {}).filter(
     ([name, value]) => !ANNOTATIONS_TO_SKIP.has(name) && annotations?.[name] !== value,
   )
   const oldRevision = annotations?.[REVISION_ANNOTATION]
-  const oldRevisionNumber =
-    parseInteger(oldRevision) ?? (oldRevision === undefined || oldRevision === '' ? 0 : undefined)
+  const oldRevisionNumber = parseInt64(oldRevision || '0')
   const isNewer = oldRevisionNumber !== undefined && oldRevisionNumber < revision
   if (copied.length === 0 && !isNewer) return annotations
   return {

@@ -21,6 +21,8 @@ export function createGarbageCollectorRegistration(
   const member: ControllerDescriptor = {
     name: 'garbage-collector',
     serviceAccount: 'generic-garbage-collector',
+    // Each deletion takes two requests (`startGarbageCollectorController`).
+    rateFactors: { perSecond: 2, burst: 1 },
     caches: kinds.map(toCacheConfig),
   }
   return defineStandaloneController(

@@ -1,5 +1,6 @@
 /** Actions of the Job state machine. */
 
+import { type Features, getFeatures, isEnabled } from '#api/versions/features'
 import { areExpectationsSatisfied, pruneExpectations, toExpectedDeletion } from '#client/controller/expectations'
 import {
   handlePodCreateFailure,
@@ -20,6 +21,7 @@ import {
 } from '#client/requests'
 import type { Job } from '#protocol/objects'
 import { call, closeChannel, createActionHelpers, send } from '#runtime/actor/contract'
+import { EMPTY_JOB_BACKOFF_RECORD } from './backoff.ts'
 import {
   applyJobPodOwnershipChange,
   buildPodOwnershipPatch,
@@ -31,7 +33,7 @@ import {
 import { buildJobFinishedEvents, computeJobRequeueDelayMs, evaluateJob } from './evaluate.ts'
 import { buildJobPod } from './new-pod.ts'
 import { computeJobState, countJobPods, countPodAsTerminating } from './observed-state.ts'
-import { determineJobOutcome } from './outcome.ts'
+import { determineJobOutcome, isJobFinished } from './outcome.ts'
 import { EMPTY_JOB_POD_PLAN, findPodToReplace, planJobPods } from './plan.ts'
 import { hasJobTrackingFinalizer, REMOVE_TRACKING_FINALIZER_PATCH } from './pods.ts'
 import { buildFinalJobStatus, buildInterimJobStatus, formatSuspendMessage } from './status.ts'
@@ -48,16 +50,23 @@ import { collectPodUids, trackFinishedPods } from './tracking.ts'
 const { update, effect, updateWithEffects } = createActionHelpers<JobSyncContext, JobSyncEvent>()
 const JOBS = 'jobs.batch'
 
+/** Drops what upstream's `deleteJob` drops, for a Job that was replaced before any sync found it missing. */
+function forgetPreviousJob({ metadata }: Job, features: Features): Partial<JobSyncContext> {
+  const backoff = isEnabled(features, 'ForgetBackoffOfDeletedJob') ? { failures: EMPTY_JOB_BACKOFF_RECORD } : {}
+  return { uid: metadata.uid, hasWrittenFinish: false, ...backoff }
+}
+
 const observeActions = {
   'read state from caches': update(
     'sync.requested',
-    ({ key, expectations, finalizerExpectations }, { view }, { at }) => {
+    ({ key, uid, expectations, finalizerExpectations }, { view }, delivery) => {
       const job = getCachedJob(key, view)
       if (job === undefined) return EMPTY_SYNC_STATE
       const pods = getJobPods(job, view)
-      const pendingExpectations = pruneExpectations(expectations, view.pods, at)
+      const pendingExpectations = pruneExpectations(expectations, view.pods, delivery.at)
       return {
         ...EMPTY_SYNC_STATE,
+        ...(job.metadata.uid === uid ? {} : forgetPreviousJob(job, getFeatures(delivery))),
         job,
         pods,
         claims: planJobPodOwnershipChanges(job, pods, view),
@@ -100,7 +109,9 @@ const observeActions = {
 }
 
 const podActions = {
-  'set active count to zero': update(({ podCounts }) => ({ podCounts: { ...podCounts, active: 0 } })),
+  'count active pods during backoff': update(({ podCounts }, _, delivery) =>
+    isEnabled(getFeatures(delivery), 'JobActiveDuringBackoff') ? {} : { podCounts: { ...podCounts, active: 0 } },
+  ),
   'create next pod batch': updateWithEffects((context) => {
     const { apiserver, user, missing, batchSize } = context
     const job = requireJob(context)
@@ -186,11 +197,12 @@ const podActions = {
 }
 
 const statusActions = {
-  'compute interim status': updateWithEffects((context, _, { at }) => {
+  'compute interim status': updateWithEffects((context, _, delivery) => {
     const evaluation = evaluateJob(context)
     const { status, targetPods } = trackFinishedPods(evaluation.observed, evaluation.outcome)
+    const interimStatus = buildInterimJobStatus(evaluation, status, delivery.at, getFeatures(delivery))
     return [
-      { ...evaluation, targetPods, untrackedUids: [], status: buildInterimJobStatus(evaluation, status, at) },
+      { ...evaluation, targetPods, untrackedUids: [], status: interimStatus },
       evaluation.suspendTransition === undefined
         ? []
         : recordEvent(
@@ -226,6 +238,9 @@ const statusActions = {
       ),
     }
   }),
+  'remember if job finished': update((context, _, delivery) => ({
+    hasWrittenFinish: isEnabled(getFeatures(delivery), 'FinishedJobExpectations') && isJobFinished(requireJob(context)),
+  })),
   'emit events if job finished': effect((context) =>
     buildJobFinishedEvents(requireJob(context)).map((event) => send(context.recorder, event)),
   ),

@@ -14,7 +14,8 @@ const JOB_CONTROLLER_NAME = 'kubernetes.io/job-controller'
 
 export const jobGuards = {
   'job not found': when(({ job }) => job === undefined),
-  'job is finished': when((context) => isJobFinished(requireJob(context))),
+  // A stale Job lacks the counts of pods that have lost their finalizer, so a sync would create those pods again.
+  'job is finished': when((context) => context.hasWrittenFinish || isJobFinished(requireJob(context))),
   'job is managed externally': when(
     (context) => (requireJob(context).spec.managedBy ?? JOB_CONTROLLER_NAME) !== JOB_CONTROLLER_NAME,
   ),

@@ -80,9 +80,9 @@ export const jobMachine = setup({
             {
               guard: 'pod failure backoff is active',
               target: 'done',
-              actions: 'set active count to zero',
+              actions: 'count active pods during backoff',
               description:
-                'Failed pods are replaced after 10, 20, 40 … 600 s. As upstream, status.active is 0 until then, even if some pods are running.',
+                'Failed pods are replaced after 10, 20, 40 … 600 s. Before 1.37, status.active is 0 until then, even if some pods are running.',
             },
             { guard: 'too few pods', target: 'creatingPods' },
             { target: 'done' },
@@ -169,7 +169,7 @@ export const jobMachine = setup({
               {
                 guard: 'request succeeded',
                 target: 'done',
-                actions: ['store updated job', 'emit events if job finished'],
+                actions: ['store updated job', 'remember if job finished', 'emit events if job finished'],
               },
             ],
           },

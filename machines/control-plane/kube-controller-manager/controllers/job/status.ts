@@ -1,5 +1,6 @@
 /** Builds the two status updates of a Job sync: before and after pod finalizers are removed. */
 import { findStatusCondition } from '#api/meta/conditions'
+import { type Features, isEnabled } from '#api/versions/features'
 import { formatRfc3339 } from '#base/time/time'
 import type { batch, Job } from '#protocol/objects'
 import { hasBackoffLimitPerIndex } from './index-failures.ts'
@@ -41,10 +42,14 @@ export function buildInterimJobStatus(
   { observed, podCounts, outcome, suspendTransition }: JobEvaluation,
   counted: JobStatus,
   at: number,
+  features: Features,
 ): JobStatus {
   const { job } = observed
+  const { startTime: _, ...unstarted } = counted
+  const clearsStartTime =
+    suspendTransition?.event === 'Suspended' && isEnabled(features, 'MutableSchedulingDirectivesForSuspendedJobs')
   return omitEmptyFields({
-    ...counted,
+    ...(clearsStartTime ? unstarted : counted),
     ...podCounts,
     ...buildIndexFields(observed),
     ...buildStartTimeField(job, suspendTransition, at),

@@ -19,6 +19,10 @@ export interface JobSyncContext extends ObjectReconcilerInput, JobTrackingState,
   /** The Job as last read or written. */
   readonly job: Job | undefined
   readonly pods: SortedMap<Pod>
+  /** The UID of the Job of the last sync. The next sync may find another Job under the same key. */
+  readonly uid: string | undefined
+  /** True once this actor has written the terminal condition of the Job with `uid` (`finishedJobExpectations`). */
+  readonly hasWrittenFinish: boolean
   /** Pods that remain to be adopted or released. */
   readonly claims: readonly OwnershipChange<Pod>[]
   /** True once a live read has confirmed that the Job can adopt pods. */
@@ -64,6 +68,8 @@ export const EMPTY_SYNC_STATE = {
   status: undefined,
 }
 export const INITIAL_JOB_TRACKING_STATE = {
+  uid: undefined,
+  hasWrittenFinish: false,
   expectations: NO_EXPECTATIONS,
   finalizerExpectations: [],
   failures: EMPTY_JOB_BACKOFF_RECORD,

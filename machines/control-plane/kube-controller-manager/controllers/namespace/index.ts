@@ -16,6 +16,8 @@ export const namespaceController: ControllerDefinition = {
   resource: 'namespaces',
   object: 'namespace-deletion',
   workers: 10,
+  // Even an empty namespace takes requests for every kind (`startNamespaceController`).
+  rateFactors: { perSecond: 20, burst: 100 },
   retries: { baseMs: 5, maxMs: 60_000 },
   caches: [{ resource: 'namespaces' }, { resource: API_SERVICE_RESOURCE }],
   mapToKeys: (resource, { key, previous, current }) => {

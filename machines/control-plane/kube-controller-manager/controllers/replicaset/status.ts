@@ -3,9 +3,7 @@
 import { semanticEqual } from '#base/collections/equality'
 import { formatRfc3339 } from '#base/time/time'
 import type { PodControlError } from '#client/controller/pod-control'
-import { getPodReadyTime, isPodActive } from '#client/controller/pod-utils'
-import type { apps, Pod, ReplicaSet } from '#protocol/objects'
-import type { SortedMap } from '#runtime/base/sorted-map'
+import type { apps, ReplicaSet } from '#protocol/objects'
 import type { ReplicaSetPodCounts } from './counts.ts'
 
 type Condition = apps.ReplicaSetCondition
@@ -61,18 +59,4 @@ export function getAvailabilityCheckDelayMs({ spec }: ReplicaSet, status: apps.R
   const awaitsAvailability =
     minReadySeconds > 0 && status.readyReplicas === replicas && status.availableReplicas !== replicas
   return awaitsAvailability ? minReadySeconds * 1_000 : undefined
-}
-
-/** Returns the delay until the earliest pod that is ready but not counted as available becomes so. */
-export function getNextAvailabilityDelayMs(
-  { spec: { minReadySeconds = 0 } }: ReplicaSet,
-  { ready, available }: ReplicaSetPodCounts,
-  pods: SortedMap<Pod>,
-  at: number,
-): number | undefined {
-  if (available === ready) return undefined
-  const readyTimes = pods.values().flatMap((pod) => (isPodActive(pod) ? (getPodReadyTime(pod) ?? []) : []))
-  const next = readyTimes.sort((a, b) => a - b)[available]
-  // A pod is available only after that time.
-  return next === undefined ? undefined : Math.max(0, next + minReadySeconds * 1_000 - at) + 1
 }

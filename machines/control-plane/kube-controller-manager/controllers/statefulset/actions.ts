@@ -1,6 +1,6 @@
 /** Actions of the StatefulSet state machine. */
 
-import { getFeatures } from '#api/versions/features'
+import { getFeatures, isEnabled } from '#api/versions/features'
 import type { ControllerRevision } from '#client/controller/history'
 import { buildOwnershipPatch } from '#client/controller/ref-manager'
 import { finishSync, TRANSPORT_ERROR_MESSAGES } from '#client/controller/sync'
@@ -31,7 +31,7 @@ import {
   listStatefulSetRevisions,
   renameCollidingRevision,
 } from './revisions.ts'
-import { calculateStatefulSetStatus, getAvailabilityCheckDelayMs } from './status.ts'
+import { calculateStatefulSetStatus, getAvailabilityCheckDelayMs, getExactAvailabilityCheckDelayMs } from './status.ts'
 import {
   EMPTY_SYNC_STATE,
   getCurrentAndUpdateRevisions,
@@ -130,7 +130,7 @@ export const statefulSetActions = {
     failStatefulPodTask(context, channel, '', TRANSPORT_ERROR_MESSAGES[reason]),
   ),
   'cancel pending requests': updateWithEffects(() => [{ inFlight: [], hasFailed: true }, closeChannel()]),
-  'compute status': update((context, _, { at }) => {
+  'compute status': update((context, _, delivery) => {
     const { current, updated } = getCurrentAndUpdateRevisions(context)
     const revisions = {
       current: current.metadata.name,
@@ -138,7 +138,10 @@ export const statefulSetActions = {
       collisions: context.collisions,
     }
     const replaced = context.hasFailed ? 0 : context.outdatedPodCount
-    return { status: calculateStatefulSetStatus(requireStatefulSet(context), context.pods, revisions, replaced, at) }
+    const set = requireStatefulSet(context)
+    return {
+      status: calculateStatefulSetStatus(set, context.pods, revisions, replaced, delivery.at, getFeatures(delivery)),
+    }
   }),
   'update status': effect((context) => {
     const set = requireStatefulSet(context)
@@ -175,13 +178,15 @@ export const statefulSetActions = {
   }),
   'record revision deletion': update(({ revisionsToDelete }) => ({ revisionsToDelete: revisionsToDelete.slice(1) })),
   'cancel request': effect(() => closeChannel('')),
-  'finish sync': effect((context) =>
-    finishSync(
-      context,
-      'done',
-      context.status && getAvailabilityCheckDelayMs(requireStatefulSet(context), context.status),
-    ),
-  ),
+  'finish sync': effect((context, _, delivery) => {
+    const { status, pods } = context
+    if (status === undefined) return finishSync(context, 'done')
+    const set = requireStatefulSet(context)
+    const delayMs = isEnabled(getFeatures(delivery), 'ExactStatefulSetAvailabilityCheck')
+      ? getExactAvailabilityCheckDelayMs(set, status, pods, delivery.at)
+      : getAvailabilityCheckDelayMs(set, status)
+    return finishSync(context, 'done', delayMs)
+  }),
   'requeue with backoff': effect((context) => finishSync(context, 'failed')),
   'report object deleted': effect((context) => finishSync(context, 'gone')),
   'clear sync state': update(() => EMPTY_SYNC_STATE),

@@ -45,7 +45,7 @@ export function planStatefulSetSync(state: StatefulSetObservedState, at: number,
   const mustWait = isOrdered(set) && stages.flat().some((task) => task.stopsOrderedSync)
   const findPodsToUpdate = isEnabled(features, 'MaxUnavailableStatefulSet') ? findPodsWithinMaxUnavailable : findNextPod
   const isRolling = !mustWait && set.spec.updateStrategy?.type !== 'OnDelete'
-  const podsToUpdate = isRolling ? findPodsToUpdate(state, replicas, isHealthy) : []
+  const podsToUpdate = isRolling ? findPodsToUpdate(state, replicas, isHealthy, features) : []
   const batches = isOrdered(set) ? toOrderedBatches(stages.flat()) : stages.flatMap(toSlowStartBatches)
   return {
     batches: [...batches, ...podsToUpdate.map((pod) => [planPodDeletion(state, pod)])],
@@ -149,17 +149,21 @@ function findPodsWithinMaxUnavailable(
   { set, updated }: StatefulSetObservedState,
   replicas: Replicas,
   isHealthy: HealthCheck,
+  features: Features,
 ): Pod[] {
   const desired = getSpecReplicas(set)
   const { maxUnavailable = 1 } = set.spec.updateStrategy?.rollingUpdate ?? {}
   const limit = Math.max(1, getScaledValueFromIntOrPercent(maxUnavailable, desired, false) ?? 1)
   const pods = [...replicas.values()]
   const unavailable = desired - pods.filter(isHealthy).length
-  return pods
+  const budget = Math.max(0, limit - unavailable)
+  const outdated = pods
     .filter((pod) => getPodOrdinal(pod) >= getStartOrdinal(set) + getPartition(set))
     .filter((pod) => isOutdated(pod, updated.metadata.name))
     .reverse()
-    .slice(0, Math.max(0, limit - unavailable))
+  if (isOrdered(set) || !isEnabled(features, 'ReplaceUnavailablePodsFirst')) return outdated.slice(0, budget)
+  // Replacing an unavailable pod costs no availability, and a broken revision would otherwise block its own repair.
+  return [...outdated.filter((pod) => !isHealthy(pod)), ...outdated.filter(isHealthy).slice(0, budget)]
 }
 const getPartition = ({ spec }: StatefulSet): number => spec.updateStrategy?.rollingUpdate?.partition ?? 0
 const isOutdated = (pod: Pod, revision: string): boolean => getPodRevision(pod) !== revision && !isTerminating(pod)

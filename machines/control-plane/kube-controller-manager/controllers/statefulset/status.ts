@@ -1,6 +1,7 @@
 /** The status of a StatefulSet (updateStatus, completeRollingUpdate, inconsistentStatus). */
 
-import { isPodAvailable } from '#client/controller/pod-utils'
+import { type Features, isEnabled } from '#api/versions/features'
+import { getNextAvailabilityDelayMs, isPodAvailable } from '#client/controller/pod-utils'
 import { type apps, isTerminating, type Pod, type StatefulSet } from '#protocol/objects'
 import { isPodRunningAndReady } from './health.ts'
 import { getPodRevision, getSpecReplicas } from './identity.ts'
@@ -23,6 +24,7 @@ export function calculateStatefulSetStatus(
   { current, updated, collisions }: StatefulSetRevisionInfo,
   replaced: number,
   at: number,
+  features: Features,
 ): Status {
   const ready = pods.filter(isPodRunningAndReady)
   const podRevisions = pods.filter((pod) => !isTerminating(pod)).map(getPodRevision)
@@ -37,14 +39,18 @@ export function calculateStatefulSetStatus(
     updateRevision: updated,
     collisionCount: collisions,
   }
-  return isRolledOut(set, status)
+  return isRolledOut(set, status, features)
     ? { ...status, currentReplicas: status.updatedReplicas, currentRevision: updated }
     : status
 }
 
 /** A missing pod counts as not updated, because below the partition it must return with the current revision. */
-function isRolledOut(set: StatefulSet, { replicas, updatedReplicas, readyReplicas }: Status): boolean {
-  if (set.spec.updateStrategy?.type === 'OnDelete') return false
+function isRolledOut(
+  set: StatefulSet,
+  { replicas, updatedReplicas, readyReplicas }: Status,
+  features: Features,
+): boolean {
+  if (set.spec.updateStrategy?.type === 'OnDelete' && !isEnabled(features, 'CompleteOnDeleteUpdate')) return false
   const desired = getSpecReplicas(set)
   return replicas === desired && updatedReplicas === desired && readyReplicas === desired
 }
@@ -71,4 +77,15 @@ export const isStatefulSetStatusUpToDate = ({ status }: StatefulSet, newStatus: 
 export function getAvailabilityCheckDelayMs(set: StatefulSet, status: Status): number | undefined {
   const { minReadySeconds = 0 } = set.spec
   return minReadySeconds > 0 && status.availableReplicas !== getSpecReplicas(set) ? minReadySeconds * 1_000 : undefined
+}
+
+/** Returns the delay until the next ready pod becomes available (`syncStatefulSet` from 1.36). */
+export function getExactAvailabilityCheckDelayMs(
+  { spec: { minReadySeconds = 0 } }: StatefulSet,
+  { readyReplicas = 0, availableReplicas = 0 }: Status,
+  pods: readonly Pod[],
+  at: number,
+): number | undefined {
+  if (readyReplicas === availableReplicas) return undefined
+  return getNextAvailabilityDelayMs(pods.filter(isPodRunningAndReady), availableReplicas, minReadySeconds, at)
 }

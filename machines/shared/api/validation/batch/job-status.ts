@@ -10,6 +10,7 @@ import {
   fieldInvalid,
   fieldInvalidWithoutValue,
   fieldRequired,
+  GoLiteral,
   validateNonNegativeFields,
 } from '../field-errors.ts'
 import { validateIndexes } from './indexes.ts'
@@ -19,10 +20,9 @@ type Status = batch.JobStatus
 
 export function validateJobStatus(errors: ErrorList, { status = {} }: Job, previous: Job, features: Features): void {
   validateNonNegativeFields(errors, 'status', { ...status }, ['active', 'succeeded', 'failed', 'ready', 'terminating'])
-  const { conditions = [], completionTime, startTime, active = 0, ready = 0, terminating = 0 } = status
+  const { completionTime, startTime, active = 0, ready = 0, terminating = 0 } = status
   validateUncountedPods(errors, status)
-  const hasCondition = (type: string): boolean =>
-    conditions.some((condition) => condition.type === type && condition.status === 'True')
+  const hasCondition = (type: string): boolean => hasTrueCondition(status, type)
   const [complete, failed] = [hasCondition('Complete'), hasCondition('Failed')]
   const rejectIf = (isViolated: boolean, description: string): void => {
     if (isViolated) errors.push(fieldInvalidWithoutValue('status.conditions', `cannot set ${description}`))
@@ -51,8 +51,7 @@ export function validateJobStatus(errors: ErrorList, { status = {} }: Job, previ
     errors.push(fieldInvalid('status.ready', ready, 'cannot set more ready pods than active'))
   validateStatusIndexes(errors, status, previous)
   validateProgress(errors, status, previous)
-  const isResuming = getSuspendedStatus(previous.status) === 'True' && getSuspendedStatus(status) === 'False'
-  if (!isResuming || !isEnabled(features, 'JobStartTimeResetOnResume')) validateStartTime(errors, status, previous)
+  validateStartTimeUpdate(errors, status, previous, features)
   if (!complete && !failed) return
   if (terminating > 0)
     errors.push(fieldInvalid('status.terminating', terminating, 'terminating>0 is invalid for finished job'))
@@ -62,17 +61,34 @@ export function validateJobStatus(errors: ErrorList, { status = {} }: Job, previ
     errors.push(fieldInvalid('status.uncountedTerminatedPods', value, 'must be empty for finished job'))
   }
   if (active > 0) errors.push(fieldInvalid('status.active', active, 'active>0 is invalid for finished job'))
-  if (startTime === undefined) errors.push(fieldRequired('status.startTime', 'startTime is required for finished job'))
+  if (startTime === undefined && needsStartTimeToFinish(previous, features))
+    errors.push(fieldRequired('status.startTime', 'startTime is required for finished job'))
+}
+
+const hasTrueCondition = ({ conditions = [] }: Status, type: string): boolean =>
+  conditions.some((condition) => condition.type === type && condition.status === 'True')
+
+/** Ports the option `RejectFinishedJobWithoutStartTime`. A suspended Job with nothing to do completes unstarted. */
+function needsStartTimeToFinish({ spec, status = {} }: Job, features: Features): boolean {
+  const wasFinished = hasTrueCondition(status, 'Complete') || hasTrueCondition(status, 'Failed')
+  if (wasFinished && status.startTime === undefined) return false
+  const isSuspendedAndEmpty = spec?.suspend === true && spec.completions === 0
+  return !isSuspendedAndEmpty || !isEnabled(features, 'SuspendedEmptyJobCompletes')
 }
 
 const getSuspendedStatus = ({ conditions }: Status = {}): string | undefined =>
   conditions?.find(({ type }) => type === 'Suspended')?.status
 
 /** Ports the `RejectStartTimeUpdateForUnsuspendedJob` check of `ValidateJobStatusUpdate`. */
-function validateStartTime(errors: ErrorList, { startTime }: Status, { spec, status }: Job): void {
-  if (!status?.startTime || status.startTime === startTime || spec?.suspend === true) return
-  const change = startTime === undefined ? 'removed' : 'modified'
-  errors.push(fieldRequired('status.startTime', `startTime cannot be ${change} for unsuspended job`))
+function validateStartTimeUpdate(errors: ErrorList, status: Status, previous: Job, features: Features): void {
+  const { spec, status: old } = previous
+  if (!old?.startTime || old.startTime === status.startTime || spec?.suspend === true) return
+  const isResuming = getSuspendedStatus(old) === 'True' && getSuspendedStatus(status) === 'False'
+  if (isResuming && isEnabled(features, 'JobStartTimeResetOnResume')) return
+  if (isEnabled(features, 'ImmutableJobStartTimeMessage')) {
+    const value = status.startTime ?? new GoLiteral('null')
+    errors.push(fieldInvalid('status.startTime', value, 'field is immutable for unsuspended job once set'))
+  } else errors.push(fieldRequired('status.startTime', 'startTime cannot be removed for unsuspended job'))
 }
 
 function validateUncountedPods(errors: ErrorList, { uncountedTerminatedPods: pods }: Status): void {
@@ -121,10 +137,8 @@ function validateStatusIndexes(errors: ErrorList, status: Status, { spec = {}, s
 
 /** Counters do not decrease, and a Job that has finished stays so. */
 function validateProgress(errors: ErrorList, status: Status, { spec = {}, status: old = {} }: Job): void {
-  const has = ({ conditions }: Status, type: string) =>
-    conditions?.some((each) => each.type === type && each.status === 'True')
   for (const type of ['Failed', 'Complete', 'FailureTarget', 'SuccessCriteriaMet'])
-    if (has(old, type) && !has(status, type))
+    if (hasTrueCondition(old, type) && !hasTrueCondition(status, type))
       errors.push(fieldInvalidWithoutValue('status.conditions', `cannot disable the terminal ${type}=True condition`))
   // Scaling an elastic Indexed Job down discards successes.
   const isElastic = spec.completionMode === 'Indexed' && spec.completions === spec.parallelism

@@ -138,3 +138,23 @@ test('a watch shows that a Job meets its success criteria before it completes', 
   kubectl('create job once --image=busybox -- true')
   expect(kubectl('get jobs -w')).toMatch(/SuccessCriteriaMet +0\/1.*\nonce +Complete +1\/1/)
 })
+
+test('rollouts count revisions above 2^53 exactly', () => {
+  const copy = cluster.fork()
+  copy.kubectl('annotate replicasets -l app=paused deployment.kubernetes.io/revision=9007199254740992 --overwrite')
+  copy.kubectl('rollout resume deploy/paused')
+  for (const image of ['httpd', 'caddy']) {
+    copy.kubectl(`set image deploy/paused nginx=${image}`)
+    copy.run('1s')
+  }
+  expect(copy.kubectl('rollout history deploy/paused').split('\n').slice(1, 5)).toEqual([
+    'REVISION          CHANGE-CAUSE',
+    '9007199254740992  <none>',
+    '9007199254740993  <none>',
+    '9007199254740994  <none>',
+  ])
+  expect(copy.kubectl('rollout history deploy/paused --revision=9007199254740993')).toContain('image: httpd')
+  copy.kubectl('rollout undo deploy/paused --to-revision=9007199254740993')
+  copy.run('1s')
+  expect(copy.kubectl('describe deploy/paused')).toMatch(/revision: "?9007199254740995/)
+})

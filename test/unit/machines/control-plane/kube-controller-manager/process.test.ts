@@ -55,6 +55,17 @@ describe('the actors of a controller manager', () => {
     })
   })
 
+  test.each([
+    ['namespace', { perSecond: 200, burst: 1_500 }],
+    ['garbage-collector', { perSecond: 20, burst: 15 }],
+    ['job', { perSecond: 10, burst: 15 }],
+  ])('give the %s controller its multiple of the configured rate', (name, expected) => {
+    const builtIn = builtInControllers.map(({ descriptor }) => descriptor)
+    const rate = { perSecond: 10, burst: 15 }
+    const all = describeControllerManagerActors('cp-1', 'kube-apiserver/cp-1', builtIn, { rate })
+    expect(all.find(({ address }) => address === `api-client/cp-1/${name}-controller`)?.input).toMatchObject(expected)
+  })
+
   test('run only while leading, except for the event recorder of the process', () => {
     const process = buildControllerManagerInput('cp-1', 'kube-apiserver/cp-1', descriptors)
     expect(process).toMatchObject({

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { resolveFeatures } from '#api/versions/features'
 import { createHpaMachine } from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/horizontal-pod-autoscaler'
 import { horizontalPodAutoscalerController } from '#control-plane/kube-controller-manager/controllers/horizontal-pod-autoscaler/index'
 import type { ApiResponse } from '#protocol/api'
@@ -313,12 +314,26 @@ test('a timeout or lost connection finishes the sync without backoff, and deleti
   expect([gone.done, reasons(gone)]).toEqual([true, ['gone']])
 })
 
-test('only adding or updating an HPA enqueues it, one sync period later', () => {
+describe('the queue of HPAs', () => {
   const { mapToKeys } = horizontalPodAutoscalerController
-  const delta = { key: 'default/web', previous: undefined, current: makeHpa() }
-  expect(mapToKeys(HPA_RESOURCE, delta, makeCaches({}))).toEqual([{ key: 'default/web', afterMs: 15_000 }])
-  expect(mapToKeys(HPA_RESOURCE, { ...delta, current: undefined }, makeCaches({}))).toEqual([])
-  expect(mapToKeys('pods', delta, makeCaches({}))).toEqual([])
+  const withGeneration = (generation: number) => ({ ...makeHpa(), metadata: { ...makeHpa().metadata, generation } })
+  const added = { key: 'default/web', previous: undefined, current: withGeneration(1) }
+  const delayed = [{ key: 'default/web', afterMs: 15_000 }]
+
+  test('gets only an added or updated HPA, one sync period later', () => {
+    expect(mapToKeys(HPA_RESOURCE, added, makeCaches({}))).toEqual(delayed)
+    expect(mapToKeys(HPA_RESOURCE, { ...added, current: undefined }, makeCaches({}))).toEqual([])
+    expect(mapToKeys('pods', added, makeCaches({}))).toEqual([])
+  })
+
+  test.each([
+    ['a new HPA at once', undefined, ['default/web']],
+    ['a new spec at once', withGeneration(0), ['default/web']],
+    ['a new status one sync period later', withGeneration(1), delayed],
+  ])('gets %s from 1.37', (_, previous, keys) => {
+    const features = resolveFeatures({ kubernetesVersion: '1.37' })
+    expect(mapToKeys(HPA_RESOURCE, { ...added, previous }, makeCaches({}), features)).toEqual(keys)
+  })
 })
 
 expectFullCoverage(machine)

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { resolveFeatures } from '#api/versions/features'
 import { jobMachine } from '#control-plane/kube-controller-manager/controllers/job/job'
 import type { InformerCaches, ObjectReconcilerInput } from '#protocol/cache'
 import type { batch, Job, Pod } from '#protocol/objects'
@@ -203,6 +204,65 @@ describe('a Job', () => {
       syncRequest(makeCaches([makeJob({ completions: 1 }, writtenStatus(afterCreate))], [], '15')),
     )
     expect(requests(withStaleCache).map(({ verb }) => verb)).toEqual(['update'])
+  })
+})
+
+describe('a Job in later releases', () => {
+  type Options = Parameters<typeof resolveFeatures>[0]
+  const startSyncIn = (options: Options, owner: Job, ...pods: readonly Pod[]) =>
+    startMachine(jobMachine, input, undefined, { environment: resolveFeatures(options) }).on(
+      syncRequest(makeCaches([owner], pods)),
+    )
+
+  describe('that has just finished', () => {
+    const stale = makeJob({ completions: 1 }, running)
+    const counted = makeJobPod('a', { phase: 'Succeeded', withoutFinalizer: true })
+    const finish = (options: Options): Harness => {
+      const recording = startSyncIn(options, stale, makeJobPod('a', { phase: 'Succeeded' }))
+      return acceptStatusUpdate(acceptStatusUpdate(recording).on(okResponse(), { channel: '0' }))
+    }
+
+    test.each([
+      ['1.33', ['create']],
+      ['1.34', []],
+    ] as const)('and is still running in the cache of %s sends %j', (kubernetesVersion, verbs) => {
+      const again = finish({ kubernetesVersion }).on(syncRequest(makeCaches([stale], [counted])))
+      expect(requests(again).map(({ verb }) => verb)).toEqual(verbs)
+    })
+
+    test('does not hold back a new Job of its name', () => {
+      const next = makeJob({}, {}, { uid: 'next' })
+      const again = finish({ kubernetesVersion: '1.34' }).on(syncRequest(makeCaches([next], [])))
+      expect(requests(again)).toMatchObject([{ verb: 'create' }])
+    })
+  })
+
+  test.each([
+    ['1.32', 'update'],
+    ['1.33', 'create'],
+  ] as const)('that replaces a failing Job of its name in %s first sends "%s"', (kubernetesVersion, verb) => {
+    const recording = startSyncIn({ kubernetesVersion }, makeJob({}, running), makeJobPod('a', { phase: 'Failed' }))
+    const waiting = acceptStatusUpdate(acceptStatusUpdate(recording).on(okResponse(), { channel: '0' }))
+    const next = makeJob({}, {}, { uid: 'next' })
+    expect(requests(waiting.on(syncRequest(makeCaches([next], []))))).toMatchObject([{ verb }])
+  })
+
+  test.each([
+    ['1.36', undefined],
+    ['1.37', 1],
+  ] as const)('that waits to replace one of two pods in %s has the active count %s', (kubernetesVersion, active) => {
+    const pods = [makeJobPod('a', { phase: 'Failed' }), makeJobPod('b')]
+    expect(writtenStatus(startSyncIn({ kubernetesVersion }, makeJob({}, running), ...pods))?.active).toBe(active)
+  })
+
+  test.each<[Options, string | undefined]>([
+    [{ kubernetesVersion: '1.35' }, running.startTime],
+    [{ kubernetesVersion: '1.35', featureGates: { MutableSchedulingDirectivesForSuspendedJobs: true } }, undefined],
+    [{ kubernetesVersion: '1.36' }, undefined],
+  ])('that is suspended with %j has the startTime %s', (options, startTime) => {
+    const status = writtenStatus(startSyncIn(options, makeJob({ suspend: true }, running)))
+    expect(status?.conditions).toMatchObject([{ type: 'Suspended' }])
+    expect(status?.startTime).toBe(startTime)
   })
 })
 

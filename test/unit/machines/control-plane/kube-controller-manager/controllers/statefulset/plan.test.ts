@@ -199,6 +199,29 @@ describe('PVCs', () => {
   })
 })
 
+describe('a Parallel rollout with maxUnavailable', () => {
+  const [broken, healthy] = [(ordinal: number) => makeStatefulPod(ordinal, UNREADY), makeStatefulPod]
+  const brokenAndUpdated = makeStatefulPod(2, { ...UNREADY, revision: SECOND_REVISION })
+  test.each<[string, '1.36' | '1.37', object, Pod[], string[]]>([
+    ['waits for broken old pods', '1.36', {}, [broken(0), broken(1), healthy(2)], []],
+    ['replaces all broken old pods', '1.37', {}, [broken(0), broken(1), healthy(2)], ['db-1', 'db-0']],
+    ['keeps a broken pod below the partition', '1.37', { partition: 1 }, [broken(0), healthy(1), healthy(2)], []],
+    ['waits for a broken new pod', '1.37', {}, [healthy(0), healthy(1), brokenAndUpdated], []],
+    [
+      'spends the rest on healthy pods',
+      '1.37',
+      { maxUnavailable: 2 },
+      [healthy(0), healthy(1), broken(2)],
+      ['db-2', 'db-1'],
+    ],
+  ])('%s in %s', (_, kubernetesVersion, rollingUpdate, pods, deleted) => {
+    const set = withNewTemplate({ ...PARALLEL_POLICY_SPEC, updateStrategy: { type: 'RollingUpdate', rollingUpdate } })
+    const features = resolveFeatures({ kubernetesVersion, featureGates: { MaxUnavailableStatefulSet: true } })
+    const { batches } = planStatefulSetSync(makeObservedState(set, pods), NOW_MS, features)
+    expect(batches.flat().flatMap(({ operations }) => operations.map(({ pod }) => pod))).toEqual(deleted)
+  })
+})
+
 describe('two billion replicas', () => {
   const replicas = 2_000_000_000
   test('an ordered set creates the next pod only', () => {

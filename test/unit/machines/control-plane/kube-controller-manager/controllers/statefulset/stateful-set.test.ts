@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { resolveFeatures } from '#api/versions/features'
 import { statefulSetMachine } from '#control-plane/kube-controller-manager/controllers/statefulset/stateful-set'
 import type { InformerCaches } from '#protocol/cache'
 import type { StatefulSet } from '#protocol/objects'
@@ -212,6 +213,18 @@ describe('StatefulSet ownership', () => {
     ])
     expect(requestSummaries(releasing.on(okResponse()))).toEqual(['create pods db-0'])
   })
+})
+
+test.each([
+  ['1.35', 60_000],
+  ['1.36', 10_001],
+] as const)('in %s, a pod with 10 s left of minReadySeconds is checked after %i ms', (kubernetesVersion, delayMs) => {
+  const set = makeStatefulSet({ minReadySeconds: 60 }, { ...COMPLETE, availableReplicas: 2 })
+  const pods = [...makePods(2), makeStatefulPod(2, { since: '1970-01-01T23:59:10Z' })]
+  const environment = resolveFeatures({ kubernetesVersion })
+  const actor = startMachine(statefulSetMachine, objectInput('default/db'), undefined, { environment })
+  const synced = actor.on(syncRequestedEvent(makeStatefulSetCaches([set], pods)))
+  expect(sentEvents(synced)).toMatchObject([{ outcome: 'done', requeueAfterMs: delayMs }])
 })
 
 expectFullCoverage(statefulSetMachine)

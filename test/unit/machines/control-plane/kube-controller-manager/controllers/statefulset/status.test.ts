@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { resolveFeatures } from '#api/versions/features'
 import {
   calculateStatefulSetStatus,
   getAvailabilityCheckDelayMs,
@@ -10,7 +11,7 @@ import { FIRST_REVISION, makePods, makeStatefulPod, makeStatefulSet, SECOND_REVI
 const NOW_MS = 86_400_000
 const REVISIONS = { current: FIRST_REVISION.metadata.name, updated: SECOND_REVISION.metadata.name, collisions: 0 }
 const status = (pods: ReturnType<typeof makePods>, replaced = 0, set: StatefulSet = makeStatefulSet()) =>
-  calculateStatefulSetStatus(set, pods, REVISIONS, replaced, NOW_MS)
+  calculateStatefulSetStatus(set, pods, REVISIONS, replaced, NOW_MS, resolveFeatures({ kubernetesVersion: '1.36' }))
 
 test('counts pods by readiness, and non-terminating pods by revision', () => {
   const pods = [
@@ -41,6 +42,16 @@ test('the update revision becomes current once all pods are updated and ready', 
   expect(status(updatedPods)).toMatchObject({ currentReplicas: 3, currentRevision: SECOND_REVISION.metadata.name })
   const onDelete = makeStatefulSet({ updateStrategy: { type: 'OnDelete' } })
   expect(status(updatedPods, 0, onDelete).currentRevision).toBe(FIRST_REVISION.metadata.name)
+})
+
+test('from 1.37, the update revision also becomes current with OnDelete', () => {
+  const set = makeStatefulSet({ updateStrategy: { type: 'OnDelete' } })
+  const pods = makePods(3, { revision: SECOND_REVISION })
+  const features = resolveFeatures({ kubernetesVersion: '1.37' })
+  expect(calculateStatefulSetStatus(set, pods, REVISIONS, 0, NOW_MS, features)).toMatchObject({
+    currentReplicas: 3,
+    currentRevision: SECOND_REVISION.metadata.name,
+  })
 })
 
 test.each([0, 2, 4])('the current revision stays while there are %i updated pods for 3 replicas', (count) => {

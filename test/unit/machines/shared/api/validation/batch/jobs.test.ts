@@ -3,6 +3,8 @@ import { validateCronJob } from '#api/validation/batch/cron-jobs'
 import { validateJobStatus } from '#api/validation/batch/job-status'
 import { type Job, validateJob, validateJobUpdate } from '#api/validation/batch/jobs'
 import type { ErrorList } from '#api/validation/field-errors'
+import { resolveFeatures } from '#api/versions/features'
+import type { KubernetesVersion } from '#api/versions/releases'
 import { parseCron } from '#base/time/cron'
 import { FEATURES_1_32 } from '../collect-errors.ts'
 import { collectObjectValidationErrors } from '../collect-object-errors.ts'
@@ -142,21 +144,49 @@ describe('a Job', () => {
   })
 })
 
-test('the startTime of a Job is immutable unless it is suspended', () => {
-  const status = (startTime?: string) => ({ status: startTime === undefined ? {} : { startTime } })
-  const validateUpdate = (previous: object, next: object) =>
+describe('the startTime of a Job', () => {
+  const validateUpdate = (kubernetesVersion: KubernetesVersion, previous: object, status: object) =>
     collectObjectValidationErrors(
-      (errors: ErrorList, object: Job) => validateJobStatus(errors, object, previous as Job, FEATURES_1_32),
-      next,
+      (errors: ErrorList, object: Job) =>
+        validateJobStatus(errors, object, previous as Job, resolveFeatures({ kubernetesVersion })),
+      { status },
     )
-  const running = { ...job({}), ...status('2026-01-01T00:00:00Z') }
-  const startTimeError = (change: string) => [
-    `status.startTime: Required value: startTime cannot be ${change} for unsuspended job`,
-  ]
-  expect(validateUpdate(running, status('2026-01-01T00:00:00Z'))).toEqual([])
-  expect(validateUpdate(running, status('2026-01-01T00:00:05Z'))).toEqual(startTimeError('modified'))
-  expect(validateUpdate(running, status())).toEqual(startTimeError('removed'))
-  expect(validateUpdate({ ...running, spec: { suspend: true } }, status())).toEqual([])
+  const running = { ...job({}), status: { startTime: '2026-01-01T00:00:00Z' } }
+  const later = { startTime: '2026-01-01T00:00:05Z' }
+
+  test('is immutable unless the Job is suspended', () => {
+    const error = 'status.startTime: Required value: startTime cannot be removed for unsuspended job'
+    expect(validateUpdate('1.35', running, running.status)).toEqual([])
+    expect(validateUpdate('1.35', running, later)).toEqual([error])
+    expect(validateUpdate('1.35', running, {})).toEqual([error])
+    expect(validateUpdate('1.35', { ...running, spec: { suspend: true } }, {})).toEqual([])
+  })
+
+  test('is called immutable from 1.36', () => {
+    const detail = 'field is immutable for unsuspended job once set'
+    expect(validateUpdate('1.36', running, later)).toEqual([
+      `status.startTime: Invalid value: "2026-01-01T00:00:05Z": ${detail}`,
+    ])
+    expect(validateUpdate('1.36', running, {})).toEqual([`status.startTime: Invalid value: null: ${detail}`])
+  })
+
+  const complete = {
+    completionTime: '2026-01-01T00:00:00Z',
+    conditions: ['SuccessCriteriaMet', 'Complete'].map((type) => ({ type, status: 'True' })),
+  }
+  const required = ['status.startTime: Required value: startTime is required for finished job']
+  test.each<[KubernetesVersion, object, string[]]>([
+    ['1.32', { suspend: true, completions: 0 }, required],
+    ['1.33', { suspend: true, completions: 0 }, []],
+    ['1.33', { suspend: true, completions: 1 }, required],
+    ['1.33', { suspend: false, completions: 0 }, required],
+  ])('is missing in %s when a Job with %j completes', (release, spec, errors) => {
+    expect(validateUpdate(release, job(spec), complete)).toEqual(errors)
+  })
+
+  test('is not required of a Job that has finished without one', () => {
+    expect(validateUpdate('1.33', { ...job({ completions: 0 }), status: complete }, complete)).toEqual([])
+  })
 })
 
 describe('a CronJob', () => {
