@@ -1,6 +1,12 @@
 /** Opens, closes and resets calls and streams, notifying each end as a real connection would. */
 import type { EventObject } from 'xstate'
-import type { Address, CallEffect, CloseChannelEffect, OpenStreamEffect } from '../actor/contract.ts'
+import type {
+  Address,
+  CallEffect,
+  CloseChannelEffect,
+  OpenStreamEffect,
+  PushToStreamEffect,
+} from '../actor/contract.ts'
 import type { OpenChannel } from './channel-table.ts'
 import { enqueueMessage, getProcessAddress, sendRuntimeEvent } from './scheduling.ts'
 import type { ActorRecord, ActorSystemState, DisconnectNotice } from './state.ts'
@@ -53,12 +59,15 @@ export function applyPushToStream(
   state: ActorSystemState,
   from: Address,
   actor: ActorRecord,
-  stream: number,
-  event: EventObject,
+  { stream, event, isImmediate }: PushToStreamEffect,
 ): void {
   const open = state.streams.get(stream)
-  if (open === undefined) state.deadLetters++
-  else enqueueMessage(state, actor.incarnation.process, { kind: 'push', from, to: open.client, event, number: stream })
+  if (open === undefined) {
+    state.deadLetters++
+    return
+  }
+  const message = { kind: 'push', from, to: open.client, event, number: stream } as const
+  enqueueMessage(state, actor.incarnation.process, message, isImmediate)
 }
 
 /** Ends a stream from the server side. The client receives `stream.ended` after all pushed events. */

@@ -40,6 +40,8 @@ export interface NetworkState {
   readonly stalls: Map<string, StalledLink>
   /** When each `from>to` process pair last carried data before the latest partition of its hosts. */
   readonly lastArrivals: Map<string, number>
+  /** When held messages were last queued again. They are on their way until that instant has passed. */
+  releasedAtMs: number
 }
 
 /** A link whose sender lacks an acknowledgement. Times are virtual milliseconds. */
@@ -87,6 +89,7 @@ export const createNetworkState = (): NetworkState => ({
   resets: new Map(),
   stalls: new Map(),
   lastArrivals: new Map(),
+  releasedAtMs: -1,
 })
 export const forkNetworkState = (network: NetworkState): NetworkState => ({
   links: new Map(network.links),
@@ -96,7 +99,18 @@ export const forkNetworkState = (network: NetworkState): NetworkState => ({
   resets: new Map(network.resets),
   stalls: new Map(network.stalls),
   lastArrivals: new Map(network.lastArrivals),
+  releasedAtMs: network.releasedAtMs,
 })
+
+/** Whether a message can skip its link without escaping a fault, or overtaking another on its way between hosts. */
+export function isLinkClear(network: NetworkState, processLink: ProcessNetworkLink | undefined, now: number): boolean {
+  if (processLink === undefined || processLink.fromHost === processLink.toHost) return true
+  const { link, fromHost, toHost } = processLink
+  const hosts = `${fromHost}>${toHost}`
+  const isPartitioned = network.partitions.has(hosts) || network.partitions.has(reverseLinkKey(hosts))
+  const isInUse = (network.links.get(link) ?? -1) >= now || network.releasedAtMs === now
+  return !isPartitioned && !isInUse && !network.stalls.has(link) && !network.delays.has(hosts)
+}
 
 /** Computes and records the arrival time of a message sent now, behind all messages in flight on the link. */
 export function reserveMessageArrivalTime(

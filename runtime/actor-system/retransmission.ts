@@ -116,6 +116,7 @@ export function releaseConnection(state: ActorSystemState, link: string): void {
 
 function releaseLink({ network, eventQueue, now }: ActorSystemState, link: string): void {
   network.stalls.delete(link)
+  network.releasedAtMs = now
   for (const pair of listBothDirections(toHostPairKey(link))) {
     const items = network.held.get(pair) ?? []
     for (const item of items) if (item.link === link) eventQueue.add({ ...item, due: now })

@@ -13,6 +13,8 @@ export interface SendEffect {
   readonly retainAs?: string
   /** Whether the message ends the retention under that key. See {@link withdrawRetained}. */
   readonly isWithdrawal?: true
+  /** See {@link atOnce}. */
+  readonly isImmediate?: true
 }
 /** A request that expects one response. See {@link call}. */
 export interface CallEffect {
@@ -49,6 +51,8 @@ export interface PushToStreamEffect {
   readonly do: 'push'
   readonly stream: number
   readonly event: EventObject
+  /** See {@link atOnce}. */
+  readonly isImmediate?: true
 }
 /** Ends a stream from the server side. See {@link endStream}. */
 export interface EndStreamEffect {
@@ -260,6 +264,14 @@ export const pushToStream = <E extends EventObject = AnyEventObject>(
   stream,
   event,
 })
+/**
+ * Delivers a message or a stream's event before any other event or timer, even one that was sent earlier. Such messages
+ * keep their order among themselves. Between hosts, one is an ordinary message while a fault affects its connection, or
+ * an ordinary one is on its way there.
+ *
+ * Use it only to keep copies of what is one piece of state in the real system, such as a file system.
+ */
+export const atOnce = <T extends SendEffect | PushToStreamEffect>(effect: T): T => ({ ...effect, isImmediate: true })
 /** Ends a stream from the server side. The client receives `stream.ended` after all pushed events. */
 export const endStream = (stream: number): EndStreamEffect => ({ do: 'end', stream })
 /**

@@ -8,10 +8,12 @@ import type {
   StorageSystemProtocol,
 } from '#protocol/cloud'
 import type { DiskCallArguments, StorageConnectRequest, StorageUpdated, StorageWrite } from '#protocol/storage'
+import { applyVolumeChanges } from '#protocol/volume-changes'
 import type { VolumeFile } from '#protocol/workload'
 import {
   type ActionResult,
   type Address,
+  atOnce,
   type CallId,
   createActionHelpers,
   getAddressHost,
@@ -107,14 +109,14 @@ const toUpdate = (name: string, { files, revision }: Volume, acknowledged: numbe
 function writeFiles({ volumes, clients }: Context, write: StorageWrite, from: Address): ActionResult<Context> {
   const previous = volumes.get(write.volume) ?? EMPTY_VOLUME
   const changes = previous.fencedNodes.includes(getAddressHost(from)) ? [] : write.files
-  const files = changes.reduce((all, { path, file }) => all.update(path, () => file), previous.files)
+  const files = applyVolumeChanges(previous.files, changes)
   const next = { ...previous, files, revision: previous.revision + 1 }
   return [
     { volumes: volumes.set(write.volume, next) },
     clients
       .filter(({ volume }) => volume === write.volume)
       .map(({ stream, address }) =>
-        pushToStream(stream, toUpdate(write.volume, next, address === from ? write.sequence : 0)),
+        atOnce(pushToStream(stream, toUpdate(write.volume, next, address === from ? write.sequence : 0))),
       ),
   ]
 }

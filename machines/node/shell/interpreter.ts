@@ -3,6 +3,7 @@
  * that the process can be suspended whenever it blocks.
  */
 
+import { requireText } from './binary-data.ts'
 import { loadScript } from './commands/launchers.ts'
 import { stepPackageScripts } from './commands/npm.ts'
 import { runTest } from './conditional.ts'
@@ -137,7 +138,7 @@ function checkExitStatus(run: ShellRunContext, process: Mutable<ShellProcess>): 
 
 function readOrPrompt(run: ShellRunContext, process: Mutable<ShellProcess>, frame: Frame<'prompting'>): void {
   const { isClosed = false } = frame
-  const input = (frame.pending ?? '') + takeFromPipe(run, process.input)
+  const input = (frame.pending ?? '') + requireText(takeFromPipe(run, process.input))
   if (isClosed && input === '') return pushShellStackFrames(process, { is: 'exiting', status: undefined })
   // This frame remains if the input cannot be parsed, after which only an interactive shell reads on.
   const isInteractive = process.terminal || process.options.includes('interactive')
@@ -308,7 +309,7 @@ function expandAndRun(run: ShellRunContext, process: Mutable<ShellProcess>, fram
     return
   }
   const outputs = substitution
-    ? [...frame.outputs, { text: takeFromPipe(run, substitution.source), status: process.status }]
+    ? [...frame.outputs, { text: requireText(takeFromPipe(run, substitution.source)), status: process.status }]
     : frame.outputs
   if (substitution !== undefined) process.status = substitution.previousStatus
   const { variables, unexported, unsetExports, status } = process

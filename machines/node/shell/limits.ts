@@ -46,7 +46,7 @@ export function checkShellLimit(limit: keyof typeof SHELL_LIMITS, amount: number
     throw new UnsupportedScriptError(`more than ${SHELL_LIMITS[limit]} ${limit}`, 'shell-limit')
 }
 
-/** @throws {UnsupportedScriptError} When a program has written binary data, which a script would take for no text. */
+/** @throws {UnsupportedScriptError} When the file has binary data, which a script would take for no text. */
 export function rejectBinaryFile(file: FileEntry | undefined, path: string): void {
   if (file?.blocks !== undefined) throw new UnsupportedScriptError(`reading the binary file ${path}`, 'shell-limit')
 }

@@ -44,7 +44,7 @@ export function takeFromPipe(
 /** The pipe has a copy of the file, whereas a real descriptor would see what was written since. */
 function rejectChangedFile(run: ShellRunContext, { file }: ShellInputSource): void {
   const current = file && getFileEntry(run.files, file.path)
-  if (file !== undefined && current !== undefined && current.content.length !== file.length)
+  if (file !== undefined && current !== undefined && current.size !== file.length)
     throw new UnsupportedScriptError(`${file.path} changed while it was open for reading`)
 }
 

@@ -4,8 +4,10 @@
  */
 
 import type { SimulationGapId } from '#api/assumptions/features'
+import { getContentSize, isContentKnown, writeContent } from '#node/workload/file-content'
 import {
   type ContainerFileSystem,
+  createTextFile,
   type FileEntry,
   getFileEntry,
   type VolumeFileChange,
@@ -16,6 +18,7 @@ import type { PackageScriptsFrame } from '#node/workload/start/package-scripts'
 import type { ProgramCommand, ProgramReference } from '#protocol/program'
 import type { LogLine } from '#protocol/workload'
 import { SortedMap } from '#runtime/base/sorted-map'
+import { readBytes } from './binary-data.ts'
 import { BrokenPipeError } from './errors.ts'
 import { CHARACTERS_PER_SHELL_INTERPRETER_STEP, checkShellLimit, consumeShellStepBudgetForText } from './limits.ts'
 import type { SignalForwarding, SignalName } from './signal-types.ts'
@@ -74,8 +77,6 @@ export interface NodeProcessWait {
   readonly replacedCommand?: string | undefined
   /** The signals that have been sent to the program so far. */
   readonly signals: readonly SignalName[]
-  /** The number of the program's file writes that have been applied. */
-  readonly writeCount: number
 }
 
 /** An undefined `file` is a deletion. */
@@ -514,7 +515,7 @@ export function writeToShellOutputSink(run: ShellRunContext, sink: ShellOutputSi
 
 /** A descriptor names a path here, so it cannot follow a file that is renamed. */
 function writeToOpenFile(run: ShellRunContext, path: string, text: string): void {
-  if (getFileEntry(run.files, path) !== undefined) appendToFile(run, path, text)
+  if (getFileEntry(run.files, path) !== undefined) appendToFile(run, path, createTextFile(text))
   else recordShellSimulationGap(run, 'shell-limit', `output to ${path} is lost after it was moved or removed`)
 }
 
@@ -526,10 +527,25 @@ function writeToPipe(run: ShellRunContext, pipe: number, text: string): void {
   run.pipes = { ...run.pipes, [pipe]: content }
 }
 
-/** @param size The bytes to add, which may exceed the text that is stored. */
-export function appendToFile(run: ShellRunContext, path: string, text: string, size = text.length): void {
-  const previous = getFileEntry(run.files, path) ?? { content: '', size: 0 }
-  setContainerFile(run, path, { kind: 'file', content: previous.content + text, size: previous.size + size })
+/** If either part has unknown bytes, so has the result. */
+export function appendToFile(run: ShellRunContext, path: string, added: FileEntry): void {
+  const previous = getFileEntry(run.files, path) ?? createTextFile('')
+  const isBinary = previous.blocks !== undefined || added.blocks !== undefined
+  if (previous.size === 0 && added.blocks !== undefined)
+    return setContainerFile(run, path, { kind: 'file', content: '', size: added.size, blocks: added.blocks })
+  if (!isBinary)
+    return setContainerFile(run, path, {
+      kind: 'file',
+      content: previous.content + added.content,
+      size: previous.size + added.size,
+    })
+  const end = getContentSize(previous)
+  if (!isContentKnown(previous) || !isContentKnown(added))
+    return setContainerFile(run, path, { kind: 'file', content: '', size: end + getContentSize(added) })
+  const bytes = readBytes(run, added)
+  // Copies share their blocks, so binary data counts towards the limit when it is written.
+  run.storedSize += bytes.length
+  setContainerFile(run, path, { kind: 'file', ...writeContent(previous, end, bytes) })
 }
 
 /** What an empty file counts towards the limit on all files. */

@@ -1,6 +1,8 @@
 /** Shell input and output redirection. */
 
+import { isContentKnown } from '#node/workload/file-content'
 import { createTextFile, getFileEntry, resolveAbsolutePath } from '#node/workload/files'
+import { toPipeData } from './binary-data.ts'
 import { writeShellError } from './dialect.ts'
 import { FatalShellError } from './errors.ts'
 import type { ShellWordExpander } from './expansion.ts'
@@ -113,9 +115,8 @@ function openStream(
   if (mode === 'read') {
     rejectUnknownFile(run, process, path)
     if (file === undefined) return `can't open ${target}: no such file`
-    if (file.kind !== 'file' || file.size > 4 * file.content.length)
-      throw new UnsupportedScriptError(`the content of ${target}`)
-    return { ...openPipe(run, file.content), file: { path, length: file.content.length } }
+    if (file.kind !== 'file' || !isContentKnown(file)) throw new UnsupportedScriptError(`the content of ${target}`)
+    return { ...openPipe(run, toPipeData(run, file)), file: { path, length: file.size } }
   }
   if (target === '') return "can't create : nonexistent directory"
   if (file?.kind === 'directory' || target.endsWith('/')) return `can't create ${target}: Is a directory`

@@ -38,7 +38,10 @@ export const containerMachine = containerSetup.createMachine({
       { actions: 'store fault' },
     ],
     'usage.request': { actions: 'repeat usage report' },
-    'container.inspect': { actions: 'respond with container status' },
+    'volume.shared': { actions: 'store volume holders' },
+    'volume.changed': { actions: 'apply volume change' },
+    'tail.due': { guard: 'main process is running', actions: 'resume file followers' },
+    'container.inspect': { actions: ['report volume contents', 'respond with container status'] },
     'network.inspect': { actions: 'respond with pod network' },
     'container.wait': [
       { guard: 'container is as last probed', actions: 'store exit waiter' },
@@ -67,7 +70,6 @@ export const containerMachine = containerSetup.createMachine({
       on: {
         'container.start': 'starting',
         'container.delete': 'deleted',
-        'volume.changed': { actions: 'apply volume change' },
         'mounts.renewed': { actions: 'refresh mounts' },
       },
     },
@@ -91,7 +93,6 @@ export const containerMachine = containerSetup.createMachine({
       },
       on: {
         'container.delete': 'deleted',
-        'volume.changed': { actions: 'apply volume change' },
         'mounts.renewed': { actions: 'refresh mounts' },
       },
     },
@@ -110,7 +111,6 @@ export const containerMachine = containerSetup.createMachine({
         'container.input': { actions: 'handle terminal input' },
         'probe.request': { actions: 'respond to probe' },
         'http.request': { actions: 'respond to HTTP request' },
-        'volume.changed': { actions: 'apply volume change' },
         'mounts.renewed': { actions: 'refresh mounts' },
         'container.stop': [
           { guard: 'grace period is zero', target: 'exited', actions: 'send SIGKILL' },
@@ -195,7 +195,6 @@ export const containerMachine = containerSetup.createMachine({
         'container.input': { actions: 'handle terminal input' },
         'probe.request': { actions: 'respond to probe' },
         'http.request': { actions: 'respond to HTTP request' },
-        'volume.changed': { actions: 'apply volume change' },
         'container.stop': [
           { guard: 'grace period is zero', target: 'exited', actions: 'send SIGKILL' },
           {

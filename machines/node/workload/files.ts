@@ -9,7 +9,7 @@ import { SortedMap } from '#runtime/base/sorted-map'
 import type { FileBlocks } from './file-blocks.ts'
 
 export interface FileEntry extends VolumeFile {
-  /** Binary or very long data that a program wrote. `content` is then empty, so scripts know only the size. */
+  /** Binary or very long data. `content` is then empty. */
   readonly blocks?: FileBlocks
   /** When a program last changed the file, on the wall clock. */
   readonly modifiedMs?: number
@@ -17,6 +17,8 @@ export interface FileEntry extends VolumeFile {
 export interface MountedVolume {
   readonly path: string
   readonly volume: string
+  /** The volume's key on the node, if that is not its name. Two volumes with the same host path have the same key. */
+  readonly key?: string
   /** The mount's `subPath` with a leading slash, or empty for the whole volume. */
   readonly subPath: string
   readonly readOnly: boolean
@@ -121,13 +123,17 @@ export function withContainerFile(
   return [withVolumeFile(fileSystem, change), change]
 }
 
+export const getMountKey = ({ key, volume }: MountedVolume): string => key ?? volume
+
 /** Applies a change to every mount of its volume. */
 export function withVolumeFile(
   fileSystem: ContainerFileSystem,
   { volume, path, file }: VolumeFileChange,
 ): ContainerFileSystem {
+  const target = fileSystem.mounts.find((mount) => mount.volume === volume)
+  const key = target && getMountKey(target)
   const mounts = fileSystem.mounts.map((mount) =>
-    mount.volume === volume ? { ...mount, files: mount.files.update(path, () => file) } : mount,
+    getMountKey(mount) === key ? { ...mount, files: mount.files.update(path, () => file) } : mount,
   )
   return countRemovals(fileSystem, { ...fileSystem, mounts })
 }

@@ -2,7 +2,6 @@
 import type { ActorAddress, Exchange } from '#runtime/actor/contract'
 import type { CriErrorResponse, CriEvents, CriRequest, CriResponse, GetContainerEvents } from './cri.ts'
 import type { PodLookupRequest, PodLookupResponse } from './network.ts'
-import type { RemoteVolumeChanged } from './storage.ts'
 import type {
   CniConfigured,
   ContainerExited,
@@ -50,14 +49,7 @@ export interface ContainerdInput {
 export interface ContainerRuntimeProtocol {
   readonly machine: 'containerd'
   readonly input: ContainerdInput
-  readonly events:
-    | CniConfigured
-    | ContainerStarted
-    | ContainerExited
-    | SandboxReady
-    | SandboxStopped
-    | VolumeChanged
-    | RemoteVolumeChanged
+  readonly events: CniConfigured | ContainerStarted | ContainerExited | SandboxReady | SandboxStopped | VolumeChanged
   readonly calls:
     | Exchange<CriRequest, CriResponse | CriErrorResponse>
     | Exchange<LogRequest, LogResponse>

@@ -62,13 +62,6 @@ export interface StorageUpdated {
   readonly acknowledged: number
 }
 
-/** Tells the container runtime about files that were written on another node. `volume` is a `VolumeSource.id`. */
-export interface RemoteVolumeChanged extends Omit<VolumeChanged, 'type'> {
-  readonly type: 'volume.changedRemotely'
-  /** Whether `files` is the complete contents. */
-  readonly isFullList: boolean
-}
-
 /** Tells a pod worker that the pod's volume `name` is ready. Without a `source`, it lives only as long as the pod. */
 export interface VolumeMounted {
   readonly type: 'volume.mounted'

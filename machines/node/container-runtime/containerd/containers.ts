@@ -47,7 +47,7 @@ import {
   toCriContainerStatus,
 } from './records.ts'
 import { CONTAINER_CREATE_MS } from './timings.ts'
-import { getVolumeKey, reportEarlierNestedFiles } from './volumes.ts'
+import { announceVolumeHolders, getVolumeKey, reportEarlierNestedFiles } from './volumes.ts'
 
 export function createContainer(
   runtime: ContainerdContext,
@@ -142,6 +142,7 @@ function persistAndSpawnContainer(
           siblingMemoryBytes: sumMemoryUsage(runtime, sandbox),
         }),
       }),
+      ...announceVolumeHolders({ ...runtime, ...change }, record),
       ...reportEarlierNestedFiles(runtime, record.config),
       monitor(address),
       ...publishContainerEvent(runtime, toContainerEvent(runtime, record, 'CONTAINER_CREATED_EVENT')),
@@ -171,8 +172,11 @@ export function buildContainerInput(
 ) {
   const { uid } = sandbox.config.metadata
   const volumes: Record<string, SortedMap<VolumeFile>> = {}
+  const volumeKeys: Record<string, string> = {}
   for (const mount of config.mounts) {
-    const files = runtime.volumes.get(getVolumeKey(runtime, uid, mount))
+    const key = getVolumeKey(runtime, uid, mount)
+    if (mount.files === undefined) volumeKeys[mount.volume] = key
+    const files = runtime.volumes.get(key)
     if (files !== undefined) volumes[mount.volume] = files
   }
   const { hostname, metadata, portMappings } = sandbox.config
@@ -194,6 +198,7 @@ export function buildContainerInput(
     image,
     behaviours,
     volumes,
+    volumeKeys,
   } satisfies ContainerInput
 }
 
@@ -264,14 +269,16 @@ export function handleContainerExit(
   const release = send(getContainerAddress(runtime, id), { type: 'container.delete' })
   if (previous === undefined || previous.exit !== undefined) return [{}, release]
   const record: ContainerRecord = { ...previous, exit }
+  const containers = runtime.containers.set(id, record)
   return [
     {
-      containers: runtime.containers.set(id, record),
+      containers,
       waiting: runtime.waiting.delete(`start ${id}`).delete(`stop ${id}`),
     },
     [
       persistContainerRecord(record),
       release,
+      ...announceVolumeHolders({ ...runtime, containers }, record),
       ...publishContainerEvent(runtime, toContainerEvent(runtime, record, 'CONTAINER_STOPPED_EVENT')),
       ...getPendingCriCallers(runtime, `start ${id}`).map((caller) =>
         failCriCall(

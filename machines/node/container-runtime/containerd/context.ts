@@ -38,8 +38,6 @@ export interface ContainerdContext extends ContainerdRecords {
   readonly streams: readonly CallId<CriEvents>[]
   /** Number of containers and sandboxes that have not yet responded during recovery. */
   readonly pendingInspections: number
-  /** The files of the volumes as the previous process of the runtime left them. */
-  readonly volumesAtStart: ContainerdRecords['volumes']
   readonly diskBytes: number | undefined
   readonly bootSeed: number
 }

@@ -24,7 +24,6 @@ export function createContainerdContext(
   const records = loadContainerdRecords(disk)
   const runtime: ContainerdContext = {
     ...records,
-    volumesAtStart: records.volumes,
     bootSeed,
     diskBytes,
     name: parseRuntimeName(self),

@@ -1,14 +1,13 @@
 /** The files that containers write to volumes. The runtime stands in for the node's file system. */
 
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
-import { deepEqual } from '#base/collections/equality'
 import type { ContainerConfig, Mount } from '#protocol/cri'
-import type { RemoteVolumeChanged } from '#protocol/storage'
-import type { ContainerInspectResponse, VolumeChanged, VolumeFile } from '#protocol/workload'
-import { type ActionResult, type Effect, type EventDeliveryMetadata, send } from '#runtime/actor/contract'
+import { applyVolumeChanges, listVolumeChanges } from '#protocol/volume-changes'
+import type { VolumeChanged, VolumeFile, VolumeShared } from '#protocol/workload'
+import { type Address, atOnce, type Effect, send } from '#runtime/actor/contract'
 import { SortedMap } from '#runtime/base/sorted-map'
 import { type ContainerdContext, getContainerAddress } from './context.ts'
-import { persistVolumeFiles } from './records.ts'
+import { type ContainerRecord, persistVolumeFiles } from './records.ts'
 
 /** Mounts with the same key share their files. */
 export function getVolumeKey(
@@ -47,83 +46,46 @@ export function reportEarlierNestedFiles({ volumes }: ContainerdContext, config:
   return volumes.entries().flatMap(([key, files]) => reportNestedMounts(config, key, files))
 }
 
-/** Stores changes, and passes them to the containers that mount the volume, except for the mount that made them. */
-function writeVolume(
-  runtime: ContainerdContext,
-  key: string,
-  changes: VolumeChanged['files'],
-  writer?: { readonly id: string; readonly volume: string },
-) {
-  const files = changes.reduce(
-    (all, { path, file }) => all.update(path, () => file),
-    runtime.volumes.get(key) ?? SortedMap.of<VolumeFile>(),
-  )
-  const effects: Effect[] = [persistVolumeFiles(key, files)]
+/** Lists the actors besides the runtime that hold a copy of a volume. */
+function listHolders(runtime: ContainerdContext, key: string): Address[] {
+  const holders = new Set<Address>()
   runtime.containers.forEach(({ id, pod, exit, config }) => {
     if (exit !== undefined) return
-    effects.push(...reportNestedMounts(config, key, files))
-    const mounts = config.mounts.filter((mount) => getVolumeKey(runtime, pod.uid, mount) === key)
-    for (const volume of new Set(mounts.map((mount) => mount.volume)))
-      if (id !== writer?.id || volume !== writer.volume)
-        effects.push(
-          send(getContainerAddress(runtime, id), {
-            type: 'volume.changed',
-            volume,
-            files: changes,
-          } satisfies VolumeChanged),
-        )
+    for (const mount of config.mounts) {
+      if (getVolumeKey(runtime, pod.uid, mount) !== key) continue
+      holders.add(getContainerAddress(runtime, id))
+      if (mount.source?.filesystem !== undefined) holders.add(mount.source.filesystem)
+    }
+  })
+  return [...holders]
+}
+
+/**
+ * Introduces the holders of a container's volumes to each other, after the container was created or has exited. They
+ * exchange their writes directly, because a file system does not depend on the runtime's process.
+ */
+export function announceVolumeHolders(runtime: ContainerdContext, { id, pod, config }: ContainerRecord): Effect[] {
+  // Only the kubelet writes the volumes that come with `files`.
+  const mounts = config.mounts.filter(({ files }) => files === undefined)
+  const keys = new Set(mounts.map((mount) => getVolumeKey(runtime, pod.uid, mount)))
+  return [...keys].flatMap((key) => {
+    const holders = listHolders(runtime, key)
+    // The last container of a remote volume has left, so that the list no longer has the file system.
+    const filesystem = mounts.find(({ source }) => source?.id === key)?.source?.filesystem
+    if (filesystem !== undefined && holders.length === 0) holders.push(filesystem)
+    if (holders.every((holder) => holder === getContainerAddress(runtime, id))) return []
+    return holders.map((holder) => atOnce(send<VolumeShared>(holder, { type: 'volume.shared', key, holders })))
+  })
+}
+
+/** Updates the runtime's copy of a volume, which outlasts the containers and is given to new ones. */
+export function storeVolumeChange(runtime: ContainerdContext, event: VolumeChanged) {
+  const { key } = event
+  const previous = runtime.volumes.get(key) ?? SortedMap.of<VolumeFile>()
+  const files = applyVolumeChanges(previous, listVolumeChanges(previous, event))
+  const effects: Effect[] = [persistVolumeFiles(key, files)]
+  runtime.containers.forEach(({ exit, config }) => {
+    if (exit === undefined) effects.push(...reportNestedMounts(config, key, files))
   })
   return [{ volumes: runtime.volumes.set(key, files) }, effects] as const
-}
-
-/** Handles a container's write. */
-export const propagateVolumeChange = (
-  runtime: ContainerdContext,
-  event: VolumeChanged,
-  { from }: EventDeliveryMetadata,
-): ActionResult<ContainerdContext> => applyContainerWrite(runtime, from.slice(from.lastIndexOf('/') + 1), event)
-
-type VolumeUpdate = readonly [Pick<ContainerdContext, 'volumes'>, readonly Effect[]]
-
-function applyContainerWrite(runtime: ContainerdContext, id: string, event: VolumeChanged): VolumeUpdate {
-  const container = runtime.containers.get(id)
-  if (container === undefined) return [{ volumes: runtime.volumes }, []]
-  const mount = container.config.mounts.find(({ volume }) => volume === event.volume)
-  const key = getVolumeKey(runtime, container.pod.uid, mount ?? event)
-  const [change, effects] = writeVolume(runtime, key, event.files, { id, volume: event.volume })
-  const filesystem = mount?.source?.filesystem
-  if (filesystem === undefined) return [change, effects]
-  return [change, [...effects, send<VolumeChanged>(filesystem, event)]]
-}
-
-/** Stores what a container wrote while the runtime was down. */
-export function recoverVolumeWrites(
-  runtime: ContainerdContext,
-  { id, mounts = [] }: ContainerInspectResponse,
-): VolumeUpdate {
-  const container = runtime.containers.get(id)
-  let { volumes } = runtime
-  const effects: Effect[] = []
-  for (const { volume, files: current } of mounts) {
-    const mount = container?.config.mounts.find((each) => each.volume === volume)
-    if (container === undefined || mount === undefined) continue
-    // A comparison with the latest files would undo the writes of the containers that were recovered earlier.
-    const known = runtime.volumesAtStart.get(getVolumeKey(runtime, container.pod.uid, mount))
-    const files = [...new Set([...(known?.keys() ?? []), ...current.keys()])]
-      .map((path) => ({ path, file: current.get(path) }))
-      .filter(({ path, file }) => !deepEqual(file, known?.get(path)))
-    if (files.length === 0) continue
-    const [change, writes] = applyContainerWrite({ ...runtime, volumes }, id, { type: 'volume.changed', volume, files })
-    volumes = change.volumes
-    effects.push(...writes)
-  }
-  return [{ volumes }, effects]
-}
-
-export function applyRemoteVolumeChange(
-  runtime: ContainerdContext,
-  { volume, files, isFullList }: RemoteVolumeChanged,
-): ActionResult<ContainerdContext> {
-  const stalePaths = isFullList ? (runtime.volumes.get(volume)?.keys() ?? []) : []
-  return writeVolume(runtime, volume, [...stalePaths.map((path) => ({ path, file: undefined })), ...files])
 }

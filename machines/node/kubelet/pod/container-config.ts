@@ -27,6 +27,7 @@ import {
   type ConfigMapsAndSecrets,
   listDownwardApiVolumeItems,
   listProjections,
+  type ProjectedVolumeFiles,
   resolveVolumeFiles,
 } from './references.ts'
 
@@ -225,7 +226,7 @@ export function projectVolumeFiles(
   volume: core.Volume,
   objects: ConfigMapsAndSecrets,
   downward: DownwardApiContext,
-): Readonly<Record<string, string>> | undefined {
+): ProjectedVolumeFiles[string] {
   const { configMap, secret, downwardAPI, projected } = volume
   if (configMap === undefined && secret === undefined && downwardAPI === undefined && projected === undefined) {
     return undefined

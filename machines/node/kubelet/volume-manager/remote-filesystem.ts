@@ -1,5 +1,5 @@
 /**
- * A remote volume as mounted on one node. It relays writes between the container runtime and the storage system. Like a
+ * A remote volume as mounted on one node. It relays writes between the node's containers and the storage system. Like a
  * mount in the kernel, it survives a kubelet restart but not a reboot.
  */
 
@@ -7,12 +7,15 @@ import { setup } from 'xstate'
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import type { RuntimeAddress } from '#protocol/container-runtimes'
 import { STORAGE_ADDRESS, type StorageUpdated } from '#protocol/storage'
-import type { VolumeChanged, VolumeFile } from '#protocol/workload'
+import { applyVolumeChanges, sendVolumeChange, toFullList } from '#protocol/volume-changes'
+import type { VolumeChanged, VolumeFile, VolumeShared } from '#protocol/workload'
 import {
   type ActionResult,
   type Address,
+  atOnce,
   createActionHelpers,
   defineActor,
+  type Effect,
   type Exchange,
   getAddressHost,
   initialContext,
@@ -35,7 +38,7 @@ export interface RemoteFilesystemInput {
 export interface RemoteFilesystemProtocol {
   readonly machine: 'remote-filesystem'
   readonly input: RemoteFilesystemInput
-  readonly events: { readonly type: 'filesystem.unmount'; readonly user: Address } | VolumeChanged
+  readonly events: { readonly type: 'filesystem.unmount'; readonly user: Address } | VolumeChanged | VolumeShared
   readonly calls: Exchange<{ readonly type: 'filesystem.mount' }, FilesystemStatus>
 }
 export const remoteFilesystemActor = defineActor<RemoteFilesystemProtocol, [node: string, volumeId: string]>(
@@ -54,6 +57,8 @@ interface Context extends RemoteFilesystemInput {
   /** Writes that the storage system has not acknowledged, by path, and the sequence number of the last one. */
   readonly dirty: SortedMap<FileChange>
   readonly sequence: number
+  /** The containers that mount the volume. */
+  readonly containers: readonly Address[]
   /** The actors of the pod volumes that use this file system. Undefined until the first has asked for it. */
   readonly users: readonly Address[] | undefined
 }
@@ -67,18 +72,19 @@ const { update, effect, updateWithEffects, when } = createActionHelpers<Context,
 
 const RETRY_MS = 1_000
 
-const applyChanges = (files: Context['files'], changes: readonly FileChange[]) =>
-  changes.reduce((all, { path, file }) => all.update(path, () => file), files)
-
-const notifyRuntime = ({ runtime, volume }: Context, files: readonly FileChange[], isFullList: boolean) =>
-  send(runtime, { type: 'volume.changedRemotely', volume, files, isFullList })
+function reportUnstoredWrites({ dirty, runtime, volume }: Context): Effect | readonly Effect[] {
+  if (dirty.size === 0) return []
+  const object = `Node/${getAddressHost(runtime)}`
+  return recordSimulatorAssumption({ feature: 'unreachable-storage', object, field: 'volumes', detail: volume })
+}
 
 function mergeContents(context: Context, { contents, acknowledged }: StorageUpdated): ActionResult<Context> {
   const dirty = acknowledged === context.sequence ? SortedMap.of<FileChange>() : context.dirty
-  const files = applyChanges(contents.files, dirty.values())
+  const files = applyVolumeChanges(contents.files, dirty.values())
   const changes: FileChange[] = []
   files.differences(context.files, (path, file) => changes.push({ path, file }))
-  return [{ files, dirty }, changes.length === 0 ? [] : notifyRuntime(context, changes, false)]
+  const receivers = changes.length === 0 ? [] : [context.runtime, ...context.containers]
+  return [{ files, dirty }, sendVolumeChange(receivers, { key: context.volume, files: changes })]
 }
 
 const respondWithStatus = (isConnected: boolean) =>
@@ -89,6 +95,7 @@ export const remoteFilesystemMachine = setup({
   delays: { 'reconnect delay': RETRY_MS },
   guards: {
     'file system is unused and flushed': when(({ users, dirty }) => users?.length === 0 && dirty.size === 0),
+    'another node has written': when('storage.updated', (_, { acknowledged }) => acknowledged === 0),
     'runtime is down': when('send.refused', ({ runtime }, { to }) => to === runtime),
   },
   actions: {
@@ -100,32 +107,26 @@ export const remoteFilesystemMachine = setup({
     'confirm mount': respondWithStatus(true),
     'defer mount': respondWithStatus(false),
     'buffer writes': update('volume.changed', ({ files, dirty, sequence }, event) => ({
-      files: applyChanges(files, event.files),
+      files: applyVolumeChanges(files, event.files),
       dirty: event.files.reduce((all, change) => all.set(change.path, change), dirty),
       sequence: sequence + 1,
     })),
-    'report unstored writes': effect(({ dirty, runtime, volume }) => {
-      if (dirty.size === 0) return []
-      const object = `Node/${getAddressHost(runtime)}`
-      return recordSimulatorAssumption({ feature: 'unreachable-storage', object, field: 'volumes', detail: volume })
-    }),
+    'report unstored writes': effect(reportUnstoredWrites),
     'flush writes': effect(({ volume, dirty, sequence }) =>
       dirty.size === 0
         ? []
-        : send(STORAGE_ADDRESS, {
-            type: 'storage.write',
-            volume,
-            files: dirty.values(),
-            sequence,
-          }),
+        : atOnce(send(STORAGE_ADDRESS, { type: 'storage.write', volume, files: dirty.values(), sequence })),
     ),
     'merge stored contents': updateWithEffects('storage.updated', mergeContents),
-    'send all files to runtime': effect((context) =>
-      notifyRuntime(
-        context,
-        context.files.entries().map(([path, file]) => ({ path, file })),
-        true,
-      ),
+    'store containers': update('volume.shared', (_, { holders }, { self }) => ({
+      containers: holders.filter((holder) => holder !== self),
+    })),
+    'send all files to runtime': effect(({ runtime, volume, files }) =>
+      sendVolumeChange([runtime], toFullList(volume, files)),
+    ),
+    // A new container has the runtime's copy, which lacks what other nodes wrote if the runtime has just restarted.
+    'send all files to containers': effect(({ containers, volume, files }) =>
+      sendVolumeChange(containers, toFullList(volume, files)),
     ),
     'schedule runtime retry': effect(() => setTimer('runtime', RETRY_MS, { type: 'runtime.retry' })),
   },
@@ -138,6 +139,7 @@ export const remoteFilesystemMachine = setup({
       files: SortedMap.of(),
       dirty: SortedMap.of(),
       sequence: 0,
+      containers: [],
       users: undefined,
     }),
   ),
@@ -146,6 +148,7 @@ export const remoteFilesystemMachine = setup({
     'filesystem.mount': { actions: ['add user', 'defer mount'] },
     'filesystem.unmount': { actions: 'remove user' },
     'volume.changed': { actions: ['buffer writes', 'report unstored writes'] },
+    'volume.shared': { actions: ['store containers', 'send all files to containers'] },
     'stream.ended': '.disconnected',
     'send.refused': { guard: 'runtime is down', actions: 'schedule runtime retry' },
     'runtime.retry': { actions: 'send all files to runtime' },
@@ -165,7 +168,14 @@ export const remoteFilesystemMachine = setup({
       on: {
         'filesystem.mount': { actions: ['add user', 'confirm mount'] },
         'volume.changed': { actions: ['buffer writes', 'flush writes'] },
-        'storage.updated': { actions: 'merge stored contents' },
+        'storage.updated': [
+          {
+            guard: 'another node has written',
+            actions: ['report unstored writes', 'merge stored contents'],
+            description: "Only a fault delays this node's writes, which then have no order with those of the other.",
+          },
+          { actions: 'merge stored contents' },
+        ],
       },
     },
     disconnected: {

@@ -1,7 +1,8 @@
 /** The interface of simulated programs, and helpers for their arguments and I/O. */
 
-import { getFileEntry, resolveAbsolutePath } from '#node/workload/files'
+import { type FileEntry, getFileEntry, resolveAbsolutePath } from '#node/workload/files'
 import type { RequestResult } from '#node/workload/network/types'
+import { fromPipeData, requireText } from '../binary-data.ts'
 import { isBusyBoxImage, writeShellError } from '../dialect.ts'
 import { InputPendingError } from '../errors.ts'
 import { rejectBinaryFile } from '../limits.ts'
@@ -107,7 +108,12 @@ export function reportOpenStdin({ run, process, argv }: ShellCommandInvocation):
  *
  * @throws {InputPendingError} While a pipe has a writer. The command is invoked again when the input has ended.
  */
-export function readStdin(invocation: ShellCommandInvocation): string {
+export const readStdin = (invocation: ShellCommandInvocation): string => requireText(takeStdin(invocation))
+
+/** Like `readStdin`, but accepts binary data. */
+export const readStdinAsFile = (invocation: ShellCommandInvocation): FileEntry => fromPipeData(takeStdin(invocation))
+
+function takeStdin(invocation: ShellCommandInvocation): string {
   const { run, process, chunk } = invocation
   if (chunk !== undefined) return chunk
   if (hasWriter(run, process.input)) throw new InputPendingError()

@@ -1,4 +1,5 @@
 /** Tools that create, copy and remove files. */
+import { isContentKnown } from '#node/workload/file-content'
 import {
   createTextFile,
   DIRECTORY_ENTRY,
@@ -40,6 +41,7 @@ import {
   parseCount,
   printLines,
   sliceBytes,
+  sliceFile,
   writeFileToSink,
   writeStderr,
 } from './tool-io.ts'
@@ -295,7 +297,10 @@ function runDd(invocation: ToolInvocation): ShellCommandOutcome {
   const sink = openOutput(invocation, target)
   if (typeof sink === 'string') return failShellCommand(invocation, `can't open '${target}': ${sink}`)
   if (size === Infinity) return sink.to === 'nothing' ? { on: 'forever' } : refuse(invocation, 'without an end')
-  writeFileToSink(invocation, { kind: 'file', content: sliceBytes(invocation, input.content, 0, size), size }, sink)
+  const output: FileEntry = isContentKnown(input)
+    ? sliceFile(invocation, input, 0, size)
+    : { kind: 'file', content: sliceBytes(invocation, input.content, 0, size), size }
+  writeFileToSink(invocation, output, sink)
   const records = `${Math.floor(size / blockSize)}+${Math.sign(size % blockSize)} records`
   if (!settings.has('status')) writeStderr(invocation, `${records} in\n${records} out\n`)
   return 0

@@ -17,6 +17,7 @@ import {
   parseCount,
   printText,
   sliceBytes,
+  sliceFile,
   writeFileToSink,
 } from './tool-io.ts'
 
@@ -74,7 +75,8 @@ const head = defineTool({
       isFirst &&= name === (operands[0] ?? '-')
       if (hasHeaders(invocation)) printText(invocation, (isFirst ? '' : '\n') + formatHeader(name))
       isFirst = false
-      printText(invocation, sliceText(invocation, getText(invocation, file), 0, end))
+      if (options.bytes !== undefined) writeFileToSink(invocation, sliceFile(invocation, file, 0, end))
+      else printText(invocation, sliceText(invocation, getText(invocation, file), 0, end))
     })
   },
 })

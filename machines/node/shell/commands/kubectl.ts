@@ -14,6 +14,7 @@ import type { RequestResult } from '#node/workload/network/types'
 import type { UserInfo } from '#protocol/api'
 import { API_SERVICE_IP } from '#protocol/in-cluster-request'
 import { formatCommandLine, type KubectlCommandLine, type KubectlFailure, type KubectlFile } from '#protocol/kubectl'
+import { requireText } from '../binary-data.ts'
 import { peekPipe } from '../pipes.ts'
 import { isShellExitStatusTested, recordShellSimulationGap, writeToShellOutputSink } from '../process.ts'
 import { isShellOutputCaptured, recordAssumedResult, stubUnsimulatedProgram } from '../unknown.ts'
@@ -112,7 +113,7 @@ function awaitCommand(invocation: ShellCommandInvocation, line: ParsedCommandLin
     files: Object.fromEntries(listPaths(line).flatMap((path) => readPath(invocation, path))),
     stdin: line.flags.filename?.includes('-')
       ? readStdin(invocation)
-      : peekPipe(invocation.run, invocation.process.input),
+      : requireText(peekPipe(invocation.run, invocation.process.input)),
   }
   const request = {
     host: variables['KUBERNETES_SERVICE_HOST'] || API_SERVICE_IP,
@@ -129,7 +130,7 @@ function readPath(invocation: ShellCommandInvocation, path: string): (readonly [
   const { files } = invocation.run
   const absolute = resolveCommandPath(invocation, path)
   const entry = getFileEntry(files, absolute)
-  if (entry?.kind !== 'directory') return entry === undefined ? [] : [[path, entry.content]]
+  if (entry?.kind !== 'directory') return entry === undefined ? [] : [[path, readFileContent(invocation, path) ?? '']]
   const contents = listDirectory(files, absolute).map((name) => [name, readFileContent(invocation, `${path}/${name}`)])
   return [[path, Object.fromEntries(contents.filter(([, content]) => content !== undefined))]]
 }

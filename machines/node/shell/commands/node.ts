@@ -167,6 +167,6 @@ function startNode(invocation: NodeInvocation, words: readonly string[], unknown
       stdin: process.isStdinOpen ? '' : readStdin(invocation),
     }
     const replacedCommand = script === undefined ? `node ${parsed.script}` : unknownCommand
-    return { on: 'node', id: ++run.requestCount, command, replacedCommand, signals: [], writeCount: 0 }
+    return { on: 'node', id: ++run.requestCount, command, replacedCommand, signals: [] }
   })
 }

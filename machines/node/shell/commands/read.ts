@@ -1,5 +1,6 @@
 /** The builtins that parse text into variables: `read` and `getopts`. */
 
+import { requireText } from '../binary-data.ts'
 import { assumeDialect } from '../dialect.ts'
 import { joinSegments, splitFields, type WordSegment } from '../fields.ts'
 import { consumeShellStepBudgetForText, UnsupportedScriptError } from '../limits.ts'
@@ -39,7 +40,7 @@ export const readBuiltin = defineTool({
     if (joinSegments(line.segments).includes('\0')) throw new UnsupportedScriptError('read of a NUL character')
     if (!line.isComplete && hasWriter(run, source)) return waitForInput(invocation, source)
     if (options.count !== undefined) requireAscii(joinSegments(line.segments), 'read -n of')
-    takeFromPipe(run, source, line.length)
+    requireText(takeFromPipe(run, source, line.length))
     if (names.length === 0) setVariable(process, 'REPLY', joinSegments(line.segments))
     else assignFields(process, names, line.segments)
     return line.isComplete ? 0 : 1

@@ -1,9 +1,9 @@
 /** Tools that copy, count and filter text. */
 import { decodeBase64, encodeBase64, encodeUtf8 } from '#base/encoding/base64'
-import { createTextFile } from '#node/workload/files'
+import { createFileFromBytes } from '#node/workload/file-content'
 import { checkShellLimit, consumeShellStepBudgetForText } from '../limits.ts'
 import { isAscii } from '../locale.ts'
-import { assumeBusyBox, failShellCommand, readStdin, type ShellCommandInvocation } from './command.ts'
+import { assumeBusyBox, failShellCommand, readStdinAsFile, type ShellCommandInvocation } from './command.ts'
 import { decodeEscape } from './print.ts'
 import { booleanOption, defineTool, failArgument, refuse, stringOption, type Tools } from './tool.ts'
 import {
@@ -12,6 +12,7 @@ import {
   findWriteError,
   forEachInput,
   getByteSize,
+  getBytes,
   getLines,
   getText,
   openOutput,
@@ -46,7 +47,7 @@ const tee = defineTool({
   // After an error, `tee` goes on with the other files, whereas a stream would end.
   streams: (invocation) => (invocation.operands.some((name) => findWriteError(invocation, name)) ? undefined : 'text'),
   run(invocation) {
-    const input = createTextFile(readStdin(invocation))
+    const input = readStdinAsFile(invocation)
     const appends = invocation.options.append || invocation.statusSoFar !== undefined
     const sinks = [invocation.process.out]
     let status = 0
@@ -210,7 +211,8 @@ const tr = defineTool({
     const from = options.complement ? ASCII.filter((char) => !listed.includes(char)) : listed
     const replacements = new Map(from.map((char, i) => [char, options.delete ? '' : (to?.[i] ?? to?.at(-1) ?? char)]))
     const squeezed = new Set(options.squeeze ? (to ?? from) : [])
-    return forEachInput(invocation, [], ({ content }) => {
+    return forEachInput(invocation, [], (file) => {
+      const content = getText(invocation, file)
       if (options.complement && !isAscii(content)) refuse(invocation, '-c of text other than ASCII')
       const output: string[] = []
       for (const char of content) {
@@ -228,16 +230,17 @@ const base64 = defineTool({
   maxOperands: 1,
   run: (invocation) =>
     forEachInput(invocation, invocation.operands, (file) => {
-      const text = getText(invocation, file)
       if (invocation.options.decode) {
+        const text = getText(invocation, file)
         const { bytes, errorOffset } = decodeBase64(text.replaceAll('\n', ''))
         if (errorOffset !== undefined) refuse(invocation, '-d of invalid input')
         if (text.includes('\r')) assumeBusyBox(invocation, '-d ignores carriage returns')
-        return printText(invocation, decodeBytes(invocation, bytes))
+        return writeFileToSink(invocation, createFileFromBytes(bytes))
       }
+      const encoded = encodeBase64(getBytes(invocation, file))
       const width = parsePlainCount(invocation, invocation.options.width ?? '76')
-      if (width === 0) return printText(invocation, encodeBase64(text))
-      return printLines(invocation, encodeBase64(text).match(new RegExp(`.{1,${width}}`, 'g')) ?? [])
+      if (width === 0) return printText(invocation, encoded)
+      return printLines(invocation, encoded.match(new RegExp(`.{1,${width}}`, 'g')) ?? [])
     }),
 })
 

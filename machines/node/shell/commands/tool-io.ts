@@ -1,5 +1,6 @@
 /** How tools read and write files and streams. */
-import { encodeUtf8 } from '#base/encoding/base64'
+import { decodeUtf8, encodeUtf8 } from '#base/encoding/base64'
+import { createFileFromBytes, isContentKnown } from '#node/workload/file-content'
 import {
   createTextFile,
   DIRECTORY_ENTRY,
@@ -7,7 +8,7 @@ import {
   getFileEntry,
   STANDARD_DIRECTORIES,
 } from '#node/workload/files'
-import { tryCall } from '#runtime/base/try-call'
+import { readBytes, toPipeData } from '../binary-data.ts'
 import { consumeShellStepBudgetForText } from '../limits.ts'
 import {
   appendToFile,
@@ -22,7 +23,7 @@ import {
   assumeBusyBox,
   failShellCommand,
   handleMissingFile,
-  readStdin,
+  readStdinAsFile,
   resolveCommandPath,
   type ShellCommandInvocation,
   splitLines,
@@ -69,22 +70,30 @@ export const joinPath = (directory: string, name: string): string => `${director
 export const getByteSize = ({ content, size }: FileEntry): number => Math.max(size, encodeUtf8(content).length)
 export const isEndlessDevice = (name: string): boolean => /^\/dev\/(?:zero|u?random)$/.test(name)
 
-/** Files and pipes hold text, so bytes that are not UTF-8 are refused. */
-export function decodeBytes(invocation: ShellCommandInvocation, bytes: Uint8Array): string {
-  const text = tryCall(() => new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes))
-  return text ?? refuse(invocation, 'with binary output')
-}
+/** Refuses bytes that are not UTF-8. */
+export const decodeBytes = (invocation: ShellCommandInvocation, bytes: Uint8Array): string =>
+  decodeUtf8(bytes) ?? refuse(invocation, 'with binary output')
 export const sliceBytes = (invocation: ShellCommandInvocation, text: string, start: number, end?: number): string =>
   decodeBytes(invocation, encodeUtf8(text).subarray(start, end))
 
-/** Only the size is kept of bytes that came from a device. */
-const hasUnknownBytes = ({ content, size }: FileEntry): boolean =>
-  size > content.length && size > encodeUtf8(content).length
-
 export function getText(invocation: ShellCommandInvocation, file: FileEntry): string {
-  if (hasUnknownBytes(file)) refuse(invocation, 'with binary data')
+  if (file.blocks !== undefined || !isContentKnown(file)) refuse(invocation, 'with binary data')
   return file.content
 }
+
+/** Only the size is kept of bytes that came from a device, so they are refused. */
+export function getBytes(invocation: ShellCommandInvocation, file: FileEntry): Uint8Array {
+  if (!isContentKnown(file)) refuse(invocation, 'with binary data')
+  return readBytes(invocation.run, file)
+}
+
+/** Selects bytes as `Array.slice` does. */
+export const sliceFile = (
+  invocation: ShellCommandInvocation,
+  file: FileEntry,
+  start: number,
+  end?: number,
+): FileEntry => createFileFromBytes(getBytes(invocation, file).subarray(start, end))
 
 /** BusyBox also ends a line at a NUL byte. */
 export function getLines(invocation: ShellCommandInvocation, file: FileEntry): string[] {
@@ -93,14 +102,16 @@ export function getLines(invocation: ShellCommandInvocation, file: FileEntry): s
   return splitLines(text.replaceAll('\0', '\n'))
 }
 
-/** Copies a file to a stream. Unknown bytes can only go to another file, or be discarded. */
+/** Copies a file to a stream. Binary data can go to a file or a pipe, and unknown bytes only to a file. */
 export function writeFileToSink(
   invocation: ShellCommandInvocation,
   file: FileEntry,
   sink = invocation.process.out,
 ): void {
   if (sink.to === 'nothing' || file.size === 0) return
-  if (sink.to === 'file') appendToFile(invocation.run, sink.path, file.content, file.size)
+  if (sink.to === 'file') appendToFile(invocation.run, sink.path, file)
+  else if (sink.to === 'pipe' && file.blocks !== undefined)
+    writeToShellOutputSink(invocation.run, sink, toPipeData(invocation.run, file))
   else writeToShellOutputSink(invocation.run, sink, getText(invocation, file))
 }
 
@@ -118,14 +129,14 @@ export function forEachInput(
   const names = operands.length === 0 ? ['-'] : operands
   const isStdin = (name: string) => name === '-' || name === '/dev/stdin'
   // A tool that has to wait for its input starts again, so it reads stdin before it writes anything.
-  let stdin = names.some(isStdin) ? readStdin(invocation) : ''
+  let stdin = names.some(isStdin) ? readStdinAsFile(invocation) : undefined
   let status = 0
   for (const name of names) {
     if (isEndlessDevice(name)) refuse(invocation, name)
     let file = name === '/dev/null' ? createTextFile('') : findFile(invocation, name)
     if (isStdin(name)) {
-      file = createTextFile(stdin)
-      stdin = ''
+      file = stdin
+      stdin = createTextFile('')
     }
     consumeShellStepBudgetForText(invocation.run, file?.content.length ?? 0)
     if (file === undefined) status = handleMissingFile(invocation, name, describe(name)) || status

@@ -4,7 +4,7 @@ import type { NodeProcessWait, ShellState } from '#node/shell/process'
 import { resolveUser } from '#node/shell/user'
 import type { ProgramReference } from '#protocol/program'
 import type { ContainerInput } from '#protocol/workload'
-import { type Effect, getAddressHost, send, spawn } from '#runtime/actor/contract'
+import { atOnce, type Effect, getAddressHost, send, spawn } from '#runtime/actor/contract'
 import { getNetfilterAddress } from '../network/container-requests.ts'
 import type { ContainerProgram } from '../program.ts'
 import { getProgramImage } from '../start/image.ts'
@@ -27,7 +27,12 @@ export const listNodeProcesses = (container: Container) =>
 export const findNodeProcessId = (container: Container, address: string): number | undefined =>
   listWaits(container.shell).find((wait) => getProcessAddress(container, wait) === address)?.id
 
-function spawnNodeProcess(container: Container, shell: ShellState, wait: NodeProcessWait): Effect[] {
+function spawnNodeProcess(
+  container: Container,
+  shell: ShellState,
+  wait: NodeProcessWait,
+  isStartDeferred: boolean,
+): Effect[] {
   const { network, config, podUid, faults, faultOrigins } = container
   const { files, hostname } = shell
   const ip = network?.ip ?? ''
@@ -40,6 +45,7 @@ function spawnNodeProcess(container: Container, shell: ShellState, wait: NodePro
     origin: config.origin && { object: config.origin.object, field: config.origin.field },
     source: { ip, firstHop: getNetfilterAddress(container) },
     files,
+    isStartDeferred,
     faults,
     faultOrigins,
     containerId: container.id,
@@ -62,13 +68,14 @@ export function syncNodeProcesses(container: Container, next: ShellState): reado
   const effects: Effect[] = earlierWaits
     .filter(({ id }) => !waits.some((wait) => wait.id === id))
     .map((wait) => send(getProcessAddress(container, wait), { type: 'process.kill' }))
+  const firstNew = waits.find((wait) => !earlierWaits.some(({ id }) => id === wait.id))
   for (const wait of waits) {
-    const { id, signals, writeCount } = wait
+    const { id, signals } = wait
     const address = getProcessAddress(container, wait)
     const earlier = earlierWaits.find((each) => each.id === id)
-    if (earlier === undefined) effects.push(...spawnNodeProcess(container, next, wait))
+    if (earlier === undefined) effects.push(...spawnNodeProcess(container, next, wait, wait !== firstNew))
     else if (next.files !== container.shell.files)
-      effects.push(send(address, { type: 'process.files', view: `files@${writeCount}`, files: next.files, writeCount }))
+      effects.push(atOnce(send(address, { type: 'process.files', view: `files@${next.now}`, files: next.files })))
     for (const name of signals.slice(earlier?.signals.length))
       effects.push(send(address, { type: 'process.signal', name: `SIG${name}` }))
   }

@@ -5,6 +5,14 @@ import { isUnknownFile } from '#node/shell/unknown-files'
 import type { ProgramFileChange, ProgramFileStatus, ProgramFiles } from '#protocol/program'
 import { hashString } from '#runtime/actor/contract'
 import {
+  createFile,
+  getContentSize,
+  isContentKnown,
+  readContent,
+  truncateContent,
+  writeContent,
+} from '../file-content.ts'
+import {
   type ContainerFileSystem,
   DIRECTORY_ENTRY,
   type FileEntry,
@@ -16,14 +24,6 @@ import {
   STANDARD_DIRECTORIES,
   withContainerFile,
 } from '../files.ts'
-import {
-  createFile,
-  getContentSize,
-  isContentKnown,
-  readContent,
-  truncateContent,
-  writeContent,
-} from './file-content.ts'
 
 const findEntry = (fileSystem: ContainerFileSystem, path: string): FileEntry | undefined =>
   getFileEntry(fileSystem, path) ?? (STANDARD_DIRECTORIES.has(path) ? DIRECTORY_ENTRY : undefined)

@@ -14,6 +14,7 @@ import {
   type ProtocolEvent,
   type SendRefusedEvent,
   send,
+  setTimer,
 } from '#runtime/actor/contract'
 import { SortedMap } from '#runtime/base/sorted-map'
 import { readResolverConfig } from '../network/resolver.ts'
@@ -49,7 +50,6 @@ function createContext(
     resolver: readResolverConfig(input.files),
     inputLog: undefined,
     pendingInputs: [{ ...start, seed: deriveRandom(seed, 'program') }],
-    writeCount: 0,
     listeners: {},
     sockets: SortedMap.of(),
     keepAlives: SortedMap.of(),
@@ -68,13 +68,12 @@ export const nodeProcessMachine = setup({
     'program has exited': when(({ exitCode }) => exitCode !== undefined),
     'container is paused': when(({ faults }) => faults.isPaused === true),
     'container is not paused': when(({ faults }) => faults.isPaused === undefined),
-    'files include all own writes': when(
-      'process.files',
-      (context, { writeCount }) => writeCount === context.writeCount,
-    ),
   },
   actions: {
-    'handle pending inputs': updateWithEffects((context, _, delivery) => runStep(context, delivery)),
+    'handle pending inputs': updateWithEffects((context, _, delivery) => {
+      if (!context.isStartDeferred) return runStep(context, delivery)
+      return [{ isStartDeferred: false }, setTimer('program', 0, { type: 'timer.due' })]
+    }),
     'run timers': updateWithEffects((context, _, delivery) =>
       runStep(context, delivery, ({ inputs }) => inputs.push({ type: 'timer' })),
     ),
@@ -148,7 +147,7 @@ export const nodeProcessMachine = setup({
         'process.signal': { actions: 'deliver signal' },
         'process.kill': { target: 'exited', actions: 'record SIGKILL' },
         'process.faults': { actions: 'store faults' },
-        'process.files': { guard: 'files include all own writes', actions: 'store files' },
+        'process.files': { actions: 'store files' },
         'connection.closed': { actions: 'end connection of client' },
         'peer.lost': { actions: 'handle loss of peer' },
       },

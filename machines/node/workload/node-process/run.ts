@@ -6,6 +6,7 @@ import type { ProgramEffect, ProgramInput, SocketId, SocketMessage } from '#prot
 import { isSegment } from '#protocol/segment'
 import {
   type ActionResult,
+  atOnce,
   cancelTimer,
   EMBEDDED_STEP_EVENT,
   type EventDeliveryMetadata,
@@ -46,8 +47,11 @@ export function runStep(
   runInputs(step)
   const { exitCode, crash } = step.context
   const hasNews = exitCode !== context.exitCode || Object.values(report).some((list) => list.length > 0)
+  // The container has the files, and must apply the writes before any other process runs.
   if (hasNews)
-    step.effects.push(send<ProcessReport>(context.container, { type: 'process.report', ...report, exitCode, crash }))
+    step.effects.push(
+      atOnce(send<ProcessReport>(context.container, { type: 'process.report', ...report, exitCode, crash })),
+    )
   return [{ ...step.context, pendingInputs: exitCode === undefined ? step.inputs : [] }, step.effects]
 }
 
@@ -69,7 +73,6 @@ function runInputs(step: ProcessStep): void {
     for (const detail of unknownPaths) step.report.assumptions.push({ feature: 'program-file', detail })
     for (const write of writes) {
       context.files = withContainerFile(context.files, write.path, write.file)[0]
-      context.writeCount++
       step.report.writes.push(write)
     }
     for (const effect of joinWrites(effects)) applyEffect(step, effect)
@@ -158,7 +161,7 @@ function applyEffect(step: ProcessStep, effect: ProgramEffect): unknown {
     }
     case 'actor':
       return step.effects.push(
-        send<ProgramActorStepped>(context.container, { type: EMBEDDED_STEP_EVENT, change: effect }),
+        atOnce(send<ProgramActorStepped>(context.container, { type: EMBEDDED_STEP_EVENT, change: effect })),
       )
     default:
       return sendOnSocket(step, effect)

@@ -43,6 +43,8 @@ export interface NodeProcessInput extends ActiveFaults {
   readonly origin: InClusterRequestInput['origin'] | undefined
   readonly source: RequestSource
   readonly files: ContainerFileSystem
+  /** Whether the program must wait for a step of its own, because another has started in the container's step. */
+  readonly isStartDeferred?: boolean
   readonly containerId: string
   readonly requestCpuMs: number | undefined
   /** The unknown command for which the entry is assumed to stand. */
@@ -188,8 +190,6 @@ export interface NodeProcessContext extends Omit<NodeProcessInput, 'start'> {
   readonly pendingInputs: readonly PendingInput[]
   /** What has slowed the latest request, such as `its CPU limit of 150m`. */
   readonly slowdown?: string | undefined
-  /** The number of file writes so far. */
-  readonly writeCount: number
   readonly listeners: Readonly<Record<number, { readonly isLoopbackOnly: boolean }>>
   /** The open sockets, by ID. */
   readonly sockets: SortedMap<Socket>
@@ -216,13 +216,12 @@ export interface ProcessStep {
   readonly report: { [Key in 'output' | 'writes' | 'kills' | 'assumptions']: ProcessReport[Key][number][] }
 }
 
-/** The container's files have changed. They include the first `writeCount` writes of the process. */
+/** The container's files have changed. Both sides send their changes at once, so these include the process's own. */
 export interface FilesChanged {
   readonly type: 'process.files'
   /** A short version label that marks the event as carrying a large value. */
   readonly view: string
   readonly files: ContainerFileSystem
-  readonly writeCount: number
 }
 
 /** The time has come to send a packet that a fault has delayed. */

@@ -5,6 +5,17 @@ const ENCODER = new TextEncoder()
 
 export const encodeUtf8 = (text: string): Uint8Array => ENCODER.encode(text)
 
+const DECODER = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+
+/** Returns undefined unless the bytes are valid UTF-8. */
+export function decodeUtf8(bytes: Uint8Array): string | undefined {
+  try {
+    return DECODER.decode(bytes)
+  } catch {
+    return undefined
+  }
+}
+
 /** Encodes bytes, or a string as UTF-8. */
 export const encodeBase64 = (data: string | Uint8Array): string =>
   codec.encode(typeof data === 'string' ? encodeUtf8(data) : data)

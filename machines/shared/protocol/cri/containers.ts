@@ -73,7 +73,7 @@ export interface Mount {
   readonly containerPath: string
   readonly subPath?: string
   readonly readonly: boolean
-  readonly files?: Readonly<Record<string, string>>
+  readonly files?: Readonly<Record<string, ProjectedFile>>
   /** The permission bits of those `files` that do not have 0644. */
   readonly modes?: Readonly<Record<string, number>>
   /** The pod's `fsGroup`, which becomes the group of the volume's files. */
@@ -206,3 +206,6 @@ export interface ContainerManifestSource {
   /** The target ports of the pod's Services that no container declares. Only the first container has them. */
   readonly undeclaredServicePorts?: readonly number[]
 }
+
+/** The content of a file that the kubelet writes: text, or bytes that are not UTF-8. */
+export type ProjectedFile = string | { readonly base64: string }

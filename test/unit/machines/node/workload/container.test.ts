@@ -344,13 +344,39 @@ test('a container sees writes of other containers to a shared volume', () => {
   const actor = runScript('while [ ! -e /v/go ]; do sleep 1; done; echo gone > /v/done; cat /v/k', { mounts })
   const change = {
     type: 'volume.changed',
-    volume: 'v',
+    key: 'v',
     files: [{ path: '/go', file: { kind: 'file', content: '', size: 0 } }],
   }
   const exited = actor.on(change).on({ type: 'script.due' }, { at: at + 1_000 })
-  expect(exited.effectsOfType('send')[0]?.event).toMatchObject({ type: 'volume.changed', volume: 'v' })
+  expect(exited.effectsOfType('send')[0]?.event).toMatchObject({ type: 'volume.changed', key: 'v' })
   expect(exited.context.exit?.log[0]?.text).toBe('one')
   expect(runScript('sleep 9', { mounts }).on(stop()).on(change).state).toBe('stopping.scriptHandlingSigterm')
+})
+
+test('a container tells the other holders of its writes, and runs nothing while it learns of theirs', () => {
+  const mounts = [{ volume: 'v', containerPath: '/v', readonly: false, files: { k: '' } }]
+  const change = {
+    type: 'volume.changed',
+    key: 'v',
+    files: [{ path: '/k', file: { kind: 'file', content: 'a', size: 1 } }],
+  }
+  const actor = runScript('tail -f /v/k > /v/copy', { mounts })
+    .on({ type: 'volume.shared', key: 'v', holders: ['container/node-1/other'] })
+    .on(change)
+  expect(actor.effectsOfType('send')).toEqual([])
+  expect(actor.on({ type: 'tail.due' }).effectsOfType('send')).toContainEqual(
+    expect.objectContaining({ to: 'container/node-1/other', isImmediate: true }),
+  )
+})
+
+test('an exited container gives a restarted runtime the latest files of a volume', () => {
+  const mounts = [{ volume: 'v', containerPath: '/v', readonly: false }]
+  const files = [{ path: '/k', file: { kind: 'file', content: 'a', size: 1 } }]
+  const actor = runScript('echo > /v/k', { mounts }).on({ type: 'volume.changed', key: 'v', files })
+  expect(actor.state).toBe('exited')
+  expect(actor.on({ type: 'container.inspect' }).effectsOfType('send')).toMatchObject([
+    { event: { files, isFullList: true } },
+  ])
 })
 
 test('a container sees mounts refreshed by the kubelet', () => {
@@ -363,10 +389,10 @@ test('a container sees mounts refreshed by the kubelet', () => {
 
 test('an unstarted container accepts volume changes and deletion, and refuses connections', () => {
   const actor = createContainer()
-  expect(actor.on({ type: 'volume.changed', volume: 'v', files: [] }).state).toBe('created')
+  expect(actor.on({ type: 'volume.changed', key: 'v', files: [] }).state).toBe('created')
   expect(actor.on({ type: 'mounts.renewed', mounts: [] }).state).toBe('created')
   const starting = actor.on({ type: 'container.start' })
-  expect(starting.on({ type: 'volume.changed', volume: 'v', files: [] }).state).toBe('starting')
+  expect(starting.on({ type: 'volume.changed', key: 'v', files: [] }).state).toBe('starting')
   expect(starting.on({ type: 'mounts.renewed', mounts: [] }).state).toBe('starting')
   expect(actor.on({ type: 'container.delete' }).done).toBe(true)
   expect(actor.on({ type: 'container.start' }).on({ type: 'container.delete' }).done).toBe(true)

@@ -39,4 +39,19 @@ test('repeats writes after a reconnect, and the files after a restart of the run
   ])
 })
 
+test('gives a new container all files, and then the writes of other nodes', () => {
+  const shared = start()
+    .on(update())
+    .on({ type: 'volume.shared', key: 'v', holders: ['container/node-1/a'] })
+  expect(shared.effects).toMatchObject([{ to: 'container/node-1/a', event: { isFullList: true } }])
+  const emptied = shared.on({ ...update(), contents: { files: SortedMap.of() } })
+  expect(emptied.effects).toMatchObject([{ to: runtime }, { to: 'container/node-1/a' }])
+})
+
+test("reports another node's write only if one of its own is not stored yet", () => {
+  const flushing = start().on(update()).on(WRITE)
+  const actors = [flushing.on(update()), flushing.on(update(1)), flushing.on(update(1)).on(update())]
+  expect(actors.map((actor) => actor.effectsOfType('note').length)).toEqual([1, 0, 0])
+})
+
 expectFullCoverage(remoteFilesystemMachine)

@@ -125,11 +125,11 @@ test('inputs wait during a pause', () => {
   expect(getLog(resumed)).toEqual(['2 timer', '3 socket.accepted', '4 http.request'])
 })
 
-test("the container's files replace those of the process only if they include its writes", () => {
+test("the container's files replace those of the process", () => {
   const [files] = withContainerFile(emptyFileSystem, '/a', createTextFile('other'))
-  const read = (writeCount: number) =>
-    getLog(start().on(signal('write')).on({ type: 'process.files', files, writeCount }).on(signal('read')))
-  expect([read(0), read(1)]).toEqual([['own'], ['other']])
+  const written = start().on(signal('write'))
+  const replaced = written.on({ type: 'process.files', files })
+  expect([written, replaced].map((actor) => getLog(actor.on(signal('read'))))).toEqual([['own'], ['other']])
 })
 
 test('a client that gives up ends its connection', () => {

@@ -200,14 +200,13 @@ export default (): void => {
     test('replace the stale files of a remote volume', () => {
       const mounts = [{ volume: 'v', containerPath: '/v', readonly: false, source: { id: 'disk' } }]
       const contents = (path: string) => ({
-        type: 'volume.changedRemotely',
-        volume: 'disk',
+        type: 'volume.changed',
+        key: 'disk',
         isFullList: true,
         files: [{ path, file: {} }],
       })
       const replaced = withCreatedContainer(withReadySandbox(), { mounts }).on(contents('/old')).on(contents('/new'))
       expect(replaced.context.volumes.get('disk')?.keys()).toEqual(['/new'])
-      expect(replaced.effectsOfType('send')).toMatchObject([{ event: { type: 'volume.changed', volume: 'v' } }])
     })
     test('share volume writes within a pod', () => {
       const mounts = [{ volume: 'v', containerPath: '/v', readonly: false }]
@@ -216,14 +215,19 @@ export default (): void => {
       const both = withCreatedContainer(first, { metadata: { name: 'd', attempt: 0 }, mounts })
       const change = {
         type: 'volume.changed',
-        volume: 'v',
+        key: 'u1/v',
         files: [{ path: '/x', file: { kind: 'file', content: 'a', size: 1 } }],
       }
       const shared = both.on(change, { from: writer })
-      expect(shared.effectsOfType('send')).toHaveLength(1)
+      const listAnnounced = (actor: typeof both) =>
+        actor.effectsOfType('send').flatMap(({ to, event }) => (event.type === 'volume.shared' ? to : []))
+      expect(listAnnounced(withCreatedContainer(withReadySandbox(), { mounts }))).toEqual([])
+      expect(shared.effectsOfType('send')).toEqual([])
       const third = withCreatedContainer(shared, { metadata: { name: 'e', attempt: 0 }, mounts })
       expect(third.context.volumes.get('u1/v')?.get('/x')?.content).toBe('a')
-      expect(shared.on(change, { from: 'container/node-1/x' }).effects).toEqual([])
+      const exited = third.on({ type: 'peer.lost', address: writer, reason: 'crashed' })
+      expect(listAnnounced(exited)).toHaveLength(2)
+      expect(listAnnounced(exited)).not.toContain(writer)
     })
   })
 

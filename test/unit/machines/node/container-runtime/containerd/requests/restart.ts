@@ -40,7 +40,7 @@ export default (): void => {
         FROM_KUBELET,
       )
       const written = created.on(
-        { type: 'volume.changed', volume: 'v', files: [] },
+        { type: 'volume.changed', key: 'u1/v', files: [] },
         { from: getTestContainerAddress(created) },
       )
       const pulled = written.on({ type: 'pull.finished', image: 'docker.io/library/x:1', outcome: 'available' })

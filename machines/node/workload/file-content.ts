@@ -1,9 +1,8 @@
 /** Reads and writes a container's file as bytes. Text is kept as text, so that scripts can read it too. */
-import { encodeUtf8 } from '#base/encoding/base64'
+import { decodeUtf8, encodeUtf8 } from '#base/encoding/base64'
 import { SHELL_LIMITS } from '#node/shell/limits'
-import { tryCall } from '#runtime/base/try-call'
-import { FileBlocks } from '../file-blocks.ts'
-import type { FileEntry } from '../files.ts'
+import { FileBlocks } from './file-blocks.ts'
+import { createTextFile, type FileEntry } from './files.ts'
 
 export type FileContent = Pick<FileEntry, 'content' | 'size' | 'blocks'>
 
@@ -26,7 +25,7 @@ export const getContentSize = (file: FileContent): number => Math.max(file.size,
 
 /** Scripts keep only the size of binary data, as after `dd if=/dev/urandom`. */
 export const isContentKnown = (file: FileContent): boolean =>
-  file.blocks !== undefined || file.size <= getTextSize(file)
+  file.blocks !== undefined || file.size <= file.content.length || file.size <= getTextSize(file)
 
 export function createFile(content: FileContent, mode: number, modifiedMs: number): FileEntry {
   const file: FileEntry = { kind: 'file', ...content, mode, modifiedMs }
@@ -36,7 +35,7 @@ export function createFile(content: FileContent, mode: number, modifiedMs: numbe
 
 function decodeText(bytes: Uint8Array): string | undefined {
   if (bytes.includes(0)) return undefined
-  return tryCall(() => new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes))
+  return decodeUtf8(bytes)
 }
 
 const toBlocks = (file: FileContent): FileBlocks => file.blocks ?? new FileBlocks().write(0, encodeUtf8(file.content))
@@ -46,6 +45,13 @@ function fromBlocks(blocks: FileBlocks, size: number): FileContent {
   const content = mayBeText ? decodeText(blocks.read(0, size)) : undefined
   if (content === undefined) return { content: '', size, blocks }
   return { content, size }
+}
+
+/** Valid UTF-8 becomes text, even with NUL bytes, as in an archive. */
+export function createFileFromBytes(bytes: Uint8Array): FileEntry {
+  const text = decodeUtf8(bytes)
+  if (text !== undefined) return createTextFile(text)
+  return { kind: 'file', content: '', size: bytes.length, blocks: new FileBlocks().write(0, bytes) }
 }
 
 export function readContent(file: FileContent, position: number, length: number): Uint8Array {
