@@ -1,6 +1,6 @@
 /** What containers read from their volumes: the bytes of Secrets and ConfigMaps, and each other's writes. */
 import { describe, expect, test } from 'vitest'
-import { type Cluster, createCluster } from '#machines/index'
+import { type Cluster, createCluster, type Fault } from '#machines/index'
 import { loadSource } from '#test/support/program-instance'
 
 const program = await loadSource({
@@ -96,7 +96,7 @@ describe('the writes to a shared volume have one order', () => {
     const volume = node === 'node-1' ? HOST_PATH : NFS
     cluster.apply([pod('a', volume, [counter('a')]), pod('b', volume, [counter('b')], node)])
     cluster.run('10s')
-    cluster.faults[kind]('containerd/node-1', { duration: '30s' })
+    cluster.faults.inject({ kind, process: 'containerd/node-1', duration: '30s' } as Fault)
     cluster.run('1m')
     cluster.apply(pod('c', volume, [container('c', 'true')]))
     cluster.run('20s')
