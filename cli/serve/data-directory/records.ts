@@ -10,6 +10,7 @@ import {
 } from '#control-plane/etcd/apply'
 import { attachKeyToLease, grantLease, lookupLease } from '#control-plane/etcd/lease/leases'
 import { getLatestKeyVersion, isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
+import { FileBlocks } from '#node/workload/file-blocks'
 import type { KeyValue } from '#protocol/etcd'
 import type { HardState, RaftSnapshot } from '#protocol/raft'
 import type { Address } from '#runtime/actor/contract'
@@ -86,10 +87,16 @@ export function readDisks(records: Records, members: readonly Address[], etcd: E
 export const encodeValue = (value: unknown): string => serialize(swapMapsAndSortedMaps(value)).toString('base64')
 export const decodeValue = (text: string): unknown => swapMapsAndSortedMaps(deserialize(Buffer.from(text, 'base64')))
 
+/** Marks the stored form of binary data, whose own fields are private. */
+const FILE_BLOCKS_KEY = 'file blocks'
+
 /** Recursively converts each SortedMap to a Map, and each Map to a SortedMap. */
 function swapMapsAndSortedMaps(value: unknown): unknown {
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return value
   if (Array.isArray(value)) return value.map(swapMapsAndSortedMaps)
+  if (value instanceof FileBlocks) return { [FILE_BLOCKS_KEY]: swapMapsAndSortedMaps(value.toSortedMap()) }
+  if (FILE_BLOCKS_KEY in value && value[FILE_BLOCKS_KEY] instanceof Map)
+    return new FileBlocks(SortedMap.of([...value[FILE_BLOCKS_KEY]]))
   if (value instanceof SortedMap) return new Map(value.entries().map(swapMapsInEntry))
   if (value instanceof Map) return SortedMap.of([...value].map(swapMapsInEntry))
   return Object.fromEntries(Object.entries(value).map(swapMapsInEntry))

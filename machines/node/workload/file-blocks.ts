@@ -26,6 +26,11 @@ export class FileBlocks {
     this.#blocks = blocks
   }
 
+  /** Returns the argument with which the constructor makes an equal sequence. */
+  toSortedMap(): SortedMap<Uint8Array> {
+    return this.#blocks
+  }
+
   read(position: number, length: number): Uint8Array {
     const bytes = new Uint8Array(length)
     for (const { key, offset, start, end } of splitRange(position, length)) {
