@@ -30,8 +30,10 @@ export function isUnknownFile(
 
 /** @throws {UnsupportedScriptError} When the file is unknown, because the script's outcome depends on it. */
 export function rejectUnknownFile(run: ShellRunContext, process: ShellProcess, path: string): void {
-  // `kubectl exec` sees only the simulator's files, but must not be told that one of every image is missing.
-  const mayBeMissing = process.isUserCommand && !IN_EVERY_IMAGE.test(path)
+  // `kubectl exec` sees only the simulator's files, but must not be told that one of every image is missing,
+  // nor one of a volume that is mounted for the files it comes with.
+  const isExpected = IN_EVERY_IMAGE.test(path) || findMountForPath(run.files, path)?.hasUnknownContent
+  const mayBeMissing = process.isUserCommand && !isExpected
   if (!mayBeMissing && isUnknownFile(run, path)) throw new UnsupportedScriptError(path, 'image-file')
 }
 

@@ -9,9 +9,9 @@ import {
 import { parseQuantityValue } from '#api/meta/quantity'
 import { getOwnProperty } from '#base/collections/own-property'
 import { hasUnreadableFile } from '#node/shell/permissions'
-import type { ContainerSimulationGap } from '#node/shell/process'
+import type { ContainerSimulationGap, ProcessSettings } from '#node/shell/process'
 import { resolveUser, toProcessSettings } from '#node/shell/user'
-import type { ContainerConfig } from '#protocol/cri'
+import type { ContainerConfig, Mount } from '#protocol/cri'
 import type { ContainerUsage } from '#protocol/node-pressure'
 import type { ContainerInput } from '#protocol/workload'
 import type { RecordDiagnosticNoteEffect } from '#runtime/actor/contract'
@@ -67,10 +67,22 @@ export function listStartupGaps(container: Container & UnknownAddresses): readon
     })
   if (origin?.needsNonRootImage && behaviour.user === undefined) gaps.push({ feature: 'image-user', detail: image })
   const settings = toProcessSettings(container.config, behaviour)
-  for (const mount of container.config.mounts)
+  for (const mount of container.config.mounts) {
     if (hasUnreadableFile(settings, mount))
       gaps.push({ feature: 'file-ownership', detail: `a mode in the volume ${mount.volume} forbids reading` })
+    // The writes of most programs are not simulated, so the mount alone decides.
+    if (mount.source?.isCloudDisk && !mount.readonly && mayRefuseWrites(settings, mount))
+      gaps.push({ feature: 'file-ownership', detail: `the disk of the volume ${mount.volume} belongs to root` })
+  }
   return [...gaps, ...(origin?.undeclaredServicePorts ?? []).flatMap((port) => listPortGaps(container, port))]
+}
+
+/** Whether the owner of a persistent volume may keep the container's user from writing. */
+function mayRefuseWrites(settings: ProcessSettings, { source, fsGroup }: Mount): boolean {
+  if (resolveUser(settings).uid === 0) return false
+  // A new directory of the node ignores `fsGroup`, but its provisioner has opened it to everyone.
+  const isOpen = source?.supportsFsGroup ?? source?.isNew
+  return fsGroup === undefined || !isOpen
 }
 
 /** The topic of the notes about the calls in `dependsOn` that are left out because of their format. */
@@ -119,10 +131,12 @@ export function listVolumeWriteGaps(
   usage: ContainerUsage | undefined,
 ): readonly ContainerSimulationGap[] {
   const gaps: ContainerSimulationGap[] = []
-  for (const { volume, source } of config.mounts) {
+  for (const mount of config.mounts) {
+    const { volume, source } = mount
     if (source === undefined) continue
     if (!changes.some((change) => change.volume === volume && change.path !== UNKNOWN_CONTENT_KEY)) continue
-    if (resolveUser(toProcessSettings(config, program.behaviour)).uid !== 0)
+    // `listStartupGaps` has reported a cloud disk.
+    if (!source.isCloudDisk && mayRefuseWrites(toProcessSettings(config, program.behaviour), mount))
       gaps.push({ feature: 'file-ownership', detail: `a write to the volume ${volume}` })
     const usedBytes = getOwnProperty(usage?.volumeBytes, volume) ?? 0
     if (source.capacity !== undefined && usedBytes > parseQuantityValue(source.capacity))

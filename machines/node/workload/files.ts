@@ -24,6 +24,12 @@ export interface MountedVolume {
   readonly ownerGroup?: number
   /** Set if the storage is older than the simulation, so that a real one need not be empty. */
   readonly mayHaveEarlierFiles?: true
+  /** The mode of the mount point, unless it is 0755 or `files` has an entry for it. */
+  readonly directoryMode?: number
+  /** Set for an image volume, and for the node's own files. */
+  readonly hasUnknownContent?: true
+  /** Set if the mount point need not be a directory, so that it is itself an unknown file. */
+  readonly mayBeFile?: true
   /** The files by their path within the volume, such as `/key`. */
   readonly files: SortedMap<FileEntry>
 }
@@ -68,6 +74,9 @@ export function getFileEntry(fileSystem: ContainerFileSystem, path: string): Fil
   const [files, key] = mount === undefined ? [fileSystem.files, path] : [mount.files, toVolumePath(mount, path)]
   const entry = files.get(key)
   if (entry !== undefined) return entry
+  if (mount?.path === path && mount.mayBeFile) return undefined
+  if (mount?.path === path && mount.directoryMode !== undefined)
+    return { ...DIRECTORY_ENTRY, mode: mount.directoryMode }
   return isImplicitDirectory(fileSystem, files, key) || fileSystem.mounts.some(isMountedUnder(path))
     ? DIRECTORY_ENTRY
     : undefined
@@ -169,6 +178,9 @@ function isImplicitDirectory(_: ContainerFileSystem, files: SortedMap<FileEntry>
   })
   return implied
 }
+
+/** The path of a volume's root among its files. The root of a hostPath may be a file. */
+export const VOLUME_ROOT = ''
 
 /** Present in a volume or writable layer that may hold unknown files. It is no path, so no directory lists it. */
 export const UNKNOWN_CONTENT_KEY = 'unknown'

@@ -1,5 +1,7 @@
 /** Finds the objects that manifests need but do not define, and builds stand-ins for them. */
+
 import { POD_SPEC_PATHS } from '#api/assumptions/origin'
+import { cleanPath } from '#base/clean-path'
 import type { ManifestObject } from '#protocol/kubectl'
 import type { ApiObject, core, PersistentVolume, PersistentVolumeClaim, StatefulSet } from '#protocol/objects'
 import { groupBy } from '#runtime/base/collections'
@@ -210,6 +212,9 @@ export const findPodSpec = (object: ApiObject) =>
     | core.PodSpec
     | undefined
 
+export const listMounts = ({ volumeMounts }: core.Container): core.VolumeMount[] =>
+  listEntries(volumeMounts).map(([, mount]) => mount)
+
 /** Lists what the pods of an object require. Optional references do not count. */
 export function listPodReferences(object: ApiObject): readonly Reference[] {
   const specPath = getPodSpecPath(object)
@@ -231,20 +236,17 @@ export function listPodReferences(object: ApiObject): readonly Reference[] {
         path: `${specPath}.${path}`,
       })
   }
-  const mounts: core.VolumeMount[] = []
+  const mounts = listEntries(spec?.ephemeralContainers).flatMap(([, container]) => listMounts(container))
   for (const list of ['initContainers', 'containers'] as const)
-    for (const [i, { env, envFrom, volumeMounts }] of listEntries(spec?.[list])) {
-      mounts.push(...listEntries(volumeMounts).map(([, mount]) => mount))
+    for (const [i, container] of listEntries(spec?.[list])) {
+      const { env, envFrom } = container
+      mounts.push(...listMounts(container))
       for (const [j, { valueFrom }] of listEntries(env))
         add(`${list}[${i}].env[${j}]`, valueFrom?.configMapKeyRef, valueFrom?.secretKeyRef)
       for (const [j, source] of listEntries(envFrom))
         add(`${list}[${i}].envFrom[${j}]`, source.configMapRef, source.secretRef)
     }
   for (const [i, volume] of listEntries(spec?.volumes)) {
-    const subPaths = mounts.flatMap(({ name, subPath }) =>
-      name === volume.name && subPath && !subPath.includes('/') ? subPath : [],
-    )
-    add(`volumes[${i}]`, volume.configMap, volume.secret, subPaths)
     // A claim template replaces the volume of the same name.
     const isReplaced = listClaimTemplates(object).some(([, { metadata }]) => metadata?.name === volume.name)
     const claimName = isReplaced ? undefined : volume.persistentVolumeClaim?.claimName
@@ -255,6 +257,12 @@ export function listPodReferences(object: ApiObject): readonly Reference[] {
         `${specPath}.volumes[${i}].ephemeral.volumeClaimTemplate.`,
       ),
     )
+    const ownMounts = mounts.filter(({ name }) => name === volume.name)
+    // The scheduler needs the claim of a volume that nothing mounts, but the kubelet does not need its other sources.
+    if (ownMounts.length === 0) continue
+    const subPaths = ownMounts.map(({ subPath }) => cleanPath(String(subPath ?? '')).slice(1))
+    const keys = subPaths.filter((path) => path !== '' && !path.includes('/') && !path.startsWith('..'))
+    add(`volumes[${i}]`, volume.configMap, volume.secret, keys)
     for (const [j, source] of listEntries(volume.projected?.sources))
       add(`volumes[${i}].projected.sources[${j}]`, source.configMap, source.secret)
   }

@@ -102,6 +102,8 @@ export interface CriErrorResponse {
   readonly error: string
   /** An exec has failed because its container is not running. */
   readonly isContainerDown?: true
+  /** No container was created, because a volume or a `subPath` cannot be mounted. This is no part of the real CRI. */
+  readonly mountFailure?: 'volume' | 'subPath'
   /** The injected fault that caused the failure. */
   readonly faultId?: number
 }

@@ -19,7 +19,11 @@ describe('the watch cache', () => {
   test.each([
     ['variables', FROM_SECRET, {}],
     ['a missing optional source', { envFrom: [{ configMapRef: { name: 'absent', optional: true } }] }, {}],
-    ['a volume', {}, { volumes: [{ name: 'v', secret: { secretName: 'key' } }] }],
+    [
+      'a volume',
+      { volumeMounts: [{ name: 'v', mountPath: '/v' }] },
+      { volumes: [{ name: 'v', secret: { secretName: 'key' } }] },
+    ],
     ['a missing pull secret', {}, { imagePullSecrets: [{ name: 'absent' }] }],
   ])('restarts a container with %s while the API server hangs', (_, container, spec) => {
     const cluster = startServer(container, spec)

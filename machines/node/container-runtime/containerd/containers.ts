@@ -47,7 +47,7 @@ import {
   toCriContainerStatus,
 } from './records.ts'
 import { CONTAINER_CREATE_MS } from './timings.ts'
-import { getVolumeKey, reportEarlierNestedFiles } from './volumes.ts'
+import { checkMountSources, createMountSources, getVolumeKey, reportEarlierNestedFiles } from './volumes.ts'
 
 export function createContainer(
   runtime: ContainerdContext,
@@ -84,6 +84,8 @@ export function createContainer(
     startedAt: 0,
     exit: undefined,
   }
+  const failure = checkMountSources(runtime, record.pod.uid, config)
+  if (failure !== undefined) return [{}, failCriCall(delivery, 'Unknown', failure.error, failure)]
   const error = findNameConflict(runtime, record, sandbox) ?? findCreateError(runtime, record, sandbox)
   if (error !== undefined) return [{}, failCriCall(delivery, 'Unknown', error)]
   return persistAndSpawnContainer(runtime, record, { ...sandbox, containers: [...sandbox.containers, id] }, delivery)
@@ -125,7 +127,9 @@ function persistAndSpawnContainer(
 ): ActionResult<ContainerdContext> {
   const { id } = record
   const address = getContainerAddress(runtime, id)
+  const [{ volumes }, volumeWrites] = createMountSources(runtime, record.pod.uid, record.config)
   const change = {
+    volumes,
     containers: runtime.containers.set(id, record),
     sandboxes: runtime.sandboxes.set(sandbox.id, sandbox),
     waiting: addPendingCriCaller(runtime, `create ${id}`, delivery),
@@ -133,10 +137,11 @@ function persistAndSpawnContainer(
   return [
     change,
     [
+      ...volumeWrites,
       persistContainerRecord(record),
       persistSandboxRecord(sandbox),
       spawnProcess(address, 'container', {
-        ...buildContainerInput(runtime, record, sandbox, delivery.self),
+        ...buildContainerInput({ ...runtime, volumes }, record, sandbox, delivery.self),
         stopsWithRuntime: !RUNTIME_PROFILES[runtime.name].liveRestore,
         ...(record.config.resources.podMemoryLimit !== undefined && {
           siblingMemoryBytes: sumMemoryUsage(runtime, sandbox),

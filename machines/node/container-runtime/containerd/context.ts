@@ -51,7 +51,7 @@ export const failCriCall = (
   { from, call }: CriCaller,
   code: string,
   error: string,
-  details?: Pick<CriErrorResponse, 'isContainerDown'>,
+  details?: Pick<CriErrorResponse, 'isContainerDown' | 'mountFailure'>,
 ): Effect => respond(from, call, { ...createCriError(code, error), ...details })
 
 export const addPendingCriCaller = (

@@ -8,6 +8,7 @@ import type { ContainerInspectResponse, VolumeChanged, VolumeFile } from '#proto
 import { type ActionResult, type Effect, type EventDeliveryMetadata, send } from '#runtime/actor/contract'
 import { SortedMap } from '#runtime/base/sorted-map'
 import { type ContainerdContext, getContainerAddress } from './context.ts'
+import { findMountFailure, listCreatedPaths } from './mount-sources.ts'
 import { persistVolumeFiles } from './records.ts'
 
 /** Mounts with the same key share their files. */
@@ -30,7 +31,8 @@ function reportNestedMounts({ origin, mounts }: ContainerConfig, key: string, fi
   return mounts.flatMap(({ source, volume }) => {
     if (source === undefined || source.id === 'host:') return []
     const isNested = key.startsWith(`${source.id}/`) || source.id.startsWith(`${key}/`)
-    const isBelowMount = (path: string): boolean => path.startsWith('/') && `${key}${path}`.startsWith(`${source.id}/`)
+    const isContent = (path: string): boolean => path.startsWith('/') || files.get(path)?.kind === 'file'
+    const isBelowMount = (path: string): boolean => isContent(path) && `${key}${path}`.startsWith(`${source.id}/`)
     if (!isNested || !files.keys().some(isBelowMount)) return []
     return recordSimulatorAssumption({
       feature: 'nested-path',
@@ -74,6 +76,31 @@ function writeVolume(
         )
   })
   return [{ volumes: runtime.volumes.set(key, files) }, effects] as const
+}
+
+/** Returns the first failure among the mounts of a container that is about to be created. */
+export function checkMountSources(runtime: ContainerdContext, podUid: string, { mounts, metadata }: ContainerConfig) {
+  return mounts
+    .map((mount) => findMountFailure(mount, metadata.name, runtime.volumes.get(getVolumeKey(runtime, podUid, mount))))
+    .find((failure) => failure !== undefined)
+}
+
+/** Creates the missing subPaths and host paths of a container that is about to be created. */
+export function createMountSources(runtime: ContainerdContext, podUid: string, config: ContainerConfig): VolumeUpdate {
+  let { volumes } = runtime
+  const effects: Effect[] = []
+  for (const mount of config.mounts) {
+    const key = getVolumeKey(runtime, podUid, mount)
+    const files = listCreatedPaths(mount, volumes.get(key))
+    if (files.length === 0) continue
+    const [change, writes] = writeVolume({ ...runtime, volumes }, key, files)
+    volumes = change.volumes
+    effects.push(...writes)
+    const filesystem = mount.source?.filesystem
+    if (filesystem !== undefined)
+      effects.push(send<VolumeChanged>(filesystem, { type: 'volume.changed', volume: mount.volume, files }))
+  }
+  return [{ volumes }, effects]
 }
 
 /** Handles a container's write. */

@@ -29,6 +29,7 @@ import {
   listProjections,
   resolveVolumeFiles,
 } from './references.ts'
+import { cleanSubPath, validateSubPathExpr } from './sub-paths.ts'
 
 /** Formats a pod as `web_default(<uid>)` for kubelet messages (`format.Pod`). */
 export const formatPodWithUid = ({ metadata }: Pod): string => `${metadata.name}_${metadata.namespace}(${metadata.uid})`
@@ -98,6 +99,13 @@ function buildContainerConfig(
   const environment = makeEnvironmentVariables(pod, container, objects, downward)
   if ('error' in environment) return environment
   const variables = Object.fromEntries(environment.variables.map(({ key, value }) => [key, value]))
+  const mayBeDefined = (name: string): boolean =>
+    hasUnknownVariables(container, objects) ||
+    (container.env ?? []).some((each) => each.name === name && each.valueFrom?.fileKeyRef !== undefined)
+  for (const mount of container.volumeMounts ?? []) {
+    const error = validateSubPathExpr(mount, variables, mayBeDefined)
+    if (error !== undefined) return { error }
+  }
   const { name: podName, namespace = '', uid = '', annotations = {} } = pod.metadata
   const { command, args, workingDir, stdin, tty } = container
   const seccomp = container.securityContext?.seccompProfile ?? pod.spec.securityContext?.seccompProfile
@@ -178,15 +186,16 @@ export function buildContainerMounts(
   const budget = createExpansionBudget()
   return (container.volumeMounts ?? []).map(({ name, mountPath, subPath, subPathExpr, readOnly = false }) => {
     const volume = (pod.spec.volumes ?? []).find((candidate) => candidate.name === name)
-    const path = subPathExpr === undefined ? subPath : expandEnvReferences(subPathExpr, variables, budget)
     const files = volume === undefined ? undefined : projectVolumeFiles(pod, volume, objects, downward)
+    const expanded = subPathExpr ? expandEnvReferences(subPathExpr, variables, budget) : subPath
+    const path = cleanSubPath(expanded, files !== undefined)
     return {
       volume: name,
       containerPath: mountPath,
       readonly: readOnly || files !== undefined || volume?.image !== undefined || isReadOnlyVolume(volume),
       ...(volume !== undefined && isTmpfsVolume(volume) && { isTmpfs: true }),
       ...(volume?.image !== undefined && { image: volume.image.reference ?? '' }),
-      ...(path === undefined || path === '' ? {} : { subPath: path }),
+      ...(path === undefined ? {} : { subPath: path }),
       ...(files === undefined ? {} : { files }),
       ...(volume !== undefined && resolvePermissions(pod, volume, Object.keys(files ?? {}))),
     }
@@ -199,7 +208,11 @@ const DEFAULT_FILE_MODE = 0o644
 /** What `fsGroup` adds to the files of a read-only volume (`roMask` in pkg/volume/volume_linux.go). */
 const FS_GROUP_READ_MASK = 0o440
 
-function resolvePermissions(pod: Pod, volume: core.Volume, paths: readonly string[]): Pick<Mount, 'modes' | 'fsGroup'> {
+function resolvePermissions(
+  pod: Pod,
+  volume: core.Volume,
+  paths: readonly string[],
+): Pick<Mount, 'modes' | 'directoryMode' | 'fsGroup'> {
   const fsGroup = pod.spec.securityContext?.fsGroup
   const source = volume.configMap ?? volume.secret ?? volume.downwardAPI ?? volume.projected
   const items = [...listProjections(volume).flatMap((each) => each.items), ...listDownwardApiVolumeItems(volume)]
@@ -212,9 +225,14 @@ function resolvePermissions(pod: Pod, volume: core.Volume, paths: readonly strin
   }
   return {
     ...(modes.length > 0 && { modes: Object.fromEntries(modes) }),
+    ...(volume.emptyDir !== undefined && { directoryMode: getEmptyDirMode(volume, fsGroup) }),
     ...(fsGroup !== undefined && { fsGroup }),
   }
 }
+
+/** Anyone may write to an emptyDir (pkg/volume/emptydir). A tmpfs is sticky, and `fsGroup` adds the setgid bit. */
+const getEmptyDirMode = (volume: core.Volume, fsGroup: number | undefined): number =>
+  0o777 | (isTmpfsVolume(volume) ? 0o1000 : 0) | (fsGroup === undefined ? 0 : 0o2000)
 
 /**
  * Returns the files that the kubelet writes into a volume. Undefined for volumes that containers write (emptyDir,

@@ -1,6 +1,7 @@
 /** The pod worker's side of the volume manager. */
 import { getOwnProperty } from '#base/collections/own-property'
 import type { ContainerConfig } from '#protocol/cri'
+import type { VolumeSource } from '#protocol/cri/containers'
 import { type ActionResult, type Address, type Effect, send, spawn } from '#runtime/actor/contract'
 import { podVolumeActor } from '../volume-manager/pod-volume.ts'
 import { listManagedVolumes, toHostPathSource } from '../volume-manager/volumes.ts'
@@ -8,12 +9,13 @@ import type { PodWorkerContext } from './worker.ts'
 
 type Context = PodWorkerContext
 
-/** Starts an actor for each PVC and NFS volume, during the first sync only. */
-export function startPodVolumes({ parts, pod, mountedVolumes }: Context, self: Address): ActionResult<Context> {
-  if (mountedVolumes !== undefined) return [{}, []]
+/** Starts an actor for each PVC and NFS volume that has none. An ephemeral container may be the first to use one. */
+export function startPodVolumes({ parts, pod, startedVolumes }: Context, self: Address): ActionResult<Context> {
+  const added = listManagedVolumes(pod).filter(({ name }) => !startedVolumes.includes(name))
+  if (added.length === 0) return [{}, []]
   return [
-    { mountedVolumes: {} },
-    listManagedVolumes(pod).map((volume) =>
+    { startedVolumes: [...startedVolumes, ...added.map(({ name }) => name)] },
+    added.map((volume) =>
       spawn(podVolumeActor.beside(self, volume.name), 'pod-volume', {
         parts,
         worker: self,
@@ -24,22 +26,29 @@ export function startPodVolumes({ parts, pod, mountedVolumes }: Context, self: A
   ]
 }
 
-export const arePodVolumesMounted = ({ pod, mountedVolumes = {} }: Context): boolean =>
-  listManagedVolumes(pod).every(({ name }) => Object.hasOwn(mountedVolumes, name))
+export const arePodVolumesMounted = ({ startedVolumes, mountedVolumes }: Context): boolean =>
+  startedVolumes.every((name) => Object.hasOwn(mountedVolumes, name))
 
-export const unmountPodVolumes = ({ pod, mountedVolumes }: Context, self: Address): Effect[] =>
-  mountedVolumes === undefined
-    ? []
-    : listManagedVolumes(pod).map(({ name }) => send(podVolumeActor.beside(self, name), { type: 'volume.unmount' }))
+export const unmountPodVolumes = ({ startedVolumes }: Context, self: Address): Effect[] =>
+  startedVolumes.map((name) => send(podVolumeActor.beside(self, name), { type: 'volume.unmount' }))
 
-/** Points the container's mounts at the data that outlives the pod. */
+/** Points the container's mounts at the data that outlives the pod, and adds the groups of the pod's volumes. */
 export function withVolumeSources({ pod, mountedVolumes }: Context, config: ContainerConfig): ContainerConfig {
   const mounts = config.mounts.map((mount) => {
     const hostPath = pod.spec.volumes?.find(({ name }) => name === mount.volume)?.hostPath
-    const source = hostPath ? toHostPathSource(hostPath.path) : getOwnProperty(mountedVolumes, mount.volume)
-    if (source === undefined && Object.hasOwn(mountedVolumes ?? {}, mount.volume))
-      return { ...mount, isSourceUnknown: true }
-    return source === undefined ? mount : { ...mount, source, readonly: mount.readonly || source.readOnly === true }
+    const source = hostPath ? toHostPathSource(hostPath) : getOwnProperty(mountedVolumes, mount.volume)
+    if (source === undefined)
+      return Object.hasOwn(mountedVolumes, mount.volume) ? { ...mount, isSourceUnknown: true } : mount
+    const directoryMode = getPersistentDirectoryMode(source, mount.fsGroup)
+    return { ...mount, source, readonly: mount.readonly || source.readOnly === true, directoryMode }
   })
-  return { ...config, mounts }
+  const gids = Object.values(mountedVolumes).flatMap((source) => source?.gid ?? [])
+  if (gids.length === 0) return { ...config, mounts }
+  return { ...config, mounts, supplementalGroups: [...new Set([...(config.supplementalGroups ?? []), ...gids])] }
+}
+
+/** local-path-provisioner opens its directories to everyone, and `fsGroup` opens a volume to that group. */
+function getPersistentDirectoryMode(source: VolumeSource, fsGroup: number | undefined): number | undefined {
+  if (source.isNew && source.hostPathType !== undefined) return 0o777
+  return fsGroup !== undefined && source.supportsFsGroup && !source.readOnly ? 0o2775 : undefined
 }

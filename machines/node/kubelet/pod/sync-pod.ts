@@ -1,5 +1,6 @@
 /** The steps of a pod sync other than starting containers (`SyncPod` in kubelet.go and kuberuntime_manager.go). */
 
+import { listUsedVolumes } from '#api/storage/used-volumes'
 import type { Features } from '#api/versions/features'
 import { isEnabled } from '#api/versions/features'
 import { getOwnProperty } from '#base/collections/own-property'
@@ -371,13 +372,20 @@ export function finishPodSync(context: Context, seed: number, at: number): Actio
   ]
 }
 
+/** Lists the volumes that no earlier sync has set up. An ephemeral container can add one to a running pod. */
+export const listPendingVolumes = ({ pod, volumeFiles = {} }: Context): readonly core.Volume[] =>
+  listUsedVolumes(pod.spec).filter(({ name }) => !Object.hasOwn(volumeFiles, name))
+
 /** Lists the tokens, volume sources and image pull secrets that are not cached. They are fetched one at a time. */
 export function listVolumeSourcesToFetch(context: Context, at: number): string[] {
-  const { pod, objects, mounted } = context
+  const { pod, objects } = context
+  const pending = listPendingVolumes(context)
   const tokens = listPodTokenProjections(pod).map(getTokenKey)
   return [
-    ...tokens.filter((key) => (objects[key] === undefined ? !mounted : getTokenRefreshTime(objects[key]) <= at)),
-    ...(mounted ? [] : getVolumeSourceKeys(pod)),
+    ...tokens.filter((key) =>
+      objects[key] === undefined ? pending.length > 0 : getTokenRefreshTime(objects[key]) <= at,
+    ),
+    ...getVolumeSourceKeys(pending),
     ...getImagePullSecretKeys(pod).filter((key) => !isSourceCached(context, key)),
   ]
 }
@@ -392,9 +400,9 @@ export function fetchNextConfigMapOrSecret({ keysToFetch, parts, pod }: Context)
   ]
 }
 
-/** Returns the FailedMount message for the first volume that cannot be mounted. */
-export function getVolumeMountError({ pod, objects }: Context): string | undefined {
-  for (const volume of pod.spec.volumes ?? []) {
+/** Returns the FailedMount message for the first of `volumes` that cannot be mounted. */
+export function getVolumeMountError({ pod, objects }: Context, volumes: readonly core.Volume[]): string | undefined {
+  for (const volume of volumes) {
     const files = resolveVolumeFiles(volume, objects, pod.spec.serviceAccountName)
     const [missing] = listDownwardApiVolumeItems(volume).flatMap(
       (item) => findMissingContainer(pod, item.resourceFieldRef) ?? [],
@@ -407,7 +415,7 @@ export function getVolumeMountError({ pod, objects }: Context): string | undefin
 
 /** Returns the FailedMount message if the pod has a volume whose plugin is disabled. */
 export function getDisabledVolumeError({ pod }: Pick<Context, 'pod'>, features: Features): string | undefined {
-  const volume = pod.spec.volumes?.find(({ gitRepo }) => gitRepo !== undefined)
+  const volume = listUsedVolumes(pod.spec).find(({ gitRepo }) => gitRepo !== undefined)
   if (volume === undefined || !isEnabled(features, 'GateGitRepoVolumes') || isEnabled(features, 'GitRepoVolumeDriver'))
     return undefined
   const reason =

@@ -1,4 +1,5 @@
 /** ServiceAccount tokens of projected volumes (pkg/kubelet/token). They are cached beside ConfigMaps and Secrets. */
+import { listUsedVolumes } from '#api/storage/used-volumes'
 import { parseTime } from '#base/time/time'
 import { buildCreateRequest } from '#client/requests'
 import type { ApiRequest, UserInfo } from '#protocol/api'
@@ -21,7 +22,7 @@ export const listTokenProjections = ({ projected }: core.Volume): TokenProjectio
   (projected?.sources ?? []).flatMap(({ serviceAccountToken }) => serviceAccountToken ?? [])
 
 export const listPodTokenProjections = ({ spec }: Pod): TokenProjection[] =>
-  (spec.volumes ?? []).flatMap(listTokenProjections)
+  listUsedVolumes(spec).flatMap(listTokenProjections)
 
 export function buildTokenRequest(
   user: UserInfo,

@@ -89,13 +89,16 @@ export interface PodWorkerContext {
   readonly keysToFetch: readonly string[]
   readonly objects: ConfigMapsAndSecrets
   readonly services: PodWorkerInput['services']
-  /** Undefined until the volumes are first written. From then on, the pod's ConfigMaps and Secrets are watched. */
+  /**
+   * Has a key for each volume that is set up. Undefined until the volumes are first written. From then on, the pod's
+   * ConfigMaps and Secrets are watched.
+   */
   readonly volumeFiles: ProjectedVolumeFiles | undefined
   readonly mountAttempts: number
-  /** Whether an earlier sync mounted all volumes. */
-  readonly mounted: boolean
-  /** The mounted PVC and NFS volumes, by name. Undefined until the first sync. */
-  readonly mountedVolumes: Readonly<Record<string, VolumeSource | undefined>> | undefined
+  /** The names of the PVC and NFS volumes that have an actor. */
+  readonly startedVolumes: readonly string[]
+  /** Those of them that are mounted, by name. */
+  readonly mountedVolumes: Readonly<Record<string, VolumeSource | undefined>>
 }
 
 export const NO_POD_ACTIONS: PodActions = { killPod: false, createSandbox: false, attempt: 0, kill: [], start: [] }
@@ -150,8 +153,8 @@ export function createPodWorkerContext(
     services,
     volumeFiles: undefined,
     mountAttempts: 0,
-    mounted: false,
-    mountedVolumes: undefined,
+    startedVolumes: [],
+    mountedVolumes: {},
   }
 }
 

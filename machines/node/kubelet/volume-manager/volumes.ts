@@ -1,21 +1,20 @@
 /** Decides where the data of a pod's volume lives, and whether the volume can be mounted (pkg/kubelet/volumemanager). */
 
 import { matchesNodeSelectorTerms } from '#api/selectors/selector'
-import { getUniqueVolumeName } from '#api/storage/attachment'
+import { getUniqueVolumeName, parseUniqueVolumeName } from '#api/storage/attachment'
 import { PROVISIONED_BY_ANNOTATION, RESTORED_ANNOTATION } from '#api/storage/binding'
+import { isCloudDiskDriver } from '#api/storage/drivers'
 import { checkEphemeralClaimOwner, PVC_PROTECTION_FINALIZER } from '#api/storage/pod-claims'
+import { listUsedVolumes } from '#api/storage/used-volumes'
+import { cleanPath } from '#base/clean-path'
 import type { VolumeSource } from '#protocol/cri/containers'
 import type { core, Node, PersistentVolume, PersistentVolumeClaim, Pod } from '#protocol/objects'
 import { remoteFilesystemActor } from './remote-filesystem.ts'
 
-/** Returns the PVC and NFS volumes that the pod's containers use. The kubelet ignores unused volumes. */
+/** Returns the PVC and NFS volumes that the pod's containers use. */
 export const listManagedVolumes = ({ spec }: Pod): readonly core.Volume[] =>
-  (spec.volumes ?? []).filter(
-    (volume) =>
-      (volume.persistentVolumeClaim ?? volume.ephemeral ?? volume.nfs) !== undefined &&
-      [...(spec.initContainers ?? []), ...spec.containers].some(({ volumeMounts = [], volumeDevices = [] }) =>
-        [...volumeMounts, ...volumeDevices].some(({ name }) => name === volume.name),
-      ),
+  listUsedVolumes(spec).filter(
+    (volume) => (volume.persistentVolumeClaim ?? volume.ephemeral ?? volume.nfs) !== undefined,
   )
 
 /** Whether the volume's source, of whatever type, sets `readOnly`. */
@@ -32,13 +31,29 @@ export function validateMedium({ emptyDir }: core.Volume): string | undefined {
 export const getClaimName = ({ metadata }: Pod, { name, persistentVolumeClaim }: core.Volume): string =>
   persistentVolumeClaim?.claimName ?? `${metadata.name}-${name}`
 
-const trimPath = (path: string): string => path.replace(/\/$/, '')
-export const toHostPathSource = (path: string): VolumeSource => ({ id: `host:${trimPath(path)}` })
+const trimPath = (path: string): string => cleanPath(path).replace(/\/$/, '')
+export const toHostPathSource = ({ path, type }: core.HostPathVolumeSource, suffix = ''): VolumeSource => ({
+  id: `host:${trimPath(path)}${suffix}`,
+  ...(type && { hostPathType: type }),
+})
+
+/** The kubelet ignores a value that is no integer (`getExtraSupplementalGID`). */
+function parseGid(annotations: Readonly<Record<string, string>>): number | undefined {
+  const text = annotations['pv.beta.kubernetes.io/gid'] ?? ''
+  return /^\+?\d+$/.test(text) ? Number(text) : undefined
+}
+
+/** Whether the kubelet gives a CSI volume to the pod's `fsGroup` (`supportsFSGroup` in pkg/volume/csi). */
+function supportsFsGroup({ spec }: PersistentVolume, policy: string | undefined, hasFsType: boolean): boolean {
+  if (policy === 'None' || policy === 'File') return policy === 'File'
+  return hasFsType && (spec.accessModes ?? []).some((mode) => mode.startsWith('ReadWriteOnce'))
+}
 
 export function getVolumeSource(
   node: string,
   volume: core.Volume,
   persistentVolume: PersistentVolume | undefined,
+  fsGroupPolicy?: string,
 ): VolumeSource {
   const {
     hostPath,
@@ -50,18 +65,28 @@ export function getVolumeSource(
     persistentVolumeReclaimPolicy,
   } = persistentVolume?.spec ?? {}
   // The NFS plugin takes `readOnly` from the pod alone, and ignores that of a PersistentVolume (pkg/volume/nfs).
-  const readOnly = csi?.readOnly === true || mountOptions.some((options) => options.split(',').includes('ro'))
+  const readOnly =
+    isReadOnlyVolume(volume) ||
+    csi?.readOnly === true ||
+    mountOptions.some((options) => options.split(',').includes('ro'))
   // Recycling empties a volume, so each claim has data of its own.
   const suffix = persistentVolumeReclaimPolicy === 'Recycle' ? `#${claimRef?.uid}` : ''
   const capacity = persistentVolume?.spec?.capacity?.['storage']
   const annotations = persistentVolume?.metadata.annotations ?? {}
   const isNew = (PROVISIONED_BY_ANNOTATION in annotations && !(RESTORED_ANNOTATION in annotations)) || undefined
-  const directory = hostPath ?? local
-  if (directory !== undefined) return { ...toHostPathSource(directory.path + suffix), readOnly, capacity, isNew }
+  const common = { readOnly, capacity, isNew, gid: parseGid(annotations) }
+  if (hostPath !== undefined) return { ...toHostPathSource(hostPath, suffix), ...common }
+  if (local !== undefined) return { ...toHostPathSource(local, suffix), ...common, supportsFsGroup: true }
+  const csiName = persistentVolume && getUniqueVolumeName(persistentVolume)
   const id = nfs
     ? `nfs:${nfs.server}:${trimPath(nfs.path)}${suffix}`
-    : ((persistentVolume && getUniqueVolumeName(persistentVolume)) ?? `pv:${persistentVolume?.metadata.name}`)
-  return { id, readOnly, capacity, isNew, filesystem: remoteFilesystemActor.at(node, id) }
+    : (csiName ?? `pv:${persistentVolume?.metadata.name}`)
+  const source = { id, ...common, filesystem: remoteFilesystemActor.at(node, id) }
+  if (persistentVolume === undefined || csiName === undefined) return source
+  const isCloudDisk = isCloudDiskDriver(parseUniqueVolumeName(csiName)[0])
+  // The simulated provisioner leaves out the file system type that real ones fill in.
+  const hasFsType = Boolean(csi?.fsType) || isCloudDisk || PROVISIONED_BY_ANNOTATION in annotations
+  return { ...source, isCloudDisk, supportsFsGroup: supportsFsGroup(persistentVolume, fsGroupPolicy, hasFsType) }
 }
 
 /** Formats an error that prevents the kubelet from resolving a claim to a volume. */
@@ -79,8 +104,8 @@ export function validateClaim(pod: Pod, volume: core.Volume, claim: PersistentVo
   if (ownerError) return ownerError
   const { volumeMode = 'Filesystem' } = claim.spec
   const field = volumeMode === 'Block' ? 'volumeMounts' : 'volumeDevices'
-  return [...(pod.spec.initContainers ?? []), ...pod.spec.containers].some((container) =>
-    container[field]?.some(({ name }) => name === volume.name),
+  return [...(pod.spec.initContainers ?? []), ...pod.spec.containers, ...(pod.spec.ephemeralContainers ?? [])].some(
+    (container) => container[field]?.some(({ name }) => name === volume.name),
   )
     ? `volume ${volume.name} has volumeMode ${volumeMode}, but is specified in ${field}`
     : undefined

@@ -208,7 +208,9 @@ export function findInPath(invocation: ShellCommandInvocation, name: string): st
 export function fileMayExist(invocation: ShellCommandInvocation, path: string): boolean {
   if (isUnknownFile(invocation.run, resolveCommandPath(invocation, path))) return true
   const mount = findMountForPath(invocation.run.files, resolveCommandPath(invocation, path))
-  return mount === undefined ? invocation.run.hasOtherPrograms : mount.files.size === 0
+  if (mount === undefined) return invocation.run.hasOtherPrograms
+  // The kubelet creates the directories of subPaths, so they do not show that the content is known.
+  return mount.files.values().every(({ kind }) => kind === 'directory')
 }
 
 /** Linux reads at most this much of a `#!` line. */

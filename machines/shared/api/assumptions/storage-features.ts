@@ -42,7 +42,7 @@ export const STORAGE_GAPS = {
   },
   'file-ownership': {
     category: 'assumed',
-    assumed: 'A user other than root can read and write a volume, whatever its owner, its modes and `fsGroup` allow.',
+    assumed: 'A user other than root can read and write a volume, whatever its owner and its modes allow.',
     override: 'Set `fsGroup` or a readable `defaultMode`. NFS and hostPath volumes ignore `fsGroup`.',
   },
   'block-device': {

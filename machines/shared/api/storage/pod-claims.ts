@@ -2,7 +2,9 @@
  * Finds the PVCs that a pod uses, including those of generic ephemeral volumes
  * (k8s.io/component-helpers/storage/ephemeral).
  */
+
 import type { PersistentVolumeClaim as Claim, Pod } from '#protocol/objects'
+import { listUsedVolumes } from './used-volumes.ts'
 
 /** Keeps a deleted claim until no pod uses it. */
 export const PVC_PROTECTION_FINALIZER = 'kubernetes.io/pvc-protection'
@@ -18,6 +20,10 @@ export function getPodClaims({ metadata, spec }: Pod): readonly PodClaimReferenc
     return ephemeral === undefined ? [] : [{ name: `${metadata.name}-${name}`, ephemeral: true }]
   })
 }
+
+/** Lists the claims for which the kubelet waits. */
+export const getMountedClaims = (pod: Pod): readonly PodClaimReference[] =>
+  getPodClaims({ ...pod, spec: { ...pod.spec, volumes: [...listUsedVolumes(pod.spec)] } })
 
 /** Whether the pod uses any PVC. This cheap check runs on every pod change, and most pods use none. */
 export const podHasClaims = ({ spec }: Pod): boolean =>

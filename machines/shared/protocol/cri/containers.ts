@@ -32,7 +32,7 @@ export interface ContainerConfig {
   /** The effective `runAsUser`; the container's `securityContext` overrides the pod's. */
   readonly runAsUser?: number
   readonly runAsGroup?: number
-  /** The pod's `fsGroup` and `supplementalGroups`. */
+  /** The pod's `fsGroup` and `supplementalGroups`, and the `gid` of each of its volumes. */
   readonly supplementalGroups?: readonly number[]
   /** The pod has `shareProcessNamespace` or `hostPID`. */
   readonly sharesProcesses?: boolean
@@ -71,11 +71,14 @@ export interface Mount {
   /** The image whose files an image volume holds. */
   readonly image?: string
   readonly containerPath: string
+  /** A relative path without empty or dot segments. */
   readonly subPath?: string
   readonly readonly: boolean
   readonly files?: Readonly<Record<string, string>>
   /** The permission bits of those `files` that do not have 0644. */
   readonly modes?: Readonly<Record<string, number>>
+  /** The mode of the volume's root directory, unless it is 0755. */
+  readonly directoryMode?: number | undefined
   /** The pod's `fsGroup`, which becomes the group of the volume's files. */
   readonly fsGroup?: number
   /** Set for a claim of a pod that was restored from a dump without its storage objects. */
@@ -89,6 +92,14 @@ export interface VolumeSource {
   readonly readOnly?: boolean
   /** Set if the volume was provisioned during the simulation. Any other may hold unknown files. */
   readonly isNew?: true | undefined
+  /** The `type` of a hostPath, such as `FileOrCreate`. */
+  readonly hostPathType?: string
+  /** A cloud's disk belongs to root until an `fsGroup` changes that. */
+  readonly isCloudDisk?: boolean
+  /** Whether the kubelet gives the volume to the pod's `fsGroup`. */
+  readonly supportsFsGroup?: boolean
+  /** The group in the annotation `pv.beta.kubernetes.io/gid`. */
+  readonly gid?: number | undefined
   /** The capacity of a PersistentVolume as the kubelet last saw it, as a quantity. */
   readonly capacity?: string | undefined
   /** The address of the actor that carries writes to a remote volume. Undefined for a directory of the node. */

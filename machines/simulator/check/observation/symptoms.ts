@@ -1,6 +1,6 @@
 /** Collects what Kubernetes shows about a workload that is not ready: blockers, statuses, Events and logs. */
 
-import { getPodClaims } from '#api/storage/pod-claims'
+import { getMountedClaims, getPodClaims } from '#api/storage/pod-claims'
 import type { Cluster } from '#cluster/cluster'
 import { KubectlError } from '#cluster/commands/kubectl-result'
 import { diagnose } from '#cluster-core/diagnosis/diagnose'
@@ -61,7 +61,7 @@ const listStartingPods = ({ pods }: Workload): Pod[] =>
   pods.filter((pod) => findPodProblem(pod) !== undefined && !isTerminating(pod))
 
 function isAttachedElsewhere(cluster: ClusterView, pod: Pod): boolean {
-  const volumes = getPodClaims(pod)
+  const volumes = getMountedClaims(pod)
     .map(({ name }) => cluster.object('persistentvolumeclaims', name, pod.metadata.namespace))
     .filter((claim) => claim?.status?.accessModes?.every((mode) => EXCLUSIVE_ACCESS_MODES.includes(mode)))
     .map((claim) => claim?.spec?.volumeName)

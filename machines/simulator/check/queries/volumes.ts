@@ -1,6 +1,7 @@
 /** Queries on the volumes that tie a workload to one node. */
 
 import { getPodClaims } from '#api/storage/pod-claims'
+import { listUsedVolumes } from '#api/storage/used-volumes'
 import { getId, getPodSpec } from '#cluster-core/queries/pod-templates'
 import type { Workload } from '#cluster-core/queries/workloads'
 import type { ApiObject, core } from '#protocol/objects'
@@ -8,9 +9,9 @@ import type { ClusterView } from './objects.ts'
 
 export const EXCLUSIVE_ACCESS_MODES = ['ReadWriteOnce', 'ReadWriteOncePod']
 
-/** The volumes of the pod template whose claim all replicas share, although only one node can use it. */
+/** The mounted volumes of the pod template whose claim all replicas share, although only one node can use it. */
 export const listExclusiveVolumes = (cluster: ClusterView, workload: Workload): core.Volume[] =>
-  (getPodSpec(workload).volumes ?? []).filter(({ persistentVolumeClaim: source }) => {
+  listUsedVolumes(getPodSpec(workload)).filter(({ persistentVolumeClaim: source }) => {
     const claim =
       source && cluster.object('persistentvolumeclaims', source.claimName, workload.object.metadata.namespace)
     return claim?.spec?.accessModes?.every((mode) => EXCLUSIVE_ACCESS_MODES.includes(mode))

@@ -8,7 +8,7 @@ import {
   volumeFitsClaim,
   volumeSupportsAccessModes,
 } from '#api/storage/binding'
-import { getPodClaims } from '#api/storage/pod-claims'
+import { getMountedClaims, getPodClaims } from '#api/storage/pod-claims'
 import { isTerminating, type PersistentVolumeClaim, type Pod } from '#protocol/objects'
 import { type Blocker, type DiagnosisReader, describeEvent, formatName } from './blocker.ts'
 import { diagnoseFinalizers } from './finalizers.ts'
@@ -46,8 +46,10 @@ export const awaitsProvisioning = (reader: DiagnosisReader, pod: Pod): boolean =
   })
 
 /** Diagnoses the pod's claims, except those that are bound or only wait for the pod to be scheduled. */
-export const diagnosePodClaims = (reader: DiagnosisReader, pod: Pod): Blocker[] =>
-  getPodClaims(pod).flatMap(({ name }) => diagnosePodClaim(reader, pod, name))
+export function diagnosePodClaims(reader: DiagnosisReader, pod: Pod): Blocker[] {
+  const claims = pod.spec.nodeName ? getMountedClaims(pod) : getPodClaims(pod)
+  return claims.flatMap(({ name }) => diagnosePodClaim(reader, pod, name))
+}
 
 function diagnosePodClaim(reader: DiagnosisReader, pod: Pod, name: string): Blocker[] {
   const { namespace } = pod.metadata

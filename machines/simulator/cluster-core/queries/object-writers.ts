@@ -4,7 +4,7 @@ import type { SimulationGapId } from '#api/assumptions/features'
 import { inferWorkload } from '#api/assumptions/origin'
 import { ruleAllows } from '#control-plane/kube-apiserver/rbac/rules'
 import { isHook } from '#manifests/hooks'
-import { findMissingObjects, findPodSpec, listEntries, listPodReferences } from '#manifests/placeholders'
+import { findMissingObjects, findPodSpec, listEntries, listMounts, listPodReferences } from '#manifests/placeholders'
 import { buildContainerInput } from '#node/container-runtime/containerd/containers'
 import { type ContainerdContext, getContainerAddress } from '#node/container-runtime/containerd/context'
 import { isRunningUnsimulatedProgram, isShortLivedProgram } from '#node/shell/unknown'
@@ -52,8 +52,14 @@ export function listExpectedWrites(manifests: readonly ManifestObject[]): Expect
 function canStartWithout(workload: ApiObject, { kind, metadata }: ApiObject): boolean {
   if (workload.metadata.namespace !== metadata.namespace) return true
   const spec = findPodSpec(workload)
-  return [...listEntries(spec?.initContainers), ...listEntries(spec?.containers)].some(([, container]) => {
-    const pod = { ...workload, kind: 'Pod', spec: { volumes: spec?.volumes, containers: [container] } }
+  const containers = [...listEntries(spec?.initContainers), ...listEntries(spec?.containers)].map(([, each]) => each)
+  const volumeMounts = containers.flatMap(listMounts)
+  return containers.some((container) => {
+    const pod = {
+      ...workload,
+      kind: 'Pod',
+      spec: { volumes: spec?.volumes, containers: [{ ...container, volumeMounts }] },
+    }
     return !listPodReferences(pod).some((each) => each.kind === kind && each.name === metadata.name)
   })
 }

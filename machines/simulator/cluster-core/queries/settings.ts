@@ -7,6 +7,7 @@ import { getPlaceholderReason } from '#manifests/placeholders'
 import type { LocatedManifest } from '#manifests/problems'
 import { ExpansionLimitError, expandEnvReferences, makeEnvironmentVariables } from '#node/kubelet/pod/environment'
 import { listEnvConfigMapAndSecretKeys, listProjections } from '#node/kubelet/pod/references'
+import { cleanSubPath } from '#node/kubelet/pod/sub-paths'
 import type { ApiObject, ConfigMap, core, Pod } from '#protocol/objects'
 import { groupBy } from '#runtime/base/collections'
 import type { ObjectHistory } from './object-history.ts'
@@ -70,13 +71,15 @@ export function listMountedFiles(cluster: SettingSource, workload: Pick<Workload
         .map(({ key, path }) => ({ source, key, path }))
     })
   return containers.flatMap(({ name: container, volumeMounts = [] }) =>
-    volumeMounts.flatMap(({ name, mountPath, subPath = '' }) => {
+    volumeMounts.flatMap(({ name, mountPath, subPath: written }) => {
+      const cleaned = cleanSubPath(written, true)
+      const subPath = cleaned ?? ''
       return listItems(volumes.find((volume) => volume.name === name) ?? { name })
         .filter(({ path }) => subPath === '' || `${path}/`.startsWith(`${subPath}/`))
         .map((item) => ({
           ...item,
           container,
-          usesSubPath: subPath !== '',
+          usesSubPath: cleaned !== undefined,
           path: `${mountPath}${subPath ? item.path.slice(subPath.length) : `/${item.path}`}`,
         }))
     }),

@@ -1,6 +1,7 @@
 /** The changes that have left a pod unscheduled, unready or terminating. */
 
 import { matchesLabelSelector } from '#api/selectors/selector'
+import { listUsedVolumes } from '#api/storage/used-volumes'
 import { findEvent } from '#cluster-core/diagnosis/blocker'
 import { BUILT_IN_FINALIZERS } from '#cluster-core/diagnosis/finalizers'
 import { STARTING_REASONS } from '#cluster-core/diagnosis/pods'
@@ -108,7 +109,7 @@ function listConfigurationReferences({ metadata, spec }: Pod): ConfigurationRefe
       ? [{ key: `${resource}/${metadata.namespace}/${name}`, entries: items.flatMap((item) => item?.key ?? []) }]
       : []
   return [
-    ...(spec.volumes ?? []).flatMap(({ secret, configMap }) => [
+    ...listUsedVolumes(spec).flatMap(({ secret, configMap }) => [
       ...refer('secrets', secret?.secretName, secret?.items),
       ...refer('configmaps', configMap?.name, configMap?.items),
     ]),

@@ -128,7 +128,10 @@ const INPUT: FlagSet = {
         release: '{{ .Release.Name }}',
         api: '{{ .Capabilities.APIVersions.Has `a.io/v1` }}',
       }),
-      createDeployment({}, { volumes: [{ name: 'db', secret: { secretName: 'db' } }] }),
+      createDeployment(
+        {},
+        { containers: [{ name: 'web', image: 'nginx', volumeMounts: [{ name: 'db', mountPath: '/db' }] }], volumes: [{ name: 'db', secret: { secretName: 'db' } }] },
+      ),
     ),
     ...createChart('app/overlay/charts/chart', createConfigMap('inflated')),
     ...createChart('cached', createConfigMap('cached')),

@@ -21,6 +21,7 @@ import {
   getStartingContainer,
   getStartingContainerName,
   handleContainerStartFailure,
+  handleCreateContainerFailure,
   handleImagePullFailure,
   increaseRestartBackoff,
   markContainerStarted,
@@ -52,6 +53,7 @@ import {
   getVolumeMountError,
   handlePodRelisted,
   handleProbeResult,
+  listPendingVolumes,
   listVolumeSourcesToFetch,
   markSandboxStopped,
   notifyProbesOfExistingContainers,
@@ -169,14 +171,13 @@ export const podWorkerActions = {
   'mount persistent volumes': updateWithEffects((context, _, { self }) => startPodVolumes(context, self)),
   'store mounted volume': updateWithEffects('volume.mounted', storeMountedVolume),
   'unmount persistent volumes': effect((context, _, { self }) => unmountPodVolumes(context, self)),
-  'mark volumes mounted': update(() => ({ mounted: true })),
   'record FailedMount': effect((context, _event, delivery) =>
     recordPodEvent(
       context,
       'Warning',
       'FailedMount',
       getDisabledVolumeError(context, getFeatures(delivery)) ??
-        getVolumeMountError(context) ??
+        getVolumeMountError(context, listPendingVolumes(context)) ??
         'failed to sync cache: timed out',
     ),
   ),
@@ -280,7 +281,7 @@ export const podWorkerActions = {
     recordContainerCreated(context, getFeatures(delivery)),
   ]),
   'record CreateContainerError': updateWithEffects((context, event) =>
-    handleContainerStartFailure(context, 'CreateContainerError', toCriError(event, context.parts.runtime).error),
+    handleCreateContainerFailure(context, toCriError(event, context.parts.runtime)),
   ),
   'start container': effect(requestStartContainer),
   'record Started': effect((context, _, delivery) => recordContainerStarted(context, getFeatures(delivery))),

@@ -3,10 +3,9 @@ import { podWorkerSetup } from '../setup.ts'
 
 export const mountingVolumesState = podWorkerSetup.createStateConfig({
   description: 'Containers start only after all volumes are mounted.',
-  entry: 'mount persistent volumes',
   initial: 'listingSources',
   states: {
-    listingSources: { entry: 'queue volume sources', always: 'selectingNextStep' },
+    listingSources: { entry: ['mount persistent volumes', 'queue volume sources'], always: 'selectingNextStep' },
     selectingNextStep: {
       always: [
         { guard: 'objects remain to fetch', target: 'fetchingSource' },
@@ -31,7 +30,7 @@ export const mountingVolumesState = podWorkerSetup.createStateConfig({
       description: 'The first mount check precedes mounting, so the sync polls again. Pod termination aborts the wait.',
       always: { guard: 'pod should terminate', target: '#pod-worker.syncing.finishingSync', actions: 'fail the sync' },
       after: {
-        'mount poll interval': { target: '#pod-worker.syncing.computingActions', actions: 'mark volumes mounted' },
+        'mount poll interval': '#pod-worker.syncing.computingActions',
       },
     },
     fetchingSource: {

@@ -53,7 +53,8 @@ export default (): void => {
       expect(actor.context.startErrors['c']?.message).toContain('failed to sync configmap cache')
     })
 
-    const podWithVolume = makePendingPod({ volumes: [{ name: 'v', configMap: { name: 'm' } }] })
+    const containers = [{ name: 'c', image: 'nginx', volumeMounts: [{ name: 'v', mountPath: '/v' }] }]
+    const podWithVolume = makePendingPod({ containers, volumes: [{ name: 'v', configMap: { name: 'm' } }] })
     const configMapResponse = apiSuccess({ kind: 'ConfigMap', metadata: { name: 'm' }, data: {} })
     test('retries a failed mount with backoff', () => {
       const actor = startPodWorker(podWithVolume)
@@ -102,7 +103,7 @@ export default (): void => {
         spec: { expirationSeconds: 600 },
         status: { token: 'old' },
       }
-      const mounted = startPodWorker(makePendingPod({ volumes: [{ name: 'v', projected: { sources } }] }))
+      const mounted = startPodWorker(makePendingPod({ containers, volumes: [{ name: 'v', projected: { sources } }] }))
         .on(apiSuccess(token))
         .after('mount poll interval')
         .on(criFailure('no CNI'))
