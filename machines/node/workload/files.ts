@@ -26,6 +26,8 @@ export interface MountedVolume {
   readonly mayHaveEarlierFiles?: true
   /** The mode of the mount point, unless it is 0755 or `files` has an entry for it. */
   readonly directoryMode?: number
+  /** Set if `fsGroup` has opened the earlier files of a real volume to its group, which is not simulated. */
+  readonly hasFsGroupModes?: true
   /** Set for an image volume, and for the node's own files. */
   readonly hasUnknownContent?: true
   /** Set if the mount point need not be a directory, so that it is itself an unknown file. */

@@ -2,7 +2,8 @@
 import { describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
-import { createSingleNodeCluster, getPodStatus, listEvents } from './helpers.ts'
+import { listPodReferences } from '#manifests/placeholders'
+import { createSingleNodeCluster, getPodStatus, listEvents, makeSleepingPod } from './helpers.ts'
 
 const container = (name: string, script: string, mount?: string, fields = '') =>
   `{name: ${name}, image: busybox, command: [sh, -c, '${script}'], volumeMounts: [${mount ? `{name: v, ${mount}}` : ''}], ${fields}}`
@@ -58,6 +59,19 @@ describe('a volume that no container uses', () => {
     expect([cluster.pod('a').ready, listEvents(cluster, 'FailedMount')]).toEqual([true, []])
   })
 
+  test('needs no placeholder, except for its claim', () => {
+    const volumes = [
+      { name: 'unused', secret: { secretName: 'unused' } },
+      { name: 'claim', persistentVolumeClaim: { claimName: 'data' } },
+      { name: 'used', configMap: { name: 'used' } },
+    ]
+    const volumeMounts = [{ name: 'used', mountPath: '/f', subPath: './key' }]
+    expect(listPodReferences(makeSleepingPod('a', { volumeMounts }, { volumes }))).toMatchObject([
+      { name: 'data' },
+      { name: 'used', keys: ['key'] },
+    ])
+  })
+
   test('blocks the pod if an init container mounts it', () => {
     const cluster = run(pod('configMap: {name: s}', idle, `initContainers: [${container('i', 'true', WHOLE)}]`))
     expect(listEvents(cluster, 'FailedMount')).not.toEqual([])
@@ -111,6 +125,12 @@ describe('subPath', () => {
     expect(run(pod(nfs, container('c', 'ls /v', WHOLE), `nodeName: ${second?.metadata.name}`), cluster).logs('a')).toBe(
       'x\n',
     )
+  })
+
+  test('cannot lie below a file', () => {
+    const init = `initContainers: [${container('i', 'touch /v/x', WHOLE)}]`
+    const cluster = run(pod('emptyDir: {}', container('c', 'true', `${WHOLE}, subPath: x/y`), init))
+    expect(getWaiting(cluster)?.reason).toBe('CreateContainerConfigError')
   })
 
   test('cannot be created on a read-only volume', () => {
@@ -171,10 +191,22 @@ test.each([
   ['emptyDir: {}', '', '777'],
   ['emptyDir: {}', 'fsGroup: 7', '2777'],
   ['emptyDir: {medium: Memory}', '', '1777'],
+  ['configMap: {name: s, optional: true}', '', '777'],
+  ['secret: {secretName: s, optional: true}', 'fsGroup: 7', '3777'],
   [CLAIMED, 'fsGroup: 7', '777'],
 ])('%s with {%s} has the mode %s', (source, security, mode) => {
   const manifest = pod(source, container('c', 'stat -c %a /v', WHOLE), `securityContext: {${security}}`)
   expect(run(claim() + manifest).logs('a')).toBe(`${mode}\n`)
+})
+
+test.each([
+  ['a directory of the node', 'hostPath: {path: /tmp}', '/v'],
+  ['a file that fsGroup has changed', CLAIMED, '/v/f'],
+])('the mode of %s is an assumption', (_, source, path) => {
+  const cluster = createCluster({ nodes: 1, cloud: 'gcp' })
+  run(claim() + pod(source, container('c', 'touch /v/f', WHOLE), '', 'b'), cluster)
+  run(pod(source, container('c', `stat -c %a ${path}`, WHOLE), 'securityContext: {fsGroup: 7}'), cluster)
+  expect(listFeatures(cluster)).toEqual(['process-environment'])
 })
 
 test.each([

@@ -11,7 +11,7 @@ import { isNodeSystemPath } from '../../workload/program.ts'
 type Files = SortedMap<VolumeFile>
 const NO_FILES: Files = SortedMap.of()
 
-/** The kubelet's names for the types that are not the directory. */
+/** What the kubelet's messages call each type of host path other than a directory. */
 const FILE_TYPES: ReadonlyMap<string, string> = new Map([
   ['File', 'file'],
   ['FileOrCreate', 'file'],
@@ -25,25 +25,30 @@ function findKind(files: Files, path: string): VolumeFile['kind'] | undefined {
   return files.get(path)?.kind ?? (hasChildren() ? 'directory' : undefined)
 }
 
+/** Lists `/a` and `/a/b` for the subPath `a/b`. */
+const listPathsTo = (subPath: string | undefined): string[] =>
+  subPath ? subPath.split('/').map((_, i, names) => `/${names.slice(0, i + 1).join('/')}`) : []
+
 /** Returns why the kubelet would not get as far as creating the container. What is unknown is assumed to be right. */
 export function findMountFailure(
   { volume, source, subPath }: Mount,
   container: string,
   files = NO_FILES,
 ): Pick<CriErrorResponse, 'error' | 'mountFailure'> | undefined {
-  if (source === undefined) return undefined
-  if (source.hostPathType) {
+  if (source?.hostPathType) {
     const expected = FILE_TYPES.get(source.hostPathType) ?? 'directory'
     const actual = findKind(files, VOLUME_ROOT) ?? expected
     const problem = `hostPath type check failed: ${source.id.replace('host:', '')} is not a ${expected}`
     if (actual !== expected)
       return { mountFailure: 'volume', error: `MountVolume.SetUp failed for volume "${volume}" : ${problem}` }
   }
-  const isContentKnown = source.isNew && !files.has(UNKNOWN_CONTENT_KEY)
-  if (!subPath || !isMountedReadOnly(source) || !isContentKnown) return undefined
-  if (findKind(files, `/${subPath}`) !== undefined) return undefined
-  const error = `failed to create subPath directory for volumeMount "${volume}" of container "${container}"`
-  return { mountFailure: 'subPath', error }
+  if (!subPath || files.has(UNKNOWN_CONTENT_KEY) || findKind(files, `/${subPath}`) !== undefined) return undefined
+  const subject = `volumeMount "${volume}" of container "${container}"`
+  if (listPathsTo(subPath).some((path) => files.get(path)?.kind === 'file'))
+    return { mountFailure: 'subPath', error: `failed to prepare subPath for ${subject}` }
+  if (source?.isNew && isMountedReadOnly(source))
+    return { mountFailure: 'subPath', error: `failed to create subPath directory for ${subject}` }
+  return undefined
 }
 
 /** A directory of the node is read-only just for the container, and not for the kubelet. */
@@ -64,10 +69,6 @@ export function listCreatedPaths(mount: Mount, files = NO_FILES): VolumeChanged[
   }
   // Each directory of a subPath gets the mode of the volume (`SafeMakeDir`).
   const directory = files.get(VOLUME_ROOT) ?? { ...DIRECTORY_ENTRY, ...(mode !== undefined && { mode }) }
-  let parent = VOLUME_ROOT
-  for (const name of subPath ? subPath.split('/') : []) {
-    parent += `/${name}`
-    created.set(parent, directory)
-  }
+  for (const path of listPathsTo(subPath)) created.set(path, directory)
   return [...created].filter(([path]) => findKind(files, path) === undefined).map(([path, file]) => ({ path, file }))
 }

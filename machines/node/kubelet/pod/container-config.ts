@@ -225,14 +225,18 @@ function resolvePermissions(
   }
   return {
     ...(modes.length > 0 && { modes: Object.fromEntries(modes) }),
-    ...(volume.emptyDir !== undefined && { directoryMode: getEmptyDirMode(volume, fsGroup) }),
+    ...((volume.emptyDir ?? source) !== undefined && { directoryMode: getEmptyDirMode(volume, fsGroup) }),
     ...(fsGroup !== undefined && { fsGroup }),
   }
 }
 
-/** Anyone may write to an emptyDir (pkg/volume/emptydir). A tmpfs is sticky, and `fsGroup` adds the setgid bit. */
-const getEmptyDirMode = (volume: core.Volume, fsGroup: number | undefined): number =>
-  0o777 | (isTmpfsVolume(volume) ? 0o1000 : 0) | (fsGroup === undefined ? 0 : 0o2000)
+/** Returns the mode of an emptyDir (pkg/volume/emptydir), which is also what the kubelet writes its own files into. */
+function getEmptyDirMode(volume: core.Volume, fsGroup: number | undefined): number {
+  const isInMemory = isTmpfsVolume(volume) || (volume.secret ?? volume.downwardAPI ?? volume.projected) !== undefined
+  const stickyBit = isInMemory ? 0o1000 : 0
+  const setgidBit = fsGroup === undefined ? 0 : 0o2000
+  return 0o777 | stickyBit | setgidBit
+}
 
 /**
  * Returns the files that the kubelet writes into a volume. Undefined for volumes that containers write (emptyDir,

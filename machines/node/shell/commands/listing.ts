@@ -120,6 +120,14 @@ function formatStat(invocation: ShellCommandInvocation, format: string, { name, 
   return format.replace(/%.?/g, (conversion) => fields[conversion] ?? refuse(invocation, `-c ${conversion}`))
 }
 
+/** The root of a volume that is older than the simulation has an unknown mode, as has a file after `fsGroup`. */
+function isModeAssumed(invocation: ShellCommandInvocation, name: string): boolean {
+  const path = resolveCommandPath(invocation, name)
+  const mount = findMountForPath(invocation.run.files, path)
+  if (mount?.path !== path) return mount?.hasFsGroupModes === true
+  return mount.mayHaveEarlierFiles === true && !mount.files.has(mount.subPath)
+}
+
 const stat = defineTool({
   options: { format: stringOption('-c'), dereference: booleanOption('-L') },
   minOperands: 1,
@@ -138,6 +146,8 @@ const stat = defineTool({
         findMountForPath(run.files, resolveCommandPath(invocation, name))?.readOnly && !options.dereference
       if (options.format === undefined) recordAssumedOutput(invocation, 'stat finds only the name and the size')
       else if (mayBeLink) recordAssumedOutput(invocation, 'stat finds no links')
+      if (/%a/i.test(options.format ?? '') && isModeAssumed(invocation, name))
+        recordAssumedOutput(invocation, `stat finds the mode of ${name} unchanged by the node`)
       printLines(invocation, [formatStat(invocation, options.format ?? '  File: %n\n  Size: %s', { name, file })])
     }
     return status

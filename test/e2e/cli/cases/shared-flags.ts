@@ -130,7 +130,10 @@ const INPUT: FlagSet = {
       }),
       createDeployment(
         {},
-        { containers: [{ name: 'web', image: 'nginx', volumeMounts: [{ name: 'db', mountPath: '/db' }] }], volumes: [{ name: 'db', secret: { secretName: 'db' } }] },
+        {
+          containers: [{ name: 'web', image: 'nginx', volumeMounts: [{ name: 'db', mountPath: '/db' }] }],
+          volumes: [{ name: 'db', secret: { secretName: 'db' } }],
+        },
       ),
     ),
     ...createChart('app/overlay/charts/chart', createConfigMap('inflated')),

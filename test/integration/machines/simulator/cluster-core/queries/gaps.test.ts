@@ -60,7 +60,7 @@ test.each<[feature: SimulationGapId, reported: string, unreported: string, templ
     'file-ownership',
     '/v',
     '/tmp',
-    claim() + pod(`${CLAIMED}, securityContext: {runAsUser: 7, fsGroup: 7}`, script('touch %/f')),
+    pod('volumes: [{name: v, hostPath: {path: /d}}], securityContext: {runAsUser: 7, fsGroup: 7}', script('touch %/f')),
   ],
   [
     'file-ownership',

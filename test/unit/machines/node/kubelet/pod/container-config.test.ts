@@ -59,8 +59,15 @@ test('mounts include projected files', () => {
     { labels: { b: '2', a: '1' } },
   )
   expect(buildContainerMounts(testPod, container, {}, DOWNWARD_API, {})).toEqual([
-    { volume: 'd', containerPath: '/d', readonly: true, subPath: 's', files: { l: 'a="1"\nb="2"' } },
-    { volume: 'e', containerPath: '/e', readonly: false },
+    {
+      volume: 'd',
+      containerPath: '/d',
+      readonly: true,
+      directoryMode: 0o1777,
+      subPath: 's',
+      files: { l: 'a="1"\nb="2"' },
+    },
+    { volume: 'e', containerPath: '/e', readonly: false, directoryMode: 0o777 },
   ])
 })
 test('checks runAsNonRoot against the image user', () => {

@@ -30,12 +30,11 @@ test('lists each referenced ConfigMap and Secret once', () => {
     }),
   ).toEqual(['secrets/s', 'configmaps/m'])
   expect(
-    getVolumeSourceKeys(
-[
-          { name: 'kube-api-access-x', projected: { sources: [{ configMap: { name: 'kube-root-ca.crt' } }] } },
-          { name: 'p', projected: { sources: [{ secret: { name: 's' } }, { configMap: { name: 'm' } }] } },
-          { name: 'v', secret: { secretName: 's' } },
-]),
+    getVolumeSourceKeys([
+      { name: 'kube-api-access-x', projected: { sources: [{ configMap: { name: 'kube-root-ca.crt' } }] } },
+      { name: 'p', projected: { sources: [{ secret: { name: 's' } }, { configMap: { name: 'm' } }] } },
+      { name: 'v', secret: { secretName: 's' } },
+    ]),
   ).toEqual(['secrets/s', 'configmaps/m'])
   expect(getImagePullSecretKeys(makePendingPod({ imagePullSecrets: [{ name: 'p' }] }))).toEqual(['secrets/p'])
 })
