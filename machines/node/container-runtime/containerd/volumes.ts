@@ -2,11 +2,12 @@
 
 import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import type { ContainerConfig, Mount } from '#protocol/cri'
-import { applyVolumeChanges, listVolumeChanges } from '#protocol/volume-changes'
+import { applyVolumeChanges, listVolumeChanges, sendVolumeChange } from '#protocol/volume-changes'
 import type { VolumeChanged, VolumeFile, VolumeShared } from '#protocol/workload'
 import { type Address, atOnce, type Effect, send } from '#runtime/actor/contract'
 import { SortedMap } from '#runtime/base/sorted-map'
 import { type ContainerdContext, getContainerAddress } from './context.ts'
+import { findMountFailure, listCreatedPaths } from './mount-sources.ts'
 import { type ContainerRecord, persistVolumeFiles } from './records.ts'
 
 /** Mounts with the same key share their files. */
@@ -29,7 +30,8 @@ function reportNestedMounts({ origin, mounts }: ContainerConfig, key: string, fi
   return mounts.flatMap(({ source, volume }) => {
     if (source === undefined || source.id === 'host:') return []
     const isNested = key.startsWith(`${source.id}/`) || source.id.startsWith(`${key}/`)
-    const isBelowMount = (path: string): boolean => path.startsWith('/') && `${key}${path}`.startsWith(`${source.id}/`)
+    const isContent = (path: string): boolean => path.startsWith('/') || files.get(path)?.kind === 'file'
+    const isBelowMount = (path: string): boolean => isContent(path) && `${key}${path}`.startsWith(`${source.id}/`)
     if (!isNested || !files.keys().some(isBelowMount)) return []
     return recordSimulatorAssumption({
       feature: 'nested-path',
@@ -88,4 +90,28 @@ export function storeVolumeChange(runtime: ContainerdContext, event: VolumeChang
     if (exit === undefined) effects.push(...reportNestedMounts(config, key, files))
   })
   return [{ volumes: runtime.volumes.set(key, files) }, effects] as const
+}
+
+/** Returns the first failure among the mounts of a container that is about to be created. */
+export function checkMountSources(runtime: ContainerdContext, podUid: string, { mounts, metadata }: ContainerConfig) {
+  return mounts
+    .map((mount) => findMountFailure(mount, metadata.name, runtime.volumes.get(getVolumeKey(runtime, podUid, mount))))
+    .find((failure) => failure !== undefined)
+}
+
+/** Creates the missing subPaths and host paths of a container that is about to be created. */
+export function createMountSources(runtime: ContainerdContext, podUid: string, config: ContainerConfig) {
+  let { volumes } = runtime
+  const effects: Effect[] = []
+  for (const mount of config.mounts) {
+    const key = getVolumeKey(runtime, podUid, mount)
+    const files = listCreatedPaths(mount, volumes.get(key))
+    if (files.length === 0) continue
+    const [change, writes] = storeVolumeChange({ ...runtime, volumes }, { type: 'volume.changed', key, files })
+    volumes = change.volumes
+    const holders = new Set(listHolders(runtime, key))
+    if (mount.source?.filesystem !== undefined) holders.add(mount.source.filesystem)
+    effects.push(...writes, ...sendVolumeChange([...holders], { key, files }))
+  }
+  return [{ volumes }, effects] as const
 }
