@@ -9,7 +9,7 @@ import { SortedMap } from '#runtime/base/sorted-map'
 import type { FileBlocks } from './file-blocks.ts'
 
 export interface FileEntry extends VolumeFile {
-  /** Binary or very long data that a program wrote. `content` is then empty, so scripts know only the size. */
+  /** Binary or very long data. `content` is then empty. */
   readonly blocks?: FileBlocks
   /** When a program last changed the file, on the wall clock. */
   readonly modifiedMs?: number
@@ -17,6 +17,8 @@ export interface FileEntry extends VolumeFile {
 export interface MountedVolume {
   readonly path: string
   readonly volume: string
+  /** The volume's key on the node, if that is not its name. Two volumes with the same host path have the same key. */
+  readonly key?: string
   /** The mount's `subPath` with a leading slash, or empty for the whole volume. */
   readonly subPath: string
   readonly readOnly: boolean
@@ -24,6 +26,14 @@ export interface MountedVolume {
   readonly ownerGroup?: number
   /** Set if the storage is older than the simulation, so that a real one need not be empty. */
   readonly mayHaveEarlierFiles?: true
+  /** The mode of the mount point, unless it is 0755 or `files` has an entry for it. */
+  readonly directoryMode?: number
+  /** Set if `fsGroup` has opened the earlier files of a real volume to its group, which is not simulated. */
+  readonly hasFsGroupModes?: true
+  /** Set for an image volume, and for the node's own files. */
+  readonly hasUnknownContent?: true
+  /** Set if the mount point need not be a directory, so that it is itself an unknown file. */
+  readonly mayBeFile?: true
   /** The files by their path within the volume, such as `/key`. */
   readonly files: SortedMap<FileEntry>
 }
@@ -68,6 +78,9 @@ export function getFileEntry(fileSystem: ContainerFileSystem, path: string): Fil
   const [files, key] = mount === undefined ? [fileSystem.files, path] : [mount.files, toVolumePath(mount, path)]
   const entry = files.get(key)
   if (entry !== undefined) return entry
+  if (mount?.path === path && mount.mayBeFile) return undefined
+  if (mount?.path === path && mount.directoryMode !== undefined)
+    return { ...DIRECTORY_ENTRY, mode: mount.directoryMode }
   return isImplicitDirectory(fileSystem, files, key) || fileSystem.mounts.some(isMountedUnder(path))
     ? DIRECTORY_ENTRY
     : undefined
@@ -121,13 +134,17 @@ export function withContainerFile(
   return [withVolumeFile(fileSystem, change), change]
 }
 
+export const getMountKey = ({ key, volume }: MountedVolume): string => key ?? volume
+
 /** Applies a change to every mount of its volume. */
 export function withVolumeFile(
   fileSystem: ContainerFileSystem,
   { volume, path, file }: VolumeFileChange,
 ): ContainerFileSystem {
+  const target = fileSystem.mounts.find((mount) => mount.volume === volume)
+  const key = target && getMountKey(target)
   const mounts = fileSystem.mounts.map((mount) =>
-    mount.volume === volume ? { ...mount, files: mount.files.update(path, () => file) } : mount,
+    getMountKey(mount) === key ? { ...mount, files: mount.files.update(path, () => file) } : mount,
   )
   return countRemovals(fileSystem, { ...fileSystem, mounts })
 }
@@ -169,6 +186,9 @@ function isImplicitDirectory(_: ContainerFileSystem, files: SortedMap<FileEntry>
   })
   return implied
 }
+
+/** The path of a volume's root among its files. The root of a hostPath may be a file. */
+export const VOLUME_ROOT = ''
 
 /** Present in a volume or writable layer that may hold unknown files. It is no path, so no directory lists it. */
 export const UNKNOWN_CONTENT_KEY = 'unknown'

@@ -47,7 +47,13 @@ import {
   toCriContainerStatus,
 } from './records.ts'
 import { CONTAINER_CREATE_MS } from './timings.ts'
-import { getVolumeKey, reportEarlierNestedFiles } from './volumes.ts'
+import {
+  announceVolumeHolders,
+  checkMountSources,
+  createMountSources,
+  getVolumeKey,
+  reportEarlierNestedFiles,
+} from './volumes.ts'
 
 export function createContainer(
   runtime: ContainerdContext,
@@ -84,6 +90,8 @@ export function createContainer(
     startedAt: 0,
     exit: undefined,
   }
+  const failure = checkMountSources(runtime, record.pod.uid, config)
+  if (failure !== undefined) return [{}, failCriCall(delivery, 'Unknown', failure.error, failure)]
   const error = findNameConflict(runtime, record, sandbox) ?? findCreateError(runtime, record, sandbox)
   if (error !== undefined) return [{}, failCriCall(delivery, 'Unknown', error)]
   return persistAndSpawnContainer(runtime, record, { ...sandbox, containers: [...sandbox.containers, id] }, delivery)
@@ -126,7 +134,9 @@ function persistAndSpawnContainer(
 ): ActionResult<ContainerdContext> {
   const { id } = record
   const address = getContainerAddress(runtime, id)
+  const [{ volumes }, volumeWrites] = createMountSources(runtime, record.pod.uid, record.config)
   const change = {
+    volumes,
     containers: runtime.containers.set(id, record),
     sandboxes: runtime.sandboxes.set(sandbox.id, sandbox),
     waiting: addPendingCriCaller(runtime, `create ${id}`, delivery),
@@ -134,15 +144,17 @@ function persistAndSpawnContainer(
   return [
     change,
     [
+      ...volumeWrites,
       persistContainerRecord(record),
       persistSandboxRecord(sandbox),
       spawnProcess(address, 'container', {
-        ...buildContainerInput(runtime, record, sandbox, delivery.self),
+        ...buildContainerInput({ ...runtime, volumes }, record, sandbox, delivery.self),
         stopsWithRuntime: !RUNTIME_PROFILES[runtime.name].liveRestore,
         ...(record.config.resources.podMemoryLimit !== undefined && {
           siblingMemoryBytes: sumMemoryUsage(runtime, sandbox),
         }),
       }),
+      ...announceVolumeHolders({ ...runtime, ...change }, record),
       ...reportEarlierNestedFiles(runtime, record.config),
       monitor(address),
       ...publishContainerEvent(runtime, toContainerEvent(runtime, record, 'CONTAINER_CREATED_EVENT')),
@@ -172,8 +184,11 @@ export function buildContainerInput(
 ) {
   const { uid } = sandbox.config.metadata
   const volumes: Record<string, SortedMap<VolumeFile>> = {}
+  const volumeKeys: Record<string, string> = {}
   for (const mount of config.mounts) {
-    const files = runtime.volumes.get(getVolumeKey(runtime, uid, mount))
+    const key = getVolumeKey(runtime, uid, mount)
+    if (mount.files === undefined) volumeKeys[mount.volume] = key
+    const files = runtime.volumes.get(key)
     if (files !== undefined) volumes[mount.volume] = files
   }
   const { hostname, metadata, portMappings } = sandbox.config
@@ -195,6 +210,7 @@ export function buildContainerInput(
     image,
     behaviours,
     volumes,
+    volumeKeys,
   } satisfies ContainerInput
 }
 
@@ -265,14 +281,16 @@ export function handleContainerExit(
   const release = send(getContainerAddress(runtime, id), { type: 'container.delete' })
   if (previous === undefined || previous.exit !== undefined) return [{}, release]
   const record: ContainerRecord = { ...previous, exit }
+  const containers = runtime.containers.set(id, record)
   return [
     {
-      containers: runtime.containers.set(id, record),
+      containers,
       waiting: runtime.waiting.delete(`start ${id}`).delete(`stop ${id}`),
     },
     [
       persistContainerRecord(record),
       release,
+      ...announceVolumeHolders({ ...runtime, containers }, record),
       ...publishContainerEvent(runtime, toContainerEvent(runtime, record, 'CONTAINER_STOPPED_EVENT')),
       ...getPendingCriCallers(runtime, `start ${id}`).map((caller) =>
         failCriCall(

@@ -38,8 +38,6 @@ export interface ContainerdContext extends ContainerdRecords {
   readonly streams: readonly CallId<CriEvents>[]
   /** Number of containers and sandboxes that have not yet responded during recovery. */
   readonly pendingInspections: number
-  /** The files of the volumes as the previous process of the runtime left them. */
-  readonly volumesAtStart: ContainerdRecords['volumes']
   readonly diskBytes: number | undefined
   readonly bootSeed: number
 }
@@ -51,7 +49,7 @@ export const failCriCall = (
   { from, call }: CriCaller,
   code: string,
   error: string,
-  details?: Pick<CriErrorResponse, 'isContainerDown'>,
+  details?: Pick<CriErrorResponse, 'isContainerDown' | 'mountFailure'>,
 ): Effect => respond(from, call, { ...createCriError(code, error), ...details })
 
 export const addPendingCriCaller = (
