@@ -1,4 +1,4 @@
-/** Keeps the copies of a volume equal. See docs/decisions/0080-copies-of-a-volume-change-at-once.md. */
+/** Keeps the copies of a volume equal. See docs/decisions/0081-copies-of-a-volume-change-at-once.md. */
 import { type Address, atOnce, type Effect, send } from '#runtime/actor/contract'
 import type { SortedMap } from '#runtime/base/sorted-map'
 import type { VolumeChanged, VolumeFile } from './workload.ts'
