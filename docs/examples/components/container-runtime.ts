@@ -27,7 +27,8 @@ export const machine = createMachine({
       on: { start: 'sameContainer', killContainer: 'waitingForRuntime', exitWith0: 'exitedUnseen' },
     },
     exitedUnseen: { on: { start: 'restartedWithCode0' } },
-    restartedWithCode0: {},
+    restartedWithCode0: { on: { killContainer: 'restartedWithLatestCode' } },
+    restartedWithLatestCode: {},
     sameContainer: {
       on: { useCachedInOutage: { meta: { answer: 'Running' } }, killContainer: 'restartedWithExitCode' },
     },
@@ -52,9 +53,9 @@ const isServing = ({ cluster, ip }: System) => cluster.request(`http://${ip}`).s
 const canExec = ({ cluster }: System) => cluster.kubectl.attempt('exec web -- true').exitCode === 0
 const isSameContainer = ({ cluster, containerId }: System) =>
   cluster.pod('web').ready && readStatus(cluster)?.containerID === containerId
-const hasRestarted = ({ cluster }: System, exitCode: number) =>
+const hasRestarted = ({ cluster }: System, exitCode: number, restarts = 1) =>
   cluster.pod('web').ready &&
-  cluster.pod('web').restarts === 1 &&
+  cluster.pod('web').restarts === restarts &&
   readStatus(cluster)?.lastState?.terminated?.exitCode === exitCode
 
 /** Starts a pod, and returns `Running` or the reason for which its container cannot start. */
@@ -118,6 +119,7 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     waitingForRuntime: (s) => !isServing(s),
     exitedUnseen: (s) => !isServing(s),
     restartedWithCode0: (s) => hasRestarted(s, 0) && isServing(s),
+    restartedWithLatestCode: (s) => hasRestarted(s, 42, 2) && isServing(s),
     restartedWithExitCode: (s) => hasRestarted(s, 42) && isServing(s),
     restartedInNewSandbox: (s) => hasRestarted(s, 255) && readIp(s.cluster) !== s.ip && !isServing(s),
   },

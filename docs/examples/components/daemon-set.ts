@@ -51,6 +51,7 @@ spec:
     metadata: { labels: { app: agent } }
     spec:
       nodeSelector: { agent: enabled }
+      tolerations: [{ key: spot, operator: Exists }]
       containers:
         - { name: agent, image: '${OLD_IMAGE}', readinessProbe: { tcpSocket: { port: 80 }, initialDelaySeconds: 2 } }`
 
@@ -102,7 +103,8 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     },
     unlabelNode: (c) => c.kubectl(`label node ${NODE} agent-`),
     labelNode: (c) => c.kubectl(`label node ${NODE} agent=enabled`),
-    taintNoSchedule: (c) => c.kubectl(`taint node ${NODE} reserved:NoSchedule`),
+    // Only the taint in the middle is not tolerated.
+    taintNoSchedule: (c) => c.kubectl(`taint node ${NODE} spot:NoSchedule reserved:NoSchedule spot:NoExecute`),
     untaint: (c) => c.kubectl(`taint node ${NODE} reserved-`),
     updateByOne: update(MISSING_IMAGE, 1, 0),
     updateByTwo: update(UNREADY_IMAGE, 2, 0),

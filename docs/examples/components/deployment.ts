@@ -15,6 +15,7 @@ export const machine = createMachine({
     absent: { on: { create: 'fourOldPods' } },
     fourOldPods: {
       on: {
+        scaleUpAndDown: { target: 'fourOldPods', meta: { answer: 'newest pods removed' } },
         update: 'fourNewPods',
         updateWithRecreate: 'fourNewPods',
         updateWhilePaused: 'pausedWithFourOld',
@@ -70,6 +71,16 @@ const hasStatus = (reason: string, expected: string[]) => (c: Cluster) => {
   return progressing?.reason === reason && actual.sort().join() === expected.join()
 }
 
+/** Adds two pods, scales back once they are ready, and answers with the pods that have had to go. */
+function scaleUpAndDown(c: Cluster): string {
+  const oldest = listPods(c).map(({ metadata }) => metadata.name)
+  c.kubectl.scale('deployment/web', 6)
+  c.runUntil(() => c.deployment('web').availableReplicas === 6)
+  c.kubectl.scale('deployment/web', 4)
+  c.runUntil(() => listPods(c).length === 4)
+  return oldest.every((name) => c.exists('pods', name)) ? 'newest pods removed' : 'older pod removed'
+}
+
 const STUCK = [`1: ${OLD_IMAGE} 3/3`, `2: ${MISSING_IMAGE} 0/3`]
 
 export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<typeof machine, Cluster> => ({
@@ -77,6 +88,7 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
   setup: () => createCluster({ nodes: 1, ...clusterOptions }),
   events: {
     create: deploy(OLD_IMAGE),
+    scaleUpAndDown,
     update: deploy(NEW_IMAGE),
     updateWithRecreate: deploy(NEW_IMAGE, { strategy: { type: 'Recreate' } }),
     updateWhilePaused: deploy(NEW_IMAGE, { paused: true }),

@@ -6,13 +6,14 @@ import { createMachine } from 'xstate'
 export const machine = createMachine({
   id: 'job',
   description:
-    'The Job has completions 3, parallelism 2 and backoffLimit 2. A podFailurePolicy fails it on exit code 42.',
+    'The Job has completions 3, parallelism 2 and backoffLimit 2. A pod has two containers. Exit codes 42 and 44 are fatal, 1 and 43 count, and others are ignored.',
   initial: 'twoRunning',
   states: {
     twoRunning: {
       on: {
         podSucceeds: 'oneDoneTwoRunning',
-        podExitsWithFatalCode: 'failedNoneRunning',
+        podExitsWith42And1: 'failedNoneRunning',
+        podExitsWith1And44: 'failedNoneRunning',
         podFailsWithNoRetries: 'failedWithoutRetry',
       },
     },
@@ -23,8 +24,12 @@ export const machine = createMachine({
     },
     firstRetry: { on: { podFails: { target: 'secondRetry', meta: { answer: 'retry after 20 s' } } } },
     secondRetry: {
-      on: { podSucceeds: 'complete', podFails: { target: 'backoffLimitExceeded', meta: { answer: 'no retry' } } },
+      on: {
+        podExitsWith3And0: { target: 'failureIgnored', meta: { answer: 'retry after 40 s' } },
+        podFails: { target: 'backoffLimitExceeded', meta: { answer: 'no retry' } },
+      },
     },
+    failureIgnored: { on: { podSucceeds: 'complete' } },
     complete: {},
     backoffLimitExceeded: {},
     failedNoneRunning: {},
@@ -32,7 +37,9 @@ export const machine = createMachine({
   },
 })
 
-/** Each pod runs until the test writes its exit code to a file. */
+/** A container runs until the test writes its exit code to a file. */
+const COMMAND = `[sh, -c, 'until [ -s /tmp/code ]; do sleep 4; done; exit $(cat /tmp/code)']`
+/** A fatal exit code matches both rules, so their order matters. */
 const JOB = `
 apiVersion: batch/v1
 kind: Job
@@ -42,35 +49,38 @@ spec:
   parallelism: 2
   backoffLimit: 2
   podFailurePolicy:
-    rules: [{ action: FailJob, onExitCodes: { operator: In, values: [42] } }]
+    rules:
+      - { action: FailJob, onExitCodes: { operator: In, values: [42, 44] } }
+      - { action: Ignore, onExitCodes: { operator: NotIn, values: [1, 43] } }
   template:
     spec:
       restartPolicy: Never
       terminationGracePeriodSeconds: 2
       containers:
-        - name: work
-          image: busybox:1.37
-          command: [sh, -c, 'until [ -s /tmp/code ]; do sleep 2; done; exit $(cat /tmp/code)']`
+        - { name: first, image: 'busybox:1.37', command: ${COMMAND} }
+        - { name: last, image: 'busybox:1.37', command: ${COMMAND} }`
 
 const listUnfinishedPods = (c: Cluster) =>
   c.get('pods', 'default').filter(({ status }) => status?.phase !== 'Succeeded' && status?.phase !== 'Failed')
 
-/** Makes a running pod exit, and returns its name. */
-function exitPod(c: Cluster, code: number): string {
+/** Makes the two containers of a running pod exit with these codes, and returns the pod's name. */
+function exitPod(c: Cluster, first: number, last: number): string {
   const name = listUnfinishedPods(c)[0]?.metadata.name ?? ''
-  c.exec(name, ['sh', '-c', `echo ${code} > /tmp/code`])
+  c.kubectl(`exec ${name} -c first -- sh -c 'echo ${first} > /tmp/code'`)
+  c.kubectl(`exec ${name} -c last -- sh -c 'echo ${last} > /tmp/code'`)
   return name
 }
 
 /** Fails the only running pod, and answers with the time from its end to the creation of the next one. */
-function failPod(c: Cluster): string {
-  const name = exitPod(c, 1)
+function failPod(c: Cluster, first: number, last: number): string {
+  const name = exitPod(c, first, last)
   const findRetry = () => listUnfinishedPods(c).find(({ metadata }) => metadata.name !== name)
   c.runUntil(() => findRetry() !== undefined || c.job('work').finished)
   const createdAt = findRetry()?.metadata.creationTimestamp
   if (createdAt === undefined) return 'no retry'
-  const failedAt = c.pod(name).object?.status?.containerStatuses?.[0]?.state?.terminated?.finishedAt ?? ''
-  const seconds = (Date.parse(createdAt) - Date.parse(failedAt)) / 1000
+  const statuses = c.pod(name).object?.status?.containerStatuses ?? []
+  const failedAt = Math.max(...statuses.map(({ state }) => Date.parse(state?.terminated?.finishedAt ?? '')))
+  const seconds = (Date.parse(createdAt) - failedAt) / 1000
   // Timestamps have whole seconds, so a delay may appear one second longer.
   return `retry after ${seconds - (seconds % 2)} s`
 }
@@ -97,12 +107,14 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     return cluster
   },
   events: {
-    podSucceeds: (c) => exitPod(c, 0),
-    podFails: failPod,
-    podExitsWithFatalCode: (c) => exitPod(c, 42),
+    podSucceeds: (c) => exitPod(c, 0, 0),
+    podFails: (c) => failPod(c, 1, 43),
+    podExitsWith3And0: (c) => failPod(c, 3, 0),
+    podExitsWith42And1: (c) => exitPod(c, 42, 1),
+    podExitsWith1And44: (c) => exitPod(c, 1, 44),
     podFailsWithNoRetries(c) {
       c.kubectl.patch('job/work', { spec: { backoffLimit: 0 } })
-      exitPod(c, 1)
+      exitPod(c, 0, 1)
     },
     suspend: (c) => c.kubectl.patch('job/work', { spec: { suspend: true } }),
     resume: (c) => c.kubectl.patch('job/work', { spec: { suspend: false } }),
@@ -114,6 +126,7 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     twoDoneOneRunning: has({ active: 1, succeeded: 2, failed: 0 }),
     firstRetry: has({ active: 1, succeeded: 2, failed: 1 }),
     secondRetry: has({ active: 1, succeeded: 2, failed: 2 }),
+    failureIgnored: has({ active: 1, succeeded: 2, failed: 2 }),
     complete: has({ active: 0, succeeded: 3, failed: 2, reason: 'CompletionsReached' }),
     backoffLimitExceeded: has({ active: 0, succeeded: 2, failed: 3, reason: 'BackoffLimitExceeded' }),
     failedNoneRunning: has({ active: 0, succeeded: 0, failed: 2, reason: 'PodFailurePolicy' }),

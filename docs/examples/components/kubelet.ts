@@ -11,7 +11,7 @@ export const machine = createMachine({
     absent: {
       on: {
         create: 'starting',
-        failWithNeverPolicy: 'failed',
+        failOneOfThreeWithNeverPolicy: 'failed',
         succeedWithOnFailurePolicy: 'succeeded',
         failWithOnFailurePolicy: 'restarted',
         terminateWithOnFailurePolicy: 'restarted',
@@ -25,11 +25,17 @@ export const machine = createMachine({
     ready: {
       on: {
         failLivenessTwice: { meta: { answer: 'no effect' } },
-        failLivenessThreeTimes: { target: 'starting', meta: { answer: 'restarted' } },
+        failLivenessThreeTimes: { target: 'startingAgain', meta: { answer: 'restarted' } },
         failReadinessTwice: { meta: { answer: 'no effect' } },
         failReadinessThreeTimes: { target: 'ready', meta: { answer: 'briefly unready' } },
         delete: 'runningPreStop',
         deleteWithShortGrace: 'preStopCutShort',
+      },
+    },
+    startingAgain: {
+      on: {
+        failFirstTwoProbes: { target: 'ready', meta: { answer: 'no restart' } },
+        failFirstThreeProbes: { target: 'startingAgain', meta: { answer: 'restarted' } },
       },
     },
     runningPreStop: { after: { 8000: 'gotSigterm' } },
@@ -42,13 +48,15 @@ export const machine = createMachine({
 })
 
 const shell = (script: string) => ['sh', '-c', script]
-function create(c: Cluster, container: object, fields: object) {
-  const spec = { containers: [{ name: 'web', image: 'busybox:1.36', ...container }], ...fields }
-  c.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec })
+function create(c: Cluster, templates: object[], fields: object) {
+  const containers = templates.map((template, index) => ({ name: `web-${index}`, image: 'busybox:1.36', ...template }))
+  c.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec: { containers, ...fields } })
 }
-/** The container runs so long that a back-off which counted from its start would be visibly too short. */
-const createExiting = (restartPolicy: string, exitCode: number) => (c: Cluster) =>
-  create(c, { command: shell(`sleep 20; exit ${exitCode}`) }, { restartPolicy })
+/** The containers exit in turn. They run so long that a back-off which counted from the start would be too short. */
+function createExiting(restartPolicy: string, ...exitCodes: number[]) {
+  const containers = exitCodes.map((code, index) => ({ command: shell(`sleep ${20 + 5 * index}; exit ${code}`) }))
+  return (c: Cluster) => create(c, containers, { restartPolicy })
+}
 
 /** Each run of this probe takes its exit code from the first line of a file, and removes that line. */
 const createProbe = (file: string) => ({
@@ -64,8 +72,14 @@ const CONTAINER = {
 }
 
 const exec = (c: Cluster, script: string) => c.kubectl(`exec web -- sh -c '${script}'`)
-const readStatus = (c: Cluster) => c.pod('web').object?.status?.containerStatuses?.[0]
+const listStatuses = (c: Cluster) => c.pod('web').object?.status?.containerStatuses ?? []
+const readStatus = (c: Cluster) => listStatuses(c).at(0)
+const readExitCodes = (c: Cluster) =>
+  listStatuses(c)
+    .map(({ state }) => state?.terminated?.exitCode)
+    .join()
 const isRunning = (c: Cluster) => readStatus(c)?.state?.running !== undefined
+const isStarting = (c: Cluster) => isRunning(c) && readStatus(c)?.started === false && !c.pod('web').ready
 const isTerminating = (c: Cluster) => isRunning(c) && c.pod('web').object?.metadata.deletionTimestamp !== undefined
 const readReady = (c: Cluster) => c.pod('web').object?.status?.conditions?.find(({ type }) => type === 'Ready')
 
@@ -78,6 +92,18 @@ const probe = (kind: string, codes: string) => (c: Cluster) => {
   if (c.pod('web').restarts > restarts || !isRunning(c)) return 'restarted'
   exec(c, `rm /tmp/${kind}`)
   return readReady(c)?.lastTransitionTime === since ? 'no effect' : 'briefly unready'
+}
+
+/** Passes the startup probe of a new container, and sets the first exit codes of both other probes. */
+const probeFromStart = (codes: string) => (c: Cluster) => {
+  const restarts = c.pod('web').restarts
+  const hasRestarted = () => c.pod('web').restarts > restarts || !isRunning(c)
+  exec(c, `printf "%s\\n" ${codes} > /tmp/liveness; cp /tmp/liveness /tmp/readiness; touch /tmp/started`)
+  c.runUntil(() => c.pod('web').ready || hasRestarted())
+  const hasFailuresLeft = c.kubectl.attempt('exec web -- test -s /tmp/readiness').exitCode === 0
+  if (hasFailuresLeft) return 'ready or restarted too early'
+  c.run('12s')
+  return hasRestarted() ? 'restarted' : 'no restart'
 }
 
 /** Waits for four more restarts, and returns how long the container was down before each. */
@@ -97,29 +123,33 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
   machine,
   setup: () => createCluster({ nodes: 1, ...clusterOptions }),
   events: {
-    failWithNeverPolicy: createExiting('Never', 2),
+    failOneOfThreeWithNeverPolicy: createExiting('Never', 0, 2, 0),
     succeedWithOnFailurePolicy: createExiting('OnFailure', 0),
     failWithOnFailurePolicy: createExiting('OnFailure', 1),
     terminateWithOnFailurePolicy: createExiting('OnFailure', 143),
     succeedWithAlwaysPolicy: createExiting('Always', 0),
     backOff: measureBackOff,
-    create: (c) => create(c, CONTAINER, { terminationGracePeriodSeconds: 20 }),
+    create: (c) => create(c, [CONTAINER], { terminationGracePeriodSeconds: 20 }),
     passStartupProbe: (c) => exec(c, 'touch /tmp/started'),
     // A success in between must reset the count.
     failLivenessTwice: probe('liveness', '1 2 0 1 2'),
     failReadinessTwice: probe('readiness', '1 2 0 1 2'),
     failLivenessThreeTimes: probe('liveness', '1 2 42'),
     failReadinessThreeTimes: probe('readiness', '1 2 42'),
+    // No success lies between these failures and those of the previous container, which must not count.
+    failFirstTwoProbes: probeFromStart('1 2'),
+    failFirstThreeProbes: probeFromStart('1 2 42'),
     delete: (c) => c.kubectl('delete pod web --wait=false'),
     deleteWithShortGrace: (c) => c.kubectl('delete pod web --wait=false --grace-period=2'),
     exit: (c) => exec(c, 'touch /tmp/exit'),
   },
   states: {
     absent: (c) => !c.exists('pods', 'web'),
-    failed: (c) => c.pod('web').phase === 'Failed' && c.pod('web').restarts === 0,
+    failed: (c) => c.pod('web').phase === 'Failed' && c.pod('web').restarts === 0 && readExitCodes(c) === '0,2,0',
     succeeded: (c) => c.pod('web').phase === 'Succeeded' && c.pod('web').restarts === 0,
     restarted: (c) => c.pod('web').phase === 'Running' && c.pod('web').restarts > 0,
-    starting: (c) => isRunning(c) && readStatus(c)?.started === false && !c.pod('web').ready,
+    starting: isStarting,
+    startingAgain: isStarting,
     ready: (c) => c.pod('web').ready,
     runningPreStop: (c) => isTerminating(c) && !c.logs('web').includes('SIGTERM'),
     preStopCutShort: isTerminating,

@@ -18,6 +18,7 @@ export const machine = createMachine({
         stopRuntime: 'taintedNotReady',
         partitionAllNodes: 'evictionsSuspended',
         addUntoleratedTaint: { target: 'podDeleted', meta: { answer: 'evicted at once' } },
+        addTwoTaints: { target: 'podDeleted', meta: { answer: 'shorter toleration counts' } },
       },
     },
     taintedUnschedulable: { on: { uncordon: 'ready' } },
@@ -26,7 +27,13 @@ export const machine = createMachine({
       after: { 300000: 'podTerminating' },
       on: { repair: 'evictionCancelled', partitionAllNodes: 'evictionsSuspended' },
     },
-    taintedNotReady: { after: { 300000: 'podTerminating' }, on: { repair: 'evictionCancelled' } },
+    taintedNotReady: {
+      after: { 300000: 'podTerminating' },
+      on: {
+        repair: 'evictionCancelled',
+        addUntoleratedTaint: { target: 'podTerminating', meta: { answer: 'evicted at once' } },
+      },
+    },
     evictionsSuspended: { on: { repair: 'ready' } },
     evictionCancelled: {},
     podTerminating: { on: { repair: 'podDeleted' } },
@@ -48,8 +55,28 @@ const NEAR_MISSES = [
 ]
 const EXACT_MATCHES = [
   { key: 'maintenance', value: 'now', effect: 'NoExecute' },
+  { key: 'upgrade', operator: 'Exists' },
   { key: 'node.kubernetes.io/unreachable', operator: 'Exists' },
   { key: 'node.kubernetes.io/not-ready', operator: 'Exists' },
+]
+const tolerate = (key: string, tolerationSeconds?: number) => ({
+  key,
+  operator: 'Exists',
+  effect: 'NoExecute',
+  tolerationSeconds,
+})
+/** Pods on a node with the taints `maintenance` and `upgrade`, and the seconds after which each is evicted. */
+const EVICTIONS = [
+  { pod: 'only-first', seconds: 0, tolerations: [tolerate('maintenance')] },
+  { pod: 'only-last', seconds: 0, tolerations: [tolerate('upgrade')] },
+  { pod: 'first-shorter', seconds: 5, tolerations: [tolerate('maintenance', 5), tolerate('upgrade', 20)] },
+  { pod: 'last-shorter', seconds: 10, tolerations: [tolerate('maintenance', 20), tolerate('upgrade', 10)] },
+  {
+    pod: 'last-limited',
+    seconds: 15,
+    tolerations: [tolerate('other', 1), tolerate('maintenance'), tolerate('upgrade', 15)],
+  },
+  { pod: 'first-limited', seconds: 20, tolerations: [tolerate('maintenance', 20), tolerate('upgrade')] },
 ]
 
 const readReady = (c: Cluster) => c.node('node-1').object?.status?.conditions?.find(({ type }) => type === 'Ready')
@@ -61,6 +88,19 @@ function hasNode(c: Cluster, status: string, ...expected: string[]): boolean {
   const taints = c.node('node-1').object?.spec?.taints ?? []
   const actual = taints.map(({ key, effect }) => `${key.replace('node.kubernetes.io/', '')}:${effect}`)
   return isUntouched(c, 'web') && readReady(c)?.status === status && actual.sort().join() === expected.join()
+}
+
+/** Adds both taints at once, and answers with the first pod that is not evicted on time. */
+function addTwoTaints(c: Cluster): string {
+  for (const { pod, tolerations } of EVICTIONS) c.apply(createPod(pod, tolerations))
+  c.kubectl('taint node node-1 maintenance=now:NoExecute upgrade:NoExecute')
+  c.run('500ms')
+  for (let elapsed = 0; elapsed <= 20; elapsed++) {
+    const wrong = EVICTIONS.find(({ pod, seconds }) => isUntouched(c, pod) !== elapsed < seconds)
+    if (wrong !== undefined) return `${wrong.pod} is not evicted after ${wrong.seconds} s`
+    c.run('1s')
+  }
+  return 'shorter toleration counts'
 }
 
 export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<typeof machine, Cluster> => ({
@@ -80,6 +120,7 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
       c.run('500ms')
       return isUntouched(c, 'web') ? 'not evicted' : 'evicted at once'
     },
+    addTwoTaints,
     stopRuntime: (c) => c.faults.stop('containerd/node-1'),
     partitionNode: (c) => c.faults.partition('node-1', '*'),
     partitionAllNodes: (c) => ['node-1', 'node-2'].forEach((node) => c.faults.partition(node, '*')),

@@ -1,5 +1,5 @@
 /**
- * What the scheduler promises about one node with 3 CPUs and 3 GiB. An event that begins with `try` creates a pod,
+ * What the scheduler promises about one node with 5 CPUs and 5 GiB. An event that begins with `try` creates a pod,
  * answers with the scheduler's decision, and deletes the pod again.
  */
 import { type Cluster, type ClusterOptions, createCluster, getObjectCondition } from 'kube-orrery'
@@ -8,21 +8,23 @@ import { createMachine } from 'xstate'
 
 export const machine = createMachine({
   id: 'scheduler',
-  description: 'The node has 3 CPUs and 3 GiB. The two pods have 1 CPU and 1 GiB each, and the priorities 1 and 2.',
+  description:
+    'The node has 5 CPUs and 5 GiB. Four pods of different ages have 1 CPU and 1 GiB each, and the priorities 1, 1, 1 and 2.',
   initial: 'empty',
   states: {
-    empty: { on: { createGated: 'gated', taint: 'tainted', addTwoPods: 'oneThirdFree' } },
+    empty: { on: { createGated: 'gated', addTwoTaints: 'tainted', addFourPods: 'oneFifthFree' } },
     gated: { on: { removeFirstGate: 'stillGated' } },
     stillGated: { on: { removeLastGate: 'bound' } },
     tainted: {
       on: {
-        tryToleration: { meta: { answer: 'bound' } },
-        tryOtherToleration: { meta: { answer: 'untolerated taint' } },
+        tryToleratingBoth: { meta: { answer: 'bound' } },
+        tryToleratingFirst: { meta: { answer: 'untolerated taint' } },
+        tryToleratingLast: { meta: { answer: 'untolerated taint' } },
         create: 'repelled',
       },
     },
     repelled: { on: { untaint: 'bound' } },
-    oneThirdFree: {
+    oneFifthFree: {
       on: {
         tryExactFit: { meta: { answer: 'bound' } },
         tryTooMuchMemory: { meta: { answer: 'Insufficient memory' } },
@@ -30,21 +32,22 @@ export const machine = createMachine({
         tryTooLargeToPreempt: { meta: { answer: 'Insufficient cpu' } },
         tryNonPreempting: { meta: { answer: 'Insufficient cpu' } },
         createWithLowestPriority: 'waitingForRoom',
-        preemptForCpu: 'evictingLowestPod',
-        preemptForMemory: 'evictingLowestPod',
+        preemptForCpu: 'evictingNewestLowPod',
+        preemptForMemory: 'evictingNewestLowPod',
       },
     },
-    waitingForRoom: { on: { lowestPodEnds: 'bound' } },
-    evictingLowestPod: { on: { tryExactFit: { meta: { answer: 'Insufficient cpu' } }, lowestPodEnds: 'bound' } },
+    waitingForRoom: { on: { lowPodEnds: 'bound' } },
+    evictingNewestLowPod: { on: { tryExactFit: { meta: { answer: 'Insufficient cpu' } }, lowPodEnds: 'bound' } },
     bound: {},
   },
 })
 
 const NODE = 'node-1'
-const ONE_THIRD = { cpu: '1', memory: '1Gi' }
-const TOLERATION = { key: 'team', value: 'red', effect: 'NoSchedule' }
+const ONE_FIFTH = { cpu: '1', memory: '1Gi' }
+const TEAM = { key: 'team', value: 'red', effect: 'NoSchedule' }
+const TIER = { key: 'tier', value: 'gold', effect: 'NoSchedule' }
 const NEAR_MISSES = [{ key: 'zone' }, { value: 'blue' }, { effect: 'NoExecute' }].map((change) => ({
-  ...TOLERATION,
+  ...TEAM,
   ...change,
 }))
 
@@ -83,19 +86,21 @@ function tryPod(c: Cluster, requests: Record<string, string>, spec: object = {})
 /** Returns a condition on the decisions about the named pods. */
 const has = (expected: Record<string, string>) => (c: Cluster) =>
   Object.entries(expected).every(([name, decision]) => readDecision(c, name) === decision)
+const SURVIVORS = { 'low-a': 'bound', 'low-c': 'bound', higher: 'bound' }
 
 export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<typeof machine, Cluster> => ({
   machine,
   // The kubelet keeps 100 MiB of the capacity for its eviction threshold.
-  setup: () => createCluster({ nodes: 1, capacity: { cpu: '3', memory: '3172Mi' }, ...clusterOptions }),
+  setup: () => createCluster({ nodes: 1, capacity: { cpu: '5', memory: '5220Mi' }, ...clusterOptions }),
   events: {
-    tryExactFit: (c) => tryPod(c, ONE_THIRD),
+    tryExactFit: (c) => tryPod(c, ONE_FIFTH),
     tryTooMuchMemory: (c) => tryPod(c, { memory: '1025Mi' }),
     tryTooMuchCpu: (c) => tryPod(c, { cpu: '1001m' }),
-    tryTooLargeToPreempt: (c) => tryPod(c, { cpu: '3' }, { priorityClassName: 'p2' }),
+    tryTooLargeToPreempt: (c) => tryPod(c, { cpu: '5' }, { priorityClassName: 'p2' }),
     tryNonPreempting: (c) => tryPod(c, { cpu: '2' }, { priorityClassName: 'p4' }),
-    tryToleration: (c) => tryPod(c, {}, { tolerations: [...NEAR_MISSES, TOLERATION] }),
-    tryOtherToleration: (c) => tryPod(c, {}, { tolerations: NEAR_MISSES }),
+    tryToleratingBoth: (c) => tryPod(c, {}, { tolerations: [TIER, ...NEAR_MISSES, TEAM] }),
+    tryToleratingFirst: (c) => tryPod(c, {}, { tolerations: [TEAM] }),
+    tryToleratingLast: (c) => tryPod(c, {}, { tolerations: [...NEAR_MISSES, TIER] }),
     create: (c) => createPod(c, 'web', {}),
     createGated: (c) => createPod(c, 'web', {}, { schedulingGates: [{ name: 'first' }, { name: 'last' }] }),
     createWithLowestPriority: (c) => createPod(c, 'web', { cpu: '2' }, { priorityClassName: 'p1' }),
@@ -103,15 +108,18 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     preemptForMemory: (c) => createPod(c, 'web', { cpu: '1', memory: '2Gi' }, { priorityClassName: 'p2' }),
     removeFirstGate: removeGate,
     removeLastGate: removeGate,
-    taint: (c) => c.kubectl(`taint node ${NODE} team=red:NoSchedule`),
-    untaint: (c) => c.kubectl(`taint node ${NODE} team-`),
-    addTwoPods(c) {
+    addTwoTaints: (c) => c.kubectl(`taint node ${NODE} team=red:NoSchedule tier=gold:NoSchedule`),
+    untaint: (c) => c.kubectl(`taint node ${NODE} team- tier-`),
+    addFourPods(c) {
       for (const value of [1, 2, 3]) c.kubectl(`create priorityclass p${value} --value=${value}`)
       c.kubectl('create priorityclass p4 --value=4 --preemption-policy=Never')
-      createPod(c, 'lowest', ONE_THIRD, { priorityClassName: 'p1' })
-      createPod(c, 'higher', ONE_THIRD, { priorityClassName: 'p2' })
+      // The right victim, low-b, is neither the first nor the last of all pods, by name or by age.
+      for (const name of ['low-a', 'low-c', 'low-b', 'higher']) {
+        createPod(c, name, ONE_FIFTH, { priorityClassName: name === 'higher' ? 'p2' : 'p1' })
+        c.run('2s')
+      }
     },
-    lowestPodEnds: (c) => endPod(c, 'lowest'),
+    lowPodEnds: (c) => endPod(c, 'low-b'),
   },
   states: {
     empty: (c) => c.get('pods', 'default').length === 0,
@@ -119,9 +127,9 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     stillGated: (c) => has({ web: 'SchedulingGated' })(c) && c.pod('web').object?.spec.schedulingGates?.length === 1,
     tainted: (c) => c.node(NODE).object?.spec?.taints?.some(({ key }) => key === 'team'),
     repelled: has({ web: 'untolerated taint' }),
-    oneThirdFree: has({ lowest: 'bound', higher: 'bound' }),
-    waitingForRoom: has({ web: 'Insufficient cpu', lowest: 'bound', higher: 'bound' }),
-    evictingLowestPod: has({ web: 'nominated', lowest: 'evicted', higher: 'bound' }),
+    oneFifthFree: has({ ...SURVIVORS, 'low-b': 'bound' }),
+    waitingForRoom: has({ ...SURVIVORS, 'low-b': 'bound', web: 'Insufficient cpu' }),
+    evictingNewestLowPod: has({ ...SURVIVORS, 'low-b': 'evicted', web: 'nominated' }),
     bound: has({ web: 'bound' }),
   },
   always: { 'the pod of priority 2 is never evicted': (c) => readDecision(c, 'higher') !== 'evicted' },

@@ -5,26 +5,36 @@ import { createMachine } from 'xstate'
 
 export const machine = createMachine({
   id: 'stateful-set',
-  description: 'An answer lists the pods that are added and removed, in their order.',
+  description:
+    'An answer lists the pods that are added and removed, in their order. A partition counts from the first ordinal.',
   initial: 'absent',
   states: {
-    absent: { on: { create: { target: 'threePods', meta: { answer: 'add db-0, add db-1, add db-2' } } } },
-    threePods: {
+    absent: {
       on: {
-        deletePod1: { target: 'threePods', meta: { answer: 'remove db-1, add db-1' } },
-        updateWithPartition1: {
-          target: 'pod0StillOld',
-          meta: { answer: 'remove db-2, add db-2, remove db-1, add db-1' },
-        },
-        scaleTo1: { target: 'onePodThreeClaims', meta: { answer: 'remove db-2, remove db-1' } },
-        scaleTo1DeletingClaims: { target: 'onePodOneClaim', meta: { answer: 'remove db-2, remove db-1' } },
-        failPod0AndScaleTo1: 'scalingWaits',
+        create: { target: 'threePodsFrom0', meta: { answer: 'add db-0, add db-1, add db-2' } },
+        // As text, db-10 would sort before the other two.
+        createFromOrdinal8: { target: 'threePods', meta: { answer: 'add db-8, add db-9, add db-10' } },
       },
     },
-    pod0StillOld: { on: { setPartition0: { target: 'allUpdated', meta: { answer: 'remove db-0, add db-0' } } } },
+    threePodsFrom0: {},
+    threePods: {
+      on: {
+        deletePod9: { target: 'threePods', meta: { answer: 'remove db-9, add db-9' } },
+        updateWithPartition1: {
+          target: 'pod8StillOld',
+          meta: { answer: 'remove db-10, add db-10, remove db-9, add db-9' },
+        },
+        scaleTo1: { target: 'onePodThreeClaims', meta: { answer: 'remove db-10, remove db-9' } },
+        scaleTo1DeletingClaims: { target: 'onePodOneClaim', meta: { answer: 'remove db-10, remove db-9' } },
+        failPod8AndScaleTo1: 'scalingWaits',
+      },
+    },
+    pod8StillOld: { on: { setPartition0: { target: 'allUpdated', meta: { answer: 'remove db-8, add db-8' } } } },
     allUpdated: { on: { delete: 'noPodsThreeClaims' } },
-    scalingWaits: { on: { repairPod0: { target: 'onePodThreeClaims', meta: { answer: 'remove db-2, remove db-1' } } } },
-    onePodThreeClaims: { on: { scaleTo3: { target: 'threePods', meta: { answer: 'add db-1, add db-2' } } } },
+    scalingWaits: {
+      on: { repairPod8: { target: 'onePodThreeClaims', meta: { answer: 'remove db-10, remove db-9' } } },
+    },
+    onePodThreeClaims: { on: { scaleTo3: { target: 'threePods', meta: { answer: 'add db-9, add db-10' } } } },
     onePodOneClaim: {},
     noPodsThreeClaims: {},
   },
@@ -87,37 +97,41 @@ function isReplica(c: Cluster, ordinal: number, version: string): boolean {
 }
 
 /** Returns a condition on the versions of the pods and the number of claims. A claim with an owner would go with it. */
-const has = (versions: string[], claimCount: number) => (c: Cluster) =>
-  listPods(c).length === versions.length &&
-  versions.every((version, ordinal) => isReplica(c, ordinal, version)) &&
-  listClaims(c).length === claimCount &&
-  listClaims(c).every(({ metadata }) => !metadata.ownerReferences?.length)
+const has =
+  (versions: string[], claimCount: number, start = 8) =>
+  (c: Cluster) =>
+    listPods(c).length === versions.length &&
+    versions.every((version, index) => isReplica(c, start + index, version)) &&
+    listClaims(c).length === claimCount &&
+    listClaims(c).every(({ metadata }) => !metadata.ownerReferences?.length)
 
 export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<typeof machine, Cluster> => ({
   machine,
   setup: () => createCluster({ nodes: 1, ...clusterOptions }),
   events: {
     create: recordOrder((c) => c.apply(STATEFUL_SET)),
-    deletePod1: recordOrder((c) => c.kubectl('delete pod db-1 --wait=false')),
+    createFromOrdinal8: recordOrder((c) => c.apply(`${STATEFUL_SET}\n  ordinals: { start: 8 }`)),
+    deletePod9: recordOrder((c) => c.kubectl('delete pod db-9 --wait=false')),
     updateWithPartition1: recordOrder(patch({ ...withPartition(1), ...NEW_TEMPLATE })),
     setPartition0: recordOrder(patch(withPartition(0))),
     scaleTo1: recordOrder(patch({ replicas: 1 })),
     scaleTo3: recordOrder(patch({ replicas: 3 })),
     scaleTo1DeletingClaims: recordOrder(patch({ replicas: 1, ...DELETE_CLAIMS })),
-    failPod0AndScaleTo1(c) {
-      c.exec('db-0', 'touch /tmp/failed')
+    failPod8AndScaleTo1(c) {
+      c.exec('db-8', 'touch /tmp/failed')
       c.runUntil(() => c.statefulSet('db').readyReplicas === 2)
       c.kubectl.scale('statefulset/db', 1)
     },
-    repairPod0: recordOrder((c) => c.exec('db-0', 'rm /tmp/failed')),
+    repairPod8: recordOrder((c) => c.exec('db-8', 'rm /tmp/failed')),
     delete: (c) => c.kubectl('delete statefulset db'),
   },
   states: {
     absent: has([], 0),
+    threePodsFrom0: has(['old', 'old', 'old'], 3, 0),
     threePods: has(['old', 'old', 'old'], 3),
-    pod0StillOld: has(['old', 'new', 'new'], 3),
+    pod8StillOld: has(['old', 'new', 'new'], 3),
     allUpdated: has(['new', 'new', 'new'], 3),
-    scalingWaits: (c) => has(['old', 'old', 'old'], 3)(c) && !c.pod('db-0').ready,
+    scalingWaits: (c) => has(['old', 'old', 'old'], 3)(c) && !c.pod('db-8').ready,
     onePodThreeClaims: has(['old'], 3),
     onePodOneClaim: has(['old'], 1),
     noPodsThreeClaims: has([], 3),
