@@ -96,7 +96,7 @@ function addTwoTaints(c: Cluster): string {
   c.kubectl('taint node node-1 maintenance=now:NoExecute upgrade:NoExecute')
   c.run('500ms')
   for (let elapsed = 0; elapsed <= 20; elapsed++) {
-    const wrong = EVICTIONS.find(({ pod, seconds }) => isUntouched(c, pod) !== elapsed < seconds)
+    const wrong = EVICTIONS.find(({ pod, seconds }) => (elapsed < seconds ? !isUntouched(c, pod) : isUntouched(c, pod)))
     if (wrong !== undefined) return `${wrong.pod} is not evicted after ${wrong.seconds} s`
     c.run('1s')
   }

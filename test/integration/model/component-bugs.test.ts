@@ -20,7 +20,8 @@ function distortInput<C, E = object>(
   distort: (context: C, event: E) => { context?: C; event?: E },
 ): AnyStateMachine {
   const machine = builtInMachines.find((candidate) => candidate.id === id) as AnyStateMachine
-  const { kind, run }: CompilableAction = machine.implementations.actions[name].compilable
+  const original = machine.implementations.actions[name] as unknown as { compilable: CompilableAction }
+  const { kind, run } = original.compilable
   const createAction = createActionHelpers()[kind] as (handler: CompilableAction['run']) => never
   const action = createAction((context, event, delivery) => {
     const input = { context, event, ...distort(context, event) }
