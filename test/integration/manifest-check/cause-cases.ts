@@ -274,7 +274,13 @@ export const CAUSE_CASES: readonly CauseCase[] = [
     'disabled-volume',
     'error',
     'deploy',
-    [web({}, { volumes: [{ name: 'v', gitRepo: { repository: 'a' } }] })],
+    [
+      web(
+        {},
+        { volumes: [{ name: 'v', gitRepo: { repository: 'a' } }] },
+        { volumeMounts: [{ name: 'v', mountPath: '/v' }] },
+      ),
+    ],
     [web()],
   ],
   ['image-pull', 'error', 'deploy', [withContainer({ image: 'registry.invalid/web' })], [web()]],

@@ -1,5 +1,7 @@
 /** Decides whether a pod uses an object, such as a ConfigMap, or is selected by one, such as a Service. */
+
 import { matchesLabelSelector } from '#api/selectors/selector'
+import { listUsedVolumes } from '#api/storage/used-volumes'
 import { dropNulls, listContainers, selectsPod } from '#cluster-core/queries/pod-templates'
 import { getVolumeSourceKeys, listEnvConfigMapAndSecretKeys } from '#node/kubelet/pod/references'
 import type { NetworkPolicyObject } from '#protocol/cni'
@@ -8,9 +10,10 @@ import type { ApiObject, HorizontalPodAutoscaler, Pod, PodDisruptionBudget, Serv
 type UsagePredicate = (object: ApiObject, pod: Pod) => boolean | undefined
 
 const isReadByPod: UsagePredicate = ({ kind, metadata }, pod) =>
-  [...getVolumeSourceKeys(pod), ...listContainers(pod.spec).flatMap(listEnvConfigMapAndSecretKeys)].includes(
-    `${kind.toLowerCase()}s/${metadata.name}`,
-  )
+  [
+    ...getVolumeSourceKeys(listUsedVolumes(pod.spec)),
+    ...listContainers(pod.spec).flatMap(listEnvConfigMapAndSecretKeys),
+  ].includes(`${kind.toLowerCase()}s/${metadata.name}`)
 
 const POD_USAGE_BY_KIND: Readonly<Record<string, UsagePredicate>> = {
   ConfigMap: isReadByPod,
