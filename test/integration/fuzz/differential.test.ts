@@ -176,7 +176,10 @@ test.each([
 ] as const)('in %s a pod with a gitRepo volume is %s', (kubernetesVersion, phase) => {
   const client = new Client(createCluster({ nodes: 1, kubernetesVersion }))
   client.advance(10_000)
-  const spec = { containers: [{ name: 'a', image: 'nginx' }], volumes: [{ name: 'a', gitRepo: { repository: 'a' } }] }
+  const spec = {
+    containers: [{ name: 'a', image: 'nginx', volumeMounts: [{ name: 'a', mountPath: '/a' }] }],
+    volumes: [{ name: 'a', gitRepo: { repository: 'a' } }],
+  }
   client.send({ method: 'POST', path: `${CORE}/pods`, body: { metadata: { name: 'a' }, spec } })
   client.advance(20_000)
   expect(client.cluster.object('pods', 'a')?.status?.phase).toBe(phase)

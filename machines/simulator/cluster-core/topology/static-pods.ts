@@ -19,7 +19,7 @@ import {
   getVolumeSourceKeys,
   listEnvConfigMapAndSecretKeys,
 } from '#node/kubelet/pod/references'
-import { listPodTokenProjections } from '#node/kubelet/pod/tokens'
+import { listTokenProjections } from '#node/kubelet/pod/tokens'
 import { kubeletActor } from '#protocol/kubelet'
 import { type ApiObject, objectKey, type Pod } from '#protocol/objects'
 import { getMirroredUid, POD_SOURCE_ANNOTATION, type StaticPodManifestChanged } from '#protocol/static-pods'
@@ -87,9 +87,9 @@ function detectApiReferences(pod: Pod, features: Features): readonly SimulationG
   const { containers, initContainers = [], volumes = [], resourceClaims = [], serviceAccountName } = pod.spec
   const references = [
     ...[...initContainers, ...containers].flatMap(listEnvConfigMapAndSecretKeys),
-    ...getVolumeSourceKeys(pod),
+    ...getVolumeSourceKeys(volumes),
     ...getImagePullSecretKeys(pod),
-    ...listPodTokenProjections(pod),
+    ...volumes.flatMap(listTokenProjections),
     ...volumes.filter((volume) => volume.persistentVolumeClaim ?? volume.ephemeral ?? volume.csi),
     ...resourceClaims,
   ]
