@@ -48,6 +48,7 @@ export const apiRequestMachine = setup({
           mayMatchWebhooks(input.cache, input.request) || mayMatchMutatingPolicies(input.cache, input.request),
         converter: findConversionWebhook(input.cache, input.request.resource),
         stored: undefined,
+        convertedCurrent: undefined,
         convertedValue: undefined,
         webhookProgress: NO_WEBHOOK_CALLS,
         webhookWarnings: [],

@@ -72,7 +72,7 @@ export interface WriteRequestContext extends WriteRequestInput {
   /** `current` as it was read from etcd, before conversion. */
   readonly stored: ApiObject | undefined
   /** The last `current` that has been brought into the requested version. */
-  readonly convertedCurrent?: ApiObject
+  readonly convertedCurrent: ApiObject | undefined
   readonly convertedValue: ApiObject | undefined
   readonly webhookProgress: WebhookProgress
   readonly webhookWarnings: readonly string[]
