@@ -47,6 +47,9 @@ export function recordContainerSimulationGap(
 
 type Container = Pick<ContainerInput, 'config' | 'network'> & { readonly program: ContainerProgram }
 
+/** What the kubelet makes of a byte that is not UTF-8 in a Secret's value. */
+const REPLACEMENT_CHARACTER = '\ufffd'
+
 /** Lists the assumptions that are known when the container starts. */
 export function listStartupGaps(container: Container & UnknownAddresses): readonly ContainerSimulationGap[] {
   const { origin, annotations, metadata, image, command = [], args = [] } = container.config
@@ -66,6 +69,10 @@ export function listStartupGaps(container: Container & UnknownAddresses): readon
       detail: `stress, whose ${uncounted.join(' and ')} usage is not fully counted`,
     })
   if (origin?.needsNonRootImage && behaviour.user === undefined) gaps.push({ feature: 'image-user', detail: image })
+  // Whether such a container starts depends on the versions of the kubelet and the runtime (kubernetes#139132).
+  for (const { key, value } of container.config.envs)
+    if (value.includes(REPLACEMENT_CHARACTER))
+      gaps.push({ feature: 'process-environment', detail: `the node accepts the variable ${key}, which is not UTF-8` })
   const settings = toProcessSettings(container.config, behaviour)
   for (const mount of container.config.mounts) {
     if (hasUnreadableFile(settings, mount))

@@ -46,6 +46,20 @@ test.each([
   ['an image from a .test registry', pod('image: registry.test/shop/api:1'), 'ready', 'unknown-image'],
   ['a missing image from a .test registry', pod('image: registry.test/missing/api:1'), 'ImagePullBackOff', ''],
   ['a NUL byte in a variable', once('image: app, env: [{name: KEY, value: "a\\0b"}]'), 'exit 128', ''],
+  [
+    'a variable that is not UTF-8',
+    `${once(`${sh('busybox', 'true')}, envFrom: [{secretRef: {name: s}}]`)}
+{apiVersion: v1, kind: Secret, metadata: {name: s}, data: {KEY: /w==}}`,
+    'exit 0',
+    'process-environment',
+  ],
+  [
+    'a memory limit in millibytes',
+    once(`${sh('busybox', 'true')}, resources: {limits: {memory: 256m}}`),
+    'exit 128',
+    '',
+  ],
+  ['a small memory limit', once(`${sh('busybox', 'true')}, resources: {limits: {memory: 256Ki}}`), 'exit 0', ''],
   ['a dashed variable in BusyBox', printDashed('busybox'), 'exit 0', ''],
   ['a dashed variable in Alpine', printDashed('alpine'), 'exit 0', ''],
   ['a dashed variable in dash', printDashed('debian'), 'exit 1', ''],

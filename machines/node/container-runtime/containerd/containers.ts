@@ -122,7 +122,7 @@ function findCreateError(runtime: ContainerdContext, record: ContainerRecord, sa
   if (formatCreateError === undefined) return undefined
   const input = buildContainerInput(runtime, record, sandbox, '')
   const program = resolveContainerProgram(input, createContainerFileSystem(input))
-  const lacksExecutable = program.runs === 'nothing' && program.invalidVariable === undefined
+  const lacksExecutable = program.runs === 'nothing' && program.initError === undefined
   return lacksExecutable ? formatCreateError(program.argv[0] ?? '', program.isDenied === true) : undefined
 }
 

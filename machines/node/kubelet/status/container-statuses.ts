@@ -143,11 +143,11 @@ const buildDefaultStatus = (container: core.Container): core.ContainerStatus => 
 function buildMountStatuses({ volumeMounts = [] }: core.Container): Pick<core.ContainerStatus, 'volumeMounts'> {
   if (volumeMounts.length === 0) return {}
   return {
-    volumeMounts: volumeMounts.map(({ name, mountPath, readOnly }) => ({
-      name,
-      mountPath,
-      ...(readOnly === true ? { readOnly: true, recursiveReadOnly: 'Disabled' } : {}),
-    })),
+    volumeMounts: volumeMounts.map(({ name, mountPath, readOnly, recursiveReadOnly = 'Disabled' }) => {
+      if (readOnly !== true) return { name, mountPath }
+      // The simulated runtimes support such mounts, so `IfPossible` resolves to `Enabled` (`resolveRecursiveReadOnly`).
+      return { name, mountPath, readOnly, recursiveReadOnly: recursiveReadOnly === 'Disabled' ? 'Disabled' : 'Enabled' }
+    }),
   }
 }
 

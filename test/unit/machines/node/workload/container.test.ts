@@ -577,9 +577,12 @@ test('a script resumes with the result of its network request', () => {
 
 test('declared memory is reported up to the limit, and is an OOM kill above it', () => {
   const use = (memoryBytes: number) =>
-    startContainer({ resources: { limits: { memory: '1Ki' } } }, [{ image: '*', memoryBytes }])
-  expect(use(1_024).on({ type: 'usage.request' }).effects).toMatchObject([{ event: { usage: { memoryBytes: 1_024 } } }])
-  expect(use(1_025).after('memory allocation time').context.exit).toMatchObject({ reason: 'OOMKilled', exitCode: 137 })
+    startContainer({ resources: { limits: { memory: '1M' } } }, [{ image: '*', memoryBytes }])
+  expect(use(1e6).on({ type: 'usage.request' }).effects).toMatchObject([{ event: { usage: { memoryBytes: 1e6 } } }])
+  expect(use(1e6 + 1).after('memory allocation time').context.exit).toMatchObject({
+    reason: 'OOMKilled',
+    exitCode: 137,
+  })
 })
 
 describe('faults', () => {
@@ -600,10 +603,10 @@ describe('faults', () => {
   })
   test('memory adds to that of the profile, and is an OOM kill above the limit', () => {
     const args: Parameters<typeof input> = [
-      { resources: { limits: { memory: '1Ki' } } },
-      [{ image: '*', memoryBytes: 24 }],
+      { resources: { limits: { memory: '1M' } } },
+      [{ image: '*', memoryBytes: 999_000 }],
     ]
-    expect(startContainer(...args).on(fault('memoryBytes', 1_000)).context.usage?.memoryBytes).toBe(1_024)
+    expect(startContainer(...args).on(fault('memoryBytes', 1_000)).context.usage?.memoryBytes).toBe(1e6)
     expect(startContainer(...args).on(fault('memoryBytes', 1_001)).context.exit?.reason).toBe('OOMKilled')
     const restarted = createContainer(...args).on(fault('memoryBytes', 1_001))
     expect(restarted.on({ type: 'container.start' }).after('start delay').state).toBe('running.exhaustingMemory')

@@ -132,6 +132,7 @@ test('reports volume mounts with their read-only mode', () => {
         volumeMounts: [
           { name: 'v', mountPath: '/v', readOnly: true },
           { name: 'w', mountPath: '/w' },
+          { name: 'x', mountPath: '/x', readOnly: true, recursiveReadOnly: 'IfPossible' },
         ],
       },
     ],
@@ -139,6 +140,7 @@ test('reports volume mounts with their read-only mode', () => {
   expect(buildFirstStatus({ pod: testPod })?.volumeMounts).toEqual([
     { name: 'v', mountPath: '/v', readOnly: true, recursiveReadOnly: 'Disabled' },
     { name: 'w', mountPath: '/w' },
+    { name: 'x', mountPath: '/x', readOnly: true, recursiveReadOnly: 'Enabled' },
   ])
 })
 test('ephemeral containers omit started and are never ready', () => {
