@@ -91,7 +91,8 @@ test('a forked network is independent', () => {
   fork.stalls.set('x', { seq: 1, sinceMs: 0, isConnecting: false, pingDeadlineMs: 1 })
   fork.lastArrivals.set('x', 1)
   fork.held.set('a>b', [])
-  expect(Object.values(network).map(({ size }) => size)).toEqual([0, 0, 0, 0, 0, 0, 0])
+  fork.releasedAtMs = 1
+  expect(network).toEqual(createNetworkState())
 })
 
 test('under jitter, an actor system preserves message order per connection but not across connections', () => {

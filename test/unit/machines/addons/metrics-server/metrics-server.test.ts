@@ -29,6 +29,8 @@ const startScraping = (pods: readonly Pod[], workloads: readonly ApiObject[] = [
     .on(cacheFilledEvent('pods', pods))
     .on(cacheFilledEvent('deployments.apps', workloads))
     .on(cacheFilledEvent('statefulsets.apps', []))
+    .on(cacheFilledEvent('replicasets.apps', []))
+    .on(cacheFilledEvent('replicationcontrollers', []))
 /** Builds a ListContainers response with one container per pod. */
 const running = (pods: readonly Pod[], startedAt = NOW_MS - 60_000, state = 'RUNNING') => ({
   type: 'cri.response',
