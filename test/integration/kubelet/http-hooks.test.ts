@@ -3,7 +3,7 @@ import type { Cluster } from '#cluster/cluster'
 import type { core } from '#protocol/objects'
 import { createSingleNodeCluster, getPodStatus, listEvents, makeSleepingPod } from './helpers.ts'
 
-const SERVER = { image: 'nginx', command: ['nginx'] }
+const SERVER = { image: 'nginx', command: ['nginx', '-g', 'daemon off;'] }
 
 function startHandler(behaviour?: string): { cluster: Cluster; host: string } {
   const cluster = createSingleNodeCluster()
@@ -25,6 +25,7 @@ test('both hooks reach the pod that `host` names', () => {
   const { cluster, host } = startHandler()
   const hook = { httpGet: { host, port: 80 } }
   expect(runHooks(cluster, { lifecycle: { postStart: hook, preStop: hook } })).toEqual([])
+  expect(cluster.logs('handler').match(/"GET \/ .*kube-lifecycle/g)).toHaveLength(2)
 })
 
 test('a hook waits for a slow handler beyond the limit of a probe', () => {

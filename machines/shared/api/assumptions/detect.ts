@@ -5,6 +5,7 @@ import { PROCESS_ANNOTATION_PREFIX } from '#protocol/host'
 import type { ApiObject, core } from '#protocol/objects'
 import { hasValidCaBundle } from '../authentication/x509.ts'
 import type { CrdVersion } from '../crd/crd.ts'
+import { listUsedVolumes } from '../storage/used-volumes.ts'
 import { formatObjectId, type SimulationGapOccurrence } from './assumption.ts'
 import type { SimulationGapId } from './features.ts'
 import { isNodeAutoscalerName, runsNodeAutoscaler } from './node-autoscalers.ts'
@@ -343,6 +344,13 @@ const RULES: ReadonlyMap<string, readonly Rule[]> = new Map(
 /** Whether any object of this resource can use a registered feature. */
 export const hasSimulationGapRules = (resource: string): boolean => RULES.has(resource)
 
+/** The kubelet never sets up an unused volume, so nothing is assumed about it. The others keep their indexes. */
+function hideUnusedVolumes(spec: core.PodSpec): readonly (core.Volume | undefined)[] | undefined {
+  if (spec.volumes === undefined) return undefined
+  const used = listUsedVolumes(spec)
+  return spec.volumes.map((volume) => (used.includes(volume) ? volume : undefined))
+}
+
 /** Objects created from a workload's template yield nothing, because the workload itself is reported. */
 export function detectSimulationGaps(resource: string, object: ApiObject): readonly SimulationGapOccurrence[] {
   const { kind = '', metadata } = object
@@ -354,7 +362,8 @@ export function detectSimulationGaps(resource: string, object: ApiObject): reado
     if (name === undefined) {
       if (rule.when?.(value, object) !== false)
         uses.push({ feature: rule.feature, object: formatObjectId(kind, metadata), field: field.slice(1) })
-    } else if (name !== '*') visit(rule, (value as Record<string, unknown>)[name], depth + 1, `${field}.${name}`)
+    } else if (name === 'volumes') visit(rule, hideUnusedVolumes(value as core.PodSpec), depth + 1, `${field}.volumes`)
+    else if (name !== '*') visit(rule, (value as Record<string, unknown>)[name], depth + 1, `${field}.${name}`)
     else if (Array.isArray(value))
       for (const [i, item] of value.entries()) visit(rule, item, depth + 1, `${field}[${i}]`)
   }

@@ -72,7 +72,8 @@ export const STORAGE_GAPS = {
   },
   'unreachable-storage': {
     category: 'assumed',
-    assumed: 'Writes succeed while a node cannot reach its storage, and are stored later. Real ones may block or fail.',
+    assumed:
+      'Writes succeed while a node cannot reach its storage. They are stored later, and replace what other nodes wrote to those files meanwhile. Real ones may block or fail.',
     override: 'Also inject the fault `pause` into the pods that write.',
   },
 } as const satisfies Readonly<Record<string, SimulationGap>>

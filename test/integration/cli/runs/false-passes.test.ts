@@ -152,7 +152,10 @@ test('containers fail or report an assumption where a real node may differ', asy
       pod('denied', podSpec('touch /x || mkdir /y', readOnly)),
       pod('allowed', podSpec('mkdir -p /tmp && rm -f /x && echo done > /dev/termination-log', readOnly)),
       pod('env', podSpec('true', { env })),
-      pod('nfs', { ...podSpec('cd /missing'), volumes: [{ name: 'v', nfs: { server: 'missing', path: '/' } }] }),
+      pod('nfs', {
+        ...podSpec('cd /missing', { volumeMounts: [{ name: 'v', mountPath: '/v' }] }),
+        volumes: [{ name: 'v', nfs: { server: 'missing', path: '/' } }],
+      }),
     ],
     '--for=20s',
     '--json',

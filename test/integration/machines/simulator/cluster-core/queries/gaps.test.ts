@@ -68,8 +68,22 @@ test.each<[feature: SimulationGapId, reported: string, unreported: string, templ
     'fsGroup',
     SECRET + pod(`${PRIVATE_FILES}, securityContext: {runAsUser: 7, %: 7}`, script('cat /v/k')),
   ],
-  ['host-path', '/mnt/data', '/var/log', pod('volumes: [{name: v, hostPath: {path: %, type: Directory}}]')],
-  ['host-path', 'File', 'FileOrCreate', pod('volumes: [{name: v, hostPath: {path: /etc/a, type: %}}]')],
+  [
+    'host-path',
+    '/mnt/data',
+    '/var/log',
+    pod('volumes: [{name: v, hostPath: {path: %, type: Directory}}]', script('true')),
+  ],
+  ['host-path', 'File', 'FileOrCreate', pod('volumes: [{name: v, hostPath: {path: /etc/a, type: %}}]', script('true'))],
+  [
+    'remote-volume',
+    'v',
+    'empty',
+    pod(
+      'volumes: [{name: v, csi: {driver: d}}, {name: empty}]',
+      'image: nginx, volumeMounts: [{name: %, mountPath: /v}]',
+    ),
+  ],
   ['nested-path', '/data', '/data/a', hostPod('a', '/data/a', 'sleep 5; touch /v/f') + hostPod('b', '%', 'sleep 99')],
   [
     'nested-path',
