@@ -26,9 +26,15 @@ export interface LiveTarget extends Target {
   readonly object: ApiObject
 }
 
+/** The client converts a built-in kind itself, but only the API server can call the webhook of a custom resource. */
+const toResourceFields = (info: ResourceInfo) => ({
+  resource: getStorageResourceName(info),
+  ...(info.custom && { apiVersion: info.apiVersion }),
+})
+
 /** The fields of a request for the target. */
 export const toRequestFields = ({ info, name, namespace }: Target) => ({
-  resource: getStorageResourceName(info),
+  ...toResourceFields(info),
   name,
   ...(namespace !== undefined && { namespace }),
 })
@@ -141,7 +147,7 @@ export function* resolveNames(session: Session, operands: readonly string[]): St
 export function toListFields(session: Session, info: ResourceInfo) {
   const { selector, fieldSelector, allNamespaces } = session.flags
   return {
-    resource: getStorageResourceName(info),
+    ...toResourceFields(info),
     ...(info.namespaced && !allNamespaces && { namespace: session.namespace }),
     options: { ...(selector && { labelSelector: selector }), ...(fieldSelector && { fieldSelector }) },
   }

@@ -66,7 +66,8 @@ export const UPGRADE_CASES: Case[] = [
     'error mixed-versions Service/default/web',
     [web(), service()],
     [labelled(blue), service({ selector: blue })],
-    [labelled(blue), service()],
+    // Charts often render an empty `annotations:`.
+    [labelled(blue), rename(service(), 'web', { annotations: null })],
   ],
   [
     'a port is renamed',

@@ -159,3 +159,9 @@ test('a conversion by a paused pod fails after 30 s', () => {
   cluster.faults.pause('deployment/hook')
   expect(() => read(cluster, 'v2')).toThrow('timeout=30s": context deadline exceeded')
 })
+
+test.each(['a', ''])('kubectl gets "%s" in the version that it names', (name) => {
+  const get = (version: string) => base.fork().kubectl(`get gears.${version}.example.com ${name} -o yaml`)
+  expect(get('v1')).toContain('  count: 3')
+  expect(get('v2')).toContain('teeth: 3')
+})

@@ -241,3 +241,14 @@ test('an endpoint outside the cluster is assumed to answer', () => {
   expect(createConfigMap(cluster, 'a').code).toBe(201)
   expect(listFeatures(cluster)).toContain('webhook-endpoint')
 })
+
+test.each([{}, { systemPods: true }])('a webhook that reviews Leases lets idle time be skipped, with %j', (options) => {
+  const cluster = createCluster({ nodes: 1, ...options })
+  cluster.apply(BACKEND)
+  cluster.run('1m')
+  const rules = [{ apiGroups: ['*'], apiVersions: ['*'], operations: ['UPDATE'], resources: ['leases'] }]
+  register(cluster, 'Validating', { guard: { ...SERVICE_CONFIG, rules } })
+  cluster.run('10m')
+  expect(listFeatures(cluster)).toContain('admission-webhook')
+  expect(cluster.system.idle.skippedMs).toBeGreaterThan(300_000)
+})

@@ -104,7 +104,7 @@ export interface Kubectl {
   ): KubectlResult
   /**
    * Sends one API request and waits for its response. `resource` is any name that a query takes, such as `deploy` or
-   * `deployments.apps`. A missing `apiVersion` or `name` is that of the body.
+   * `deployments.apps`. A missing `apiVersion` or `name` is that of the body, and the response has that version.
    *
    * A missing `namespace` is that of the body, else that of `config set-context`, else `default`, but a `list` without
    * one spans all namespaces. A cluster-scoped resource ignores it.

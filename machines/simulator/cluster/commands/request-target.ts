@@ -3,8 +3,11 @@
 import { getStorageResourceName, toRequestResourceFields } from '#api/conversion/index'
 import { type ApiProfile, findResourceByKind, type ResourceInfo } from '#api/schema/schema'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
+import { toServedObject } from '#machines/kubectl/printing'
+import type { ApiResponse } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import { UsageError } from '#runtime/base/options/usage-error'
+import { SortedMap } from '#runtime/base/sorted-map'
 import type { AdminRequest } from './command-effects.ts'
 
 /**
@@ -29,6 +32,21 @@ export function resolveRequestTarget(reader: ObjectReader, request: AdminRequest
   const name = request.name ?? (isForCollection ? undefined : body?.metadata?.name)
   // The API server rejects a body whose version it does not serve.
   return { ...request, ...toRequestResourceFields(profile, version ?? named), ...(name && { name }) }
+}
+
+/** A response inside the simulation holds the stored objects. This returns them in the version of the request. */
+export function toRequestedVersion(reader: ObjectReader, request: AdminRequest, response: ApiResponse): ApiResponse {
+  const { apiVersion, resource, subresource = 'status' } = request
+  if (apiVersion === undefined || subresource !== 'status') return response
+  const version = findVersion(reader.profile, reader.resolve(resource), apiVersion)
+  if (version === undefined) return response
+  const { object, list } = response
+  const entries = list?.objects.entries().map(([key, item]) => [key, toServedObject(version, item)] as const)
+  return {
+    ...response,
+    ...(object && { object: toServedObject(version, object) }),
+    ...(list && { list: { ...list, objects: SortedMap.of(entries) } }),
+  }
 }
 
 function findVersion(profile: ApiProfile, named: ResourceInfo, apiVersion: string): ResourceInfo | undefined {

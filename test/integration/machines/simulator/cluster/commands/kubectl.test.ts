@@ -288,6 +288,9 @@ describe('the target of a request', () => {
     expect(readTarget()).toBe(40)
     cluster.kubectl.request({ verb: 'update', resource: 'hpa', body: autoscaler(50) })
     expect(readTarget()).toBe(50)
+    const { list } = cluster.kubectl.request({ verb: 'list', resource: 'hpa', apiVersion: 'autoscaling/v1' })
+    const { object } = cluster.kubectl.request({ verb: 'get', resource: 'hpa.v1.autoscaling', name: 'web' })
+    expect([object, ...(list?.objects.values() ?? [])]).toMatchObject([autoscaler(50), autoscaler(50)])
   })
 
   test('is the pod that an Eviction names', () => {
