@@ -6,20 +6,23 @@ import { isHook, listHookEvents } from './hooks.ts'
 import type { LocatedManifest } from './problems.ts'
 import { formatObjectProblem, getManifestId } from './source-position.ts'
 
-/** Whether an input must not have both of these definitions of one object. */
+/** Whether two definitions of one object are alternatives, as those of two overlays are, even if they are equal. */
 export function isConflict(first: LocatedManifest, second: LocatedManifest): boolean {
   // Files that are meant to be applied alone often each begin with their Namespace.
   if (first.resource === 'namespaces') return false
   // A hook may stand in for an object until that is installed, and each event may have its own.
   if (isHook(first) || isHook(second))
     return listHookEvents(first).some((event) => listHookEvents(second).includes(event))
-  const isSameApplication = first.source?.application === second.source?.application
-  const isEqual = deepEqual(first.object, second.object)
   // Applications that are installed together often each bring the same CRD.
-  if (first.resource === CRD_RESOURCE) return isSameApplication && !isEqual
-  // kubectl applies a copy without effect, but Helm 3 creates each object of a release, and fails at the copy.
-  const isInOneRelease = isSameApplication && [first, second].every(({ source }) => source?.renderedBy === 'helm')
-  return !isEqual || isInOneRelease
+  const isShared = first.resource === CRD_RESOURCE
+  const isEqual = deepEqual(first.object, second.object)
+  return first.source?.application === second.source?.application ? !(isShared && isEqual) : !(isShared || isEqual)
+}
+
+/** kubectl applies an equal copy without effect. Helm 3 creates each object of a release, and fails at the copy. */
+function isHarmlessCopy(first: LocatedManifest, second: LocatedManifest): boolean {
+  const isForHelm = [first, second].every((each) => isHook(each) || each.source?.renderedBy === 'helm')
+  return !isForHelm && deepEqual(first.object, second.object)
 }
 
 function describePlace({ source }: LocatedManifest): string {
@@ -43,7 +46,9 @@ export function groupDefinitions(manifests: readonly LocatedManifest[]): readonl
 export function describeDuplicates(manifests: readonly LocatedManifest[]): string[] {
   return groupDefinitions(manifests).flatMap((group) =>
     group.flatMap((manifest, i) => {
-      const first = group.slice(0, i).find((earlier) => isConflict(earlier, manifest))
+      const first = group
+        .slice(0, i)
+        .find((earlier) => isConflict(earlier, manifest) && !isHarmlessCopy(earlier, manifest))
       return first ? formatObjectProblem(manifest, `is defined twice: here and ${describePlace(first)}`) : []
     }),
   )
