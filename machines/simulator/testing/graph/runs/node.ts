@@ -46,6 +46,7 @@ export function runKubeletFailuresScenario(cluster: Cluster): void {
       { restartPolicy: 'Never', terminationGracePeriodSeconds: 1 },
     ),
     buildPod('never-pulled', { image: 'absent', imagePullPolicy: 'Never' }, { activeDeadlineSeconds: 5 }),
+    buildPod('long-name', {}, { hostname: 'h'.repeat(63), subdomain: 'web', setHostnameAsFQDN: true }),
     buildPod('resized', { image: 'large', resources }),
     buildPod(
       'stubborn',

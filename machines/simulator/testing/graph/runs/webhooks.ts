@@ -49,6 +49,9 @@ export function runWebhooksScenario(cluster: Cluster): void {
   cluster.apply('{apiVersion: example.com/v2, kind: Gear, metadata: {name: first}}')
   cluster.kubectl.label('gear/first', { size: 'small' })
   cluster.exec('hook', ['true'])
+  cluster.faults.inject({ kind: 'fail-http', pods: 'pod/hook', duration: '1s' })
+  cluster.kubectl.attempt('label gear/first colour=red')
+  cluster.run('1s')
   cluster.kubectl.delete('apiservice/v1.stats.example.com')
   cluster.run('1s')
 }
