@@ -25,6 +25,8 @@ export const CONTROL_PLANE_SYSTEM_ID = 'orrery.control-plane'
 /** The object that a kubectl command acts on, such as `deployments.apps web` in a namespace. */
 export interface KubectlTarget {
   readonly resource: ResourceName
+  /** The version of a custom resource. Default: the preferred one. */
+  readonly apiVersion?: string
   readonly namespace?: string
   readonly name: string
 }

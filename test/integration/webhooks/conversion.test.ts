@@ -165,3 +165,11 @@ test.each(['a', ''])('kubectl gets "%s" in the version that it names', (name) =>
   expect(get('v1')).toContain('  count: 3')
   expect(get('v2')).toContain('teeth: 3')
 })
+
+test.each([
+  ['v1', 'count'],
+  ['v2', 'teeth'],
+])('kubectl waits for a field of %s', (version, field) => {
+  const line = `wait gears.${version}.example.com/a --for=jsonpath={.spec.${field}}=3`
+  expect(base.fork().kubectl(line)).toContain('condition met')
+})

@@ -23,7 +23,9 @@ export function resolveRequestTarget(reader: ObjectReader, request: AdminRequest
   const isBodyOfResource = (body?.kind ?? named.kind) === named.kind
   const apiVersion = request.apiVersion ?? (isBodyOfResource ? body?.apiVersion : undefined)
   const version = apiVersion === undefined ? named : findVersion(profile, named, apiVersion)
-  if (version === undefined && request.apiVersion !== undefined && request.subresource === undefined)
+  const { apiVersion: given, ...target } = request
+  const hasOwnVersion = request.subresource !== undefined && request.subresource !== 'status'
+  if (version === undefined && given !== undefined && !hasOwnVersion)
     throw new UsageError(
       `kubectl.request: the API does not serve ${named.name} in the version ${apiVersion}; use for example ${named.apiVersion}`,
     )
@@ -31,7 +33,7 @@ export function resolveRequestTarget(reader: ObjectReader, request: AdminRequest
   const isForCollection = request.verb === 'create' && request.subresource === undefined
   const name = request.name ?? (isForCollection ? undefined : body?.metadata?.name)
   // The API server rejects a body whose version it does not serve.
-  return { ...request, ...toRequestResourceFields(profile, version ?? named), ...(name && { name }) }
+  return { ...target, ...toRequestResourceFields(profile, version ?? named), ...(name && { name }) }
 }
 
 /** A response inside the simulation holds the stored objects. This returns them in the version of the request. */

@@ -623,6 +623,6 @@ describe('a load', () => {
     const cluster = forkApp()
     expect(() => cluster.load('pod/api', { cpu: '1' })).toThrow('a Pod cannot have a load')
     const replicaSet = `rs/${cluster.get('rs', 'default')[0]?.metadata.name}`
-    expect(() => cluster.load(replicaSet, { cpu: '1' })).toThrow('Set the load of that Deployment.')
+    expect(() => cluster.load(replicaSet, { cpu: '1' })).toThrow('Set the load of that Deployment')
   })
 })
