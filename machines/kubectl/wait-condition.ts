@@ -1,4 +1,5 @@
 /** Decides when a wait ends, and what it prints (pkg/cmd/wait and polymorphichelpers/rollout_status.go). */
+import { convertToRequestedVersion } from '#api/conversion/index'
 import { evaluateJsonPath } from '#api/jsonpath/evaluate'
 import { JsonPathError, parseJsonPath } from '#api/jsonpath/parse'
 import { findStatusCondition } from '#api/meta/conditions'
@@ -14,12 +15,13 @@ export interface KubectlWaitStatus {
 /**
  * Evaluates a command's wait condition.
  *
- * @param object The live object, or undefined if it does not exist.
+ * @param stored The live object, or undefined if it does not exist.
  */
 export function evaluateKubectlWait(
-  { resource, name, until }: WaitFlow,
-  object: ApiObject | undefined,
+  { resource, name, until, convertTo }: WaitFlow,
+  stored: ApiObject | undefined,
 ): KubectlWaitStatus {
+  const object = stored && convertTo ? convertToRequestedVersion(convertTo, stored) : stored
   if (until.for === 'delete') {
     // An object with another UID is a replacement (`IsDeleted` in pkg/cmd/wait).
     const isGone = object === undefined || (until.uid !== undefined && object.metadata.uid !== until.uid)

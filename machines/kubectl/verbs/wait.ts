@@ -1,4 +1,5 @@
 /** `kubectl wait` (kubectl/pkg/cmd/wait). */
+import { needsConversion } from '#api/conversion/index'
 import { JsonPathError, parseJsonPath } from '#api/jsonpath/parse'
 import type { KubectlWaitCondition, WaitFlow } from '#protocol/kubectl'
 import { formatKind } from '../printing.ts'
@@ -46,11 +47,11 @@ export function* waitForEach<Item extends Target>(
   }
 }
 
-export const toWaitFlow = (target: Target, until: KubectlWaitCondition): WaitFlow => ({
-  command: 'wait',
-  ...toRequestFields(target),
-  until,
-})
+export function toWaitFlow(target: Target, until: KubectlWaitCondition): WaitFlow {
+  const { apiVersion, kind } = target.info
+  const isConverted = needsConversion(target.info)
+  return { command: 'wait', ...toRequestFields(target), until, ...(isConverted && { convertTo: { apiVersion, kind } }) }
+}
 
 function* runWait(session: Session): Steps {
   const { timeout = DEFAULT_WAIT_TIMEOUT_MS } = session.flags

@@ -6,7 +6,7 @@ import { isHook, listHookEvents } from './hooks.ts'
 import type { LocatedManifest } from './problems.ts'
 import { formatObjectProblem, getManifestId } from './source-position.ts'
 
-/** Whether two definitions of one object exclude each other. Within one application, equal ones do too, as in overlays. */
+/** Whether two definitions of one object are alternatives, as those of two overlays are. Equal ones can be, too. */
 export function isConflict(first: LocatedManifest, second: LocatedManifest): boolean {
   // Files that are meant to be applied alone often each begin with their Namespace.
   if (first.resource === 'namespaces') return false

@@ -78,6 +78,8 @@ export type KubectlWaitCondition =
 export interface WaitFlow extends KubectlTarget {
   readonly command: 'wait'
   readonly until: KubectlWaitCondition
+  /** The version of a built-in kind in which the condition is read, if the object is stored in another. */
+  readonly convertTo?: { readonly apiVersion: string; readonly kind: string }
   /** Default: one week, as in kubectl. */
   readonly timeoutMs?: number
 }

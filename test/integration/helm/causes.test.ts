@@ -235,6 +235,21 @@ describe("the hint about kube-proxy's next sync", () => {
       expect(each.request('http://web').failure?.reason).toBe('Service default/web has no ready endpoints')
   })
 
+  test('is not given for a slice that kube-proxy ignores', () => {
+    const cluster = booted.fork()
+    cluster.apply(`
+{apiVersion: v1, kind: Service, metadata: {name: web}, spec: {ports: [{port: 80}]}}
+---
+apiVersion: discovery.k8s.io/v1
+kind: EndpointSlice
+metadata: {name: web, labels: {kubernetes.io/service-name: web, service.kubernetes.io/headless: ''}}
+addressType: IPv4
+ports: [{name: '', port: 80}]
+endpoints: [{addresses: [10.244.1.9]}]`)
+    cluster.run('5s')
+    expect(cluster.request('http://web').failure?.reason).toBe('Service default/web has no ready endpoints')
+  })
+
   test('is not given for a Service that kube-proxy leaves to another proxy', () => {
     const cluster = booted.fork()
     deploy(cluster)

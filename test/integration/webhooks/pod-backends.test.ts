@@ -209,6 +209,27 @@ test.each([
   expect(() => createConfigMap(cluster, 'b')).toThrow(REFUSED)
 })
 
+test('a call takes the TCP port of its Service, and gets no answer without one', () => {
+  const cluster = withGuard(base, withProfile('serves: 8443'))
+  const setPorts = (...ports: object[]) => {
+    cluster.kubectl.patch('service/hook', { spec: { ports } }, { type: 'merge' })
+    cluster.run('2s')
+  }
+  const udp = { name: 'quic', port: 443, targetPort: 9443, protocol: 'UDP' }
+  setPorts(udp, { name: 'https', port: 443, targetPort: 8443 })
+  expect(createConfigMap(cluster, 'a').code).toBe(201)
+  setPorts({ ...udp, targetPort: 8443 })
+  expect(() => createConfigMap(cluster, 'b')).toThrow(TIMEOUT)
+})
+
+test('a Service that keeps traffic on its node is assumed to answer an API server without kube-proxy', () => {
+  const cluster = withGuard(base)
+  cluster.kubectl.patch('service/hook', { spec: { internalTrafficPolicy: 'Local' } })
+  cluster.run('2s')
+  expect(createConfigMap(cluster, 'a').code).toBe(201)
+  expect(listFeatures(cluster)).toContain('webhook-endpoint')
+})
+
 test('a pod on a fake node is assumed to answer', () => {
   const start = createCluster({ nodes: 0, fakeNodes: 1 })
   start.apply(BACKEND)

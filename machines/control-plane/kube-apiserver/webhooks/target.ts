@@ -46,24 +46,30 @@ function routeToService(
   const key = `${namespace}/${name}`
   const service = getResourceCache(cache, 'services').objects.get(key) as Service | undefined
   if (service === undefined) return { dialError: `service "${name}" not found` }
-  const { type, clusterIP = '', ports } = service.spec
+  const { type, clusterIP = '', ports, internalTrafficPolicy } = service.spec
   if (type === 'ExternalName') return {}
   if (clusterIP === 'None') return { dialError: 'cannot route to service with ClusterIP "None"' }
   if (!ports?.some((each) => each.port === port))
     return { dialError: `no service port ${port} found for service "${name}"` }
   const serviceAddress = `${clusterIP}:${port}`
-  const resolved = resolveServiceEndpoint(cache, key, { id: name, name, port: `${port}` }, seed)
-  const endpoint = 'code' in resolved ? undefined : resolved
+  const tcpPort = ports.find((each) => each.port === port && each.protocol === 'TCP')
+  const resolved = tcpPort && resolveServiceEndpoint(cache, key, { id: name, name, port: tcpPort.name ?? '' }, seed)
+  const endpoint = resolved === undefined || 'code' in resolved ? undefined : resolved
   const node = getResourceCache(cache, 'nodes').objects.get(endpoint?.node ?? '') as Node | undefined
   if (node !== undefined && isFakeNode(node)) return {}
-  if (hostNetwork?.hasKubeProxy) {
-    const source = { ip: hostNetwork.ip, firstHop: nodeNetworkActor.at(host) }
+  // No host has a rule for a port that lacks TCP, so such a packet leaves for the router as it is.
+  if (hostNetwork !== undefined && (hostNetwork.hasKubeProxy || tcpPort === undefined)) {
+    const source = {
+      ip: hostNetwork.ip,
+      firstHop: hostNetwork.hasKubeProxy ? nodeNetworkActor.at(host) : ROUTER_ADDRESS,
+    }
     return { route: { source, destination: { host: clusterIP, port }, serviceAddress } }
   }
   // Without kube-proxy on its host, the API server chooses the endpoint. Borrowing the rules of some node would make
   // the call depend on a node that it does not pass in a real cluster.
   if (endpoint === undefined) return { dialError: formatRefusal(serviceAddress) }
-  if (hostNetwork === undefined) return {}
+  // Whether a `Local` Service answers depends on the node through which the platform sends the call.
+  if (hostNetwork === undefined || internalTrafficPolicy === 'Local') return {}
   const firstHop = node === undefined ? ROUTER_ADDRESS : nodeNetworkActor.at(node.metadata.name)
   const destination = { host: endpoint.ip, port: endpoint.port }
   return { route: { source: { ip: hostNetwork.ip, firstHop }, destination, pod: endpoint.target, serviceAddress } }

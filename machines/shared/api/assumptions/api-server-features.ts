@@ -21,8 +21,9 @@ export const API_SERVER_GAPS = {
   },
   'webhook-endpoint': {
     category: 'assumed',
-    assumed: "A webhook's Service answers at once if it leads to a fake node or to an address that is not simulated.",
-    override: "Run the webhook's pod on an ordinary node.",
+    assumed:
+      "A webhook's Service answers at once if it leads to a fake node or to an address that is not simulated. Without `systemPods`, so does one with `internalTrafficPolicy: Local`.",
+    override: "Run the webhook's pod on an ordinary node. For a `Local` Service, set `systemPods: true`.",
   },
   'converted-field-ownership': {
     category: 'unmodelled',

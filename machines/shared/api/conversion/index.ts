@@ -32,9 +32,13 @@ const CONVERSIONS: Readonly<Record<string, Conversion>> = {
     toRequested: convertEventToEventsV1,
   },
 }
+type VersionKind = Pick<ResourceInfo, 'apiVersion' | 'kind'>
 const findConversion = memoizeByIdentity(
-  ({ apiVersion, kind }: ResourceInfo): Conversion | undefined => CONVERSIONS[`${apiVersion} ${kind}`],
+  ({ apiVersion, kind }: VersionKind): Conversion | undefined => CONVERSIONS[`${apiVersion} ${kind}`],
 )
+
+/** Whether this is a version of a built-in kind whose fields differ from those of the stored version. */
+export const needsConversion = (version: VersionKind): boolean => findConversion(version) !== undefined
 
 export const getStorageResourceName = (resourceInfo: ResourceInfo): ResourceName =>
   findConversion(resourceInfo)?.storageResource ?? resourceInfo.name
@@ -80,7 +84,7 @@ export function convertToStorageVersion(requested: ResourceInfo, stored: Resourc
  * Converts a stored object to the version that the client requested. Objects of another kind, such as Status, are
  * returned unchanged.
  */
-export function convertToRequestedVersion(requested: ResourceInfo, object: ApiObject): ApiObject {
+export function convertToRequestedVersion(requested: VersionKind, object: ApiObject): ApiObject {
   const { apiVersion, kind } = requested
   if (object.apiVersion === apiVersion || object.kind !== kind) return object
   return shallowMerge(findConversion(requested)?.toRequested(object) ?? object, { apiVersion }) as ApiObject

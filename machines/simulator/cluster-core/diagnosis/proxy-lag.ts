@@ -2,9 +2,9 @@
 import { formatObjectId } from '#api/assumptions/assumption'
 import { isProxied } from '#node/kube-proxy/rules'
 import type { RequestFailure } from '#node/workload/network/types'
-import type { Service } from '#protocol/objects'
+import type { ApiObject, Service } from '#protocol/objects'
 import type { DiagnosisReader } from './blocker.ts'
-import { diagnoseService } from './workloads.ts'
+import { diagnoseService, listEndpointSlices } from './workloads.ts'
 
 export const PROXY_LAG_HINT = "the request preceded kube-proxy's next sync, as it can after any wait"
 
@@ -20,5 +20,8 @@ export function lacksProxyRule(failure: RequestFailure, { metadata, spec }: Serv
 export function findUnsyncedService(reader: DiagnosisReader, failure: RequestFailure): Service | undefined {
   const service = reader.list('services').find((each) => lacksProxyRule(failure, each))
   if (service === undefined || !isProxied(service)) return undefined
+  // kube-proxy never sees a slice with this label, however long the request waits.
+  const isHidden = ({ metadata }: ApiObject) => metadata.labels?.['service.kubernetes.io/headless'] !== undefined
+  if (listEndpointSlices(reader, service).some(isHidden)) return undefined
   return diagnoseService(reader, service).every(({ reason }) => reason === 'EndpointsPending') ? service : undefined
 }

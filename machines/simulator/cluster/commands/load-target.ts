@@ -15,7 +15,5 @@ export function requireLoadTarget(reader: ObjectReader, target: string, namespac
     )
   const object = reader.find(resource, name, namespace)
   if (object !== undefined && isCreatedByDeployment(object))
-    throw new UsageError(
-      `load: a Deployment has created ${target}. Set the load of that Deployment, or create a ReplicaSet of your own.`,
-    )
+    throw new UsageError(`load: a Deployment has created ${target}. Set the load of that Deployment.`)
 }

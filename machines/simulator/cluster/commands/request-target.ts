@@ -10,6 +10,9 @@ import { UsageError } from '#runtime/base/options/usage-error'
 import { SortedMap } from '#runtime/base/sorted-map'
 import type { AdminRequest } from './command-effects.ts'
 
+/** The `apiVersion` of a request for one of these may be that of its body, such as `policy/v1` for an Eviction. */
+const SUBRESOURCES_WITH_OWN_KIND = new Set<AdminRequest['subresource']>(['binding', 'eviction', 'scale', 'token'])
+
 /**
  * Returns the request with the fields that a real client puts into the URL: the resource, its version and the name.
  *
@@ -23,9 +26,8 @@ export function resolveRequestTarget(reader: ObjectReader, request: AdminRequest
   const isBodyOfResource = (body?.kind ?? named.kind) === named.kind
   const apiVersion = request.apiVersion ?? (isBodyOfResource ? body?.apiVersion : undefined)
   const version = apiVersion === undefined ? named : findVersion(profile, named, apiVersion)
-  const { apiVersion: given, ...target } = request
-  const hasOwnVersion = request.subresource !== undefined && request.subresource !== 'status'
-  if (version === undefined && given !== undefined && !hasOwnVersion)
+  const { apiVersion: explicitVersion, ...target } = request
+  if (version === undefined && explicitVersion !== undefined && !SUBRESOURCES_WITH_OWN_KIND.has(request.subresource))
     throw new UsageError(
       `kubectl.request: the API does not serve ${named.name} in the version ${apiVersion}; use for example ${named.apiVersion}`,
     )

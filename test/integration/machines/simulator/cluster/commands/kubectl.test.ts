@@ -274,6 +274,11 @@ describe('the target of a request', () => {
     )
   })
 
+  test.each(['status', 'resize'] as const)('must be served, also for the subresource %s', (subresource) => {
+    const request = { verb: 'get', resource: 'pods', subresource, apiVersion: 'v2', name: 'web' } as const
+    expect(() => base.fork().kubectl.request(request)).toThrow('does not serve pods in the version v2')
+  })
+
   test('has the version and the name of the body', () => {
     const cluster = base.fork()
     const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' }
@@ -291,13 +296,16 @@ describe('the target of a request', () => {
     const { list } = cluster.kubectl.request({ verb: 'list', resource: 'hpa', apiVersion: 'autoscaling/v1' })
     const { object } = cluster.kubectl.request({ verb: 'get', resource: 'hpa.v1.autoscaling', name: 'web' })
     expect([object, ...(list?.objects.values() ?? [])]).toMatchObject([autoscaler(50), autoscaler(50)])
+    const wait = 'wait hpa.v1.autoscaling/web --for=jsonpath={.spec.targetCPUUtilizationPercentage}=50'
+    for (const timeout of ['0', '5s'])
+      expect(cluster.kubectl(`${wait} --timeout=${timeout}`)).toContain('condition met')
   })
 
   test('is the pod that an Eviction names', () => {
     const cluster = base.fork()
     const name = cluster.deployment('web').pods[0]?.metadata.name ?? ''
     const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } }
-    cluster.kubectl.request({ verb: 'create', resource: 'po', subresource: 'eviction', body })
+    cluster.kubectl.request({ verb: 'create', resource: 'po', subresource: 'eviction', apiVersion: 'policy/v1', body })
     expect(cluster.object('pods', name)?.metadata.deletionTimestamp).toBeDefined()
   })
 
