@@ -248,6 +248,8 @@ ports: [{name: '', port: 80}]
 endpoints: [{addresses: [10.244.1.9]}]`)
     cluster.run('5s')
     expect(cluster.request('http://web').failure?.reason).toBe('Service default/web has no ready endpoints')
+    deploy(cluster)
+    expect(cluster.request('http://web').failure?.reason).toMatch(HINT)
   })
 
   test('is not given for a Service that kube-proxy leaves to another proxy', () => {

@@ -216,7 +216,7 @@ test('a call takes the TCP port of its Service, and gets no answer without one',
     cluster.run('2s')
   }
   const udp = { name: 'quic', port: 443, targetPort: 9443, protocol: 'UDP' }
-  setPorts(udp, { name: 'https', port: 443, targetPort: 8443 })
+  setPorts(udp, { name: '8443', port: 443, targetPort: 8443 })
   expect(createConfigMap(cluster, 'a').code).toBe(201)
   setPorts({ ...udp, targetPort: 8443 })
   expect(() => createConfigMap(cluster, 'b')).toThrow(TIMEOUT)

@@ -77,7 +77,7 @@ interface ServicePortRef {
 }
 
 /** Picks an endpoint of a Service port, which is identified by number or name. */
-export function resolveServiceEndpoint(
+function resolveServiceEndpoint(
   cache: WatchCache,
   key: string,
   { id, name, port }: ServicePortRef,
@@ -89,9 +89,19 @@ export function resolveServiceEndpoint(
   if (/^\d+$/.test(port) && servicePort === undefined)
     return newUnavailable(`no service port ${port} found for service ${JSON.stringify(name)}`)
   const portName = servicePort === undefined ? port : (servicePort.name ?? '')
+  if (!getResourceCache(cache, 'endpoints').objects.has(key)) return newNotFound('services', name)
+  return chooseEndpoint(cache, key, portName, seed) ?? newUnavailable(`no endpoints available for service "${id}"`)
+}
+
+/** Returns one of the ready endpoints of a Service's port, chosen by the seed. An unnamed port has the name `''`. */
+export function chooseEndpoint(
+  cache: WatchCache,
+  key: string,
+  portName: string,
+  seed: number,
+): PodProxyTarget | undefined {
   const endpoints = getResourceCache(cache, 'endpoints').objects.get(key) as Endpoints | undefined
-  if (endpoints === undefined) return newNotFound('services', name)
-  const targets = (endpoints.subsets ?? []).flatMap(({ addresses = [], ports = [] }) =>
+  const targets = (endpoints?.subsets ?? []).flatMap(({ addresses = [], ports = [] }) =>
     ports
       .filter((candidate) => (candidate.name ?? '') === portName)
       .flatMap((candidate) =>
@@ -104,10 +114,7 @@ export function resolveServiceEndpoint(
         })),
       ),
   )
-  return (
-    targets[deriveRandom(seed, 'endpoint') % targets.length] ??
-    newUnavailable(`no endpoints available for service "${id}"`)
-  )
+  return targets[deriveRandom(seed, 'endpoint') % targets.length]
 }
 
 const newUnavailable = (message: string): Status => newFailureStatus(503, 'ServiceUnavailable', message)

@@ -6,7 +6,7 @@ import { isFakeNode } from '#protocol/kwok'
 import type { Node, Service } from '#protocol/objects'
 import { ROUTER_ADDRESS } from '#protocol/router'
 import type { ApiserverFlags } from '../flags.ts'
-import { resolveServiceEndpoint } from '../pod-subresources/proxy-location.ts'
+import { chooseEndpoint } from '../pod-subresources/proxy-location.ts'
 import { getResourceCache, type WatchCache } from '../watch-cache/watch-cache.ts'
 import type { Webhook, WebhookTarget } from './types.ts'
 
@@ -53,8 +53,7 @@ function routeToService(
     return { dialError: `no service port ${port} found for service "${name}"` }
   const serviceAddress = `${clusterIP}:${port}`
   const tcpPort = ports.find((each) => each.port === port && each.protocol === 'TCP')
-  const resolved = tcpPort && resolveServiceEndpoint(cache, key, { id: name, name, port: tcpPort.name ?? '' }, seed)
-  const endpoint = resolved === undefined || 'code' in resolved ? undefined : resolved
+  const endpoint = tcpPort && chooseEndpoint(cache, key, tcpPort.name ?? '', seed)
   const node = getResourceCache(cache, 'nodes').objects.get(endpoint?.node ?? '') as Node | undefined
   if (node !== undefined && isFakeNode(node)) return {}
   // No host has a rule for a port that lacks TCP, so such a packet leaves for the router as it is.

@@ -22,6 +22,7 @@ export function findUnsyncedService(reader: DiagnosisReader, failure: RequestFai
   if (service === undefined || !isProxied(service)) return undefined
   // kube-proxy never sees a slice with this label, however long the request waits.
   const isHidden = ({ metadata }: ApiObject) => metadata.labels?.['service.kubernetes.io/headless'] !== undefined
-  if (listEndpointSlices(reader, service).some(isHidden)) return undefined
+  const slices = listEndpointSlices(reader, service).filter(({ endpoints }) => endpoints?.length)
+  if (slices.length > 0 && slices.every(isHidden)) return undefined
   return diagnoseService(reader, service).every(({ reason }) => reason === 'EndpointsPending') ? service : undefined
 }
