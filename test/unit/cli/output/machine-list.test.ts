@@ -17,9 +17,11 @@ test('names every machine under its component, and folds the generic ones', asyn
   expect(out).not.toMatch(/deployment-controller +\d+ states/)
 })
 
-test('apart from plumbing and leader election, a machine is under a component exactly if that lists it', () => {
+test('apart from plumbing and shared clients, a machine is under a component exactly if that lists it', () => {
   const misplaced = machineCatalog
     .filter(({ role, component }) => role !== 'plumbing' && component !== 'client-go')
+    // The API server calls webhooks with the client that workloads use.
+    .filter(({ machine }) => machine.id !== 'network-client')
     .filter(({ machine, component }) => findComponent(component) !== findComponentOfMachine(machine.id))
   expect(misplaced.map(({ machine }) => machine.id)).toEqual([])
 })
