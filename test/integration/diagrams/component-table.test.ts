@@ -1,7 +1,7 @@
 /** Compares the table of components with the actors of running clusters. */
 import { beforeAll, expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
-import { builtInMachines } from '#machines/catalogue'
+import { machineCatalog } from '#machines/catalogue'
 import { COMPONENTS, type Component, findComponentOfActor, isPlumbing } from '#machines/components'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { BUILT_IN_SAMPLE_RUNS } from '#testing/graph/runs/index'
@@ -19,9 +19,9 @@ function observe(system: ActorSystem): void {
     // The host starts netfilter, which the table lists with the component that programs it.
     const name = machine === 'netfilter' ? 'kube-proxy' : (findComponentOfActor(owner)?.name ?? '')
     const machines = observed.get(name)
-    // A scenario's scheduler plugin is the user's machine, although it runs in the scheduler.
-    const isBuiltIn = builtInMachines.some(({ id }) => id === machine)
-    if (machines === undefined || isPlumbing(machine) || !isBuiltIn) return
+    // A component also runs machines of others: a user's scheduler plugin, or the workloads' client for a webhook.
+    const entry = machineCatalog.find(({ machine: { id } }) => id === machine)
+    if (machines === undefined || isPlumbing(machine) || entry === undefined || entry.component === 'workload') return
     if (owner === to) roots.set(name, machine)
     parents.set(machine, system.machineId(from))
     const byProcess = machines.get(machine) ?? new Map<string, Set<string>>()

@@ -20,8 +20,6 @@ test('names every machine under its component, and folds the generic ones', asyn
 test('apart from plumbing and shared clients, a machine is under a component exactly if that lists it', () => {
   const misplaced = machineCatalog
     .filter(({ role, component }) => role !== 'plumbing' && component !== 'client-go')
-    // The API server calls webhooks with the client that workloads use.
-    .filter(({ machine }) => machine.id !== 'network-client')
     .filter(({ machine, component }) => findComponent(component) !== findComponentOfMachine(machine.id))
   expect(misplaced.map(({ machine }) => machine.id)).toEqual([])
 })
