@@ -1,6 +1,6 @@
 /** Finds the objects that a command line names (`resource.Builder` in k8s.io/cli-runtime). */
 import { getStorageResourceName } from '#api/conversion/index'
-import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
+import { findResourceByKind, findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import { compareStrings } from '#base/collections/compare'
 import { isNotFound } from '#client/errors'
 import { isSuccessResponse } from '#client/requests'
@@ -62,8 +62,10 @@ export function* selectTargets(session: Session, options: SelectionOptions = {})
     if (hasSelector) throw toNotSimulated('a selector together with --filename is not simulated; name the objects')
     if (operands.length > 0) throw new CommandError('when paths are provided, you may not specify resource arguments')
     const manifests = yield* readManifests(session)
+    const profile = yield* session.discover()
     return manifests.map(({ info, object, file }) => ({
-      info,
+      // A manifest names its version, which need not be the preferred one.
+      info: findResourceByKind(profile, object.apiVersion, object.kind) ?? info,
       file,
       name: object.metadata.name,
       namespace: object.metadata.namespace,

@@ -44,16 +44,15 @@ export const kubectlWaitMachine = setup({
   },
   actions: {
     'list object by name': effect(({ apiserver, user, command: target }) =>
-      call(apiserver, { ...buildListRequest(user, target, toNameSelector(target)), ...toVersionField(target) }),
+      call(apiserver, buildListRequest(user, target, toNameSelector(target))),
     ),
     'store listed object': update('api.response', (_, { list: result }) => ({
       object: result?.objects.values()[0],
       resourceVersion: result?.resourceVersion ?? '',
     })),
-    'watch object': effect(({ apiserver, user, command: target, resourceVersion }) => {
-      const request = buildWatchRequest(user, target, { ...toNameSelector(target), resourceVersion })
-      return openStream(apiserver, { ...request, ...toVersionField(target) }, 'watch')
-    }),
+    'watch object': effect(({ apiserver, user, command: target, resourceVersion }) =>
+      openStream(apiserver, buildWatchRequest(user, target, { ...toNameSelector(target), resourceVersion }), 'watch'),
+    ),
     'close the watch': effect(() => closeChannel('watch')),
     'apply watch events': update('watch.events', ({ object }, { changes, resourceVersion }) => {
       const last = changes.at(-1)
@@ -138,5 +137,4 @@ export const kubectlWaitMachine = setup({
   },
 })
 
-const toVersionField = ({ apiVersion }: KubectlTarget) => (apiVersion === undefined ? {} : { apiVersion })
 const toNameSelector = ({ name }: KubectlTarget) => ({ fieldSelector: `metadata.name=${name}` })

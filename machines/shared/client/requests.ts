@@ -76,6 +76,8 @@ export const buildDeleteRequest = (user: UserInfo, target: ObjectRequestTarget, 
 export interface CollectionRequestTarget {
   readonly resource: ResourceName
   readonly namespace?: string | undefined
+  /** Default: the resource's preferred version. */
+  readonly apiVersion?: string | undefined
 }
 const buildCollectionRequest = (
   user: UserInfo,
@@ -88,6 +90,7 @@ const buildCollectionRequest = (
   verb,
   resource: collection.resource,
   ...(collection.namespace === undefined ? {} : { namespace: collection.namespace }),
+  ...(collection.apiVersion === undefined ? {} : { apiVersion: collection.apiVersion }),
   ...toOptionsField(options),
 })
 export const buildListRequest = (

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest'
+import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
+import { runKubectl } from '#cluster/commands/run-kubectl'
 import { createCluster } from '#cluster/create'
 import type { WatchEvents, WatchFailed } from '#protocol/api'
 import { Client } from '#test/support/api-server/fuzz-client'
@@ -172,4 +174,19 @@ test.each([
 ])('kubectl waits for a field of %s', (version, field) => {
   const line = `wait gears.${version}.example.com/a --for=jsonpath={.spec.${field}}=3`
   expect(base.fork().kubectl(line)).toContain('condition met')
+})
+
+test('kubectl sees a field of a converted version change while it waits', () => {
+  const cluster = base.fork()
+  const input = `patch gears.v2.example.com/a --type=merge -p '{"spec":{"teeth":4}}'`
+  const states = { idle: { after: { 2000: 'patching' } }, patching: { invoke: { src: runKubectl, input } } }
+  cluster.spawn(createMachine({ initial: 'idle', states }))
+  expect(cluster.kubectl('wait gears.v1.example.com/a --for=jsonpath={.spec.count}=4')).toContain('condition met')
+})
+
+test.each([
+  ['v1', 'count: 3'],
+  ['v2', 'teeth: 3'],
+])('kubectl gets the object of a file in its version, %s', (version, field) => {
+  expect(base.fork().kubectl('get -f - -o yaml', { stdin: gear(version, '') })).toContain(`  ${field}`)
 })
