@@ -9,23 +9,19 @@ import { installPackage } from '#test/support/installed-package'
 import { IS_SOAK } from '#test/support/soak'
 
 /**
- * These bugs need concurrent requests, a fault at a program's call, and one at a controller's. Both versions of a bug get
- * the same flags, so the search that passes is one that can fail. The soak searches with the defaults.
+ * The bugs are examples of searches that the integration tests cover, so CI takes one. Both of its versions get the same
+ * flags, so the search that passes is one that can fail. The soak searches for all, with the defaults.
  */
-const FLAGS_IN_CI: Readonly<Record<string, readonly string[]>> = {
-  'lost-update': ['--budget=4'],
-  'unsafe-retry': [],
-  'partial-setup': [],
-}
+const BUG_IN_CI = 'partial-setup'
 
 const { project, packageRoot } = await installPackage()
 cpSync(join(packageRoot, 'docs/examples'), join(project, 'docs/examples'), { recursive: true })
 const executable = join(packageRoot, 'cli/orrery.js')
-const bugs = BUGS.filter(({ name }) => IS_SOAK || name in FLAGS_IN_CI)
+const bugs = BUGS.filter(({ name }) => IS_SOAK || name === BUG_IN_CI)
 
 describe.each(bugs)('$name', { timeout: SEARCH_TIMEOUT_MS }, (bug) => {
   // Each thread would load and optimize the simulator for itself.
-  const flags = IS_SOAK ? [] : ['--workers=0', '--seeds=1', ...(FLAGS_IN_CI[bug.name] ?? [])]
+  const flags = IS_SOAK ? [] : ['--workers=0', '--seeds=1']
   const options = { cwd: project, executable, flags }
 
   test('the faulty version fails for the right cause', async () => {

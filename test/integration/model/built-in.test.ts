@@ -67,11 +67,14 @@ describe('models of built-in machines', { timeout: 120_000 }, () => {
     await expect(renderCoverageSnapshot(rows)).toMatchFileSnapshot(COVERAGE_SNAPSHOT)
   })
 
-  it('the snapshot counts the transitions that the shortest paths take', () => {
-    const model = getModel('etcd')
-    const { reached, total } = model.getCoverage(getShortestPaths(model.logic, model.options)).transitions
-    expect(renderCoverageRow(model)).toContain(`| ${reached}/${total} |`)
-  })
+  it.each(sampleRows(['kubelet', 'etcd'], 1))(
+    'the snapshot counts the transitions of the shortest paths of %s',
+    (id) => {
+      const model = getModel(id)
+      const { reached, total } = model.getCoverage(getShortestPaths(model.logic, model.options)).transitions
+      expect(renderCoverageRow(model)).toContain(`| ${reached}/${total} |`)
+    },
+  )
 
   it.each(['maxDepth', 'maxStates'])('says that %s keeps a state out of reach', (limit) => {
     const { unreachedReasons, replay, getPathTo } = createMachineModel(getMachine('kubelet'), { [limit]: 1 })

@@ -37,12 +37,10 @@ const SEEDS = Array.from({ length: BUDGET.seeds }, (_, i) => 7 + i)
  * seeds changes only the order of the runs, so an outdated entry costs time, and never decides whether a trace matches.
  */
 const LIKELY_SEEDS: Readonly<Record<string, number>> = {
-  'deploy-roll-pct-rounding': 23,
-  'ds-roll-default': 14,
-  'ds-roll-surge': 21,
+  'deploy-roll-pct-rounding': 10,
   'node-zone-partial': 24,
   'node-zone-rate': 13,
-  'throttle-deploys-30': 12,
+  'throttle-deploys-30': 13,
 }
 
 /** Yields the parameters of each run to try. The caller passes each run's result to `next()`. */

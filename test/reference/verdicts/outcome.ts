@@ -1,7 +1,8 @@
 /** Reduces a verdict to what the simulator and a real cluster must agree on, and compares the two. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { KUBERNETES_VERSIONS, type KubernetesVersion } from '#api/versions/releases'
-import { runModel, runScenario, type Verdict, type VerdictStatus } from '#machines/testing'
+import { runModel, type Verdict, type VerdictStatus } from '#machines/testing'
+import { executeScenario } from '#testing/scenario/scenario'
 import { createTest } from './cases.ts'
 import type { KnownDifference, VerdictCase } from './types.ts'
 
@@ -42,7 +43,8 @@ export function toSimulatedVersion(serverVersion: string): KubernetesVersion {
 
 export async function simulate(testCase: VerdictCase, kubernetesVersion: KubernetesVersion): Promise<Outcome> {
   const test = createTest(testCase, { nodes: 2, kubernetesVersion })
-  return toOutcome('body' in test ? runScenario(test) : await runModel(test))
+  // Only the verdict is compared, so a scenario's failure is not replayed for an explanation.
+  return toOutcome('body' in test ? executeScenario(test) : await runModel(test))
 }
 
 export function toOutcome({ status, failures, inconclusive }: Verdict): Outcome {

@@ -6,7 +6,7 @@ import { etcdMachine } from '#control-plane/etcd/member'
 import type { EtcdErrorResponse, EtcdReply, EtcdResponse, EtcdWatchResponse } from '#protocol/etcd'
 import { currentEventDeliveryMetadata, type Effect, hashString, mixHashes } from '#runtime/actor/contract'
 import { SortedMap } from '#runtime/base/sorted-map'
-import { createInterpretedLogic, type MachineLogic } from '#runtime/engines/logic'
+import { createCompiledLogic } from '#runtime/engines/logic'
 import { formatStateValue } from '#runtime/statechart/state-value'
 import { createMemberHost, type MemberHost, writeToHostDisk } from './test-cluster/host.ts'
 import { type ScheduledMessage, TestNetwork } from './test-cluster/network.ts'
@@ -25,7 +25,7 @@ interface Step {
   readonly effects: readonly Effect[]
 }
 
-const INTERPRETED_LOGIC = createInterpretedLogic(etcdMachine)
+const MEMBER_LOGIC = createCompiledLogic(etcdMachine)
 
 export class EtcdTestCluster {
   now = 1_000_000
@@ -49,19 +49,10 @@ export class EtcdTestCluster {
   readonly starting = new Map<string, (() => void)[]>()
   private calls = 0
   private readonly seed: number
-  private readonly logic: MachineLogic
 
-  /** @param logic Steps the members. Defaults to the XState interpreter. */
-  constructor(
-    count: number,
-    seed = 1,
-    options: Partial<EtcdMemberInput> = {},
-    isStarted = true,
-    logic = INTERPRETED_LOGIC,
-  ) {
+  constructor(count: number, seed = 1, options: Partial<EtcdMemberInput> = {}, isStarted = true) {
     this.seed = seed
     this.network = new TestNetwork(seed)
-    this.logic = logic
     this.options = options
     this.names = Array.from({ length: count }, (_, i) => `etcd/cp-${i + 1}`)
     for (const name of this.names) this.members.set(name, createMemberHost())
@@ -197,10 +188,10 @@ export class EtcdTestCluster {
     return true
   }
   private startMember(input: EtcdMemberInput): Step {
-    return this.logic.start(input) as unknown as Step
+    return MEMBER_LOGIC.start(input) as unknown as Step
   }
   private stepMember(before: AnyMachineSnapshot, event: EventObject): Step {
-    return this.logic.step(before, event) as unknown as Step
+    return MEMBER_LOGIC.step(before, event) as unknown as Step
   }
   private deliverToClient({ call, event, at, channel }: ScheduledMessage): boolean {
     this.now = Math.max(this.now, at)

@@ -6,6 +6,7 @@ import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { ClusterOptions } from '#cluster-core/options/options'
 import type { Fault } from '#faults/kinds'
+import { IS_SOAK } from '../soak.ts'
 import { runToRest } from './at-rest.ts'
 import {
   AGENT,
@@ -85,9 +86,17 @@ export interface Sweep {
 
 const listKeys = <T extends object>(table: T) => Object.keys(table) as (keyof T)[]
 
-export const SWEEPS: readonly Sweep[] = listKeys(CLUSTERS).flatMap((runtime) =>
-  listKeys(ACTIVITIES).flatMap((activity) =>
-    listKeys(INTERRUPTIONS).map((interruption) => ({ runtime, activity, interruption })),
+const RUNTIMES = listKeys(CLUSTERS)
+
+/**
+ * The soak has every combination. CI has a third of them, in which each runtime, each activity and each interruption
+ * still meets every value of the other two (pairwise testing).
+ */
+export const SWEEPS: readonly Sweep[] = RUNTIMES.flatMap((runtime, runtimeIndex) =>
+  listKeys(ACTIVITIES).flatMap((activity, activityIndex) =>
+    listKeys(INTERRUPTIONS)
+      .filter((_, index) => IS_SOAK || (activityIndex + index) % RUNTIMES.length === runtimeIndex)
+      .map((interruption) => ({ runtime, activity, interruption })),
   ),
 )
 

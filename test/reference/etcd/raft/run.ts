@@ -3,12 +3,10 @@
 import type { EventObject } from 'xstate'
 import type { EtcdMemberContext } from '#control-plane/etcd/context'
 import { lookupLease } from '#control-plane/etcd/lease/leases'
-import { etcdMachine } from '#control-plane/etcd/member'
 import { toNumericMemberId } from '#control-plane/etcd/membership/identity'
 import type { EtcdErrorResponse, EtcdResponse } from '#protocol/etcd'
 import type { AlarmReply, EtcdHealthReply, EtcdStatusReply } from '#protocol/etcd-admin'
 import { deriveRandom } from '#runtime/actor/contract'
-import { createCompiledLogic } from '#runtime/engines/logic'
 import { etcdResponseToJson } from '#test/support/etcd/gateway/server'
 import { EtcdTestCluster, type MemberStepRecord } from '#test/support/etcd/test-cluster'
 import { deriveRaftLogLines } from './log-lines.ts'
@@ -41,7 +39,6 @@ export interface RaftRunResult {
 /** Maximum message jitter, ranging from an idle machine to one with more processes than cores. */
 const JITTERS_MS = [1, 2, 6]
 
-const COMPILED_ETCD_LOGIC = createCompiledLogic(etcdMachine)
 /** The recorder gave up waiting for the response. */
 const CLIENT_TIMEOUT = 'TimeoutError'
 const CONNECTION_REFUSED = 'ConnectionRefusedError'
@@ -74,13 +71,7 @@ class RaftReplay {
       ...(quota === undefined ? {} : { quotaBackendBytes: Number(quota) * 1_048_576 }),
       ...(usesNewClusterState ? { initialClusterState: 'new' as const } : {}),
     }
-    this.cluster = new EtcdTestCluster(
-      recording.members,
-      seed,
-      options,
-      !includesClusterBootstrap(recording),
-      COMPILED_ETCD_LOGIC,
-    )
+    this.cluster = new EtcdTestCluster(recording.members, seed, options, !includesClusterBootstrap(recording))
     this.cluster.checks = false
     this.cluster.network.jitterMs = JITTERS_MS[seed % JITTERS_MS.length] as number
     if (includesClusterBootstrap(recording)) for (const name of this.cluster.names) this.cluster.starting.set(name, [])

@@ -1,8 +1,6 @@
-import { expect, test, vi } from 'vitest'
+import { assert, expect, onTestFinished, test, vi } from 'vitest'
 import type { EventObject } from 'xstate'
-import * as budgets from '#api/scheduling/disruption-budget'
 import { createCluster } from '#cluster/create'
-import * as quotaClaims from '#control-plane/kube-apiserver/quota/claims'
 import { MachineCrashedError } from '#runtime/actor-system/actor-system'
 import { replayRecording } from '#runtime/actor-system/replay/record'
 
@@ -72,13 +70,12 @@ test('a discarded recording is an error rather than an empty one', () => {
 })
 
 test.each([
-  ['quota-evaluator', () => vi.spyOn(quotaClaims, 'checkQuotas'), { ...create, body: { metadata: { name: 'a' } } }],
+  ['quota-evaluator', { ...create, body: { metadata: { name: 'a' } } }],
   [
     'disruption-claim',
-    () => vi.spyOn(budgets, 'pdbSelectsPod'),
     { ...create, resource: 'pods', name: 'a', subresource: 'eviction', body: { metadata: { name: 'a' } } },
   ],
-])('an exception in %s fails its request, and the next one succeeds', (machine, createSpy, request) => {
+])('an exception in %s fails its request, and the next one succeeds', (machine, request) => {
   const { cluster, errors, answers, call, starts } = start({ strict: false, nodes: 1 })
   cluster.apply(`
 { apiVersion: v1, kind: Pod, metadata: { name: a }, spec: { containers: [{ name: c, image: nginx }] } }
@@ -87,9 +84,15 @@ test.each([
 ---
 { apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: { name: a }, spec: { minAvailable: 0, selector: {} } }`)
   cluster.run('20s')
-  const spy = createSpy().mockImplementationOnce(() => {
-    throw new Error('injected')
+  const logic = cluster.system.internals.logics.get(machine)
+  assert(logic)
+  const step = logic.step.bind(logic)
+  // The machine fails while it holds the request, when the quotas or budgets arrive.
+  const spy = vi.spyOn(logic, 'step').mockImplementation((snapshot, event, ...rest) => {
+    if (event.type === 'api.response') throw new Error('injected')
+    return step(snapshot, event, ...rest)
   })
+  onTestFinished(() => spy.mockRestore())
   call(request)
   spy.mockRestore()
   call(request)

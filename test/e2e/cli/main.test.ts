@@ -1,13 +1,15 @@
-/** Tests the CLI as a subprocess. Each takes about a second to start, so other CLI tests run in-process. */
+/** Tests what only a process of the CLI shows: its exit code, its streams, and its handling of unknown commands. */
 
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
+import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
+import { installPackage } from '#test/support/installed-package'
 import { IS_SOAK } from '#test/support/soak'
 
-const CLI = ['--import', './test/support/strip-types.js', 'cli/main.ts']
-const orrery = (...args: readonly string[]) => spawnSync(process.execPath, [...CLI, ...args], { encoding: 'utf8' })
+const CLI = join((await installPackage()).packageRoot, 'cli/orrery.js')
+const orrery = (...args: readonly string[]) => spawnSync(process.execPath, [CLI, ...args], { encoding: 'utf8' })
 
 test('--help lists the commands and exits with 0', () => {
   const { status, stdout } = orrery('--help')
@@ -54,7 +56,7 @@ test('output has no colours without a TTY', () => {
 })
 
 test('a closed stdout pipe causes no error', async () => {
-  const child = spawn(process.execPath, [...CLI, 'draw', '--list', '--format=json'])
+  const child = spawn(process.execPath, [CLI, 'draw', '--list', '--format=json'])
   child.stdout.destroy()
   expect(await Promise.all([text(child.stderr), once(child, 'exit')])).toEqual(['', [0, null]])
 })
