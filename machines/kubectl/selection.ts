@@ -62,10 +62,8 @@ export function* selectTargets(session: Session, options: SelectionOptions = {})
     if (hasSelector) throw toNotSimulated('a selector together with --filename is not simulated; name the objects')
     if (operands.length > 0) throw new CommandError('when paths are provided, you may not specify resource arguments')
     const manifests = yield* readManifests(session)
-    const profile = yield* session.discover()
     return manifests.map(({ info, object, file }) => ({
-      // A manifest names its version, which need not be the preferred one.
-      info: findResourceByKind(profile, object.apiVersion, object.kind) ?? info,
+      info,
       file,
       name: object.metadata.name,
       namespace: object.metadata.namespace,
@@ -192,7 +190,9 @@ export function* readManifests(session: Session): Steps<(ManifestObject & { read
       throw new CommandError(
         `the namespace from the provided object "${namespace}" does not match the namespace "${session.namespace}". You must pass '--namespace=${namespace}' to perform this operation.`,
       )
-    const info = findResourceByName(profile, resource)
+    const preferred = findResourceByName(profile, resource)
+    // A built-in object has been converted to its storage version, but a custom resource keeps that of its manifest.
+    const info = preferred?.custom ? findResourceByKind(profile, object.apiVersion, object.kind) : preferred
     if (info !== undefined) return { resource, object, info, file: source?.file }
     const problem = `no matches for kind "${object.kind}" in version "${object.apiVersion}"\nensure CRDs are installed first`
     session.fail(new CommandError(`resource mapping not found for name: "${object.metadata.name}": ${problem}`))

@@ -44,7 +44,6 @@ export function* createObject(
   const response = yield* session.send({
     verb: 'create',
     ...toRequestFields({ info, name, namespace: info.namespaced ? namespace : undefined }),
-    ...(info.custom && { apiVersion: object.apiVersion }),
     body: object,
   })
   if (!isSuccessResponse(response)) throw new CommandError(toFileFailure(response, 'creating', file))

@@ -138,7 +138,9 @@ function* printTables(session: Session, targets: readonly LiveTarget[]): Steps {
   }
   const groups: LiveTarget[][] = []
   for (const target of targets) {
-    if (groups.at(-1)?.[0]?.info.name === target.info.name) groups.at(-1)?.push(target)
+    // Each version of a custom resource has its own columns.
+    const last = groups.at(-1)?.[0]?.info
+    if (last?.name === target.info.name && last.apiVersion === target.info.apiVersion) groups.at(-1)?.push(target)
     else groups.push([target])
   }
   const showsKind = groups.length > 1 || types === 'all' || types.includes(',')

@@ -1,3 +1,4 @@
+import { rootCertificates } from 'node:tls'
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
@@ -189,4 +190,24 @@ test.each([
   ['v2', 'teeth: 3'],
 ])('kubectl gets the object of a file in its version, %s', (version, field) => {
   expect(base.fork().kubectl('get -f - -o yaml', { stdin: gear(version, '') })).toContain(`  ${field}`)
+})
+
+test('kubectl creates each object of a file in its version, and gives each version a table', () => {
+  const { kubectl } = base.fork()
+  const stdin = [gear('v1', 'count: 1'), gear('v2', 'teeth: 2')]
+    .map((text, i) => text.replace('name: a', `name: gear-${i}`))
+    .join('\n---\n')
+  kubectl('create -f -', { stdin })
+  expect(kubectl('get gears.v1.example.com gear-0 gear-1 -o jsonpath={.items[*].spec.count}')).toBe('1 2')
+  expect(kubectl('get -f -', { stdin }).match(/^NAME/gm)).toHaveLength(2)
+})
+
+test("a CRD's unparsable caBundle is an assumption even without a call", () => {
+  const listFields = (caBundle: string) => {
+    const cluster = createCluster({ apiOnly: true })
+    cluster.apply(JSON.stringify(buildGearCrd({ ...SERVICE_CONFIG.clientConfig, caBundle })))
+    return cluster.assumptions.filter(({ feature }) => feature === 'webhook-ca-bundle').map(({ field }) => field)
+  }
+  expect(listFields(btoa('\n'))).toEqual(['spec.conversion.webhook.clientConfig.caBundle'])
+  expect(listFields(btoa(rootCertificates[0] as string))).toEqual([])
 })
