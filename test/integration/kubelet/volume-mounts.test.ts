@@ -258,6 +258,14 @@ describe("the assumption about a cloud disk's owner", () => {
 })
 
 test.each([
+  ['hard,ro', 'Failed'],
+  ['errors=remount-ro', 'Succeeded'],
+])('with the mount options %s, a pod that writes has the phase %s', (options, phase) => {
+  const source = `nfs: {server: s, path: /p}, mountOptions: ['${options}']`
+  expect(run(staticClaim(source) + pod(CLAIMED, container('c', 'touch /v/x', WHOLE))).pod('a').phase).toBe(phase)
+})
+
+test.each([
   ['None', 'ext4', true],
   ['File', '', false],
   ['ReadWriteOnceWithFSType', 'ext4', false],

@@ -252,6 +252,31 @@ test.each([
   expect(found).toMatchObject(isAssumed ? [{ category: 'assumed', field: 'webhooks[0].clientConfig.caBundle' }] : [])
 })
 
+test.each([
+  ['clusterIP: None, ports: [{port: 443}]', 'cannot route to service with ClusterIP "None"'],
+  ['ports: [{port: 8443}]', 'no service port 443 found for service "other"'],
+])('a call fails if its Service has %s', (spec, message) => {
+  const cluster = base.fork()
+  cluster.apply(`{apiVersion: v1, kind: Service, metadata: {name: other}, spec: {selector: {app: hook}, ${spec}}}`)
+  register(cluster, 'Validating', { guard: { clientConfig: { service: { namespace: 'default', name: 'other' } } } })
+  expect(() => createConfigMap(cluster, 'a')).toThrow(message)
+})
+
+test("the packet with a Secret's review has none of its values", () => {
+  const cluster = base.fork()
+  register(cluster, 'Validating', { guard: { ...SERVICE_CONFIG, ...rule('secrets', 'CREATE UPDATE') } })
+  const packets: string[] = []
+  cluster.trace$.subscribe(({ machine, event }) => {
+    if (machine === 'network-client') packets.push(JSON.stringify(event))
+  })
+  const passwords = ['first-password', 'second-password']
+  for (const password of passwords)
+    cluster.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'login' }, stringData: { password } })
+  const text = packets.join()
+  expect(text).toMatch(/CREATE.*login.*UPDATE.*login/)
+  for (const password of passwords) expect(text).not.toMatch(new RegExp(`${password}|${btoa(password)}`))
+})
+
 test('an endpoint outside the cluster is assumed to answer', () => {
   const cluster = base.fork()
   cluster.apply(`

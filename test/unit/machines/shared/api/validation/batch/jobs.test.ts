@@ -162,6 +162,15 @@ describe('the startTime of a Job', () => {
     expect(validateUpdate('1.35', { ...running, spec: { suspend: true } }, {})).toEqual([])
   })
 
+  test('may be reset by the update that resumes the Job, from 1.34', () => {
+    const withSuspended = (status: string) => ({ conditions: [{ type: 'Suspended', status }] })
+    const resuming = { ...running, status: { ...running.status, ...withSuspended('True') } }
+    const resumed = { ...later, ...withSuspended('False') }
+    expect(validateUpdate('1.34', resuming, resumed)).toEqual([])
+    expect(validateUpdate('1.33', resuming, resumed)).toHaveLength(1)
+    expect(validateUpdate('1.34', resuming, { ...later, ...withSuspended('True') })).toHaveLength(1)
+  })
+
   test('is called immutable from 1.36', () => {
     const detail = 'field is immutable for unsuspended job once set'
     expect(validateUpdate('1.36', running, later)).toEqual([
