@@ -25,11 +25,11 @@ jobs:
           - static
           - real-time
           - node-20
+          - e2e --shard=1/2
+          - e2e --shard=2/2
           - integration --shard=1/3
           - integration --shard=2/3
           - integration --shard=3/3
-          - e2e --shard=1/2
-          - e2e --shard=2/2
           - node-22
           - node-26
     steps:
