@@ -257,8 +257,13 @@ test('the command line and the fault menu act on a live cluster', async (context
     expect(await prompt.inputValue()).toBe(line)
   }
   await page.getByLabel('Speed').selectOption('1')
-  const inject = async (kind: string, args: string) => {
+  const openFaultMenu = async () => {
+    // The menu stays open until the server has answered, which can be after the Map shows the fault.
+    await page.locator('.fault-menu').waitFor({ state: 'detached' })
     await click(page, 'Fault')
+  }
+  const inject = async (kind: string, args: string) => {
+    await openFaultMenu()
     await click(page, 'Search all faults…')
     expect(await page.locator('.fault-menu button').allTextContents()).toEqual(
       listFaultKindHelp().map(({ name }) => name),
@@ -271,13 +276,13 @@ test('the command line and the fault menu act on a live cluster', async (context
   const end = (fault: string) =>
     page.locator('.faults p', { hasText: fault }).getByRole('button', { name: 'End' }).click()
   await page.locator('[data-place="kubelet/node-1"]').click()
-  await click(page, 'Fault')
+  await openFaultMenu()
   expect(await page.locator('.fault-menu button').count()).toBeLessThanOrEqual(8)
   await click(page, 'stop')
   await expectText(getRegion(page, 'node-1')).toContain('kubelet stopped')
   await end('stop kubelet/node-1')
   await getRegion(page, 'node-2').locator('.pod').first().click()
-  await click(page, 'Fault')
+  await openFaultMenu()
   await click(page, 'pause')
   await end('web-')
   await inject('crash', 'kublet/node-1')
@@ -288,7 +293,7 @@ test('the command line and the fault menu act on a live cluster', async (context
   await expectText(getRegion(page, 'Map')).toContain('node-1 cannot reach')
   await end('partition')
   await page.locator('[data-place="host/node-1"]').click()
-  await click(page, 'Fault')
+  await openFaultMenu()
   await click(page, 'power')
   await expectText(getRegion(page, 'Map')).toMatch(/node-1 off(?!.*cannot reach)/)
   await inject('skew', 'cp-1 2s')

@@ -126,8 +126,6 @@ test("a controller's chart opens as its main flow, and a machine without one as 
   await expectText(chart.locator('.canvas .active')).toContain('Create ReplicaSet')
   await page.goto(url)
   await expectText(chart.locator('.canvas .active')).toContain('Bind the pod')
-  // A new page, because the inspector may still write the previous position to the address.
-  await page.goto('about:blank')
   await page.goto(applyUrl)
   await poll(() => readSubject(page)).toMatch(/^kubectl/)
   await expectText(form).toBe('Outline')

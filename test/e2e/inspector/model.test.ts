@@ -127,12 +127,17 @@ test('a model without a cluster offers each payload, and takes one command at a 
   expect(await page.locator('.map, .playback').count()).toBe(0)
   await page.locator('.event-menu').getByText('0').click()
   await expectText(getRegion(page, 'Failure')).toContain('lit')
-  await click(page, 'Go back one step')
-  await waitForState(page, 'dark')
-  expect(await getRegion(page, 'Failure').count()).toBe(0)
 
   const heldCommands: (() => Promise<void>)[] = []
   await page.route('**/command', (route) => heldCommands.push(() => route.continue()))
+  const goBack = page.getByRole('button', { name: 'Go back one step' })
+  await goBack.click()
+  await poll(() => heldCommands.length).toBe(1)
+  expect(await goBack.isDisabled()).toBe(true)
+  await heldCommands.pop()?.()
+  await waitForState(page, 'dark')
+  expect(await getRegion(page, 'Failure').count()).toBe(0)
+
   const button = getRegion(page, 'Next event').getByText('5')
   await button.click()
   await expectText(getRegion(page, 'Model').getByRole('status')).toMatch(/^Running dim/)

@@ -11,7 +11,16 @@ export async function closeBrowser(): Promise<void> {
   browser = undefined
 }
 
-/** Opens a page. Any exception or Content Security Policy violation in it fails the test. */
+/**
+ * The inspector decompresses its trace after the browser's `load` event, and sizes its panes in the next frame. Reads such
+ * as `count` and `evaluate` do not wait, so on a busy machine they would otherwise see an empty or unfinished page.
+ */
+async function waitUntilRendered(page: Page): Promise<void> {
+  await page.locator('#app > .empty', { hasText: 'Loading' }).waitFor({ state: 'detached' })
+  await page.evaluate('new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)))')
+}
+
+/** Opens a page, and waits for its panes. Any exception or Content Security Policy violation in it fails the test. */
 export async function openPage(context: TestContext, url: string, options?: BrowserContextOptions): Promise<Page> {
   skipUnlessInstalled(context, 'Chromium', CHROMIUM !== undefined)
   browser ??= await chromium.launch({ executablePath: CHROMIUM as string })
@@ -25,6 +34,7 @@ export async function openPage(context: TestContext, url: string, options?: Brow
     expect(errors).toEqual([])
   })
   await page.goto(url)
+  await waitUntilRendered(page)
   return page
 }
 

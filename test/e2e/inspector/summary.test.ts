@@ -122,6 +122,20 @@ test('stepping adds nothing to the history of the browser', async (context) => {
   expect(await page.evaluate('history.length')).toBe(length)
 })
 
+test('a new address wins over a selection that has not reached the address yet', async (context) => {
+  const page = await openPage(context, await createReport('node-loss', NODE_LOSS))
+  // The timer that writes the address fires after the user has changed it, and before the event `hashchange`.
+  await page.evaluate(`{
+    const setTimer = setTimeout
+    window.setTimeout = (callback, delayMs) => setTimer(() => {
+      if (String(callback).includes('pushState')) location.hash = 'view=objects'
+      callback()
+    }, delayMs)
+  }`)
+  await click(page, 'Sequence')
+  await expectText(page.getByLabel('Tabs of Stage').locator('[aria-current=true]')).toBe('Objects')
+})
+
 test('objects are listed under their owners, and an unknown one has a message', async (context) => {
   const page = await openPage(context, `${await createReport('node-loss', NODE_LOSS)}#view=objects&object=pods/a/b`)
   await expectText(page.locator('main .empty')).toBe('This run has no object pods/a/b.')

@@ -114,15 +114,22 @@ function NextEvents({ trace, model, runner, index }: ModelProps & { runner: Mode
   const { enabledEvents = [] } = model
   const isLast = index === trace.modelSteps.length - 1
   const isDeadEnd = isLast && enabledEvents.length === 0
+  const isBusy = runner.activity !== undefined
   return (
     <section class="next-events" aria-label="Next event">
       <span class="muted">{isDeadEnd ? 'No event can follow this step.' : 'Next event'}</span>
       {isLast && enabledEvents.map((event) => <EventButton event={event} runner={runner} />)}
-      {isDeadEnd && index > 0 && <button onClick={() => goBack(runner, index - 1)}>Go back one step</button>}
+      {isDeadEnd && index > 0 && (
+        <button aria-disabled={isBusy} onClick={() => goBack(runner, index - 1)}>
+          Go back one step
+        </button>
+      )}
       {!isLast && (
         <>
           <span class="wrap">{trace.modelSteps[index + 1]?.event}</span>
-          <button onClick={() => goBack(runner, index)}>Go back here to take another</button>
+          <button aria-disabled={isBusy} onClick={() => goBack(runner, index)}>
+            Go back here to take another
+          </button>
         </>
       )}
     </section>
