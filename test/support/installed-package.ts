@@ -3,7 +3,8 @@
  * layout is pnpm's, so neither the project nor the package can import a dependency that it does not declare.
  */
 
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -33,11 +34,12 @@ const PACKAGE_NAME = 'kube-orrery'
 const FOLDER_VARIABLE = 'ORRERY_TEST_PACKAGE_DIR'
 
 /** Vitest's global setup: provides the folder in which the test files of one run share the tarball. */
-export function setup(): (() => void) | undefined {
+export function setup(): (() => Promise<void>) | undefined {
   if (process.env[FOLDER_VARIABLE] !== undefined) return undefined
   const folder = mkdtempSync(join(tmpdir(), 'orrery-package-'))
   process.env[FOLDER_VARIABLE] = folder
-  return () => rmSync(folder, { recursive: true, force: true })
+  // Vitest stops its last worker meanwhile, and reports a timeout if its own thread is blocked for ten seconds.
+  return () => rm(folder, { recursive: true, force: true })
 }
 
 /**
