@@ -38,7 +38,7 @@ export function setup(): (() => Promise<void>) | undefined {
   if (process.env[FOLDER_VARIABLE] !== undefined) return undefined
   const folder = mkdtempSync(join(tmpdir(), 'orrery-package-'))
   process.env[FOLDER_VARIABLE] = folder
-  // Vitest stops its last worker meanwhile, and reports a timeout if its own thread is blocked for ten seconds.
+  // Vitest stops its last worker during this teardown, and would report a long synchronous removal as a timeout.
   return () => rm(folder, { recursive: true, force: true })
 }
 

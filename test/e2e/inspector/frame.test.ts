@@ -8,7 +8,17 @@ import { demoCommand } from '#cli/commands/demo'
 import { runCommand } from '#cli/commands/run'
 import { testCommand } from '#cli/commands/test'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
-import { click, closeBrowser, expectText, getRegion, openPage, poll, readStep, readSubject } from './pages.ts'
+import {
+  click,
+  closeBrowser,
+  expectText,
+  getRegion,
+  openPage,
+  poll,
+  readStep,
+  readSubject,
+  waitUntilRendered,
+} from './pages.ts'
 import { LAPTOP, listBoxes, listInSight, listOverflowing, listSmallTexts, readInSight } from './screen.ts'
 
 const directory = createTempDirectory()
@@ -19,6 +29,8 @@ afterAll(closeBrowser)
 async function open(context: TestContext, report: string) {
   const page = await openPage(context, pathToFileURL(report).href, LAPTOP)
   await page.locator('.canvas[aria-busy=false] svg, [data-tab=explanation]').waitFor()
+  // The chart takes room from Why, which scrolls to its root cause in the next frame.
+  await waitUntilRendered(page)
   return page
 }
 

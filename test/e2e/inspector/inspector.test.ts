@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import type { Route } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import { checkCommand } from '#cli/commands/check'
@@ -35,6 +36,7 @@ import {
   openPage,
   poll,
   readStep,
+  waitUntilRendered,
 } from './pages.ts'
 import { LAPTOP, listBoxes } from './screen.ts'
 
@@ -278,11 +280,23 @@ test('the command line and the fault menu act on a live cluster', async (context
   await page.locator('[data-place="kubelet/node-1"]').click()
   await openFaultMenu()
   expect(await page.locator('.fault-menu button').count()).toBeLessThanOrEqual(8)
+  // The answer to this fault is held until the next menu is open, which it must not close.
+  let answerStop: (() => Promise<void>) | undefined
+  const holdAnswer = async (route: Route) => {
+    const response = await route.fetch()
+    answerStop = () => route.fulfill({ response })
+  }
+  await page.route('**/command', holdAnswer, { times: 1 })
   await click(page, 'stop')
+  await poll(() => answerStop).toBeDefined()
   await expectText(getRegion(page, 'node-1')).toContain('kubelet stopped')
   await end('stop kubelet/node-1')
   await getRegion(page, 'node-2').locator('.pod').first().click()
   await openFaultMenu()
+  await answerStop?.()
+  // After an answer, the page reads the trace once more, behind a periodic read that may be under way.
+  for (let reads = 0; reads < 3; reads++) await page.waitForResponse('**/trace?*')
+  expect(await page.locator('.fault-menu').count()).toBe(1)
   await click(page, 'pause')
   await end('web-')
   await inject('crash', 'kublet/node-1')
@@ -329,6 +343,9 @@ test('the playground runs its walkthroughs and lists every statechart, with no s
       await expectText(getRegion(page, 'Lessons')).toContain(text)
       // A step that finds nothing in the run would leave the map as it was.
       await expectText(caption).not.toBe(previous)
+      // A chart or an arrow that has not been drawn yet has no defects.
+      await poll(() => page.locator('.canvas[aria-busy=true]').count()).toBe(0)
+      await waitUntilRendered(page)
       await poll(() => listMapDefects(page)).toEqual([])
     }
     await expectText(caption).toMatch(endings[i] as RegExp)

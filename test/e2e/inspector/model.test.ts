@@ -149,7 +149,13 @@ test('a model without a cluster offers each payload, and takes one command at a 
   await getRegion(page, 'Steps').getByText('setup').click()
   await waitForState(page, 'dark')
 
-  await page.route('**/command', (route) => route.fulfill({ status: 400, body: 'The setup failed.' }))
-  await click(page, 'Go back here to take another')
+  await page.route('**/command', (route) =>
+    heldCommands.push(() => route.fulfill({ status: 400, body: 'The setup failed.' })),
+  )
+  const branch = page.getByRole('button', { name: 'Go back here to take another' })
+  await branch.click()
+  await poll(() => heldCommands.length).toBe(2)
+  expect(await branch.isDisabled()).toBe(true)
+  await heldCommands[1]?.()
   await expectText(page.getByRole('alert')).toBe('The setup failed.')
 })

@@ -15,12 +15,15 @@ export async function closeBrowser(): Promise<void> {
  * The inspector decompresses its trace after the browser's `load` event, and sizes its panes in the next frame. Reads such
  * as `count` and `evaluate` do not wait, so on a busy machine they would otherwise see an empty or unfinished page.
  */
-async function waitUntilRendered(page: Page): Promise<void> {
+export async function waitUntilRendered(page: Page): Promise<void> {
   await page.locator('#app > .empty', { hasText: 'Loading' }).waitFor({ state: 'detached' })
   await page.evaluate('new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)))')
 }
 
-/** Opens a page, and waits for its panes. Any exception or Content Security Policy violation in it fails the test. */
+/**
+ * Opens a page, and waits for its panes, but not for their charts. Any exception or Content Security Policy violation in
+ * the page fails the test.
+ */
 export async function openPage(context: TestContext, url: string, options?: BrowserContextOptions): Promise<Page> {
   skipUnlessInstalled(context, 'Chromium', CHROMIUM !== undefined)
   browser ??= await chromium.launch({ executablePath: CHROMIUM as string })

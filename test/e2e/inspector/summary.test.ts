@@ -117,14 +117,18 @@ test('stepping adds nothing to the history of the browser', async (context) => {
   const page = await openPage(context, `${await createReport('node-loss', NODE_LOSS)}#step=0`)
   const length = await page.evaluate('history.length')
   // The first stop is the scenario's note, and the next ones are changes.
-  for (let i = 0; i < 3; i++) await click(page, 'Step forward')
-  await poll(() => page.url()).toContain('change=')
+  for (let i = 0; i < 3; i++) {
+    const previousUrl = page.url()
+    await click(page, 'Step forward')
+    await poll(() => page.url()).not.toBe(previousUrl)
+  }
+  expect(page.url()).toContain('change=')
   expect(await page.evaluate('history.length')).toBe(length)
 })
 
-test('a new address wins over a selection that has not reached the address yet', async (context) => {
+test('a navigation wins over a selection that has not reached the URL yet', async (context) => {
   const page = await openPage(context, await createReport('node-loss', NODE_LOSS))
-  // The timer that writes the address fires after the user has changed it, and before the event `hashchange`.
+  // This navigates just before the inspector writes the URL. That timer is recognized by `pushState` in its source.
   await page.evaluate(`{
     const setTimer = setTimeout
     window.setTimeout = (callback, delayMs) => setTimer(() => {

@@ -60,11 +60,15 @@ function Menu({ onClose, ...props }: Props & { onClose: () => void }) {
   const targets = useMemo(() => (chosen ? listTargets(trace, chosen.usage) : []), [chosen])
   const form = useRef<HTMLFormElement>(null)
   useLayoutEffect(() => form.current?.querySelector('input')?.focus(), [chosen, query])
+  // By the time that a fault is answered, the user may have dismissed this menu and opened another.
+  const closeIfMounted = () => {
+    if (form.current !== null) onClose()
+  }
   const inject = (kind: FaultKind, args: string) => {
     select({ step: undefined })
     source
       .send?.({ type: 'fault', fault: kind.name, args: args.match(/\S+/g) ?? [] })
-      .then(onClose, (failure: Error) => {
+      .then(closeIfMounted, (failure: Error) => {
         setChosen(kind)
         setError(failure.message)
       })
