@@ -4,7 +4,6 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import type { Route } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import { checkCommand } from '#cli/commands/check'
@@ -282,11 +281,11 @@ test('the command line and the fault menu act on a live cluster', async (context
   expect(await page.locator('.fault-menu button').count()).toBeLessThanOrEqual(8)
   // The answer to this fault is held until the next menu is open, which it must not close.
   let answerStop: (() => Promise<void>) | undefined
-  const holdAnswer = async (route: Route) => {
+  await page.route('**/command', async (route) => {
+    if (answerStop !== undefined) return route.continue()
     const response = await route.fetch()
     answerStop = () => route.fulfill({ response })
-  }
-  await page.route('**/command', holdAnswer, { times: 1 })
+  })
   await click(page, 'stop')
   await poll(() => answerStop).toBeDefined()
   await expectText(getRegion(page, 'node-1')).toContain('kubelet stopped')
