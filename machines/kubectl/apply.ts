@@ -1,6 +1,7 @@
 /** `kubectl apply`: gets each object in turn, then creates or patches it. */
 
 import { setup } from 'xstate'
+import { convertToRequestedVersion } from '#api/conversion/index'
 import {
   buildCreateRequest,
   buildGetRequest,
@@ -222,13 +223,13 @@ function sendWrite(context: KubectlApplyContext, request: ApiRequest): Effects {
 
 /** @param event The latest response. It has no object if it says that the object does not exist. */
 function printOutcomeAndAdvance(context: KubectlApplyContext, event: Events, operation: string) {
-  const { object } = requireCurrentManifest(context)
+  const { object, writtenVersion: apiVersion = object.apiVersion } = requireCurrentManifest(context)
   const response = event.type === 'api.response' ? event : undefined
-  const kind = formatKind({ kind: object.kind, group: object.apiVersion.split('/').at(-2) ?? '' })
+  const kind = formatKind({ kind: object.kind, group: apiVersion.split('/').at(-2) ?? '' })
   const printed = response === undefined ? context : appendWarnings(context, response)
   const done = context.done + 1
   const { flags } = context.command
-  const result = response?.object ?? object
+  const result = convertToRequestedVersion({ apiVersion, kind: object.kind }, response?.object ?? object)
   if ((flags?.output ?? 'name') !== 'name')
     return { output: printed.output, done, applied: [...(context.applied ?? []), result] }
   return { ...appendOutput(printed, { stdout: formatResult(flags ?? {}, kind, result, operation) }), done }

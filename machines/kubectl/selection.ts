@@ -184,16 +184,14 @@ export function* readManifests(session: Session): Steps<(ManifestObject & { read
   if (problems.length > 0) throw new CommandError(problems.map(formatManifestProblem).join('\n'))
   if (manifests.length === 0 && session.name !== 'replace')
     throw new CommandError(`no objects passed to ${session.name}`)
-  return manifests.flatMap(({ resource, object, source }) => {
+  return manifests.flatMap(({ resource, object, writtenVersion, source }) => {
     const { namespace = session.namespace } = object.metadata
     if (session.flags.namespace && namespace !== session.namespace)
       throw new CommandError(
         `the namespace from the provided object "${namespace}" does not match the namespace "${session.namespace}". You must pass '--namespace=${namespace}' to perform this operation.`,
       )
-    const preferred = findResourceByName(profile, resource)
-    // A built-in object has been converted to its storage version, but a custom resource keeps that of its manifest.
-    const info = preferred?.custom ? findResourceByKind(profile, object.apiVersion, object.kind) : preferred
-    if (info !== undefined) return { resource, object, info, file: source?.file }
+    const info = findResourceByKind(profile, writtenVersion ?? object.apiVersion, object.kind)
+    if (info !== undefined) return { resource, object, writtenVersion, info, file: source?.file }
     const problem = `no matches for kind "${object.kind}" in version "${object.apiVersion}"\nensure CRDs are installed first`
     session.fail(new CommandError(`resource mapping not found for name: "${object.metadata.name}": ${problem}`))
     return []

@@ -62,9 +62,10 @@ function* runApply(session: Session): Steps {
   if (forceConflicts && !serverSide) throw new CommandError('--force-conflicts only works with --server-side')
   if (serverSide && dryRun === 'client')
     throw new CommandError("--dry-run=client doesn't work with --server-side (did you mean --dry-run=server instead?)")
-  const objects = (yield* requireManifests(session)).map(({ resource, object, file }) => ({
+  const objects = (yield* requireManifests(session)).map(({ resource, object, writtenVersion, file }) => ({
     resource,
     object,
+    writtenVersion,
     file,
     serverSide,
   }))

@@ -124,7 +124,11 @@ function createChangePrinter(session: Session, info: ResourceInfo) {
 /** Whether the result is the object itself, rather than a List. */
 function namesOneObject(session: Session): boolean {
   const { filename } = session.flags
-  if (filename) return filename.length === 1 && typeof session.readFile(filename[0] as string) === 'string'
+  if (filename) {
+    const [path = '-'] = filename
+    // Like a directory, standard input always gives a List.
+    return filename.length === 1 && path !== '-' && typeof session.readFile(path) === 'string'
+  }
   return /^[^,/]+\/[^/]+$/.test(session.operands.join('/'))
 }
 

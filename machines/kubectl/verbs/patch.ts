@@ -1,5 +1,6 @@
 /** `kubectl patch` (kubectl/pkg/cmd/patch). */
 
+import { convertToRequestedVersion, needsConversion } from '#api/conversion/index'
 import { applyJsonPatch } from '#api/patch/json'
 import { applyJsonMergePatch } from '#api/patch/merge'
 import type { PatchResult } from '#api/patch/result'
@@ -32,6 +33,8 @@ const PATCH_TYPES: Readonly<Record<string, (target: Target, object: unknown, pat
   strategic: ({ info }, object, patch) => applyStrategicMergePatch(info.schema, object, patch),
 }
 
+const SCALE = { kind: 'Scale', group: 'autoscaling', apiVersion: 'autoscaling/v1' }
+
 function* runPatch(session: Session): Steps {
   const { type = 'strategic', subresource, dryRun } = session.flags
   const applyLocally = getOwnProperty(PATCH_TYPES, type)
@@ -39,7 +42,12 @@ function* runPatch(session: Session): Steps {
   const body = readPatch(session)
   const targets = yield* selectTargets(session)
   yield* session.forEach(targets, function* (target) {
-    const fields = { ...toRequestFields(target), ...(subresource && { subresource: subresource as Subresource }) }
+    const fields = {
+      ...toRequestFields(target),
+      // The client can convert an object, but not a patch.
+      ...(needsConversion(target.info) && { apiVersion: target.info.apiVersion }),
+      ...(subresource && { subresource: subresource as Subresource }),
+    }
     const response = yield* session.send({ verb: 'get', ...fields })
     if (!isSuccessResponse(response)) {
       const failure = toApiFailure(response)
@@ -52,13 +60,14 @@ function* runPatch(session: Session): Steps {
         message: `Error from server (${reason}): cannot read Secret number ${targets.indexOf(target) + 1} of the line`,
       })
     }
-    const before = response.object
-    const after =
+    const before = convertToRequestedVersion(target.info, response.object as ApiObject)
+    const patched =
       dryRun === 'client'
         ? requirePatched(applyLocally(target, before, body))
         : (yield* session.request({ verb: 'patch', ...fields, patchType: type as PatchType, body })).object
-    const info = subresource === 'scale' ? { ...target.info, kind: 'Scale', group: 'autoscaling' } : target.info
-    printResult(session, info, after as ApiObject, deepEqual(before, after) ? 'patched (no change)' : 'patched')
+    const after = convertToRequestedVersion(target.info, patched as ApiObject)
+    const info = subresource === 'scale' ? { ...target.info, ...SCALE } : target.info
+    printResult(session, info, after, deepEqual(before, after) ? 'patched (no change)' : 'patched')
   })
 }
 

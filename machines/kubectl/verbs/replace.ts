@@ -62,12 +62,7 @@ function* updateObject(session: Session, target: LiveTarget, attempt = 1): Steps
     const { object: live } = yield* session.send({ verb: 'get', ...fields })
     if (live) body = updateField(body, 'metadata.resourceVersion', () => live.metadata.resourceVersion)
   }
-  const response = yield* session.send({
-    verb: 'update',
-    ...fields,
-    ...(info.custom && { apiVersion: body.apiVersion }),
-    body,
-  })
+  const response = yield* session.send({ verb: 'update', ...fields, body })
   // An update that a test repeats after a random fault has an outdated version, which the user did not choose.
   const mayRepeat = !target.object.metadata.resourceVersion && attempt < MAX_ATTEMPTS
   if (isConflict(response) && mayRepeat) return yield* updateObject(session, target, attempt + 1)

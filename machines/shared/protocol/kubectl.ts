@@ -119,6 +119,8 @@ export interface ManifestObject {
   readonly resource: ResourceName
   /** The object without the last-applied annotation, which is computed from it. */
   readonly object: ApiObject
+  /** The `apiVersion` of the manifest, if `object` has been converted from it to the storage version. */
+  readonly writtenVersion?: string | undefined
   /** The file of `--filename` that has the object, or `STDIN`. Errors name it. */
   readonly file?: string | undefined
   /** Applies it as `--server-side` does. */

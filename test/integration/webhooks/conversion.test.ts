@@ -211,3 +211,17 @@ test("a CRD's unparsable caBundle is an assumption even without a call", () => {
   expect(listFields(btoa('\n'))).toEqual(['spec.conversion.webhook.clientConfig.caBundle'])
   expect(listFields(btoa(rootCertificates[0] as string))).toEqual([])
 })
+
+test.each([
+  ['v1', 'count'],
+  ['v2', 'teeth'],
+])('kubectl replaces and applies the object of a file in its version, %s', (version, field) => {
+  const { kubectl } = base.fork()
+  const read = () => kubectl('get gears.v1.example.com a -o jsonpath={.spec.count}')
+  kubectl('replace -f -', { stdin: gear(version, `${field}: 7`) })
+  expect(read()).toBe('7')
+  const stdin = gear(version, `${field}: 8`)
+  expect(kubectl('apply -f -', { stdin })).toContain('configured')
+  expect(read()).toBe('8')
+  expect(kubectl('apply -f -', { stdin })).toContain('unchanged')
+})

@@ -288,6 +288,14 @@ test('an endpoint outside the cluster is assumed to answer', () => {
   expect(listFeatures(cluster)).toContain('webhook-endpoint')
 })
 
+test('a Service with an external name is assumed to answer', () => {
+  const cluster = base.fork()
+  cluster.kubectl('create service externalname outside --external-name=hook.example.com')
+  register(cluster, 'Validating', { guard: { clientConfig: { service: { namespace: 'default', name: 'outside' } } } })
+  expect(createConfigMap(cluster, 'a').code).toBe(201)
+  expect(listFeatures(cluster)).toContain('webhook-endpoint')
+})
+
 test.each([{}, { systemPods: true }])('a webhook that reviews Leases lets idle time be skipped, with %j', (options) => {
   const cluster = createCluster({ nodes: 1, ...options })
   cluster.apply(BACKEND)

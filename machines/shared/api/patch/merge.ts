@@ -68,9 +68,10 @@ function filterNulls(patch: unknown, withoutNulls: boolean): unknown {
   for (const [key, value] of Object.entries(patch as JsonObject)) {
     if (value === null) {
       if (!withoutNulls) setOwnProperty(result, key, null)
-    } else if (isRecord(value)) {
+    } else if (isRecord(value) && Object.keys(value).length > 0) {
+      // An object that only the filter has emptied is no change, whereas one that was empty before is a value.
       const inner = filterNulls(value, withoutNulls) as JsonObject
-      if (withoutNulls || Object.keys(inner).length > 0) setOwnProperty(result, key, inner)
+      if (Object.keys(inner).length > 0) setOwnProperty(result, key, inner)
     } else if (withoutNulls) setOwnProperty(result, key, value)
   }
   return result

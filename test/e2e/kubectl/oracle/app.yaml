@@ -54,3 +54,10 @@ spec:
         openAPIV3Schema:
           type: object
           properties: { spec: { type: object, properties: { size: { type: integer } } } }
+    - name: v1beta1
+      served: true
+      storage: false
+      schema:
+        openAPIV3Schema:
+          type: object
+          properties: { spec: { type: object, properties: { size: { type: integer } } } }

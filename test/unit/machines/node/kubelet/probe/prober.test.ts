@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import {
   evaluateProbeResponse,
+  findProbeSpecError,
   getProbeTimeoutOutcome,
   type ProbeTarget,
   sendProbeRequest,
@@ -94,4 +95,11 @@ test("the command of a probe is expanded with the literal values of the containe
     { runtime: 'containerd/node-1', container: 'container/node-1/x' },
   )
   expect(request).toMatchObject({ event: { command: ['check', 'app', '', '$(date)', '$(USER)'] } })
+})
+
+test('a probe is an error if its command expands to more than a process can take', () => {
+  const container = { name: 'c', env: [{ name: 'MEBIBYTE', value: 'x'.repeat(2 ** 20) }] }
+  const findError = (word: string) => findProbeSpecError({ ...EXEC, probe: { exec: { command: [word] } }, container })
+  expect(findError('$(MEBIBYTE)')).toBeUndefined()
+  expect(findError('$(MEBIBYTE)'.repeat(3))).toEqual({ result: 'error', output: 'argument list too long' })
 })

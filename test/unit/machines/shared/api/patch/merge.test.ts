@@ -36,3 +36,9 @@ test('a three-way patch keeps fields set by other clients', () => {
   const live = { spec: { a: 1, b: { c: 1 }, other: true } }
   expect(createThreeWayJsonMergePatch(lastApplied, modified, live)).toEqual({ spec: { a: null, b: { c: null, d: 2 } } })
 })
+test('a three-way patch is empty if only other clients have added fields, and sets an empty object', () => {
+  const applied = { spec: { a: 1 } }
+  const live = { spec: { a: 1, other: true } }
+  expect(createThreeWayJsonMergePatch(applied, applied, live)).toEqual({})
+  expect(createThreeWayJsonMergePatch(applied, { spec: { a: 1, b: {} } }, live)).toEqual({ spec: { b: {} } })
+})
