@@ -5,11 +5,11 @@
  */
 import { parseIpv4 } from '#base/net/ipv4'
 import type { Connection, Endpoint } from '#protocol/network'
+import { formatEndpoint } from '#protocol/proxy-endpoints'
 import { deriveRandom } from '#runtime/actor/contract'
 import { SortedMap } from '#runtime/base/sorted-map'
 import type { NetfilterConfig } from './config.ts'
 import { type ConntrackTable, countConnections, getDestinationKey } from './conntrack.ts'
-import { formatEndpoint } from './endpoints.ts'
 import type { ServicePortInfo } from './rules.ts'
 
 export interface BalancerState {

@@ -12,6 +12,7 @@ import { type InformerCacheChanged, reflectorActor } from '#protocol/cache'
 import { declareCauses } from '#protocol/causes'
 import type { EndpointSlice, Node } from '#protocol/objects'
 import { offerPacketToNextListener, type Packet, replyToPacket, type SocketBound } from '#protocol/packet'
+import type { ProxyNodeTopology } from '#protocol/proxy-endpoints'
 import {
   type ActionResult,
   createActionHelpers,
@@ -31,7 +32,6 @@ import {
   syncProxyRules,
   trackProxyChanges,
 } from './change-tracker.ts'
-import type { ProxyNodeTopology } from './endpoints.ts'
 import {
   getHealthCheckResponse,
   getProxyHealthResponse,

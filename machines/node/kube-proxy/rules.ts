@@ -7,8 +7,13 @@
 import { formatIpNetwork, getNetworkBaseAddress, parseIpNetwork } from '#base/net/ip-address'
 import { findMissingTargetPort, type Protocol } from '#protocol/network'
 import type { EndpointSlice, Service } from '#protocol/objects'
+import {
+  type CategorizedEndpoints,
+  categorizeEndpoints,
+  isProxied,
+  type ProxyNodeTopology,
+} from '#protocol/proxy-endpoints'
 import { SortedMap } from '#runtime/base/sorted-map'
-import { type CategorizedEndpoints, categorizeEndpoints, type ProxyNodeTopology } from './endpoints.ts'
 
 export interface ServicePortInfo extends CategorizedEndpoints {
   /** Such as `default/web:http`, or `default/web` if the port is unnamed. */
@@ -65,14 +70,6 @@ export function replaceServiceRules(
   for (const frontend of ports.flatMap(listFrontends))
     byFrontend = byFrontend.update(toKey(frontend), (others = []) => [...others, frontend])
   return { byFrontend, byService: rules.byService.update(key, () => (ports.length === 0 ? undefined : ports)) }
-}
-
-/** Headless Services, ExternalName Services and Services assigned to another proxy have no rules. */
-export function isProxied({ metadata, spec }: Service): boolean {
-  const hasIp = spec.clusterIP !== undefined && spec.clusterIP !== '' && spec.clusterIP !== 'None'
-  return (
-    hasIp && spec.type !== 'ExternalName' && metadata.labels?.['service.kubernetes.io/service-proxy-name'] === undefined
-  )
 }
 
 function buildServicePorts(

@@ -222,12 +222,52 @@ test('a call takes the TCP port of its Service, and gets no answer without one',
   expect(() => createConfigMap(cluster, 'b')).toThrow(TIMEOUT)
 })
 
-test('a Service that keeps traffic on its node is assumed to answer an API server without kube-proxy', () => {
+test('a Service that keeps traffic on its node is assumed to be reached by an API server without kube-proxy', () => {
   const cluster = withGuard(base)
   cluster.kubectl.patch('service/hook', { spec: { internalTrafficPolicy: 'Local' } })
   cluster.run('2s')
   expect(createConfigMap(cluster, 'a').code).toBe(201)
   expect(listFeatures(cluster)).toContain('webhook-endpoint')
+  cluster.faults.pause('deployment/hook')
+  expect(() => createConfigMap(cluster, 'b')).toThrow(TIMEOUT)
+})
+
+test('a call reaches a terminating pod that still serves, if no other is ready', () => {
+  const hook = { name: 'hook', lifecycle: { preStop: { sleep: { seconds: 20 } } } }
+  const cluster = withGuard(base, { spec: { containers: [hook] } })
+  cluster.kubectl.scale('deployment/hook', 0)
+  cluster.run('5s')
+  expect(createConfigMap(cluster, 'a').code).toBe(201)
+  cluster.run('1m')
+  expect(() => createConfigMap(cluster, 'b')).toThrow(REFUSED)
+})
+
+test('a call follows an EndpointSlice that is written by hand, unless kube-proxy ignores it', () => {
+  const cluster = base.fork()
+  const [pod] = cluster.deployment('hook').activePods
+  cluster.apply(`
+{apiVersion: v1, kind: Service, metadata: {name: manual}, spec: {ports: [{port: 443}]}}
+---
+apiVersion: discovery.k8s.io/v1
+kind: EndpointSlice
+metadata: {name: manual, labels: {kubernetes.io/service-name: manual}}
+addressType: IPv4
+ports: [{name: '', port: 8443}]
+endpoints: [{addresses: [${pod?.status?.podIP}]}]`)
+  const clientConfig = { service: { namespace: 'default', name: 'manual' } }
+  register(cluster, 'Validating', { guard: { clientConfig, timeoutSeconds: 3 } })
+  expect(createConfigMap(cluster, 'a').code).toBe(201)
+  const paused = cluster.fork()
+  paused.faults.pause('deployment/hook')
+  expect(() => createConfigMap(paused, 'b')).toThrow(TIMEOUT)
+  cluster.kubectl('label endpointslice manual service.kubernetes.io/headless=')
+  expect(() => createConfigMap(cluster, 'b')).toThrow(REFUSED)
+})
+
+test('a call gets no answer from a Service that is assigned to another proxy', () => {
+  const cluster = withGuard(base)
+  cluster.kubectl('label service hook service.kubernetes.io/service-proxy-name=other')
+  expect(() => createConfigMap(cluster, 'a')).toThrow(TIMEOUT)
 })
 
 test('a pod on a fake node is assumed to answer', () => {

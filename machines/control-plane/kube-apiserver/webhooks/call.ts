@@ -72,9 +72,10 @@ const transportActions = {
   ),
   'report timeout': effect((context) => reportPostError(context, TIMEOUT_ERROR)),
   'assume reachable endpoint': effect(assumeReachableEndpoint),
-  'assume reachable external host': effect('request.finished', (context, { result }) =>
-    result.hops.at(-1)?.hop === 'external' ? assumeReachableEndpoint(context) : [],
-  ),
+  'assume unknown route': effect('request.finished', (context, { result }) => {
+    const isExternal = result.hops.at(-1)?.hop === 'external'
+    return isExternal || context.target.route?.isAssumed ? assumeReachableEndpoint(context) : []
+  }),
   'assume trust without CA bundle': effect(({ webhook: { source, clientConfig } }) => {
     if (hasValidCaBundle(clientConfig)) return []
     const field = `${source.field}.clientConfig.caBundle`
@@ -137,7 +138,7 @@ export const createWebhookCallMachine = (functions: WebhookFunctions) =>
         on: {
           'request.finished': [
             { guard: 'request has failed', target: 'done', actions: 'report request error' },
-            { target: 'answering', actions: ['assume reachable external host', 'assume trust without CA bundle'] },
+            { target: 'answering', actions: ['assume unknown route', 'assume trust without CA bundle'] },
           ],
         },
       },

@@ -3,10 +3,12 @@
 import { cleanPath } from '#base/clean-path'
 import { nodeNetworkActor } from '#protocol/cni'
 import { isFakeNode } from '#protocol/kwok'
-import type { Node, Service } from '#protocol/objects'
+import type { Endpoint } from '#protocol/network'
+import type { EndpointSlice, Node, Service } from '#protocol/objects'
+import { categorizeEndpoints, isProxied } from '#protocol/proxy-endpoints'
 import { ROUTER_ADDRESS } from '#protocol/router'
+import { deriveRandom } from '#runtime/actor/contract'
 import type { ApiserverFlags } from '../flags.ts'
-import { chooseEndpoint } from '../pod-subresources/proxy-location.ts'
 import { getResourceCache, type WatchCache } from '../watch-cache/watch-cache.ts'
 import type { Webhook, WebhookTarget } from './types.ts'
 
@@ -53,11 +55,13 @@ function routeToService(
     return { dialError: `no service port ${port} found for service "${name}"` }
   const serviceAddress = `${clusterIP}:${port}`
   const tcpPort = ports.find((each) => each.port === port && each.protocol === 'TCP')
-  const endpoint = tcpPort && chooseEndpoint(cache, key, tcpPort.name ?? '', seed)
+  const hasRule = tcpPort !== undefined && isProxied(service)
+  const endpoints = hasRule ? listEndpoints(cache, service, tcpPort.name ?? '', host) : []
+  const endpoint = endpoints[deriveRandom(seed, 'endpoint') % endpoints.length]
   const node = getResourceCache(cache, 'nodes').objects.get(endpoint?.node ?? '') as Node | undefined
   if (node !== undefined && isFakeNode(node)) return {}
-  // No host has a rule for a port that lacks TCP, so such a packet leaves for the router as it is.
-  if (hostNetwork !== undefined && (hostNetwork.hasKubeProxy || tcpPort === undefined)) {
+  // A packet for which no host has a rule leaves for the router as it is.
+  if (hostNetwork !== undefined && (hostNetwork.hasKubeProxy || !hasRule)) {
     const source = {
       ip: hostNetwork.ip,
       firstHop: hostNetwork.hasKubeProxy ? nodeNetworkActor.at(host) : ROUTER_ADDRESS,
@@ -67,11 +71,27 @@ function routeToService(
   // Without kube-proxy on its host, the API server chooses the endpoint. Borrowing the rules of some node would make
   // the call depend on a node that it does not pass in a real cluster.
   if (endpoint === undefined) return { dialError: formatRefusal(serviceAddress) }
-  // Whether a `Local` Service answers depends on the node through which the platform sends the call.
-  if (hostNetwork === undefined || internalTrafficPolicy === 'Local') return {}
+  if (hostNetwork === undefined) return {}
   const firstHop = node === undefined ? ROUTER_ADDRESS : nodeNetworkActor.at(node.metadata.name)
   const destination = { host: endpoint.ip, port: endpoint.port }
-  return { route: { source: { ip: hostNetwork.ip, firstHop }, destination, pod: endpoint.target, serviceAddress } }
+  // Whether the call reaches a `Local` Service depends on the node through which the platform sends it.
+  const isAssumed = internalTrafficPolicy === 'Local'
+  const source = { ip: hostNetwork.ip, firstHop }
+  return { route: { source, destination, pod: endpoint.target, serviceAddress, ...(isAssumed && { isAssumed }) } }
+}
+
+/** Returns the endpoints among which a kube-proxy on the API server's host would choose, under the policy `Cluster`. */
+function listEndpoints(cache: WatchCache, service: Service, portName: string, host: string): readonly Endpoint[] {
+  const { namespace, name } = service.metadata
+  const family = service.spec.clusterIP?.includes(':') ? 'IPv6' : 'IPv4'
+  const isUsed = ({ metadata: { labels = {} }, addressType }: EndpointSlice): boolean =>
+    labels['kubernetes.io/service-name'] === name &&
+    labels['service.kubernetes.io/headless'] === undefined &&
+    addressType === family
+  const { objects } = getResourceCache(cache, 'endpointslices.discovery.k8s.io')
+  // The character 0 follows the slash, so this range has the keys of one namespace.
+  const slices = objects.between(`${namespace}/`, `${namespace}0`).values() as EndpointSlice[]
+  return categorizeEndpoints(slices.filter(isUsed), portName, 'TCP', { node: host, zone: undefined }).cluster
 }
 
 export const formatRefusal = (address: string): string => `dial tcp ${address}: connect: connection refused`

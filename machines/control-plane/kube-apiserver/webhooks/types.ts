@@ -67,6 +67,8 @@ export interface WebhookRoute {
   readonly pod?: string | undefined
   /** The cluster IP and port, which errors name. */
   readonly serviceAddress: string
+  /** Set if the real platform may have no way to the chosen endpoint. */
+  readonly isAssumed?: boolean
 }
 
 export interface WebhookResult {

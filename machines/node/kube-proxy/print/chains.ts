@@ -4,8 +4,8 @@ import { utf8ToBytes } from '@noble/hashes/utils.js'
 import { base32 } from '@scure/base'
 import { isIpInNetwork } from '#base/net/ranges'
 import type { Endpoint } from '#protocol/network'
+import { formatEndpoint } from '#protocol/proxy-endpoints'
 import type { NetfilterConfig } from '../config.ts'
-import { formatEndpoint } from '../endpoints.ts'
 import { hasLocalPolicy, listFrontends, type ServiceFrontend, type ServicePortInfo } from '../rules.ts'
 
 interface ServiceChainPlan {

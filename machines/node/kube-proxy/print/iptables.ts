@@ -1,7 +1,7 @@
 /** Prints the rules as `iptables-save` does. Modelled on pkg/proxy/iptables/proxier.go (syncProxyRules) of v1.32. */
 import type { Endpoint } from '#protocol/network'
+import { formatEndpoint } from '#protocol/proxy-endpoints'
 import type { NetfilterConfig } from '../config.ts'
-import { formatEndpoint } from '../endpoints.ts'
 import { allowsLocalhostNodePorts, getNodePortCidrs, getNodePortIps, isIpv6Proxy } from '../node-ports.ts'
 import { listFrontends, type ProxyRules, type ServiceFrontend, type ServicePortInfo } from '../rules.ts'
 import {

@@ -1,6 +1,7 @@
 /** Prints the virtual servers as `ipvsadm -Ln` does. Modelled on pkg/proxy/ipvs/proxier.go of v1.32. */
+
+import { formatEndpoint } from '#protocol/proxy-endpoints'
 import { countConnections } from '../conntrack.ts'
-import { formatEndpoint } from '../endpoints.ts'
 import { getNodePortIps } from '../node-ports.ts'
 import { listIpvsRealServers, type ProxyTables } from '../route.ts'
 import { type ServiceFrontend, toServiceFrontendKey } from '../rules.ts'

@@ -1,7 +1,7 @@
 /** Prints the rules as `nft list table ip kube-proxy` does. Modelled on pkg/proxy/nftables/proxier.go of v1.32. */
 import { getNetworkSize, type IpNetwork, parseIpNetwork } from '#base/net/ip-address'
+import { formatEndpoint } from '#protocol/proxy-endpoints'
 import type { NetfilterConfig } from '../config.ts'
-import { formatEndpoint } from '../endpoints.ts'
 import { getNodePortCidrs, getNodePortIps, isIpv6Proxy } from '../node-ports.ts'
 import { listFrontends, type ProxyRules, type ServiceFrontend, type ServicePortInfo } from '../rules.ts'
 import {

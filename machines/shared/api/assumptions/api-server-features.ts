@@ -22,7 +22,7 @@ export const API_SERVER_GAPS = {
   'webhook-endpoint': {
     category: 'assumed',
     assumed:
-      "A webhook's Service answers at once if it leads to a fake node or to an address that is not simulated. Without `systemPods`, so does one with `internalTrafficPolicy: Local`.",
+      "A webhook's Service answers at once if it leads to a fake node or to an address that is not simulated. Without `systemPods`, a call reaches a Service with `internalTrafficPolicy: Local` on any node.",
     override: "Run the webhook's pod on an ordinary node. For a `Local` Service, set `systemPods: true`.",
   },
   'converted-field-ownership': {

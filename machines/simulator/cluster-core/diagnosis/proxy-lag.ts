@@ -1,8 +1,8 @@
 /** Recognizes a request that has failed because the rules of a node were behind the API. */
 import { formatObjectId } from '#api/assumptions/assumption'
-import { isProxied } from '#node/kube-proxy/rules'
 import type { RequestFailure } from '#node/workload/network/types'
 import type { ApiObject, Service } from '#protocol/objects'
+import { isProxied } from '#protocol/proxy-endpoints'
 import type { DiagnosisReader } from './blocker.ts'
 import { diagnoseService, listEndpointSlices } from './workloads.ts'
 

@@ -1,13 +1,13 @@
 /**
- * Selects the endpoints of a Service port that receive traffic, by traffic policy and topology hints. Terminating
- * endpoints that are still serving are used only if none is ready.
+ * Selects the endpoints of a Service port to which kube-proxy sends traffic, by traffic policy and topology hints.
+ * Terminating endpoints that are still serving are used only if none is ready.
  *
  * Modelled on pkg/proxy/topology.go (CategorizeEndpoints) and pkg/proxy/endpointslicecache.go.
  */
 
 import { compareKeys } from '#base/collections/compare'
-import { type Endpoint, type Protocol, toEndpointTarget } from '#protocol/network'
-import type { EndpointSlice } from '#protocol/objects'
+import { type Endpoint, type Protocol, toEndpointTarget } from './network.ts'
+import type { EndpointSlice, Service } from './objects.ts'
 
 export interface ProxyNodeTopology {
   readonly node: string
@@ -31,6 +31,14 @@ interface Candidate extends Endpoint {
   readonly servesTerminating: boolean
   readonly zones: readonly string[] | undefined
   readonly nodes: readonly string[] | undefined
+}
+
+/** Headless Services, ExternalName Services and Services assigned to another proxy have no rules. */
+export function isProxied({ metadata, spec }: Service): boolean {
+  const hasIp = spec.clusterIP !== undefined && spec.clusterIP !== '' && spec.clusterIP !== 'None'
+  return (
+    hasIp && spec.type !== 'ExternalName' && metadata.labels?.['service.kubernetes.io/service-proxy-name'] === undefined
+  )
 }
 
 /**

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { categorizeEndpoints } from '#node/kube-proxy/endpoints'
 import type { EndpointSlice } from '#protocol/objects'
+import { categorizeEndpoints } from '#protocol/proxy-endpoints'
 
 test.each([
   [{ serving: true, terminating: true }, true],
