@@ -9,6 +9,7 @@ import {
   type ContainerFileSystem,
   createTextFile,
   type FileEntry,
+  findMountForPath,
   getFileEntry,
   type VolumeFileChange,
   withContainerFile,
@@ -570,4 +571,14 @@ export function setContainerFile(run: ShellRunContext, path: string, file: FileE
   const isTracked = file === undefined && deletedPaths.size < MAX_DELETED_PATHS
   run.files = isTracked ? { ...files, deletedPaths: deletedPaths.set(path, true) } : files
   if (change !== undefined) run.changes.push(change)
+  // On a real node, the other containers that had mounted the file would see the write.
+  if (findMountForPath(files, path)?.unlinkedFile !== undefined)
+    recordShellSimulationGap(run, 'nested-path', `a write to ${path}, whose subPath was removed or replaced`)
+}
+
+/** Puts a new file in the place of an existing one. A `subPath` mount or a `tail -f` stays with the old file. */
+export function replaceContainerFile(run: ShellRunContext, path: string, file: FileEntry): void {
+  const isMountPoint = findMountForPath(run.files, path)?.path === path
+  if (getFileEntry(run.files, path)?.kind === 'file' && !isMountPoint) setContainerFile(run, path, undefined)
+  setContainerFile(run, path, file)
 }

@@ -21,6 +21,8 @@ export interface MountedVolume {
   readonly key?: string
   /** The mount's `subPath` with a leading slash, or empty for the whole volume. */
   readonly subPath: string
+  /** The file that the `subPath` named until it was removed or replaced. A bind mount stays on that file. */
+  readonly unlinkedFile?: FileEntry
   readonly readOnly: boolean
   /** Set if the kubelet wrote the files. They then belong to root and to this group. */
   readonly ownerGroup?: number
@@ -75,6 +77,7 @@ export function resolveAbsolutePath(path: string, directory: string): string {
 
 export function getFileEntry(fileSystem: ContainerFileSystem, path: string): FileEntry | undefined {
   const mount = findMountForPath(fileSystem, path)
+  if (mount?.unlinkedFile !== undefined) return path === mount.path ? mount.unlinkedFile : undefined
   const [files, key] = mount === undefined ? [fileSystem.files, path] : [mount.files, toVolumePath(mount, path)]
   const entry = files.get(key)
   if (entry !== undefined) return entry
@@ -89,6 +92,7 @@ export function getFileEntry(fileSystem: ContainerFileSystem, path: string): Fil
 /** Returns the sorted names of a directory's entries. */
 export function listDirectory(fileSystem: ContainerFileSystem, path: string): readonly string[] {
   const mount = findMountForPath(fileSystem, path)
+  if (mount?.unlinkedFile !== undefined) return []
   const prefix = `${(mount === undefined ? path : toVolumePath(mount, path)).replace(/\/$/, '')}/`
   const names = new Set<string>()
   ;(mount?.files ?? fileSystem.files).range(prefix, undefined, (_, key) => {
@@ -130,6 +134,11 @@ export function withContainerFile(
   const mount = findMountForPath(fileSystem, path)
   if (mount === undefined)
     return [countRemovals(fileSystem, { ...fileSystem, files: fileSystem.files.update(path, () => file) }), undefined]
+  if (mount.unlinkedFile !== undefined) {
+    if (path !== mount.path || file === undefined) return [fileSystem, undefined]
+    const mounts = fileSystem.mounts.map((each) => (each === mount ? { ...mount, unlinkedFile: file } : each))
+    return [{ ...fileSystem, mounts }, undefined]
+  }
   const change: VolumeFileChange = { volume: mount.volume, path: toVolumePath(mount, path), file }
   return [withVolumeFile(fileSystem, change), change]
 }
@@ -144,9 +153,16 @@ export function withVolumeFile(
   const target = fileSystem.mounts.find((mount) => mount.volume === volume)
   const key = target && getMountKey(target)
   const mounts = fileSystem.mounts.map((mount) =>
-    getMountKey(mount) === key ? { ...mount, files: mount.files.update(path, () => file) } : mount,
+    getMountKey(mount) === key ? withMountFile(mount, path, file) : mount,
   )
   return countRemovals(fileSystem, { ...fileSystem, mounts })
+}
+
+function withMountFile(mount: MountedVolume, path: string, file: FileEntry | undefined): MountedVolume {
+  const changed = { ...mount, files: mount.files.update(path, () => file) }
+  const removesSource = file === undefined && path === mount.subPath && mount.unlinkedFile === undefined
+  const removed = removesSource ? mount.files.get(path) : undefined
+  return removed?.kind === 'file' ? { ...changed, unlinkedFile: removed } : changed
 }
 
 function countRemovals(before: ContainerFileSystem, after: ContainerFileSystem): ContainerFileSystem {

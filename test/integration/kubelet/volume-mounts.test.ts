@@ -127,6 +127,37 @@ describe('subPath', () => {
     )
   })
 
+  /** Container `c` runs its script on the subPath after container `d` has changed the whole volume. */
+  function runAfterChange(subPath: string, change: string, script: string) {
+    const init = `initContainers: [${container('i', 'mkdir /v/d; echo old > /v/d/f', WHOLE)}]`
+    const reader = container('c', `sleep 10; ${script}`, `mountPath: /w, subPath: ${subPath}`)
+    const writer = container('d', `sleep 5; cd /v; ${change}`, WHOLE)
+    const cluster = run(pod('emptyDir: {}', `${reader}, ${writer}`, init))
+    return { log: cluster.logs('a', { container: 'c' }), features: listFeatures(cluster) }
+  }
+
+  test.each([
+    ['echo new > t; mv t d/f', 'old'],
+    ['sed -i s/old/new/ d/f', 'old'],
+    ['rm d/f', 'old'],
+    ['rm d/f; echo a > d/f; rm d/f', 'old'],
+    ['echo new > d/f', 'new'],
+  ])('of a file, after `%s`, has the content %s', (change, content) => {
+    expect(runAfterChange('d/f', change, 'cat /w')).toEqual({ log: `${content}\n`, features: [] })
+  })
+
+  test('of a directory shows a file that was replaced in it', () => {
+    expect(runAfterChange('d', 'sed -i s/old/new/ d/f', 'cat /w/f')).toEqual({ log: 'new\n', features: [] })
+  })
+
+  test.each([
+    ['a directory that was swapped', 'd', 'mv d o; mkdir d', 'true', ''],
+    ['a file that was renamed', 'd/f', 'mv d/f g', 'cat /w', 'old\n'],
+    ['a file that is written after its removal', 'd/f', 'rm d/f', 'echo new >> /w; cat /w', 'old\nnew\n'],
+  ])('of %s is an assumption', (_, subPath, change, script, log) => {
+    expect(runAfterChange(subPath, change, script)).toEqual({ log, features: ['nested-path'] })
+  })
+
   test('cannot lie below a file', () => {
     const init = `initContainers: [${container('i', 'touch /v/x', WHOLE)}]`
     const cluster = run(pod('emptyDir: {}', container('c', 'true', `${WHOLE}, subPath: x/y`), init))
@@ -166,6 +197,22 @@ describe('host paths', () => {
     const cluster = run(pod(hostPath('FileOrCreate'), appender, '', 'b'))
     run(staticClaim(hostPath('FileOrCreate', '/data//x')) + pod(CLAIMED, appender), cluster)
     expect([cluster.logs('a'), cluster.assumptions]).toEqual(['line\nline\n', []])
+  })
+
+  test.each([
+    ['FileOrCreate', '/data/x/f', ['nested-path']],
+    ['DirectoryOrCreate', '/data/x/f', ['nested-path']],
+    ['DirectoryOrCreate', '/data/xf', []],
+  ])('%s of %s beside a mount of /data/x assumes %j', (type, path, features) => {
+    const volumes = `${hostPath('DirectoryOrCreate')}}, {name: w, ${hostPath(type, path)}`
+    const reader = container('c', 'ls /v', `${WHOLE}}, {name: w, mountPath: /w`)
+    expect(listFeatures(run(pod(volumes, reader)))).toEqual(features)
+  })
+
+  test('a file that was written through its directory is an assumption when it is mounted', () => {
+    const cluster = run(pod(hostPath('DirectoryOrCreate'), container('c', 'echo hi > /v/f', WHOLE), '', 'b'))
+    run(pod(hostPath('FileOrCreate', '/data/x/f'), container('c', 'cat /v', WHOLE)), cluster)
+    expect(listFeatures(cluster)).toEqual(['nested-path'])
   })
 
   test.each([

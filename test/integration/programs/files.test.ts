@@ -181,6 +181,20 @@ test('a program and a script see the text that the other writes', async () => {
   expect(runPod(cluster, script)).toEqual(['3 false EXDEV', 'ERR_NOT_SIMULATED', 'true true', 'é'])
 })
 
+test('a subPath mount keeps the file that a program replaces', async () => {
+  const cluster = await createClusterWith(`
+    fs.writeFileSync('/data/f', 'old')
+    fs.writeFileSync('/data/t', 'new')
+    fs.renameSync('/data/t', '/data/f')
+    console.log(fs.readFileSync('/data/f', 'utf8'), fs.readFileSync('/f', 'utf8'))`)
+  cluster.apply(`{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {restartPolicy: Never, volumes: [{name: v}],
+    initContainers: [{name: i, image: busybox, command: [touch, /data/f], volumeMounts: [{name: v, mountPath: /data}]}],
+    containers: [{name: c, image: app, volumeMounts: [{name: v, mountPath: /data}, {name: v, mountPath: /f, subPath: f}]}]}}`)
+  cluster.run('20s')
+  expect(cluster.logs('a')).toBe('new old\n')
+  expect(cluster.assumptions.map(({ feature }) => feature)).not.toContain('nested-path')
+})
+
 test('a volume hides files of the package, and a read-only root refuses writes', async () => {
   const source = `console.log(fs.readdirSync('/app/views').length, ...[
     () => fs.openSync(__filename, 'r+'),

@@ -155,7 +155,7 @@ function persistAndSpawnContainer(
         }),
       }),
       ...announceVolumeHolders({ ...runtime, ...change }, record),
-      ...reportEarlierNestedFiles(runtime, record.config),
+      ...reportEarlierNestedFiles({ ...runtime, volumes }, record.config),
       monitor(address),
       ...publishContainerEvent(runtime, toContainerEvent(runtime, record, 'CONTAINER_CREATED_EVENT')),
       setTimer(`create ${id}`, CONTAINER_CREATE_MS, { type: 'container.prepared', id }),

@@ -6,6 +6,8 @@ import { applyVolumeChanges, listVolumeChanges, sendVolumeChange } from '#protoc
 import type { VolumeChanged, VolumeFile, VolumeShared } from '#protocol/workload'
 import { type Address, atOnce, type Effect, send } from '#runtime/actor/contract'
 import { SortedMap } from '#runtime/base/sorted-map'
+import { UNKNOWN_CONTENT_KEY, VOLUME_ROOT } from '../../workload/files.ts'
+import { isNodeSystemPath } from '../../workload/program.ts'
 import { type ContainerdContext, getContainerAddress } from './context.ts'
 import { findMountFailure, listCreatedPaths } from './mount-sources.ts'
 import { type ContainerRecord, persistVolumeFiles } from './records.ts'
@@ -30,9 +32,14 @@ function reportNestedMounts({ origin, mounts }: ContainerConfig, key: string, fi
   return mounts.flatMap(({ source, volume }) => {
     if (source === undefined || source.id === 'host:') return []
     const isNested = key.startsWith(`${source.id}/`) || source.id.startsWith(`${key}/`)
-    const isContent = (path: string): boolean => path.startsWith('/') || files.get(path)?.kind === 'file'
-    const isBelowMount = (path: string): boolean => isContent(path) && `${key}${path}`.startsWith(`${source.id}/`)
-    if (!isNested || !files.keys().some(isBelowMount)) return []
+    const isInMount = ([path, { kind }]: readonly [string, VolumeFile]): boolean => {
+      if (path === UNKNOWN_CONTENT_KEY) return false
+      if (`${key}${path}` === source.id) return kind === 'file'
+      // The node's system directories are assumed to have any directory that a script looks for.
+      if (path === VOLUME_ROOT && kind === 'directory' && isNodeSystemPath(source)) return false
+      return `${key}${path}`.startsWith(`${source.id}/`)
+    }
+    if (!isNested || !files.entries().some(isInMount)) return []
     return recordSimulatorAssumption({
       feature: 'nested-path',
       object: origin.object,
@@ -42,10 +49,44 @@ function reportNestedMounts({ origin, mounts }: ContainerConfig, key: string, fi
   })
 }
 
-/** Covers the files that were written before a container starts. */
+/** Covers the files that were written before a container starts, and the paths that were created for it. */
 export function reportEarlierNestedFiles({ volumes }: ContainerdContext, config: ContainerConfig): Effect[] {
   if (config.mounts.every(({ source }) => source === undefined)) return []
   return volumes.entries().flatMap(([key, files]) => reportNestedMounts(config, key, files))
+}
+
+/**
+ * Whether the changes may have renamed what was at a path. A rename arrives as a copy and a removal, so the removal of a
+ * directory counts, and that of a file whose content was written to another path.
+ */
+function mayRename(previous: SortedMap<VolumeFile>, changes: VolumeChanged['files'], path: string): boolean {
+  const index = changes.findIndex((change) => change.path === path && change.file === undefined)
+  if (index < 0) return false
+  const beforeRemoval = applyVolumeChanges(previous, changes.slice(0, index))
+  const removed = beforeRemoval.get(path)
+  if (removed?.kind !== 'file') return true
+  const isCopy = (file: VolumeFile | undefined): boolean =>
+    file?.kind === 'file' && file.size === removed.size && file.content === removed.content
+  // The changes from another node are sorted by path, so the copy may follow the removal.
+  return changes.some(
+    (change, i) => change.path !== path && isCopy(i < index ? beforeRemoval.get(change.path) : change.file),
+  )
+}
+
+/** Reports the `subPath` mounts that would follow their file or directory to its new name on a real node. */
+function reportRenamedSubPaths(
+  runtime: ContainerdContext,
+  { pod, config: { origin, mounts } }: ContainerRecord,
+  { key, files }: Pick<VolumeChanged, 'key' | 'files'>,
+): Effect[] {
+  const previous = runtime.volumes.get(key)
+  if (origin === undefined || previous === undefined) return []
+  return mounts.flatMap((mount) => {
+    if (!mount.subPath || getVolumeKey(runtime, pod.uid, mount) !== key) return []
+    if (!mayRename(previous, files, `/${mount.subPath}`)) return []
+    const detail = `the subPath ${mount.subPath} of ${mount.volume} was renamed or removed`
+    return recordSimulatorAssumption({ feature: 'nested-path', object: origin.object, field: origin.field, detail })
+  })
 }
 
 /** Lists the actors besides the runtime that hold a copy of a volume. */
@@ -84,10 +125,13 @@ export function announceVolumeHolders(runtime: ContainerdContext, { id, pod, con
 export function storeVolumeChange(runtime: ContainerdContext, event: VolumeChanged) {
   const { key } = event
   const previous = runtime.volumes.get(key) ?? SortedMap.of<VolumeFile>()
-  const files = applyVolumeChanges(previous, listVolumeChanges(previous, event))
+  const changes = listVolumeChanges(previous, event)
+  const files = applyVolumeChanges(previous, changes)
   const effects: Effect[] = [persistVolumeFiles(key, files)]
-  runtime.containers.forEach(({ exit, config }) => {
-    if (exit === undefined) effects.push(...reportNestedMounts(config, key, files))
+  runtime.containers.forEach((record) => {
+    if (record.exit !== undefined) return
+    effects.push(...reportNestedMounts(record.config, key, files))
+    effects.push(...reportRenamedSubPaths(runtime, record, { key, files: changes }))
   })
   return [{ volumes: runtime.volumes.set(key, files) }, effects] as const
 }

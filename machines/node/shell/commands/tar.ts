@@ -12,7 +12,7 @@ import {
   resolveAbsolutePath,
 } from '#node/workload/files'
 import { checkShellLimit, consumeShellStepBudgetForText, rejectBinaryFile } from '../limits.ts'
-import { type ShellRunContext, setContainerFile, writeToShellOutputSink } from '../process.ts'
+import { replaceContainerFile, type ShellRunContext, setContainerFile, writeToShellOutputSink } from '../process.ts'
 import { assumeFileExists } from '../unknown-files.ts'
 import { failShellCommand, handleMissingFile, resolveCommandPath, type ShellCommandInvocation } from './command.ts'
 import { booleanOption, defineTool, refuse, stringOption } from './tool.ts'
@@ -95,7 +95,7 @@ function extractArchive(invocation: ShellCommandInvocation, text: string, direct
     else if (reason !== undefined && getFileEntry(run.files, path)?.kind !== 'directory')
       return failShellCommand(invocation, `can't open '${name}': ${reason}`)
     else if (kind === '' || kind === '0')
-      setContainerFile(run, path, {
+      replaceContainerFile(run, path, {
         ...createTextFile(new TextDecoder().decode(archive.subarray(at + BLOCK_SIZE, at + BLOCK_SIZE + size))),
         mode,
       })

@@ -67,8 +67,10 @@ export const STORAGE_GAPS = {
   },
   'nested-path': {
     category: 'assumed',
-    assumed: 'Host or NFS paths share no files if one lies inside the other.',
-    override: 'Mount the same path in both places, and select the inner directory with `subPath`.',
+    assumed:
+      'Host or NFS paths share no files if one lies inside the other. A `subPath` mount does not follow a rename, and shares no writes once its file is removed.',
+    override:
+      'Mount the same path in both places, and select the inner directory with `subPath`. Mount the parent of a path that is replaced.',
   },
   'unreachable-storage': {
     category: 'assumed',
