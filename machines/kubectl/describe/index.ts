@@ -55,6 +55,8 @@ export function* describeObject(session: Session, { info, object }: LiveTarget):
     session.warn(
       `describe lists all fields of this ${info.kind}, but the real kubectl may label them differently and add related objects; use get -o jsonpath to check a value`,
     )
-  const result = (describer ?? describeGeneric)(toServedObject(info, object) as never, session)
+  // A kind's own describer reads the storage version, whichever version the user has named.
+  const described = describer === undefined ? toServedObject(info, object) : object
+  const result = (describer ?? describeGeneric)(described as never, session)
   return typeof result === 'object' && 'next' in result ? yield* result : result
 }

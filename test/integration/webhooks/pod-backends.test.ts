@@ -317,8 +317,11 @@ test("the packet with a Secret's review has none of its values", () => {
   for (const password of passwords) expect(text).not.toMatch(new RegExp(`${password}|${btoa(password)}`))
 })
 
-test('an endpoint outside the cluster is assumed to answer', () => {
-  const cluster = base.fork()
+test.each([
+  ['nodes', () => base.fork()],
+  ['only the API', () => createCluster({ apiOnly: true })],
+])('an endpoint outside a cluster with %s is assumed to answer', (_, create) => {
+  const cluster = create()
   cluster.apply(`
 {apiVersion: v1, kind: Service, metadata: {name: outside}, spec: {ports: [{port: 443}]}}
 ---

@@ -68,6 +68,8 @@ function routeToService(
     }
     return { route: { source, destination: { host: clusterIP, port }, serviceAddress } }
   }
+  // A cluster without a network has no controller that would mirror Endpoints into a slice.
+  if (hostNetwork === undefined && getResourceCache(cache, 'endpoints').objects.has(key)) return {}
   // Without kube-proxy on its host, the API server chooses the endpoint. Borrowing the rules of some node would make
   // the call depend on a node that it does not pass in a real cluster.
   if (endpoint === undefined) return { dialError: formatRefusal(serviceAddress) }

@@ -299,6 +299,7 @@ describe('the target of a request', () => {
     const wait = 'wait hpa.v1.autoscaling/web --for=jsonpath={.spec.targetCPUUtilizationPercentage}=50'
     for (const timeout of ['0', '5s'])
       expect(cluster.kubectl(`${wait} --timeout=${timeout}`)).toContain('condition met')
+    expect(cluster.kubectl('describe -f -', { stdin: JSON.stringify(autoscaler(50)) })).toContain('/ 50%')
   })
 
   test('is the pod that an Eviction names', () => {
