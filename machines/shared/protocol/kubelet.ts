@@ -269,6 +269,8 @@ export interface PodStatusObserved {
   readonly type: 'status.observed'
   readonly key: string
   readonly pod: Pod
+  /** Set if the pod is being deleted, and has no worker that would send its final status again. */
+  readonly awaitsDeletion?: true
 }
 /** Makes the status manager drop a pod that was removed from the API. */
 export interface RemovePodStatusRequest {

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
+import type { ApiRequest } from '#protocol/api'
 import { createSingleNodeCluster, getPodStatus, listEvents, makeSleepingPod } from './helpers.ts'
 
 const CRITICAL = { priorityClassName: 'system-node-critical' }
@@ -115,4 +116,21 @@ test('a graceful shutdown ends regular pods, then critical pods, then the host',
   cluster.run('1m')
   expect(cluster.node('node-1').ready).toBe(true)
   expect(['regular', 'critical'].map((name) => formatPhase(cluster, name))).toEqual([terminated, terminated])
+})
+
+test('the kubelet completes the deletion of a pod that it has rejected', () => {
+  const cluster = createSingleNodeCluster()
+  cluster.apply(makeSleepingPod('huge', { resources: { requests: { cpu: '1000' } } }, { nodeName: 'node-1' }))
+  cluster.run('5s')
+  expect(formatPhase(cluster, 'huge')).toBe('Failed OutOfcpu')
+  // The finalizer keeps the marked pod, as does a deletion that times out between its two writes.
+  cluster.kubectl.patch('pod/huge', { metadata: { finalizers: ['example.com/hold'] } })
+  const deleters = new Set<string>()
+  cluster.trace$.subscribe(({ event }) => {
+    const { verb, name, user } = event as Partial<ApiRequest>
+    if (verb === 'delete' && name === 'huge') deleters.add(String(user?.name))
+  })
+  cluster.kubectl.delete('pod/huge', { wait: false })
+  cluster.run('15s')
+  expect([...deleters]).toEqual(['kubernetes-admin', 'system:node:node-1'])
 })
