@@ -125,12 +125,12 @@ test('the kubelet completes the deletion of a pod that it has rejected', () => {
   expect(formatPhase(cluster, 'huge')).toBe('Failed OutOfcpu')
   // The finalizer keeps the marked pod, as does a deletion that times out between its two writes.
   cluster.kubectl.patch('pod/huge', { metadata: { finalizers: ['example.com/hold'] } })
-  const deleters = new Set<string>()
-  cluster.trace$.subscribe(({ event }) => {
+  const deleters: string[] = []
+  cluster.trace$.subscribe(({ to, event }) => {
     const { verb, name, user } = event as Partial<ApiRequest>
-    if (verb === 'delete' && name === 'huge') deleters.add(String(user?.name))
+    if (to === 'kube-apiserver/cp-1' && verb === 'delete' && name === 'huge') deleters.push(String(user?.name))
   })
   cluster.kubectl.delete('pod/huge', { wait: false })
-  cluster.run('15s')
-  expect([...deleters]).toEqual(['kubernetes-admin', 'system:node:node-1'])
+  cluster.run('1m')
+  expect(deleters).toEqual(['kubernetes-admin', 'system:node:node-1'])
 })

@@ -329,6 +329,9 @@ test.each([
   register(cluster, 'Validating', { guard: { clientConfig: { service: { namespace: 'default', name: 'outside' } } } })
   expect(createConfigMap(cluster, 'a').code).toBe(201)
   expect(listFeatures(cluster)).toContain('webhook-endpoint')
+  cluster.kubectl.patch('endpoints/outside', { subsets: null }, { type: 'merge' })
+  cluster.run('2s')
+  expect(() => createConfigMap(cluster, 'b')).toThrow('connection refused')
 })
 
 test('a Service with an external name is assumed to answer', () => {

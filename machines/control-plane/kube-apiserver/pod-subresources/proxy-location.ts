@@ -94,7 +94,12 @@ function resolveServiceEndpoint(
 }
 
 /** Returns one of the ready endpoints of a Service's port, chosen by the seed. An unnamed port has the name `''`. */
-function chooseEndpoint(cache: WatchCache, key: string, portName: string, seed: number): PodProxyTarget | undefined {
+export function chooseEndpoint(
+  cache: WatchCache,
+  key: string,
+  portName: string,
+  seed: number,
+): PodProxyTarget | undefined {
   const endpoints = getResourceCache(cache, 'endpoints').objects.get(key) as Endpoints | undefined
   const targets = (endpoints?.subsets ?? []).flatMap(({ addresses = [], ports = [] }) =>
     ports

@@ -9,6 +9,7 @@ import { categorizeEndpoints, isProxied } from '#protocol/proxy-endpoints'
 import { ROUTER_ADDRESS } from '#protocol/router'
 import { deriveRandom } from '#runtime/actor/contract'
 import type { ApiserverFlags } from '../flags.ts'
+import { chooseEndpoint } from '../pod-subresources/proxy-location.ts'
 import { getResourceCache, type WatchCache } from '../watch-cache/watch-cache.ts'
 import type { Webhook, WebhookTarget } from './types.ts'
 
@@ -69,7 +70,7 @@ function routeToService(
     return { route: { source, destination: { host: clusterIP, port }, serviceAddress } }
   }
   // A cluster without a network has no controller that would mirror Endpoints into a slice.
-  if (hostNetwork === undefined && getResourceCache(cache, 'endpoints').objects.has(key)) return {}
+  if (hostNetwork === undefined && hasRule && chooseEndpoint(cache, key, tcpPort.name ?? '', seed)) return {}
   // Without kube-proxy on its host, the API server chooses the endpoint. Borrowing the rules of some node would make
   // the call depend on a node that it does not pass in a real cluster.
   if (endpoint === undefined) return { dialError: formatRefusal(serviceAddress) }
