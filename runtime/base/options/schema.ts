@@ -39,15 +39,29 @@ function requirePlainObject<S extends v.GenericSchema>(
   return { ...schema, '~run': guardedRun }
 }
 
-/** An object without unknown keys. The error for such a key names the nearest valid one, if it is similar. */
-export function closedObject<const E extends v.ObjectEntries>(entries: E) {
+/**
+ * An object without unknown keys. The error for such a key names the nearest valid one, if it is similar.
+ *
+ * @param cures What to write in place of a synonym or an old spelling, such as `{ timeout: "write within: '2m'" }`.
+ *   Such a key is refused like any other.
+ */
+export function closedObject<const E extends v.ObjectEntries>(
+  entries: E,
+  cures: Readonly<Record<string, string>> = {},
+) {
   const names = Object.keys(entries)
+  const findCure = (name: string): string | undefined => (Object.hasOwn(cures, name) ? cures[name] : undefined)
   const schema = v.strictObject(entries, ({ expected, input, path }) => {
+    if (expected === 'never') {
+      const cure = findCure(String(input))
+      return cure === undefined ? describeUnknownField(String(input), names) : `unknown field; ${cure}`
+    }
     // A misspelled key is the likelier mistake when a required one is missing.
-    const given = expected === 'never' ? [] : Object.keys(path?.[0].input ?? {})
-    const unknown = given.find((name) => !names.includes(name))
-    if (unknown !== undefined) return `is required, and "${unknown}" is not a field. Choose from ${names.join(', ')}`
-    return expected === 'never' ? describeUnknownField(String(input), names) : 'is required'
+    const unknown = Object.keys(path?.[0].input ?? {}).find((name) => !names.includes(name))
+    if (unknown === undefined) return 'is required'
+    const cure = findCure(unknown)
+    const problem = `is required, and "${unknown}" is not a field`
+    return cure === undefined ? `${problem}. Choose from ${names.join(', ')}` : `${problem}; ${cure}`
   })
   return requirePlainObject(schema, (value, config) => schema['~run']({ value }, config))
 }
