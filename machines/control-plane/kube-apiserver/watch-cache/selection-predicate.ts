@@ -37,7 +37,7 @@ export const hasNoSelectors = ({ labels, fields }: SelectionPredicate): boolean 
 
 /** Returns the request's predicate, or a BadRequest Status if a selector is invalid. */
 export function parseSelectionPredicate(
-  { namespace, options, apiVersion }: ApiRequest,
+  { namespace, options, apiVersion }: Pick<ApiRequest, 'namespace' | 'options' | 'apiVersion'>,
   resourceInfo: ResourceInfo,
 ): SelectionPredicate | Status {
   if (options?.labelSelector === undefined && options?.fieldSelector === undefined) {

@@ -11,6 +11,7 @@ import { findNearestName } from '#base/collections/nearest'
 import type { Cluster } from '#cluster/cluster'
 import type { WarningId } from '#cluster/options/warnings'
 import type { QueryListener } from '#cluster/waits/tracked-queries'
+import type { Selection } from '#cluster-core/names/selection'
 import { createObjectHistory, listStoredVersions, type ObjectHistory } from '#cluster-core/queries/object-history'
 import { findRemovedObject } from '#cluster-core/queries/objects'
 import { findReleaseOfSecretId } from '#cluster-core/queries/release-view'
@@ -36,6 +37,7 @@ import {
   TEMPLATE_RESOURCES,
 } from './image-uses.ts'
 import { formatId, type NamedObject, Reads } from './reads.ts'
+import { describeUnmatchedSelector, formatSelectorId } from './selectors.ts'
 
 /**
  * The result of checking that a part of a test had an effect: for example, that the name of an object, fault target or
@@ -72,6 +74,8 @@ export class NameTracker implements QueryListener<Cluster> {
   /** The queried objects that were never found, by ID. The value becomes `undefined` once a query finds the object. */
   private readonly objects = new Map<string, NamedObject | undefined>()
   private readonly lastQueries = new Map<string, NamedObject & { readonly id: string }>()
+  /** The same for label selectors. The value becomes `undefined` once a query finds an object. */
+  private readonly selectors = new Map<string, { resource: ResourceInfo; selection: Selection } | undefined>()
   private readonly addresses = new Map<Address, boolean>()
   /** For each scripted fault or repair, why its target was not found, or `undefined` if it was found. */
   private readonly faultTargetProblems = new Map<string, string | undefined>()
@@ -151,6 +155,14 @@ export class NameTracker implements QueryListener<Cluster> {
     if (outcome === 'missing') this.recordMissingObject({ resource, namespace: scope, name })
   }
 
+  /** Notes whether a list with a label selector had an item, so that `checkQueries` can report a misspelled label. */
+  onLabelQuery(resource: ResourceInfo, selection: Selection, hasMatched: boolean): void {
+    if (this.outer !== undefined) return this.outer.onLabelQuery(resource, selection, hasMatched)
+    const id = formatSelectorId(resource, selection)
+    if (hasMatched) this.selectors.set(id, undefined)
+    else if (!this.selectors.has(id)) this.selectors.set(id, { resource, selection })
+  }
+
   /** A condition repeats its queries after each write. They get the same string, which V8 need not hash again. */
   private formatIdCached(resource: ResourceInfo, namespace: string | undefined, name: string): string {
     const last = this.lastQueries.get(name)
@@ -188,10 +200,16 @@ export class NameTracker implements QueryListener<Cluster> {
     for (const cleanup of this.cleanups.splice(0)) cleanup()
   }
 
-  /** Checks that each object and actor that the test has asked for has existed at some time of the run. */
+  /** Checks that each object, label and actor that the test has asked for has existed at some time of the run. */
   checkQueries(): CoverageCheck[] {
     return [
       ...[...this.objects].map(([id, missing]) => this.checkObject(id, missing)),
+      ...[...this.selectors].map(([id, unmatched]) => {
+        if (unmatched === undefined) return createNameCheck(id)
+        const { resource, selection } = unmatched
+        const problem = describeUnmatchedSelector(resource, selection, this.listVersions(resource))
+        return createNameCheck(id, problem?.message, { mayBeUnreached: problem?.mayBeUnreached === true })
+      }),
       ...[...this.addresses].map(([address, wasRunning]) => this.checkAddress(address, wasRunning)),
     ]
   }

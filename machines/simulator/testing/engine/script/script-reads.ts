@@ -8,7 +8,8 @@ import { findResourceByName } from '#api/schema/schema'
 import type { Cluster } from '#cluster/cluster'
 import { readTrafficContext } from '#cluster/traffic/traffic'
 import { describeUnmetCondition } from '#cluster/waits/readiness'
-import { type ConditionReads, ReadLog } from '#cluster-core/queries/read-log'
+import { filterBySelector } from '#cluster-core/names/selection'
+import { type ConditionReads, getReadKey, ReadLog } from '#cluster-core/queries/read-log'
 import {
   type CallRead,
   type FieldRead,
@@ -193,7 +194,7 @@ export class ScriptReads implements ObjectReadListener {
   }
 
   private addObject(type: 'value' | 'source', read: ObjectRead): void {
-    this.add(`${read.resource}/${read.namespace}/${read.name}/${read.field}`, { type, read })
+    this.add(getReadKey(read), { type, read })
   }
 
   /** Logs a read as the latest. If time has advanced since the previous read, the older ones are forgotten. */
@@ -230,9 +231,10 @@ class ScriptLog extends ReadLog {
 }
 
 /** Repeats a read on the present state. It bypasses the cluster's queries, so that the test is not credited with it. */
-export function readAgain(cluster: Cluster, { resource, namespace, name, field }: Omit<ObjectRead, 'value'>): unknown {
+export function readAgain(cluster: Cluster, read: Omit<ObjectRead, 'value'>): unknown {
+  const { resource, namespace, name, selector, field } = read
   const { system, options, reader } = cluster
-  if (name === undefined) return reader.list(resource, namespace)
+  if (name === undefined) return filterBySelector(reader.list(resource, namespace), selector)
   if (field === 'object') return reader.find(resource, name, namespace)
   const source = { system, options, reader, queries: reader }
   return Reflect.get(createView(source, resource, name, namespace), field)
