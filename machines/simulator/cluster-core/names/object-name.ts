@@ -64,17 +64,10 @@ export interface NameContext extends NamespaceOptions {
  * @throws {UsageError} When the name is malformed, its kind is unknown or not allowed, or it contradicts `namespace`.
  */
 export function parseObjectName(reference: unknown, context: NameContext): ObjectName {
-  const text = toNameText(reference, context)
+  const { text, namespace, kind, name } = splitObjectName(reference, context)
   const fail = (problem: string): never => {
     throw new UsageError(`${context.call}: ${problem}`)
   }
-  const parts = text.split('/')
-  if (parts.length > 3 || parts.includes(''))
-    fail(`"${text}" is not the name of an object. Write KIND/NAME or NAMESPACE/KIND/NAME, such as 'deployment/web'.`)
-  const name = parts.at(-1) as string
-  const kind = parts.at(-2)
-  const ownNamespace = parts.at(-3)
-
   const resource =
     (kind === undefined ? context.defaultResource : findResource(context.profile, kind)) ??
     fail(describeMissingKind(text, context))
@@ -85,13 +78,39 @@ export function parseObjectName(reference: unknown, context: NameContext): Objec
     fail(`"${text}" has the kind ${resource.kind}, but this call takes only: ${allowedKinds}.`)
   }
 
-  if (!resource.namespaced) return { resource, namespace: undefined, name }
-  const namespace = ownNamespace ?? context.namespace
-  if (context.namespace !== undefined && namespace !== context.namespace)
-    fail(
-      `"${text}" is in the namespace "${namespace}", but the option namespace is "${context.namespace}". Give only one.`,
+  return { resource, namespace: resource.namespaced ? namespace : undefined, name }
+}
+
+/** A name whose kind has not been looked up. */
+export interface NameParts {
+  /** The name as the user wrote it, or that of the summary or object. */
+  readonly text: string
+  readonly namespace: string | undefined
+  /** Undefined for a bare name. */
+  readonly kind: string | undefined
+  readonly name: string
+}
+
+type SplitContext = Pick<NameContext, 'call' | 'namespace'> & Partial<Pick<NameContext, 'profile'>>
+
+/**
+ * The first step of `parseObjectName`. It serves alone where there is no API to look a kind up in, as in a recorded run.
+ *
+ * @throws {UsageError} When the name is malformed, or contradicts `namespace`.
+ */
+export function splitObjectName(reference: unknown, context: SplitContext): NameParts {
+  const text = toNameText(reference, context)
+  const parts = text.split('/')
+  if (parts.length > 3 || parts.includes(''))
+    throw new UsageError(
+      `${context.call}: "${text}" is not the name of an object. Write KIND/NAME or NAMESPACE/KIND/NAME, such as 'deployment/web'.`,
     )
-  return { resource, namespace, name }
+  const namespace = parts.at(-3) ?? context.namespace
+  if (context.namespace !== undefined && namespace !== context.namespace)
+    throw new UsageError(
+      `${context.call}: "${text}" is in the namespace "${namespace}", but the option namespace is "${context.namespace}". Give only one.`,
+    )
+  return { text, namespace, kind: parts.at(-2), name: parts.at(-1) as string }
 }
 
 /** Returns the form that `parseObjectName` accepts everywhere: `shop/pod/web-0`, or `node/node-1`. */
@@ -105,14 +124,15 @@ export function formatObjectName({ resource, namespace, name }: ObjectName, prof
 const findResource = (profile: ApiProfile, kind: string): ResourceInfo | undefined =>
   findResourceByName(profile, kind) ?? findResourceByAlias(profile, kind)
 
-function toNameText(reference: unknown, { call, profile }: NameContext): string {
+function toNameText(reference: unknown, { call, profile }: SplitContext): string {
   if (typeof reference === 'string') return reference
   if (typeof reference === 'object' && reference !== null) {
     if (FULL_NAME in reference) return (reference as NamedSummary)[FULL_NAME]
     const { apiVersion = '', kind, metadata } = reference as NamedObject
     if (typeof kind === 'string' && typeof metadata?.name === 'string') {
-      const resource = findResourceByKind(profile, apiVersion, kind)
-      if (resource === undefined) return [metadata.namespace, kind, metadata.name].filter(Boolean).join('/')
+      const resource = profile && findResourceByKind(profile, apiVersion, kind)
+      if (profile === undefined || resource === undefined)
+        return [metadata.namespace, kind, metadata.name].filter(Boolean).join('/')
       return formatObjectName({ resource, namespace: metadata.namespace, name: metadata.name }, profile)
     }
   }
