@@ -29,7 +29,7 @@ import type { ViewRequest } from './protocol.ts'
 const PROTOBUF_PREFERENCE = /^application\/vnd\.kubernetes\.protobuf, ?/
 
 export function answerViewRequest({ reader, options }: ReadableCluster, { path, accept }: ViewRequest): HttpResponse {
-  const now = options.epochMs + reader.nowMs
+  const now = options.epoch + reader.nowMs
   const request = { method: 'GET', path, headers: { accept: accept.replace(PROTOBUF_PREFERENCE, '') } }
   const route = routeHttpRequest({ profile: reader.profile, cache: EMPTY_WATCH_CACHE, now }, request, ADMIN_USER)
   if (route.actionType === 'respond') return route.response

@@ -75,7 +75,7 @@ export class OperatorSession implements RealTimePeer {
     this.now = now
     this.idleness = new IdleDetector(launch.quietTime, launch.pacing, now)
     this.wakeUpRestarts = new ForcedRestarts(cluster, launch.states)
-    this.timestamps = new TimestampTranslator(cluster.options.epochMs + cluster.now, now)
+    this.timestamps = new TimestampTranslator(cluster.options.epoch + cluster.now, now)
     this.connection = new OperatorConnection(cluster, relay, launch.user, (request, event) =>
       this.deliver(request, event),
     )
@@ -126,7 +126,7 @@ export class OperatorSession implements RealTimePeer {
     const { connection, reactsAtMs } = this
     connection.flush()
     this.expireRequestFailures()
-    this.timestamps.advance(this.cluster.options.epochMs + this.cluster.now)
+    this.timestamps.advance(this.cluster.options.epoch + this.cluster.now)
     if (this.process.isIn({ alive: 'terminating' })) return this.process.restart()
     if (reactsAtMs === undefined && this.receive(0)) return true
     const { nextTimerMs } = connection
@@ -258,7 +258,7 @@ export class OperatorSession implements RealTimePeer {
       )
       if (subresource === 'status') this.writtenStatuses.add(resource)
     }
-    this.timestamps.advance(options.epochMs + now)
+    this.timestamps.advance(options.epoch + now)
     return this.timestamps.translate(event, !info?.custom && !this.writtenStatuses.has(resource))
   }
 

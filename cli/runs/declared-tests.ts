@@ -39,7 +39,7 @@ export function selectTests(tests: readonly LoadedScenario[], hasOperator: boole
 }
 
 const listIgnoredOptions = ({ testOptions = {} }: LoadedScenario): string[] =>
-  Object.keys(testOptions).filter((name) => name !== 'timeoutMs')
+  Object.keys(testOptions).filter((name) => name !== 'realTimeout')
 
 /**
  * Like `selectTests`, for the commands that run a scenario once and without random faults. They cannot run models.

@@ -1,4 +1,4 @@
-/** Applies a model's `timeoutMs` in real time, which the runner of its paths cannot read. */
+/** Applies a model's `realTimeout` in real time, which the runner of its paths cannot read. */
 import { RunEndedError } from '#testing/engine/errors'
 import { isPromiseLike } from '#testing/engine/task'
 import { DEFAULT_STEP_TIMEOUT_MS, type ParsedModelTest } from '#testing/model/test-options'
@@ -12,17 +12,17 @@ function throwError(message: string): never {
 }
 
 /**
- * Awaits a value, and rejects with the exception of `fail` if that takes more than `timeoutMs` for each step. As in
+ * Awaits a value, and rejects with the exception of `fail` if that takes more than `realTimeout` for each step. As in
  * vitest, 0 is no limit, and the code is not stopped. The time is counted in ticks of the event loop, so a wait that
  * blocks the thread costs one tick, however long it is.
  */
 export async function withModelTimeout<T>(
-  { timeoutMs = DEFAULT_STEP_TIMEOUT_MS }: ParsedModelTest,
+  { realTimeout = DEFAULT_STEP_TIMEOUT_MS }: ParsedModelTest,
   value: T | Promise<T>,
   stepCount: number,
   fail = throwError,
 ): Promise<T> {
-  const limitMs = timeoutMs * stepCount
+  const limitMs = realTimeout * stepCount
   if (limitMs === 0 || !isPromiseLike(value)) return value
   let timer: NodeJS.Timeout | undefined
   let idleMs = 0
@@ -32,7 +32,7 @@ export async function withModelTimeout<T>(
       if (idleMs > limitMs) resolve()
     }, TICK_MS)
   })
-  const message = `the model's code did not finish within ${limitMs} ms. Look for a promise that never settles or a loop that waits for the virtual Date, or raise timeoutMs.`
+  const message = `the model's code did not finish within ${limitMs} ms. Look for a promise that never settles or a loop that waits for the virtual Date, or raise realTimeout.`
   try {
     return await Promise.race([value, expired.then(() => fail(message))])
   } finally {
@@ -43,5 +43,5 @@ export async function withModelTimeout<T>(
 /** Awaits a result of the model's code. A timeout ends only its own run, which is inconclusive, and so is not shrunk. */
 export const awaitWithinTimeout = (test: ParsedModelTest, result: unknown): Promise<unknown> =>
   withModelTimeout(test, result, 1, (message) => {
-    throw new RunEndedError('inconclusive', { kind: 'coverage', property: 'timeoutMs', message })
+    throw new RunEndedError('inconclusive', { kind: 'coverage', property: 'realTimeout', message })
   })

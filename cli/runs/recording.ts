@@ -69,7 +69,7 @@ export function readRecording(text: string): RunRecording {
     ) as Partial<RunRecording> | null
     if (typeof recording?.version === 'number' && recording.version !== RECORDING_VERSION)
       throw new InvalidReplayTokenError(
-        `the recording has version ${recording.version}; this orrery reads version ${RECORDING_VERSION}`,
+        `the recording has version ${recording.version}; this orrery reads version ${RECORDING_VERSION}. Run the test again to record it anew, or replay it with the kube-orrery that recorded it.`,
       )
     if (recording === null || !isComplete(recording))
       throw new InvalidReplayTokenError('not a complete recording; use one from orrery run, test or check')

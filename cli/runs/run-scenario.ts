@@ -29,7 +29,7 @@ import type { ScriptStep } from './types.ts'
 
 /** Starts the cluster's clock at the current time if an operator runs, because operators write real timestamps. */
 const chooseEpoch = (strategy: ScenarioSetup['strategy']): Partial<ResolvedClusterOptions> =>
-  strategy.kind === 'systematic' && strategy.operator ? { epochMs: Math.floor(Date.now() / 1_000) * 1_000 } : {}
+  strategy.kind === 'systematic' && strategy.operator ? { epoch: Math.floor(Date.now() / 1_000) * 1_000 } : {}
 
 export const createScenarioSetup = (
   { initialManifests, createSystemUnderTest, config }: LoadedScenario,

@@ -11,6 +11,6 @@ const BOOT_DURATIONS_MS = { apiOnly: 500, default: 7_000, systemPods: 17_000 }
  */
 export function toLiveClusterOptions(options: ClusterOptions, speed: SimulationPace): ClusterOptions {
   const bootMs = BOOT_DURATIONS_MS[options.apiOnly ? 'apiOnly' : options.systemPods ? 'systemPods' : 'default']
-  const epochMs = Math.floor((readRealTimeMs() - bootMs) / 1_000) * 1_000
-  return { strict: false, ...(speed === 'lockstep' ? {} : { epochMs }), ...options }
+  const epoch = Math.floor((readRealTimeMs() - bootMs) / 1_000) * 1_000
+  return { strict: false, ...(speed === 'lockstep' ? {} : { epoch }), ...options }
 }

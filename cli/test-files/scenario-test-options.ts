@@ -2,7 +2,8 @@
 import * as v from 'valibot'
 import { closedObject } from '#base/schema'
 import type { ClusterOptions } from '#cluster-core/options/options'
-import { parseOptions } from '#runtime/base/options/parse'
+import type { Duration } from '#runtime/base/options/duration'
+import { millisecondsSchema, parseOptions, REAL_TIMEOUT_CURES } from '#runtime/base/options/parse'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { MAX_TIMEOUT_MS } from '#testing/model/test-model'
 import type { Scenario, ScenarioBody } from '#testing/scenario/scenario'
@@ -14,10 +15,11 @@ export interface ScenarioTestOptions extends CheckScenarioOptions {
   readonly seeds?: number | undefined
   /** The kinds of random fault to inject. Default: those of the scenario's fault profile, otherwise none. */
   readonly faults?: CheckScenarioOptions['faults']
-  /** The timeout of the test case, in milliseconds of real time. Default 600,000. A real cluster has none. */
-  readonly timeoutMs?: number | undefined
+  /** The timeout of the test case, in real time. Default `'10m'`. A real cluster has none. */
+  readonly realTimeout?: Duration | undefined
 }
-const optionsSchema = closedObject({ ...checkScenarioEntries, timeoutMs: v.optional(v.number()) })
+const realTimeoutSchema = v.optional(millisecondsSchema, '10m')
+const optionsSchema = closedObject({ ...checkScenarioEntries, realTimeout: realTimeoutSchema }, REAL_TIMEOUT_CURES)
 
 /** The two ways to call `scenarioTest`. */
 export interface ScenarioTest {
@@ -38,7 +40,7 @@ export function createScenarioTest(
       throw new UsageError(
         "scenarioTest takes a name, cluster options and a function: scenarioTest('…', {}, ({ run }) => …)",
       )
-    const { timeoutMs = 600_000 } = options
+    const timeoutMs = parseOptions(realTimeoutSchema, options.realTimeout, 'scenarioTest: realTimeout')
     // A timeout is chosen for virtual time. A scenario is synchronous, so the limits of its waits are enough.
     declare(scenario, options, process.env['ORRERY_CONTEXT'] ? MAX_TIMEOUT_MS : timeoutMs)
   }
@@ -46,7 +48,7 @@ export function createScenarioTest(
 
 /** Applies the defaults of `scenarioTest`. @throws {UsageError} When an option is invalid. */
 export function resolveScenarioTestOptions(scenario: Scenario, testOptions: ScenarioTestOptions): CheckScenarioOptions {
-  const { timeoutMs, ...options } = parseOptions(optionsSchema, testOptions, 'scenarioTest')
+  const { realTimeout, ...options } = parseOptions(optionsSchema, testOptions, 'scenarioTest')
   const wantsFaults = [scenario.faultProfile, options.budget, options.every, options.until].some(
     (each) => each !== undefined,
   )

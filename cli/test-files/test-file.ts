@@ -100,7 +100,7 @@ class TestCollector {
     const scenarioTest = createScenarioTest((scenario, testOptions) => this.addTest({ scenario, testOptions }))
     const testModel = (model: DeclaredTest['model']) => this.addTest({ model })
     const operatorTest = ({ scenario, model, ...options }: DeclaredTest) => {
-      const operatorOptions = Object.keys(options).filter((name) => name !== 'command' && name !== 'timeoutMs')
+      const operatorOptions = Object.keys(options).filter((name) => name !== 'command' && name !== 'realTimeout')
       this.addTest({ scenario, model, operatorOptions })
     }
     let vitest: Promise<unknown> | undefined

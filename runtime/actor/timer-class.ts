@@ -3,28 +3,47 @@
  * docs/reference/idle-time.md.
  */
 
+import * as v from 'valibot'
 import type { AnyStateMachine, AnyStateNode } from 'xstate'
+import { type Duration, toMilliseconds } from '../base/options/duration.ts'
+import { durationSchema, parseOptions } from '../base/options/parse.ts'
+import { closedObject } from '../base/options/schema.ts'
 import { listAllStateNodes } from '../statechart/nodes.ts'
 import type { SetTimerEffect } from './effects.ts'
 import type { PeriodicOptions, TimerDeclaration } from './timer-declaration.ts'
 
 /**
- * Computes `idleForMs` or `roundMs` when the timer is set. `at` is the host's time in milliseconds since the epoch, of
+ * Computes `idleFor` or `round`, in milliseconds, when the timer is set. `at` is the host's time in milliseconds since the epoch, of
  * which `skewMs` is the offset of its clock.
  */
 type ComputeTime<Context> = (context: Context, at: number, skewMs: number) => number
 type Delay<Args> = (args: Args) => number
+
+const timeSchema = v.optional(
+  v.lazy((time) => (typeof time === 'string' ? durationSchema : v.union([v.number(), v.function()]))),
+)
+const periodicOptionsSchema = closedObject(
+  {
+    round: timeSchema,
+    heartbeat: v.optional(durationSchema),
+    idleFor: timeSchema,
+    catchUpMs: v.optional(v.number()),
+    tickMs: v.optional(v.number()),
+    hasRandomPhase: v.optional(v.boolean()),
+  },
+  { roundMs: "write round: '30s'", heartbeatMs: "write heartbeat: '1s'", idleForMs: 'write idleFor' },
+)
 
 /**
  * Declares a timer whose tick changes nothing but heartbeat times and counters, so that the runtime may skip it while
  * nothing else happens. It takes a named delay of `setup`, or in a built-in machine the effect of `setTimer`.
  *
  * @example
- * setup({ delays: { 'heartbeat interval': periodic(1_000), 'peer timeout': periodic(5_000, { heartbeatMs: 1_000 }) } })
+ * setup({ delays: { 'heartbeat interval': periodic('1s'), 'peer timeout': periodic('5s', { heartbeat: '1s' }) } })
  */
 export function periodic(timer: SetTimerEffect, options?: PeriodicOptions): SetTimerEffect
 export function periodic<Context>(
-  delayMs: number,
+  delay: Duration,
   options?: PeriodicOptions<ComputeTime<Context>>,
 ): Delay<{ context: Context }>
 export function periodic<Args extends { context: unknown }>(
@@ -32,26 +51,38 @@ export function periodic<Args extends { context: unknown }>(
   options?: PeriodicOptions<ComputeTime<Args['context']>>,
 ): Delay<Args>
 export function periodic(timer: Declarable, options: PeriodicOptions<unknown> = {}): unknown {
-  return declare(timer, { class: 'periodic', ...options })
+  // Built-in machines declare the effect of a timer on every tick, so only the options of a named delay are checked.
+  if (typeof timer !== 'object') parseOptions(periodicOptionsSchema, options, 'periodic')
+  const { round, heartbeat, idleFor, ...internal } = options
+  return declare(timer, {
+    class: 'periodic',
+    ...internal,
+    ...(round !== undefined && { roundMs: convertText(round) }),
+    ...(heartbeat !== undefined && { heartbeatMs: toMilliseconds(heartbeat) }),
+    ...(idleFor !== undefined && { idleForMs: convertText(idleFor) }),
+  })
 }
+
+const convertText = (time: unknown): unknown => (typeof time === 'string' ? toMilliseconds(time) : time)
 
 /**
  * Declares a timer that always fires on time, but that no test needs to wait for, such as the expiry of a cache entry.
  * It takes a named delay of `setup`, or in a built-in machine the effect of `setTimer`.
  */
 export function housekeeping(timer: SetTimerEffect): SetTimerEffect
-export function housekeeping<Args>(delay: number | Delay<Args>): Delay<Args>
+export function housekeeping<Args>(delay: Duration | Delay<Args>): Delay<Args>
 export function housekeeping(timer: Declarable): unknown {
   return declare(timer, { class: 'housekeeping' })
 }
 
-type Declarable = SetTimerEffect | number | Delay<never>
+type Declarable = SetTimerEffect | Duration | Delay<never>
 
 function declare(timer: Declarable, declaration: TimerDeclaration<unknown>): unknown {
   if (typeof timer === 'object') return { ...timer, declaration }
   if (typeof timer === 'function') return Object.assign((args: never) => timer(args), timer, { declaration })
-  const run = (): number => timer
-  return Object.assign(run, { compilable: { kind: 'delay', on: undefined, run }, declaration, fixedMs: timer })
+  const fixedMs = toMilliseconds(timer)
+  const run = (): number => fixedMs
+  return Object.assign(run, { compilable: { kind: 'delay', on: undefined, run }, declaration, fixedMs })
 }
 
 /** Returns the length of a named delay in milliseconds, unless it is computed. */

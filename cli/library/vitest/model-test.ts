@@ -45,7 +45,7 @@ export function testModelWithReports<M extends AnyStateMachine, S>(options: Test
     if (session !== undefined) return createRealModelRunner(plan, session)
     return new ModelRunner(plan, { awaitResult: (result) => awaitWithinTimeout(plan.test, result) })
   }
-  // The runner applies `timeoutMs` itself. The framework's timeout would leave a hung path in the way of the later ones,
+  // The runner applies `realTimeout` itself. The framework's timeout would leave a hung path in the way of the later ones,
   // and would count the waits of a real cluster.
-  registerModelCases({ ...options, timeoutMs: MAX_TIMEOUT_MS }, reportWithRedactor, createRunner)
+  registerModelCases({ ...options, realTimeout: MAX_TIMEOUT_MS }, reportWithRedactor, createRunner)
 }

@@ -65,7 +65,7 @@ export const kwokNodeMachine = setup({
   delays: {
     'heartbeat delay': periodic(
       delay(({ node }, _, { seed }) => computeNodeHeartbeatDelayMs(seed, node.metadata.resourceVersion ?? '')),
-      { roundMs: LONG_HEARTBEAT_ROUND_MS },
+      { round: LONG_HEARTBEAT_ROUND_MS },
     ),
     'retry backoff': delay(({ retries, node }, _, { seed }) =>
       computeKwokBackoffMs(retries - 1, seed, node.metadata.name),

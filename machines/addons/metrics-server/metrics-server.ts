@@ -101,7 +101,7 @@ export const metricsServerMachine = setup({
     // The metrics that are served come from the last two scrapes.
     'time until next scrape': periodic(
       delay(({ scrape }, _, { at }) => Math.max(0, scrape.at + METRIC_RESOLUTION_MS - at)),
-      { roundMs: 2 * METRIC_RESOLUTION_MS },
+      { round: 2 * METRIC_RESOLUTION_MS },
     ),
   },
   guards: {

@@ -28,7 +28,7 @@ export const awsProvider: CloudProvider = {
   defaultInstanceType: 'c5.xlarge',
   poolLabel: 'eks.amazonaws.com/nodegroup',
   throttlingError: 'RequestLimitExceeded: Request limit exceeded.',
-  spot: { noticeMs: 120_000, onNotice: 'drain', labels: { 'eks.amazonaws.com/capacityType': 'SPOT' } },
+  spot: { notice: '2m', onNotice: 'drain', labels: { 'eks.amazonaws.com/capacityType': 'SPOT' } },
   disks: {
     driver: 'ebs.csi.aws.com',
     zoneLabel: 'topology.ebs.csi.aws.com/zone',

@@ -27,7 +27,7 @@ export const azureProvider: CloudProvider = {
   routes: true,
   throttlingError: 'HTTPStatusCode: 429, TooManyRequests',
   spot: {
-    noticeMs: 30_000,
+    notice: '30s',
     onNotice: 'drain',
     labels: { [PRIORITY_KEY]: 'spot' },
     taints: [{ key: PRIORITY_KEY, value: 'spot', effect: 'NoSchedule' }],

@@ -13,7 +13,7 @@ export const gcpProvider: CloudProvider = {
   poolLabel: 'cloud.google.com/gke-nodepool',
   routes: true,
   throttlingError: 'googleapi: Error 403: Rate Limit Exceeded, rateLimitExceeded',
-  spot: { noticeMs: 30_000, onNotice: 'shutdown', labels: { 'cloud.google.com/gke-spot': 'true' } },
+  spot: { notice: '30s', onNotice: 'shutdown', labels: { 'cloud.google.com/gke-spot': 'true' } },
   disks: {
     driver: 'pd.csi.storage.gke.io',
     zoneLabel: 'topology.gke.io/zone',

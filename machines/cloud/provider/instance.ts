@@ -14,6 +14,7 @@ import {
   setHostPower,
   spawn,
   stop,
+  toMilliseconds,
 } from '#runtime/actor/contract'
 import type { CloudInstanceInput, CloudInstanceProtocol } from './messages.ts'
 
@@ -34,7 +35,7 @@ const getDrainAddress = ({ name }: CloudInstance) => terminationHandlerActor.bes
 
 export const cloudInstanceMachine = setup({
   types: { context: {} as CloudInstanceInput, events: {} as Events, input: {} as CloudInstanceInput },
-  delays: { 'launch time': LAUNCH_TIME_MS, 'notice period': delay(({ spot }) => spot?.noticeMs ?? 0) },
+  delays: { 'launch time': LAUNCH_TIME_MS, 'notice period': delay(({ spot }) => toMilliseconds(spot?.notice ?? 0)) },
   guards: {
     'zone is down': when(({ isZoneDown }) => isZoneDown),
     'instance is running': when(({ instance }) => instance.state === 'running'),
@@ -52,7 +53,8 @@ export const cloudInstanceMachine = setup({
     'give interruption notice': effect(({ instance, spot, apiserver }, _, { self }) => {
       if (spot?.onNotice === undefined) return []
       if (spot.onNotice === 'shutdown') {
-        const periods = { totalMs: spot.noticeMs, criticalPodsMs: spot.noticeMs / 2 }
+        const noticeMs = toMilliseconds(spot.notice)
+        const periods = { totalMs: noticeMs, criticalPodsMs: noticeMs / 2 }
         return send(kubeletActor.at(instance.name), { type: 'node.shutdown', periods })
       }
       const user = toControllerUser('node-termination-handler')

@@ -27,9 +27,8 @@ function registerTargets({ nodes }: LoadBalancerSpec, previous: readonly LoadBal
 /** Health checks change nothing until one contradicts the health of its target. */
 const HEALTH_CHECK_TIMING = {
   // The longest interval and timeout of a built-in provider, which are those of an AWS Network Load Balancer.
-  roundMs: 30_000 + 10_000,
-  idleForMs: ({ targets }: CloudLoadBalancerContext): number =>
-    targets.some(({ streak }) => streak > 0) ? 0 : Infinity,
+  round: 30_000 + 10_000,
+  idleFor: ({ targets }: CloudLoadBalancerContext): number => (targets.some(({ streak }) => streak > 0) ? 0 : Infinity),
 }
 
 export const cloudLoadBalancerMachine = setup({

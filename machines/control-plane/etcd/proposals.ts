@@ -144,7 +144,7 @@ export const createRaftProposal = (
 })
 /** The timer is not cancelled when the requests complete, so every heartbeat write leaves one behind. */
 const setTimeoutTimer = (afterMs: number) =>
-  periodic(setTimer('overdue', afterMs, { type: 'request.overdue' }), { roundMs: 0 })
+  periodic(setTimer('overdue', afterMs, { type: 'request.overdue' }), { round: 0 })
 
 /** Generates an ID for a LeaseGrant that does not specify one. */
 function assignLeaseId(request: RaftWriteRequest, number: number, seed: number): RaftWriteRequest {

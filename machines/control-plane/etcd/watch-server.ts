@@ -159,7 +159,7 @@ export const handleWatchProgressRequest = (
   findClientWatchers(context.watchers, from, key).map(({ stream }) => pushToStream(stream, buildWatchResponse(context)))
 
 const progressTimer = ({ progressNotifyIntervalMs }: EtcdMemberContext) =>
-  periodic(setTimer('progress', progressNotifyIntervalMs, { type: 'progress.due' }), { roundMs: 0 })
+  periodic(setTimer('progress', progressNotifyIntervalMs, { type: 'progress.due' }), { round: 0 })
 
 /** Sends a periodic progress notification to synced watchers that requested it. */
 export function sendProgressNotifications(context: EtcdMemberContext): readonly Effect[] {

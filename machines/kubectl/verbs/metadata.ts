@@ -1,4 +1,5 @@
 /** `kubectl label`, `annotate` and `taint` (the packages of those names in kubectl/pkg/cmd). */
+import { splitTaintChange, type TaintChange } from '#api/meta/taint-text'
 import { validateLabelValue } from '#api/validation/common/formats'
 import { getOwnProperty } from '#base/collections/own-property'
 import type { core } from '#protocol/objects'
@@ -73,18 +74,13 @@ function rejectOverwrite(current: Readonly<Record<string, string>>, pairs: reado
 
 const TAINT_EFFECTS = ['NoSchedule', 'PreferNoSchedule', 'NoExecute']
 
-interface TaintChange {
-  /** The effect of a removal may be `''`, which matches every effect. */
-  readonly taint: core.Taint
-  readonly isRemoval: boolean
-}
-
 function parseTaintChange(text: string): TaintChange {
-  const [, key, value, effect = '', minus] = /^([^=:]+?)(?:=([^=:]*?))?(?::(\w+))?(-?)$/.exec(text) ?? []
-  if (key === undefined || (effect === '' && !minus)) throw new CommandError(`invalid taint spec: ${text}`)
+  const change = splitTaintChange(text)
+  if (change === undefined) throw new CommandError(`invalid taint spec: ${text}`)
+  const effect: string = change.taint.effect
   if (effect !== '' && !TAINT_EFFECTS.includes(effect))
     throw new CommandError(`invalid taint effect: ${effect}, unsupported taint effect; use ${TAINT_EFFECTS.join(', ')}`)
-  return { taint: { key, effect, ...(value && { value }) } as core.Taint, isRemoval: minus === '-' }
+  return change
 }
 
 /** Models `reorganizeTaints`, which puts the new taints first. */

@@ -206,7 +206,7 @@ export const evictionManagerMachine = setup({
       delay(
         ({ parts }, _, { at }) => MONITORING_INTERVAL_MS - (Math.round(at - parts.startedAt) % MONITORING_INTERVAL_MS),
       ),
-      { idleForMs: getTimeToNextChangeMs },
+      { idleFor: getTimeToNextChangeMs },
     ),
     'cleanup poll interval': 1_000,
     'cleanup timeout': 30_000,

@@ -160,7 +160,7 @@ export const nodeStatusMachine = setup({
         ({ tick, reportedAt }, _, { seed, at }) =>
           getNextNodeStatusTick(tick, Math.max(at, reportedAt + STATUS_REPORT_INTERVAL_MS), seed).at - at,
       ),
-      { roundMs: LONG_HEARTBEAT_ROUND_MS },
+      { round: LONG_HEARTBEAT_ROUND_MS },
     ),
     'request timeout': NODE_HEARTBEAT_TIMEOUT_MS,
     'runtime request timeout': RUNTIME_REQUEST_TIMEOUT_MS,

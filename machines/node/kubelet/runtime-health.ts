@@ -140,7 +140,7 @@ export const runtimeHealthMachine = setup({
     'forget runtime process': update(() => ({ isMonitoring: false })),
     'sleep until a fault': effect((context, _, clock) => {
       const timer = setTimer('sleep', getDelayToNextPollMs(context, clock) + MAX_SLEEP_MS, { type: 'poll.due' })
-      return [cancelTimer('deadline'), periodic(timer, { tickMs: POLL_INTERVAL_MS, roundMs: 0 })]
+      return [cancelTimer('deadline'), periodic(timer, { tickMs: POLL_INTERVAL_MS, round: 0 })]
     }),
     'stop sleeping': effect(() => cancelTimer('sleep')),
     'set deadline': effect(() => setRuntimeDeadline(0)),

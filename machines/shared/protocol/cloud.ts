@@ -1,5 +1,6 @@
 /** The cloud provider interface, and the messages of the simulated cloud API (k8s.io/cloud-provider). */
 
+import type { Duration } from '#runtime/actor/contract'
 import { defineActor, type Exchange, getAddressHost } from '#runtime/actor/contract'
 import type { core } from './objects.ts'
 import { type CloudDisks, STORAGE_ADDRESS, type StorageProtocol } from './storage.ts'
@@ -92,7 +93,8 @@ export interface CloudProvider {
   readonly throttlingError?: string
   /** How spot instances are marked and interrupted. Default: no marks and no notice. */
   readonly spot?: {
-    readonly noticeMs: number
+    /** The time from the notice until the instance is reclaimed, such as `'2m'`. */
+    readonly notice: Duration
     /** What happens during the notice: the node is drained, or its kubelet shuts down gracefully. Default: nothing. */
     readonly onNotice?: 'drain' | 'shutdown'
     readonly labels?: Readonly<Record<string, string>>

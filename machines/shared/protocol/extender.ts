@@ -3,6 +3,7 @@
  * An extender is an external HTTP service at the address `extender/workstation/<url>`, implemented by a gateway in live
  * mode or by a custom machine.
  */
+import type { Duration } from '#runtime/actor/contract'
 import { type Callee, defineActor, type Exchange, type Recipient } from '#runtime/actor/contract'
 import type { ApiServerAddress, UserInfo } from './api.ts'
 import type { Pod } from './objects.ts'
@@ -42,8 +43,8 @@ export interface PermitResponse {
   readonly verdict: 'allow' | 'wait' | 'reject'
   /** The reason for a rejection. */
   readonly message?: string
-  /** How long the pod may wait, capped at 15 minutes. */
-  readonly timeoutMs?: number
+  /** How long the pod may wait, such as `'30s'`. The default and the maximum are 15 minutes. */
+  readonly timeout?: Duration
 }
 export interface PermitAllowed {
   readonly type: 'permit.allowed'

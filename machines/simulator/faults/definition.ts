@@ -2,7 +2,6 @@
 
 import * as v from 'valibot'
 import type { EventObject } from 'xstate'
-import { parseMilliValue, parseQuantity, parseQuantityValue } from '#api/meta/quantity'
 import { closedObject } from '#base/schema'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
 import type { CallFault } from '#node/workload/node-process/types'
@@ -227,23 +226,6 @@ export function wholeNumberSchema(min: number, max = 1e9) {
     `must be a whole number from ${min} to ${max}, not ${received}`
   return v.pipe(v.number(message), v.integer(message), v.minValue(min, message), v.maxValue(max, message))
 }
-
-export const quantitySchema = v.pipe(
-  v.string(),
-  v.check(
-    (quantity) => parseQuantity(quantity) !== undefined && parseQuantityValue(quantity) >= 0,
-    ({ received }) => `${received} is not a valid size; use for example 7Gi`,
-  ),
-)
-
-/** A quantity of bytes. */
-export const sizeSchema = v.pipe(
-  quantitySchema,
-  v.check(
-    (size) => !size.endsWith('m') && (parseQuantityValue(size) === 0 || parseMilliValue(size) >= 1_000),
-    ({ input }) => `"${input}" is a size in fractions of a byte; did you mean "${Number.parseFloat(input)}Mi"?`,
-  ),
-)
 
 const VERBS: readonly ApiVerb[] = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete', 'deletecollection']
 

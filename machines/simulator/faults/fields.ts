@@ -5,7 +5,7 @@
 
 import type { ApiVerb } from '#protocol/api'
 import type { CloudCall } from '#protocol/cloud'
-import type { Duration } from '#runtime/base/options/duration'
+import type { Duration, DurationText } from '#runtime/base/options/duration'
 import type { Offset } from './kinds/hosts.ts'
 import type { ConcurrentAction } from './kinds/races.ts'
 import type { PodSelector } from './pod-selector.ts'
@@ -60,9 +60,9 @@ interface SizeFields {
 
 interface ShutdownFields extends HostFields {
   /** The kubelet's `shutdownGracePeriod`. Default `'30s'`. */
-  gracePeriod?: Duration | undefined
+  gracePeriod?: DurationText | undefined
   /** The part of `gracePeriod` that is reserved for critical pods. Default: a third. */
-  criticalPodsGracePeriod?: Duration | undefined
+  criticalPodsGracePeriod?: DurationText | undefined
 }
 
 interface HostLinkFields {
@@ -102,7 +102,7 @@ interface ObjectFields {
 
 interface DeletionFields {
   /** Rounded up to whole seconds. Default: that of the pod. */
-  gracePeriod?: Duration | undefined
+  gracePeriod?: DurationText | undefined
   /** Removes a pod from the API without waiting for its containers to stop. Default false. */
   force?: boolean | undefined
 }
@@ -172,7 +172,7 @@ interface CloudFailureFields {
   /** The message of the error. Default `'service unavailable'`. */
   error?: string | undefined
   /** How long the error tells the caller to wait before a retry. */
-  retryAfterMs?: number | undefined
+  retryAfter?: Duration | undefined
   /** Ends the fault after this many calls have failed. Default: no limit. */
   times?: number | undefined
 }

@@ -68,7 +68,7 @@ interface FaultAnchor {
   /** Which action, or which event of a model's path, counted from 1. The start of the script is 0. */
   readonly action: number
   /** How long after that action the fault starts. A trigger instead counts its requests from the action. Default 0. */
-  readonly offsetMs?: number | undefined
+  readonly offset?: Duration | undefined
 }
 export interface FaultTiming {
   /** Set by a search: the seed with which the fault chooses its target among the user's code that runs at its start. */
@@ -105,7 +105,12 @@ export function getAllFaultFields(kind: FaultKind): v.ObjectEntries {
   return { ...fields, ...inPods?.fields }
 }
 
-const anchorSchema = closedObject({ action: wholeNumberSchema(0), offsetMs: v.optional(v.number()) })
+const anchorSchema = closedObject(
+  { action: wholeNumberSchema(0), offset: v.optional(v.union([v.number(), durationSchema])) },
+  { offsetMs: "write offset: '5s'" },
+)
+
+const FIELD_CURES = { retryAfterMs: "write retryAfter: '5s'" }
 
 const startSchema = v.lazy((start) => {
   if (typeof start !== 'object' || start === null) return durationSchema
@@ -137,13 +142,18 @@ export function parseFaultKind(name: unknown): FaultKind {
 /** @throws {UsageError} When the kind or a field is unknown, or a field is missing or invalid. */
 export function parseFault(input: unknown): Fault {
   rejectChaosToolName((input as Partial<Fault> | undefined)?.kind)
-  return parseFaultFields(input, FAULT_KINDS, (kind) => ({
-    ...selectFields(kind, input as Fault),
-    aim: v.optional(v.number()),
-    anchor: v.optional(anchorSchema),
-    start: v.optional(startSchema),
-    duration: v.optional(durationSchema),
-  })) as Fault
+  return parseFaultFields(
+    input,
+    FAULT_KINDS,
+    (kind) => ({
+      ...selectFields(kind, input as Fault),
+      aim: v.optional(v.number()),
+      anchor: v.optional(anchorSchema),
+      start: v.optional(startSchema),
+      duration: v.optional(durationSchema),
+    }),
+    FIELD_CURES,
+  ) as Fault
 }
 
 function selectFields(kind: FaultKind, input: Fault): v.ObjectEntries {

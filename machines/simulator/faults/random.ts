@@ -3,6 +3,7 @@
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
 import { naturalLogarithm } from '#control-plane/kube-scheduler/topology/natural-logarithm'
 import { deriveRandom } from '#runtime/actor/contract'
+import { type Duration, toMilliseconds } from '#runtime/base/options/duration'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { FAULT_KINDS, type Fault, type FaultKind, getFaultDefinition, parseFaultKind } from './kinds.ts'
 import { createRandomChoices } from './random-choices.ts'
@@ -14,9 +15,9 @@ export type RandomFaultKind = FaultKind | 'pods'
 export interface FaultProfile {
   readonly kinds: readonly RandomFaultKind[]
   /** The mean interval between the starts of faults. */
-  readonly everyMs: number
+  readonly every: Duration
   /** The virtual time since power-on by which every fault has ended. */
-  readonly untilMs: number
+  readonly until: Duration
 }
 
 /** The kinds of random faults that are used unless others are named. */
@@ -62,10 +63,10 @@ export const listApplicableFaultKinds = (
  * Half of them have an `aim`, and so hit the user's code if they can.
  *
  * @param scheduleSeed Default: the cluster's seed.
- * @param firstStartMs When the first fault starts. Default: about `everyMs` after power-on, or now if that is later.
+ * @param firstStartMs When the first fault starts. Default: about `every` after power-on, or now if that is later.
  * @throws {UsageError} When a kind is unknown or does not apply to the cluster, or a time is not positive and finite.
  * @example
- * const profile = { kinds: DEFAULT_RANDOM_FAULT_KINDS, everyMs: 20_000, untilMs: 120_000 }
+ * const profile = { kinds: DEFAULT_RANDOM_FAULT_KINDS, every: '20s', until: '2m' }
  * for (const fault of generateRandomFaults(cluster, profile)) cluster.faults.inject(fault, { owner: 'generated' })
  */
 export function generateRandomFaults(
@@ -74,8 +75,10 @@ export function generateRandomFaults(
   scheduleSeed = cluster.system.seed,
   firstStartMs?: number,
 ): readonly Fault[] {
-  checkProfile(cluster, profile)
-  const { kinds, everyMs, untilMs } = profile
+  const { kinds } = profile
+  const everyMs = toMilliseconds(profile.every)
+  const untilMs = toMilliseconds(profile.until)
+  checkProfile(cluster, kinds, [everyMs, untilMs])
   if (kinds.length === 0) return []
   const seed = deriveRandom(scheduleSeed, 'weather')
   const getFraction = (label: string): number => deriveRandom(seed, label) / 2 ** 32
@@ -110,14 +113,12 @@ export function drawFirstOffsetMs(seed: number, everyMs: number): number {
   return everyMs * naturalLogarithm(1 / (1 - fraction))
 }
 
-function checkProfile(cluster: ClusterHosts, { kinds, everyMs, untilMs }: FaultProfile): void {
+function checkProfile(cluster: ClusterHosts, kinds: FaultProfile['kinds'], timesMs: readonly number[]): void {
   for (const kind of kinds) {
     const skipReason = kind === 'pods' ? undefined : findSkipReason(parseFaultKind(kind), cluster)
     if (skipReason !== undefined)
       throw new UsageError(`random ${kind} faults do not apply to this cluster: ${skipReason}`)
   }
-  if (![everyMs, untilMs].every((ms) => ms > 0 && Number.isFinite(ms)))
-    throw new UsageError(
-      'the fault interval (--every, everyMs) and end (--until, untilMs) must be greater than zero and finite',
-    )
+  if (!timesMs.every((ms) => ms > 0 && Number.isFinite(ms)))
+    throw new UsageError('the fault interval (every) and end (until) must be greater than zero and finite')
 }

@@ -6,7 +6,7 @@
 import type { Address } from '../../actor/contract.ts'
 import type { ActorSystem, RecordedExternalOperation } from '../actor-system.ts'
 
-export const RECORDING_VERSION = 3
+export const RECORDING_VERSION = 4
 
 /** The data needed to replay a run. */
 export interface Recording<Setting = unknown> {

@@ -9,6 +9,9 @@ export type Duration =
   | number
   | Parts<Amount<'d'>, Parts<Amount<'h'>, Parts<Amount<'m'>, Parts<Amount<'s'>, Amount<'ms'>>>>>
 
+/** A duration with its unit, for options in which a number could be taken for either seconds or milliseconds. */
+export type DurationText = Exclude<Duration, number>
+
 const DURATION_PART = /(\d+(?:\.\d+)?)(ms|s|m|h|d)/g
 const MS_PER_UNIT: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
 

@@ -49,7 +49,8 @@ export function parseFaultFields<Kind extends string>(
   input: unknown,
   kinds: readonly Kind[],
   getFields: (kind: Kind) => v.ObjectEntries,
+  cures: Readonly<Record<string, string>> = {},
 ): object {
   const kind = requireFaultKind((input as { readonly kind?: unknown } | null | undefined)?.kind, kinds)
-  return parseOptions(closedObject({ kind: v.string(), ...getFields(kind) }), input, kind)
+  return parseOptions(closedObject({ kind: v.string(), ...getFields(kind) }, cures), input, kind)
 }

@@ -1,6 +1,6 @@
 /** Validates user input against a Valibot schema. All options, settings and faults are parsed here. */
 import * as v from 'valibot'
-import { type Duration, isDuration, toMilliseconds } from './duration.ts'
+import { type Duration, type DurationText, isDuration, toMilliseconds } from './duration.ts'
 import { InvalidOptionsError } from './invalid-options-error.ts'
 import { expecting } from './schema.ts'
 
@@ -13,12 +13,43 @@ export const durationSchema: v.GenericSchema<Duration> = v.pipe(
   v.metadata({ type: ['string', 'number'], pattern: '^(\\d+(\\.\\d+)?(ms|s|m|h|d))+$', minimum: 0 }),
 )
 
+/**
+ * A duration whose type is any string. Cluster options are often kept in a variable, where TypeScript widens `'45s'` to
+ * `string`.
+ */
+export const wideDurationSchema: v.GenericSchema<number | string> = durationSchema
+
+/** A duration, converted to milliseconds. */
+export const millisecondsSchema = v.pipe(
+  wideDurationSchema,
+  v.transform((duration) => toMilliseconds(duration)),
+)
+
 /** A duration greater than zero, converted to milliseconds. */
 export const positiveMillisecondsSchema = v.pipe(
   durationSchema,
   v.transform((duration) => toMilliseconds(duration)),
   v.gtValue(0, 'must be greater than zero'),
 )
+
+/** A grace period is only text, because Kubernetes counts it in seconds, and other durations are in milliseconds. */
+export const gracePeriodSchema: v.GenericSchema<DurationText> = v.custom<DurationText>(
+  (value) => typeof value === 'string' && isDuration(value),
+  (issue) => {
+    const { input } = issue
+    if (typeof input !== 'number' || !(input >= 0)) return expecting('a duration such as 30s or 2m')(issue)
+    return `a number could mean seconds or milliseconds; write '${input}s' or '${input}ms'`
+  },
+)
+
+/** Converts a grace period to the whole seconds that the Kubernetes API takes, rounding up. */
+export const toGracePeriodSeconds = (period: DurationText): number => Math.ceil(toMilliseconds(period) / 1_000)
+
+/** The cures of `closedObject` for a test that has a limit in real time. */
+export const REAL_TIMEOUT_CURES = {
+  timeoutMs: "write realTimeout: '10m'",
+  timeout: "write within: '2m' to limit a wait in simulated time, or realTimeout: '10m' for a limit in real time",
+}
 
 const describeIssue = ({ expected, received }: v.BaseIssue<unknown>): string =>
   expected === null ? `${received} is not valid` : `expected ${expected}, but got ${received}`

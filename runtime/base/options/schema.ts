@@ -73,18 +73,26 @@ export function openObject<T extends object>(entries: v.ObjectEntries = {}): v.G
   return checked as v.GenericSchema<T>
 }
 
-/** An object with any keys. Unlike `v.record`, it does not silently drop `constructor`, `prototype` and `__proto__`. */
+/**
+ * An object with any keys. Unlike `v.record`, it does not silently drop `constructor`, `prototype` and `__proto__`.
+ *
+ * @param getValueSchema Gives a narrower schema than `value` for a key.
+ */
 export function mapOf<Input, Output>(
   value: v.GenericSchema<Input, Output>,
   key: v.GenericSchema<string> = v.string(),
+  getValueSchema?: (key: string) => v.GenericSchema<Input, Output>,
 ): v.GenericSchema<Readonly<Record<string, Input>>, Readonly<Record<string, Output>>> {
   const entries = v.pipe(
-    v.map(v.pipe(key, v.notValue('__proto__', 'is not a valid name')), value),
+    v.map(v.pipe(key, v.notValue('__proto__', 'is not a valid name')), getValueSchema ? v.unknown() : value),
     v.transform((map) => Object.fromEntries(map)),
   )
-  return requirePlainObject(v.record(v.string(), value), (object, config) =>
-    entries['~run']({ value: new Map(Object.entries(object)) }, config),
-  )
+  return requirePlainObject(v.record(v.string(), value), (object, config) => {
+    const result = entries['~run']({ value: new Map(Object.entries(object)) }, config)
+    if (getValueSchema === undefined || result.issues !== undefined) return result
+    const schemas = Object.keys(object).map((name) => [name, getValueSchema(name)] as const)
+    return v.object(Object.fromEntries(schemas))['~run']({ value: object }, config)
+  })
 }
 
 export const functionSchema = <T>(): v.GenericSchema<T> =>
@@ -96,10 +104,10 @@ export const listOf = <Input, Output>(
 ): v.GenericSchema<readonly Input[], readonly Output[]> => v.array(item, message)
 
 /** A string, or its longer form. Unlike a plain union, it reports the error of the form that the user has chosen. */
-export function stringOr<Input, Output>(
-  short: v.GenericSchema<string>,
+export function stringOr<Input, Output, ShortOutput = string>(
+  short: v.GenericSchema<string, ShortOutput>,
   long: v.GenericSchema<Input, Output>,
-): v.GenericSchema<string | Input, string | Output> {
+): v.GenericSchema<string | Input, ShortOutput | Output> {
   const chosen = v.lazy((input) => (typeof input === 'string' ? short : long))
   return { ...v.union([short, long]), '~run': (dataset, config) => chosen['~run'](dataset, config) }
 }
@@ -132,5 +140,3 @@ export function amountOf(unit: string, max = Number.MAX_SAFE_INTEGER): v.Generic
   const message = expecting(`a number of ${unit} ${formatRange(0, max)}`)
   return v.pipe(v.number(message), v.minValue(0, message), v.maxValue(max, message))
 }
-
-export const millisecondsSchema = amountOf('milliseconds')

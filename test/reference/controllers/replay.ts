@@ -158,7 +158,7 @@ export class ControllerTraceReplay {
   private computeClockAlignmentMs(at: number): number {
     const { clock, objects } = this.trace
     if (clock === undefined || !objects.some(({ kind }) => kind === 'CronJob')) return 0
-    const second = Math.floor((this.cluster.options.epochMs + at) / 1_000)
+    const second = Math.floor((this.cluster.options.epoch + at) / 1_000)
     return ((((clock.secondOfMinute - second) % 60) + 60) % 60) * 1_000
   }
 
@@ -182,7 +182,7 @@ export class ControllerTraceReplay {
   }
   /** Wall-clock time at the start of the scenario, in ms. */
   get epoch(): number {
-    return this.cluster.options.epochMs + this.startedAt
+    return this.cluster.options.epoch + this.startedAt
   }
 
   private runTo(end: number): void {

@@ -12,7 +12,7 @@ import {
 } from '#client/leader-election/leader-elected-process'
 import { Cluster } from '#cluster/cluster'
 import { buildMachineRegistry } from '#cluster/create'
-import { type ResolvedClusterOptions, resolveClusterOptions } from '#cluster-core/options/options'
+import { type ResolvedClusterOptions, resolveClusterOptions, toSystemTimes } from '#cluster-core/options/options'
 import { listClusterControllers } from '#cluster-core/topology/controllers'
 import { createProcessInputFactories } from '#cluster-core/topology/processes'
 import {
@@ -56,19 +56,17 @@ export function bootTestCluster(convergenceTest: ConvergenceTest, seed?: number)
     controlPlanes: 2,
     etcd: 1,
     ...(seed !== undefined && { seed }),
-    bootMs: BOOT_MS,
+    bootTime: BOOT_MS,
     // A built-in controller is already registered; only its machines may have been replaced.
     controllers: registrations.filter((registration) => !isBuiltIn(registration)),
     machines: registrations.filter(isBuiltIn).flatMap(({ machines }) => machines),
     externalSystems: convergenceTest.externalSystems ?? [],
     resources: convergenceTest.resources ?? [],
   })
-  const { epochMs, latencies, diskMs, strict } = options
+  const { strict } = options
   const system = new ActorSystem(buildMachineRegistry(options), {
     seed: options.seed,
-    epochMs,
-    latencies,
-    diskMs,
+    ...toSystemTimes(options),
     strict,
     environment: resolveFeatures(options),
   })

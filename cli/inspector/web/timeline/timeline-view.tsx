@@ -27,7 +27,7 @@ const readAttribute = ({ target }: Event, name: string): string | undefined =>
 /** A timeline with an axis of its own, as wide as its container. */
 export function TimelineView({ diagram, onStep }: { diagram: TimelineDiagram; onStep?: (step: string) => void }) {
   const { container, widthPx } = useWidth()
-  const svg = useMemo(() => renderTimelineSvg(diagram, { widthPx }), [diagram, widthPx])
+  const svg = useMemo(() => renderTimelineSvg(diagram, { width: widthPx }), [diagram, widthPx])
   const handleClick = (event: Event) => {
     const step = readAttribute(event, 'data-step')
     if (step !== undefined) onStep?.(step)

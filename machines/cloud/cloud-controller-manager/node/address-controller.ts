@@ -27,7 +27,7 @@ const NEXT_NODE = { target: 'choosingNode', actions: 'advance to next node' } as
 export const cloudNodeAddressControllerMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as ControllerInput },
   delays: {
-    'node status update period': periodic(300_000, { roundMs: LONG_HEARTBEAT_ROUND_MS }),
+    'node status update period': periodic(300_000, { round: LONG_HEARTBEAT_ROUND_MS }),
     'request timeout': REQUEST_TIMEOUT_MS,
   },
   guards: {

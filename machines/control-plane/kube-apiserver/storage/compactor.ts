@@ -51,7 +51,7 @@ const getEtcdMember = ({ etcd, member: index }: Context) => etcd[index % etcd.le
 export const etcdCompactorMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as EtcdCompactorInput },
   delays: {
-    'compaction interval': periodic(300_000, { roundMs: LONG_HEARTBEAT_ROUND_MS }),
+    'compaction interval': periodic(300_000, { round: LONG_HEARTBEAT_ROUND_MS }),
     'request timeout': 60_000,
   },
   guards: {

@@ -74,7 +74,7 @@ export function openWatch(
   const timer = setTimer(`watch ${stream}`, timeoutMs, { type: 'watch.expired', stream })
   // A program or an external client sees its watch end. The components' informers open the next one unnoticed.
   const isFromComponent = request.userAgent === undefined && !request.isFromProgram
-  effects.push(isFromComponent ? periodic(timer, { roundMs: 0 }) : housekeeping(timer))
+  effects.push(isFromComponent ? periodic(timer, { round: 0 }) : housekeeping(timer))
   return [addWatcher(watchers, resource, watcher), effects]
 }
 

@@ -50,7 +50,7 @@ export function scheduleBookmarks(
     if (due.has(resource) || !hasBookmarkWatchers(watchers, resource)) continue
     due = due.set(resource, true)
     const event: WatchBookmarksDueEvent = { type: 'bookmarks.due', resource }
-    effects.push(periodic(setTimer(`bookmarks ${resource}`, BOOKMARK_INTERVAL_MS, event), { roundMs: 0 }))
+    effects.push(periodic(setTimer(`bookmarks ${resource}`, BOOKMARK_INTERVAL_MS, event), { round: 0 }))
   }
   return [due, effects]
 }

@@ -5,7 +5,14 @@
 
 import { formatDuration } from '#base/time/duration'
 import { type PermitRequest, type PermitResponse, permitPluginActor } from '#protocol/extender'
-import { type Address, call, type Effect, getAddressHost } from '#runtime/actor/contract'
+import {
+  ActorUsageError,
+  type Address,
+  call,
+  type Effect,
+  getAddressHost,
+  toMilliseconds,
+} from '#runtime/actor/contract'
 import { bindingCycleActor } from '../binding/types.ts'
 import { forgetAssumedPod } from '../cache/cache.ts'
 import { EXTENDER_PLUGIN_NAME } from '../extenders/extender.ts'
@@ -30,13 +37,16 @@ export function callNextPermitPlugin({ attempt }: SchedulerContext, self: Addres
 
 export function recordPermitResponse(
   attempt: SchedulingAttempt,
-  { verdict, message = '', timeoutMs = MAX_PERMIT_TIMEOUT_MS }: PermitResponse,
+  response: PermitResponse,
   at: number,
 ): SchedulingAttempt {
   const [plugin = ''] = getRemainingPermitPlugins(attempt)
+  if ('timeoutMs' in response)
+    throw new ActorUsageError(`the permit.response of ${plugin}: timeoutMs: unknown field; write timeout: '30s'`)
+  const { verdict, message = '', timeout = MAX_PERMIT_TIMEOUT_MS } = response
   const next = { ...attempt, permitPluginsRun: attempt.permitPluginsRun + 1 }
   if (verdict === 'allow') return next
-  const cappedTimeoutMs = Math.min(timeoutMs, MAX_PERMIT_TIMEOUT_MS)
+  const cappedTimeoutMs = Math.min(toMilliseconds(timeout), MAX_PERMIT_TIMEOUT_MS)
   const permit: PendingPermit = { plugin, timeoutMs: cappedTimeoutMs, until: at + cappedTimeoutMs }
   if (verdict === 'wait') return { ...next, permits: [...attempt.permits, permit] }
   return {

@@ -41,7 +41,7 @@ export const schedulerSetup = withCreateStateConfig(
           const due = Math.max(at, getNextUnschedulableFlushTime(queue) ?? at)
           return due - at + getMsUntilNextTick(startedAt, due, UNSCHEDULABLE_FLUSH_INTERVAL_MS)
         }),
-        { roundMs: LONG_HEARTBEAT_ROUND_MS, idleForMs: getFlushIdleTimeMs },
+        { round: LONG_HEARTBEAT_ROUND_MS, idleFor: getFlushIdleTimeMs },
       ),
     },
     guards: schedulerGuards,

@@ -60,7 +60,7 @@ function findRemainingWorkMs({ system, now, options }: Cluster, { pods }: Worklo
         const context = restartCount === 0 ? readContext(system, address) : undefined
         return context === undefined || context.exit !== undefined
           ? undefined
-          : findRemainingMs(context, options.epochMs + now)
+          : findRemainingMs(context, options.epoch + now)
       }),
     )
   return times.length > 0 && times.every((ms) => ms !== undefined) ? Math.max(...times) : undefined

@@ -16,7 +16,7 @@ import { describeWriteObstacles, listWriteObstacles } from './write-obstacles.ts
 export interface DiagnosedCluster {
   readonly system: ActorSystem
   readonly reader: ObjectReader
-  readonly options: { readonly epochMs: number }
+  readonly options: { readonly epoch: number }
   readonly now: number
 }
 
@@ -27,7 +27,7 @@ export function createLiveReader({ system, reader, options, now }: DiagnosedClus
   const get = <R extends string>(resource: R, name: string | undefined, namespace?: string) =>
     (name && isServed(resource) ? reader.find(resource, name, namespace) : undefined) as ObjectOf<R> | undefined
   return {
-    nowMs: options.epochMs + now,
+    nowMs: options.epoch + now,
     get,
     list,
     isHidden: (namespace) => reader.mirror !== undefined && namespace !== 'default',
@@ -37,7 +37,7 @@ export function createLiveReader({ system, reader, options, now }: DiagnosedClus
         .flatMap((resource) => reader.list(resource, namespace)),
     listWorkloads(namespace) {
       const objects = WORKLOAD_RESOURCES.flatMap((resource) => reader.list(resource, namespace))
-      return assessWorkloadReadiness(objects, options.epochMs + now)
+      return assessWorkloadReadiness(objects, options.epoch + now)
     },
     isNodeLost: (name) => !isReady(get('nodes', name)),
     findRejection(controllers) {
@@ -53,7 +53,7 @@ export function createLiveReader({ system, reader, options, now }: DiagnosedClus
     findPendingConnection(container) {
       const client = findAwaitedClient(system.peek(container)?.context as ContainerContext | undefined)
       const context = (client && system.peek(client)?.context) as NetworkClientContext | undefined
-      return keepIfOverdue(context && describePendingConnection(context), options.epochMs + now)
+      return keepIfOverdue(context && describePendingConnection(context), options.epoch + now)
     },
   }
 }

@@ -4,10 +4,10 @@ import * as v from 'valibot'
 import type { CustomResourceOptions } from '#api/schema/custom-resource'
 import type { Schema } from '#api/schema/schema'
 import {
+  amountOf,
   booleanSchema,
   closedObject,
   listOf,
-  millisecondsSchema,
   oneOf,
   openObject,
   stringOf,
@@ -87,7 +87,7 @@ export const customResourceSchema: v.GenericSchema<CustomResourceOptions> = clos
   storageVersion: v.exactOptional(nameSchema('v1')),
   storageSchema: v.exactOptional(openObject<Schema>()),
   deprecationWarning: v.exactOptional(stringSchema),
-  establishedAt: v.exactOptional(millisecondsSchema),
+  establishedAt: v.exactOptional(amountOf('milliseconds')),
   terminating: v.exactOptional(v.literal(true)),
   servedBy: v.exactOptional(stringSchema),
 })

@@ -1,7 +1,9 @@
 /** The schemas of what a node registers: labels, taints and capacity, alone and in node pools. */
 
 import * as v from 'valibot'
-import { parseMilliValue, parseQuantity } from '#api/meta/quantity'
+import { parseMilliValue } from '#api/meta/quantity'
+import { cpuSchema, isAmount, sizeSchema } from '#api/meta/quantity-schema'
+import { splitTaintChange } from '#api/meta/taint-text'
 import { validateLabels } from '#api/validation/common/labels'
 import { validateNode } from '#api/validation/core/nodes'
 import type { ErrorList } from '#api/validation/field-errors'
@@ -14,6 +16,7 @@ import {
   mapOf,
   oneOf,
   stringOf,
+  stringOr,
   stringSchema,
   wholeNumber,
 } from '#base/schema'
@@ -56,23 +59,25 @@ const labelValueSchema = v.pipe(
 )
 export const labelsSchema = mapOf(labelValueSchema, labelKeySchema)
 
-/** YAML reads `cpu: 8` as a number. */
-export function quantityOf(expected: string) {
-  const notQuantity = expecting(expected)
-  return v.pipe(
-    v.union([v.string(), v.number()], notQuantity),
-    v.transform((amount) => String(amount)),
-    v.check((amount) => parseQuantity(amount) !== undefined && !amount.startsWith('-'), notQuantity),
-  )
-}
-const quantitySchema = quantityOf('a quantity such as 8, 500m or 32Gi')
+const notCount = expecting('a count such as 8')
+const countSchema = v.pipe(
+  v.union([v.string(), v.number()], notCount),
+  v.transform((amount) => String(amount)),
+  v.check(isAmount, notCount),
+)
 const resourceNameSchema = stringOf(
   'cpu, memory, pods, ephemeral-storage, hugepages-SIZE or a name such as nvidia.com/gpu',
   (name) => /^(cpu|memory|pods|ephemeral-storage|(hugepages|attachable-volumes)-.+|[^/]+\/[^/]+)$/.test(name),
 )
 const isCounted = (resource: string): boolean => resource === 'pods' || resource.includes('/')
+
+function getAmountSchema(resource: string): v.GenericSchema<string | number, string> {
+  if (isCounted(resource) || resource.startsWith('attachable-volumes-')) return countSchema
+  return resource === 'cpu' ? cpuSchema : sizeSchema
+}
+
 export const capacitySchema = v.pipe(
-  mapOf(quantitySchema, resourceNameSchema),
+  mapOf(countSchema, resourceNameSchema, getAmountSchema),
   v.check(
     (capacity) =>
       Object.entries(capacity).every(([name, amount]) => !isCounted(name) || parseMilliValue(amount) % 1_000 === 0),
@@ -89,6 +94,12 @@ const taintSchema = closedObject({
   effect: oneOf<string>(['NoSchedule', 'PreferNoSchedule', 'NoExecute']),
 })
 
+const taintTextSchema = v.pipe(
+  stringOf('a taint such as "gpu=true:NoSchedule"', (text) => splitTaintChange(text)?.isRemoval === false),
+  v.transform((text) => splitTaintChange(text)?.taint as v.InferInput<typeof taintSchema>),
+  taintSchema,
+)
+
 export const nodePoolSchema = closedObject({
   /** The value of the node pool label. `default` is the pool of the `nodes` option. */
   name: v.pipe(labelValueSchema, v.nonEmpty(expecting('a name such as "gpu"'))),
@@ -96,10 +107,10 @@ export const nodePoolSchema = closedObject({
   size: wholeNumber(0, MAX_NODE_POOL_SIZE),
   /** Extra labels of each node. */
   labels: v.exactOptional(labelsSchema),
-  /** The taints that each node registers with. */
+  /** The taints that each node registers with: text such as `'gpu=true:NoSchedule'`, or objects as in a Node. */
   taints: v.exactOptional(
     v.pipe(
-      listOf(taintSchema),
+      listOf(stringOr(taintTextSchema, taintSchema)),
       acceptedByApi((errors, taints) =>
         validateNode(errors, { spec: { taints }, status: {} } as Node, resolveFeatures()),
       ),

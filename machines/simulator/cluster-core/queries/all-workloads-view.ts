@@ -37,7 +37,7 @@ const assess = memoizeReadiness((source, namespace: string | undefined): Assessm
   const get = <T extends ApiObject>(resource: string) => reader.list(resource, namespace) as T[]
   const isInScope = ({ metadata }: ApiObject): boolean => namespace === undefined || metadata.namespace === namespace
   const removed = new Set(listRemovals(source))
-  const all = assessClusterWorkloads({ system, get }, options.epochMs + reader.nowMs).filter(({ object }) =>
+  const all = assessClusterWorkloads({ system, get }, options.epoch + reader.nowMs).filter(({ object }) =>
     isInScope(object),
   )
   const ready = all.filter(({ problem }) => problem === undefined).map(({ object }) => object)

@@ -76,7 +76,7 @@ export function withAddons(hosts: readonly Host[], options: ResolvedClusterOptio
   const name = getAddressHost(LOG_STORE_ADDRESS)
   return [
     ...planned,
-    { name, input: { bootMs: options.bootMs, units: [createUnit(LOG_STORE_ADDRESS, 'log-store', LOG_STORE)] } },
+    { name, input: { bootMs: options.bootTime, units: [createUnit(LOG_STORE_ADDRESS, 'log-store', LOG_STORE)] } },
   ]
 }
 

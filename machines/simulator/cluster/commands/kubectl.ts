@@ -1,10 +1,12 @@
 /** The kubectl API, `cluster.kubectl`. Its methods build command lines, so both go through the same table of verbs. */
+
 import { isRecord } from '#base/collections/records'
 import type { Manifests } from '#cluster-core/queries/resource-types'
 import { CommandLineError, takesNextArgument } from '#machines/kubectl/command-line'
 import { type Flags, formatFlagName } from '#machines/kubectl/flags'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
-import type { Duration } from '#runtime/base/options/duration'
+import type { Duration, DurationText } from '#runtime/base/options/duration'
+import { gracePeriodSchema, parseOptions, toGracePeriodSeconds } from '#runtime/base/options/parse'
 import type { LimitOptions } from '../waits/waiting.ts'
 import { type CommandLine, createCommandLine, type Stdin } from './kubectl-line.ts'
 import type { KubectlResult } from './kubectl-result.ts'
@@ -24,6 +26,8 @@ type FlagOptions<Name extends keyof Flags = never> = LimitOptions & {
 /** The flags whose options take more than the parsed type. */
 interface WiderFlags {
   readonly timeout: Duration
+  /** Text such as `'30s'`, which is rounded up to whole seconds. */
+  readonly gracePeriod: DurationText
   readonly toRevision: number | bigint
 }
 /** A `null` value removes the key. */
@@ -182,6 +186,8 @@ function formatOption([name, value]: readonly [string, unknown]): readonly strin
   if (!['string', 'number', 'bigint', 'boolean'].includes(typeof value))
     throw new CommandLineError(`the option "${name}" must be a string, a number or a boolean`)
   if (name === 'namespace') return ['-n', String(value)]
+  if (name === 'gracePeriod')
+    return [`--grace-period=${toGracePeriodSeconds(parseOptions(gracePeriodSchema, value, 'kubectl: gracePeriod'))}`]
   const unit = name === 'timeout' && typeof value === 'number' ? 'ms' : ''
   const flag = formatFlagName(name)
   return [value === true && !takesNextArgument(flag) ? flag : `${flag}=${value}${unit}`]

@@ -9,7 +9,7 @@ import { toApiObject } from '#manifests/typed-objects'
 import type { ApiRequest, ApiResponse, RequestOptions } from '#protocol/api'
 import type { InformerCaches } from '#protocol/cache'
 import { type ApiObject, objectKey, toNamespacedKey } from '#protocol/objects'
-import { parseOptions } from '#runtime/base/options/parse'
+import { gracePeriodSchema, parseOptions, toGracePeriodSeconds } from '#runtime/base/options/parse'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { resolveObjectResource, resolveResourceName } from './resource-mapper.ts'
 import { ApiError, type ControllerClient, type DeleteOptions, type ListOptions, type Scale } from './types.ts'
@@ -163,13 +163,22 @@ const listOptionsSchema = closedObject({
   matchingLabels: v.optional(mapOf(stringSchema), {}),
   controlledBy: v.optional(openObject<ApiObject>({ metadata: openObject() })),
 })
-const deleteOptionsSchema = closedObject({
-  preconditions: v.optional(closedObject({ uid: v.optional(stringSchema), resourceVersion: v.optional(stringSchema) })),
-  propagationPolicy: v.optional(oneOf(['Orphan', 'Background', 'Foreground'])),
-  gracePeriodSeconds: v.optional(wholeNumber(0)),
-})
-const parseDeleteOptions = (options: DeleteOptions | undefined, method: string) =>
-  parseOptions(deleteOptionsSchema, options ?? {}, `client.${method}`) as RequestOptions
+const deleteOptionsSchema = closedObject(
+  {
+    preconditions: v.optional(
+      closedObject({ uid: v.optional(stringSchema), resourceVersion: v.optional(stringSchema) }),
+    ),
+    propagationPolicy: v.optional(oneOf(['Orphan', 'Background', 'Foreground'])),
+    gracePeriod: v.optional(gracePeriodSchema),
+  },
+  { gracePeriodSeconds: "write gracePeriod: '30s'" },
+)
+
+function parseDeleteOptions(options: DeleteOptions | undefined, method: string): RequestOptions {
+  const { gracePeriod, ...others } = parseOptions(deleteOptionsSchema, options ?? {}, `client.${method}`)
+  return { ...others, ...(gracePeriod && { gracePeriodSeconds: toGracePeriodSeconds(gracePeriod) }) } as RequestOptions
+}
+
 const scaleSchema = openObject<Partial<Scale>>({ spec: closedObject({ replicas: v.optional(v.number()) }) })
 
 /** Plain JavaScript can pass options that a method does not have. */

@@ -1,10 +1,11 @@
 /** The types of `defineController`, named as in sigs.k8s.io/controller-runtime. */
+
 import type { CustomResourceOptions } from '#api/schema/custom-resource'
 import type { ExternalClient, ExternalSystem } from '#cluster-core/external-systems/types'
 import type { Manifest, ResourceTypes, VersionedManifest } from '#cluster-core/queries/resource-types'
 import type { Status } from '#protocol/api'
 import type { ApiObject, Pod } from '#protocol/objects'
-import type { Duration } from '#runtime/base/options/duration'
+import type { Duration, DurationText } from '#runtime/base/options/duration'
 
 /** An object of a custom resource, such as `CustomObject<{ replicas: number }, { ready: boolean }>`. */
 export interface CustomObject<Spec = Record<string, unknown>, ObjectStatus = Record<string, unknown>>
@@ -28,8 +29,8 @@ export interface DeleteOptions {
   readonly preconditions?: { readonly uid?: string | undefined; readonly resourceVersion?: string | undefined }
   /** What happens to dependents. Default: that of the resource, which is `Background` for all but a few, such as Jobs. */
   readonly propagationPolicy?: 'Orphan' | 'Background' | 'Foreground'
-  /** Default: the pod's `terminationGracePeriodSeconds`. 0 deletes it at once. */
-  readonly gracePeriodSeconds?: number
+  /** Text such as `'30s'`; `'0s'` deletes a pod at once. Default: the pod's `terminationGracePeriodSeconds`. */
+  readonly gracePeriod?: DurationText
 }
 
 /** The `scale` subresource of a workload: an `autoscaling/v1` Scale. */

@@ -1,7 +1,7 @@
 import * as v from 'valibot'
 import { closedObject, stringSchema } from '#base/schema'
 import { type ClusterOptions, type ResolvedClusterOptions, resolveClusterOptions } from '#cluster-core/options/options'
-import { clusterOptionsSchema } from '#cluster-core/options/schema'
+import { CLUSTER_OPTION_CURES, clusterOptionsSchema } from '#cluster-core/options/schema'
 import { parseOptions } from '#runtime/base/options/parse'
 import { type CheckSettings, checkSettingsSchema, getCheckSettingsSchema } from './check-settings.ts'
 import { type WarningLevels, warningLevelsSchema } from './warnings.ts'
@@ -34,10 +34,13 @@ export type ParsedConfig = Partial<ResolvedClusterOptions> & {
  * @throws {InvalidOptionsError} When an option is unknown or invalid.
  */
 export function parseConfig(input: unknown): ParsedConfig {
-  const schema = closedObject({
-    ...configSchema.entries,
-    check: v.exactOptional(getCheckSettingsSchema(Object(input).check)),
-  })
+  const schema = closedObject(
+    {
+      ...configSchema.entries,
+      check: v.exactOptional(getCheckSettingsSchema(Object(input).check)),
+    },
+    CLUSTER_OPTION_CURES,
+  )
   const { check, warnings, $schema, ...options } = parseOptions(schema, input)
   const config = input as OrreryConfig
   // An explicit undefined counts as omitted, except for a rate limit, which it removes.

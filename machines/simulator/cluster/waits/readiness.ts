@@ -237,7 +237,7 @@ export function listWorkloads(
   cluster: WorkloadSource & Pick<ObservedCluster, 'now' | 'options'>,
   only?: string,
 ): readonly Workload[] {
-  return assessClusterWorkloads(cluster, cluster.options.epochMs + cluster.now, only)
+  return assessClusterWorkloads(cluster, cluster.options.epoch + cluster.now, only)
 }
 
 function observe(workload: Workload, previous: Observation | undefined, nowMs: number, windowMs?: number): Observation {

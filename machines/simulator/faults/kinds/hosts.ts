@@ -2,6 +2,7 @@
 
 import * as v from 'valibot'
 import { parseQuantityValue } from '#api/meta/quantity'
+import { sizeSchema } from '#api/meta/quantity-schema'
 import type { cloudInstanceMachine } from '#cloud/provider/instance'
 import { getInstanceAddress } from '#cloud/provider/messages'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
@@ -14,9 +15,15 @@ import {
   type NodeShutdownRequest,
 } from '#protocol/node-pressure'
 import { isInState } from '#protocol/states'
-import { type Duration, formatElapsedTime, isDuration, toMilliseconds } from '#runtime/base/options/duration'
+import {
+  type Duration,
+  type DurationText,
+  formatElapsedTime,
+  isDuration,
+  toMilliseconds,
+} from '#runtime/base/options/duration'
 import { HOST_FIELDS } from '#runtime/base/options/faults'
-import { durationSchema } from '#runtime/base/options/parse'
+import { durationSchema, gracePeriodSchema } from '#runtime/base/options/parse'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { reportMissingHandover } from '../assumptions.ts'
 import {
@@ -26,7 +33,6 @@ import {
   operate,
   orInPods,
   type RandomChoices,
-  sizeSchema,
   toPreviousValue,
 } from '../definition.ts'
 import { listUnitProcesses, requireHost, requireName } from '../targets.ts'
@@ -52,8 +58,8 @@ export const planPowerLoss = (host: string): FaultEffect => ({
 })
 
 interface GracePeriods {
-  readonly gracePeriod?: Duration | undefined
-  readonly criticalPodsGracePeriod?: Duration | undefined
+  readonly gracePeriod?: DurationText | undefined
+  readonly criticalPodsGracePeriod?: DurationText | undefined
 }
 function getGracePeriods({ gracePeriod, criticalPodsGracePeriod }: GracePeriods) {
   const totalMs = toMilliseconds(gracePeriod ?? DEFAULT_SHUTDOWN_GRACE_PERIODS.totalMs)
@@ -136,8 +142,8 @@ export const HOST_FAULTS = {
   shutdown: defineFault(
     {
       ...HOST_FIELDS,
-      gracePeriod: v.optional(durationSchema),
-      criticalPodsGracePeriod: v.optional(durationSchema),
+      gracePeriod: v.optional(gracePeriodSchema),
+      criticalPodsGracePeriod: v.optional(gracePeriodSchema),
     },
     {
       summary: 'Shuts a host down gracefully: its kubelet terminates the pods first.',

@@ -2,13 +2,14 @@
 
 import * as v from 'valibot'
 import { parseMilliValue, parseQuantityValue } from '#api/meta/quantity'
+import { cpuSchema, sizeSchema } from '#api/meta/quantity-schema'
 import { readContext } from '#cluster-core/queries/actor-context'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
 import { REQUEST_CPU_TOPIC } from '#node/workload/cpu/types'
 import { formatElapsedTime, toMilliseconds } from '#runtime/base/options/duration'
 import { durationSchema } from '#runtime/base/options/parse'
 import { defineContainerFault, planContainerFault, planResponseFault } from '../containers.ts'
-import { quantitySchema, sizeSchema, wholeNumberSchema } from '../definition.ts'
+import { wholeNumberSchema } from '../definition.ts'
 import { isRunning } from '../targets.ts'
 
 export const CRASH_IN_PODS = defineContainerFault(
@@ -55,7 +56,7 @@ const CONSUMPTION = {
 export function defineConsumptionInPods(resource: keyof typeof CONSUMPTION, summary: string) {
   const { name, parse, randomQuantities } = CONSUMPTION[resource]
   return defineContainerFault(
-    { quantity: resource === 'CPU' ? quantitySchema : sizeSchema },
+    { quantity: resource === 'CPU' ? cpuSchema : sizeSchema },
     {
       summary,
       positional: ['pods', 'quantity'],

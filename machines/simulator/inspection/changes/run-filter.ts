@@ -1,6 +1,7 @@
 /** The filter step of a picture of a run, which is the same for every view. */
 
 import { findNearestName } from '#runtime/base/nearest'
+import { type Duration, toMilliseconds } from '#runtime/base/options/duration'
 import { DiagramOptionsError } from '#runtime/diagrams/errors'
 import { resolveObjectKey } from '../trace/object-reference.ts'
 import { listRelatedRevisions } from '../trace/objects.ts'
@@ -15,15 +16,19 @@ export interface RunFilter {
   readonly object?: string | undefined
   /** Keeps what these actors did or received: components such as `kubelet`, or replicas such as `etcd/cp-1`. */
   readonly actors?: readonly string[] | undefined
-  /** The range of virtual time, in milliseconds. Default: the whole trace. */
-  readonly fromMs?: number | undefined
-  readonly toMs?: number | undefined
+  /** The virtual time since power-on at which the picture begins, such as `'90s'` or a value of `cluster.now`. */
+  readonly since?: Duration | undefined
+  /** The virtual time since power-on at which the picture ends. Default: the end of the trace. */
+  readonly until?: Duration | undefined
 }
 
 const MAX_SUGGESTIONS = 3
 
-export const isInRange = (atMs: number, { fromMs = 0, toMs = Infinity }: RunFilter): boolean =>
-  fromMs <= atMs && atMs <= toMs
+export const getSinceMs = ({ since = 0 }: RunFilter): number => toMilliseconds(since)
+export const getUntilMs = ({ until = Infinity }: RunFilter): number => toMilliseconds(until)
+
+export const isInRange = (atMs: number, filter: RunFilter): boolean =>
+  getSinceMs(filter) <= atMs && atMs <= getUntilMs(filter)
 
 /** The name of a component stands for all its replicas. */
 export const matchesActor = (lane: string, actor: string): boolean => lane === actor || lane.startsWith(`${actor}/`)

@@ -6,7 +6,7 @@ import { ROUTER_ADDRESS } from '#protocol/router'
 import { groupBy } from '#runtime/base/collections'
 import { type StatechartView, type StatechartViewNode, shorten } from '#runtime/diagrams/statechart/view'
 import { formatVersionSuffix } from '../application/pod-versions.ts'
-import { applyRunFilter, type RunFilter } from '../changes/run-filter.ts'
+import { applyRunFilter, getUntilMs, type RunFilter } from '../changes/run-filter.ts'
 import { getBoxAddress, getProgram, HIDDEN_PROGRAMS } from '../summaries/processes.ts'
 import type { ClusterTrace, TracedActor, TraceStep } from '../trace/trace.ts'
 import { listPodLanes } from './object-lanes.ts'
@@ -148,7 +148,7 @@ function listFrames(trace: ClusterTrace, shownHosts: readonly string[], maxNodeF
 /** Lists the application's pods that are on a node at the end of the time range. */
 function listPods(trace: ClusterTrace, filter: RunFilter) {
   const { hasObject } = applyRunFilter(trace, { object: filter.object })
-  const { toMs = Infinity } = filter
+  const toMs = getUntilMs(filter)
   return listPodLanes(trace).flatMap(({ label, detail: host, object, isAddon, segments }) => {
     const state = segments.find(({ startMs, endMs }) => startMs <= toMs && toMs <= endMs)
     if (state === undefined || host === undefined || isAddon || !hasObject(object)) return []

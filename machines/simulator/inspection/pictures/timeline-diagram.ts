@@ -1,4 +1,5 @@
 /** Selects what the timeline diagram of a run shows: a model's states, components, nodes, workloads, requests, commands and faults. */
+
 import { addLatency, EMPTY_HISTOGRAM, summarizeLatency } from '#node/workload/network/latency'
 import { groupBy } from '#runtime/base/collections'
 import type {
@@ -14,7 +15,7 @@ import { sortVersions } from '#runtime/diagrams/versions'
 import { findOrigin, listChanges } from '../changes/changes.ts'
 import { joinLabels } from '../changes/edits.ts'
 import { listNotes } from '../changes/notes.ts'
-import { applyRunFilter, type RunFilter } from '../changes/run-filter.ts'
+import { applyRunFilter, getSinceMs, getUntilMs, type RunFilter } from '../changes/run-filter.ts'
 import type { Change } from '../changes/types.ts'
 import { getBoxAddress, listProcesses } from '../summaries/processes.ts'
 import { collectCommandFailures, formatFailedCommand } from '../trace/command-failures.ts'
@@ -53,11 +54,10 @@ export function selectTimeline(
   filter: TimelineFilter = {},
   { isInteractive = false } = {},
 ): TimelineDiagram {
-  const { fromMs = 0, toMs = Infinity } = filter
-  const startMs = Math.max(fromMs, trace.getTimeMs(0))
+  const startMs = Math.max(getSinceMs(filter), trace.getTimeMs(0))
   const { components: allComponents, nodes: allNodes, pods: allPods } = selectLanes(trace, filter)
   const results = listRequestResults(trace)
-  const endMs = Math.min(toMs, findEndMs(trace, [...allComponents, ...allNodes, ...allPods], results))
+  const endMs = Math.min(getUntilMs(filter), findEndMs(trace, [...allComponents, ...allNodes, ...allPods], results))
   const clip = <Lane extends TimelineLane>(lanes: readonly Lane[]): Lane[] =>
     lanes
       .map((lane) => ({ ...lane, segments: clipSegments(lane.segments, startMs, endMs) }))

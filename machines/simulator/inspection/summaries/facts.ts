@@ -64,7 +64,7 @@ function describeExits({ system, options, reader }: ReadableCluster): string[] {
   const notes = (system.notes.get(PROGRAM_EXIT_TOPIC)?.values() ?? []) as ProgramExitNote[]
   if (notes.length === 0) return []
   const events = reader.list('events') as Event[]
-  return describeProgramExits(notes, events, options.epochMs)
+  return describeProgramExits(notes, events, options.epoch)
 }
 
 function describeCrashes({ system }: ClusterHosts, shown: string): string[] {

@@ -27,7 +27,7 @@ export async function drawLifecycle<Slide extends boolean | undefined = undefine
   options: DrawLifecycleOptions<Slide> = {},
 ): Promise<Drawing<Slide>> {
   checkDiagramOptions('run', 'lifecycle', options)
-  const { object, actors, fromMs, toMs, state, ...page } = options
-  const lifecycle = loadTracedLifecycle(trace, resource, { object, actors, fromMs, toMs }, state)
+  const { object, actors, since, until, state, ...page } = options
+  const lifecycle = loadTracedLifecycle(trace, resource, { object, actors, since, until }, state)
   return drawStatechart(lifecycle.machine, page)
 }

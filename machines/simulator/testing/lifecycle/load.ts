@@ -31,7 +31,7 @@ export class LifecycleBuilder {
    */
   finish(filter: RunFilter = {}): ObservedLifecycle {
     const { resource, lifecycle } = this
-    const isFiltered = (filter.object ?? filter.actors ?? filter.fromMs ?? filter.toMs) !== undefined
+    const isFiltered = (filter.object ?? filter.actors ?? filter.since ?? filter.until) !== undefined
     if (isFiltered && !lifecycle?.transitions.length)
       throw new DiagramOptionsError(`the filter matches no change in the state of ${resource}`)
     if (lifecycle === undefined)

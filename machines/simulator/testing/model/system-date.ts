@@ -11,7 +11,7 @@ import type { ParsedModelTest } from './test-options.ts'
 
 /** Calls `setup`, and runs a task on the system that it returns. Both have the time of that system, if it is simulated. */
 export function* withNewSystem<T>(test: ParsedModelTest, use: (system: unknown) => Task<T>): Task<T> {
-  const clock = new PathClock(test.timeoutMs)
+  const clock = new PathClock(test.realTimeout)
   try {
     const system = yield runInClockScope(clock, test.setup)
     followSystem(clock, system)

@@ -1,6 +1,8 @@
 /** Registers the paths of a model as test cases. */
+
 import type { AnyStateMachine } from 'xstate'
 import { getErrorMessage } from '#runtime/base/error-message'
+import { type Duration, toMilliseconds } from '#runtime/base/options/duration'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { formatDiagnostics, getDiagnosticKey, type Verdict } from '../engine/verdict.ts'
 import { formatModelCoverage } from '../graph/coverage.ts'
@@ -19,10 +21,10 @@ export interface TestModelOptions<M extends AnyStateMachine, S> extends ModelTes
   /** The `test` function of vitest. It can be omitted with `kube-orrery/vitest`, or if globals are enabled. */
   readonly test?: RegisterTest
   /**
-   * The wall-clock timeout for each promise that the model returns, in milliseconds. Default 600,000, and 0 is no limit.
+   * The wall-clock timeout for each promise that the model returns. Default `'10m'`, and 0 is no limit.
    * Time spent waiting for a real cluster does not count. In a browser, a case gets this time for each of its steps.
    */
-  readonly timeoutMs?: number
+  readonly realTimeout?: Duration
 }
 
 /** The parts of vitest's test context that a reporter uses. Other frameworks do not pass them. */
@@ -70,7 +72,7 @@ export function registerModelCases<M extends AnyStateMachine, S>(
   report: ModelReporter,
   createRunner = (): ModelRunner => new ModelRunner(planModelTest(options)),
 ): void {
-  const { test = (globalThis as { test?: RegisterTest }).test, timeoutMs = DEFAULT_STEP_TIMEOUT_MS } = options
+  const { test = (globalThis as { test?: RegisterTest }).test, realTimeout = DEFAULT_STEP_TIMEOUT_MS } = options
   if (test === undefined)
     throw new UsageError('testModel: import it from kube-orrery/vitest, pass a "test" function, or use runModel')
   // A model may keep its handles in variables, so its cases run one after another even in a concurrent suite.
@@ -100,6 +102,7 @@ export function registerModelCases<M extends AnyStateMachine, S>(
     return
   }
   const { plan } = runner
+  const timeoutMs = toMilliseconds(realTimeout)
   const names = listCaseNames(plan)
   const casePaths = listCasePaths(plan)
   for (const [i, path] of casePaths.entries())

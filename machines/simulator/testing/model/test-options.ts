@@ -14,7 +14,7 @@ import {
   wholeNumber,
 } from '#base/schema'
 import { type WaitOptions, waitEntries } from '#cluster/waits/waiting'
-import { parseOptions } from '#runtime/base/options/parse'
+import { millisecondsSchema, parseOptions, REAL_TIMEOUT_CURES } from '#runtime/base/options/parse'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { isEventList, type MachineModelOptions, type ModelPath, type SampleEvent } from '../graph/machine-model.ts'
 import { GRAPH_OPTIONS } from '../graph/search.ts'
@@ -202,7 +202,7 @@ const givenPathsSchema = v.pipe(
   v.nonEmpty('the list is empty, so nothing would be tested'),
 )
 
-const modelTestSchema = closedObject({
+const modelFieldsSchema = closedObject({
   machine: v.custom<AnyStateMachine>(() => true),
   fromState: v.optional(v.custom<SnapshotFrom<AnyStateMachine>>(() => true)),
   setup: callbackSchema,
@@ -236,8 +236,9 @@ const modelTestSchema = closedObject({
   ...v.pick(v.object(exploreFaultsEntries), SYSTEMATIC_OPTIONS).entries,
   systematic: v.optional(booleanSchema),
   test: v.optional(functionSchema),
-  timeoutMs: v.optional(wholeNumber(0)),
+  realTimeout: v.optional(millisecondsSchema),
 })
+const modelTestSchema = closedObject(modelFieldsSchema.entries, REAL_TIMEOUT_CURES)
 type ValidModelTest = v.InferOutput<typeof modelTestSchema>
 /** A valid test. The samples of `payloads` have moved to `traversal.events`. */
 export type ParsedModelTest = Omit<ValidModelTest, 'payloads'> & {

@@ -34,7 +34,7 @@ export interface Scenario {
   readonly name: string
   readonly options: ClusterOptions
   readonly body: ScenarioBody
-  /** Defaults for random faults, which flags and test options override. `untilMs` corresponds to the option `until`. */
+  /** Defaults for random faults, which flags and test options override. */
   readonly faultProfile?: Partial<FaultProfile>
   /** The default of the option `lookAhead`. Command-line flags and test options override it. */
   readonly lookAhead?: RunOptions['lookAhead']

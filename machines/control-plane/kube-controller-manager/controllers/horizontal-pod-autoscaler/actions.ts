@@ -123,8 +123,8 @@ const statusActions = {
   'cancel request': effect(() => closeChannel()),
   'finish sync': effect((context, _, { at }) =>
     finishSync(context, 'done', HPA_SYNC_PERIOD_MS, {
-      roundMs: HPA_ROUND_MS,
-      idleForMs: getTimeToHistoryExpiryMs(context.history, context.autoscaler?.spec.behavior, at),
+      round: HPA_ROUND_MS,
+      idleFor: getTimeToHistoryExpiryMs(context.history, context.autoscaler?.spec.behavior, at),
     }),
   ),
   'report object deleted': effect((context) => finishSync(context, 'gone')),

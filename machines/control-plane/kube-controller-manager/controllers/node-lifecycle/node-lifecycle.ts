@@ -59,8 +59,8 @@ export const nodeLifecycleControllerMachine = setup({
   delays: {
     'node monitor period': periodic(NODE_MONITOR_PERIOD_MS, {
       hasRandomPhase: true,
-      heartbeatMs: MAX_NODE_LEASE_INTERVAL_MS,
-      idleForMs: getTimeToNodeFailureMs,
+      heartbeat: MAX_NODE_LEASE_INTERVAL_MS,
+      idleFor: getTimeToNodeFailureMs,
     }),
     'request timeout': NODE_MONITOR_PERIOD_MS,
   },

@@ -144,11 +144,9 @@ export const claimBindingActions = {
   'cancel request': effect(() => closeChannel()),
   'finish sync': effect((context) => finishSync(context, 'done')),
   // After a failed write, even a claim that is Bound has work left, such as becoming Lost.
-  'finish and resync': effect((context) => finishSync(context, 'done', 0, { roundMs: BINDER_RESYNC_PERIOD_MS })),
+  'finish and resync': effect((context) => finishSync(context, 'done', 0, { round: BINDER_RESYNC_PERIOD_MS })),
   'finish and resync unless bound': effect((context) =>
-    isBound(context)
-      ? finishSync(context, 'done')
-      : finishSync(context, 'done', 0, { roundMs: BINDER_RESYNC_PERIOD_MS }),
+    isBound(context) ? finishSync(context, 'done') : finishSync(context, 'done', 0, { round: BINDER_RESYNC_PERIOD_MS }),
   ),
   'requeue with backoff': effect((context) => finishSync(context, 'failed', BINDER_RESYNC_PERIOD_MS)),
   'report object deleted': effect((context) => finishSync(context, 'gone')),

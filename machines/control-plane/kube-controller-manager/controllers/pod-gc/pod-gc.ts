@@ -69,7 +69,7 @@ export const podGarbageCollectorControllerMachine = setup({
       hasRandomPhase: true,
       // A pass that finds no garbage leaves nothing behind that could be out of date after a skip.
       catchUpMs: 0,
-      idleForMs: ({ quarantine }: Context, at) => Math.min(...quarantine.values()) - at,
+      idleFor: ({ quarantine }: Context, at) => Math.min(...quarantine.values()) - at,
     }),
     'request timeout': REQUEST_TIMEOUT_MS,
   },

@@ -11,7 +11,7 @@ import { addLabel } from '#cluster-core/queries/read-log'
 import { type Fault, getTrigger } from '#faults/kinds'
 import { getClusterObservers } from '#faults/observers'
 import { type FaultHandle, type FaultState, getStartMs, hasTakenEffect, nameChosenPods } from '#faults/schedule'
-import { formatVirtualTime } from '#runtime/base/options/duration'
+import { formatVirtualTime, toMilliseconds } from '#runtime/base/options/duration'
 
 /** An action of the script, for which faults are generated. Times are virtual milliseconds since power-on. */
 interface ScriptAction {
@@ -185,12 +185,15 @@ export class GeneratedFaults {
     const nowMs = Math.ceil(cluster.now)
     if (typeof source !== 'function') {
       const own = source.filter(({ anchor }) => anchor?.action === action)
-      return own.map((fault) => ({ ...fault, start: getTrigger(fault) ?? nowMs + (fault.anchor?.offsetMs ?? 0) }))
+      return own.map((fault) => ({
+        ...fault,
+        start: getTrigger(fault) ?? nowMs + toMilliseconds(fault.anchor?.offset ?? 0),
+      }))
     }
     const earliestMs = Math.ceil(this.activeUntilMs ?? nowMs)
     return source(cluster, { nth: action, earliestMs, originMs }).map((fault) => {
       const startMs = getStartMs(fault, nowMs) ?? nowMs
-      return { ...fault, anchor: { action, offsetMs: startMs - nowMs } }
+      return { ...fault, anchor: { action, offset: startMs - nowMs } }
     })
   }
 

@@ -39,7 +39,7 @@ function listWarnings({ system, reader, clock, options }: Cluster): WarningInput
   const used = (system.notes.get(ASSUMED_PORT_TOPIC)?.values() ?? []) as readonly AssumedPortNote[]
   const source = { reader, assumptions: listSimulatorAssumptions(system) }
   const objects = WORKLOAD_RESOURCES.flatMap((resource) => reader.list(resource))
-  return assessWorkloadReadiness(objects, options.epochMs + clock.now)
+  return assessWorkloadReadiness(objects, options.epoch + clock.now)
     .flatMap((workload) => listUndeclaredPorts(source, workload))
     .filter(({ workload, port }) => used.some((each) => each.object === workload && each.port === port))
     .map(({ object, message, evidence }) => ({

@@ -122,6 +122,6 @@ export const BUILT_IN_SAMPLE_RUNS: readonly BuiltInSampleRun[] = [
   },
   { machines: /persistent-volume/, options: { nodes: 0 }, run: runStaticVolumesScenario },
   { machines: /disruption|drain/, options: { nodes: 1 }, run: runDisruptionScenario },
-  { machines: /^host|node-(health|range)/, options: { nodes: 1, bootMs: 0 }, run: runSilentNodeScenario },
+  { machines: /^host|node-(health|range)/, options: { nodes: 1, bootTime: 0 }, run: runSilentNodeScenario },
   { machines: /^cloud/, options: { nodes: 2, cloud: 'aws' }, run: runCloudRepairsScenario },
 ]

@@ -24,7 +24,7 @@ describe('a systematic search', () => {
     const controller = defineController({
       for: { group: 'example.com', kind: 'Task' },
       reconcile(_, { client, nowMs }) {
-        const isDue = nowMs >= deployed.options.epochMs + delayMs
+        const isDue = nowMs >= deployed.options.epoch + delayMs
         const create = (name: string) => client.get('configmaps', name) ?? client.create(configMap(name))
         const isFirst = client.get('configmaps', 'started') === undefined
         create('started')

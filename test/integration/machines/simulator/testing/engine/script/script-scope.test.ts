@@ -26,7 +26,7 @@ test('a script has the Date of its machines, also after their steps, and no othe
     assert(Date.now() === actor.getSnapshot().context.startMs && new Date().constructor === Date)
     expect(listOthers()).toEqual(others)
     // This one is also evaluated after the script has returned.
-    always('Date follows the cluster', (c) => Date.now() === Math.floor(c.options.epochMs + c.now))
+    always('Date follows the cluster', (c) => Date.now() === Math.floor(c.options.epoch + c.now))
     cluster.run('2s')
   })
   expect(verdict).toMatchObject({ status: 'passed', failures: [] })
@@ -66,7 +66,7 @@ test('Date is real in a built-in step, with a peer, and in a matcher', () => {
 test('a model on a cluster has its time from setup on', async () => {
   const lagsMs = new Set<number>()
   const note = ({ options, now }: ReturnType<typeof createCluster>) =>
-    lagsMs.add(Math.floor(options.epochMs + now) - Date.now()).size > 0
+    lagsMs.add(Math.floor(options.epoch + now) - Date.now()).size > 0
   await runModel({
     machine: createMachine({ initial: 'idle', states: { idle: { on: { go: 'gone' } }, gone: {} } }),
     setup() {
