@@ -108,7 +108,7 @@ const pairingPermitMachine = setup({
           respond(from, call, { type: 'permit.response', ...permit })
         if (incomingPod.metadata.name === 'refused')
           return [{ waiting }, reply({ verdict: 'reject', message: 'not this one' })]
-        if (waiting.length === 0) return [{ waiting: [waiter] }, reply({ verdict: 'wait', timeoutMs: 30_000 })]
+        if (waiting.length === 0) return [{ waiting: [waiter] }, reply({ verdict: 'wait', timeout: '30s' })]
         const allowed = waiting.map((address) => send(address, { type: 'permit.allowed', plugin: 'by-twos' }))
         return [{ waiting: [] }, [reply({ verdict: 'allow' }), ...allowed]]
       },

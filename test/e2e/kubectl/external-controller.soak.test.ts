@@ -24,7 +24,7 @@ interface RunResult {
 }
 
 async function runController(controllerDelay: DelaySchedule, clusterDelay: DelaySchedule): Promise<RunResult> {
-  const session = await KubectlSession.start('lockstep', { nodes: 1, epochMs: 1_767_225_600_000 }, QUIET_MS)
+  const session = await KubectlSession.start('lockstep', { nodes: 1, epoch: 1_767_225_600_000 }, QUIET_MS)
   const { cluster } = session
   cluster.apply(FLEET)
   const log: string[] = []

@@ -53,7 +53,7 @@ async function runController(
   controllerDelay: DelaySchedule,
   clusterDelay: DelaySchedule,
 ): Promise<readonly ConfigMap[]> {
-  const session = await KubectlSession.start('lockstep', { nodes: 1, epochMs: 1_767_225_600_000 }, 60)
+  const session = await KubectlSession.start('lockstep', { nodes: 1, epoch: 1_767_225_600_000 }, 60)
   const { server, authority, client } = readKubeconfig(join(session.folder, 'kubeconfig'))
   const connection = connect(server, { ca: authority, cert: client.certificate, key: client.key })
   const stallTimer = setInterval(() => blockEventLoop(clusterDelay(session.cluster.system.counts.count)), 10)

@@ -86,7 +86,7 @@ test.for([
     expect(lines.length).toBeGreaterThanOrEqual(minimum)
     const real = await KubectlSession.start('20x', OPTIONS)
     context.onTestFinished(() => real.end())
-    const simulated = createCluster({ ...OPTIONS, epochMs: real.cluster.options.epoch })
+    const simulated = createCluster({ ...OPTIONS, epoch: real.cluster.options.epoch })
     const clusters = [real.cluster, simulated]
     for (const cluster of clusters) {
       cluster.apply(read('app.yaml'))

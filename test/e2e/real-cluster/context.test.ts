@@ -204,7 +204,7 @@ test('under vitest, only scenarioTest and testModel get the real cluster, and th
         expect(createCluster({ nodes: 4 }).get('nodes')).toHaveLength(4)
       })
       testModel(model('note', { timeoutMs: 1, async setup() { enter(); await left; return createCluster() } }))
-      scenarioTest('passes', {}, addNote, { timeoutMs: 1 })
+      scenarioTest('passes', {}, addNote, { realTimeout: '1ms' })
     })
     scenarioTest('fails', {}, breakAlways)`
   const { out, err } = await start(source, 'vitest run real.test.ts', { ORRERY_CONTEXT: 'orrery' }).ended

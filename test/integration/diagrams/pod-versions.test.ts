@@ -63,14 +63,14 @@ test.for([
   const trace = record(manifest, setImage('nginx:1.28', kind), `rollout undo ${kind}/web`)
   expect(listVersions(trace)).toBe('A A B B A A')
   expect(listRowVersions(trace, /^create Pod/)).toBe('B B A A')
-  const architecture = JSON.stringify(createArchitectureView(trace, { toMs: trace.getTimeMs(0) + 29_000 }))
+  const architecture = JSON.stringify(createArchitectureView(trace, { until: trace.getTimeMs(0) + 29_000 }))
   expect(architecture.match(/template \w+/g)).toEqual(['template B', 'template B'])
 })
 
 test('a drain after a rollout changes no letter', () => {
   const trace = record(deployment, setImage('nginx:1.28'), 'drain node-1 --ignore-daemonsets')
   expect(listVersions(trace)).toMatch(/^A A B B( B)+$/)
-  const legend = drawTimeline(trace, { fromMs: trace.getTimeMs(0) + 30_000 })
+  const legend = drawTimeline(trace, { since: trace.getTimeMs(0) + 30_000 })
     .split('\n')
     .find((line) => line.includes('pod template'))
   expect(legend).toMatch(/>B<.*>ready, by pod template</)

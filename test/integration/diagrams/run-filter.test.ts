@@ -68,7 +68,7 @@ test('the architecture', async () => {
   expect(await listBoxes()).toContain('kube-proxy')
   expect(await listBoxes({ object: 'pod/late' })).not.toContain('kube-proxy')
   expect(await drawArchitecture(trace)).toContain('write')
-  expect(await drawArchitecture(trace, { toMs: 1 })).not.toContain('write')
+  expect(await drawArchitecture(trace, { until: '1ms' })).not.toContain('write')
 })
 
 test('the architecture has the control plane above the nodes, and each pod on its node', async () => {
@@ -82,7 +82,7 @@ test('the architecture has the control plane above the nodes, and each pod on it
   expect(layout.nodes.filter(({ title }) => title === 'Pods')).toMatchObject([
     { parent: nodes[1]?.id, body: ['early'] },
   ])
-  expect(listPods(await drawArchitecture(trace, { toMs: noteMs }))).toEqual(['early'])
+  expect(listPods(await drawArchitecture(trace, { until: noteMs }))).toEqual(['early'])
 })
 
 test('the architecture fits on one slide', async () => {
@@ -102,7 +102,7 @@ test('an overlay', () => {
   const countActors = (filter = {}) => createStatechartRunOverlay(trace, 'pod-worker', filter).activeStates?.length ?? 0
   expect(countActors({ object: 'pod/late' })).toBeLessThan(countActors())
   expect(countActors({ toMs: noteMs - 1 })).toBeLessThan(countActors())
-  expect(createStatechartRunOverlay(trace, 'pod-worker', { fromMs: 1e9 }).takenTransitions).toEqual([])
+  expect(createStatechartRunOverlay(trace, 'pod-worker', { since: 1e9 }).takenTransitions).toEqual([])
 })
 
 test('an object comes with the claims and volumes of its pods, and with no others', async () => {
@@ -155,7 +155,7 @@ test.each([
 
 test('a default sequence diagram begins at the first note, and has no lane that only listens', () => {
   expect(drawSequence(trace)).not.toContain('>early<')
-  expect(drawSequence(trace, { fromMs: 0 })).toContain('>early<')
+  expect(drawSequence(trace, { since: 0 })).toContain('>early<')
   const listLanes = (filter = {}) =>
     JSON.parse(drawSequence(trace, { ...filter, messages: true, format: 'json' })).lanes
   expect(listLanes({ fromMs: noteMs })).toContain('replicaset-controller')
@@ -165,7 +165,7 @@ test('a default sequence diagram begins at the first note, and has no lane that 
 test('a default diagram of messages leaves out the end of the boot', () => {
   const booted = createCluster({ nodes: 2 })
   const run = recordTrace(booted, () => booted.apply(makePod('web')))
-  expect(drawSequence(run, { messages: true, fromMs: 0 })).toContain('patch nodes')
+  expect(drawSequence(run, { messages: true, since: 0 })).toContain('patch nodes')
   expect(drawSequence(run, { messages: true })).toMatch(/^(?!.*patch nodes).*create pods/s)
 })
 

@@ -65,9 +65,9 @@ test('the loss of a node shows the fault, the time until it is noticed, and the 
   expect(findSection(diagram, 'Requests per second')?.plots).toMatchObject([{ label: summary }])
   const pod = findSection(diagram, 'Deployment default/web')?.lanes.find(({ detail }) => detail === 'node-2')
   expect(listStates(pod)).toEqual(['Running/healthy', 'Running (not ready)/failed'])
-  const late = selectTimeline(recorded, { fromMs: diagram.endMs - 1_000 })
+  const late = selectTimeline(recorded, { since: diagram.endMs - 1_000 })
   expect([late.marks, listStates(findSection(late, 'Nodes')?.lanes[1])]).toEqual([[], ['Off, NotReady/failed']])
-  expect(() => drawTimeline(recorded, { fromMs: 1e9 })).toThrow('the run lasts from')
+  expect(() => drawTimeline(recorded, { since: 1e9 })).toThrow('the run lasts from')
   expect(() => drawTimeline(recorded, { namespace: 'shop' })).toThrow('no pod in namespace "shop"; choose from')
 })
 

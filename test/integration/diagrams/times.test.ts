@@ -12,6 +12,6 @@ test('an instant reads the same in an error, an explanation and the pictures', (
     cluster.run('1m')
   })
   expect(formatExplanation(cluster.why('node/node-1'))).toContain('\n 1m05.432s  node-1 lost power')
-  expect(drawSequence(trace, { fromMs: 0 })).toContain('>1m05.432s<')
+  expect(drawSequence(trace, { since: 0 })).toContain('>1m05.432s<')
   expect(drawTimeline(trace)).toContain('<title>1m05.432s ')
 })

@@ -9,7 +9,7 @@ import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario } from '#testing/scenario/scenario'
 
 /** Hosts boot quickly, so that faults meet the learner and its promotion. */
-const OPTIONS = { nodes: 2, controlPlanes: 3, bootMs: 500 }
+const OPTIONS = { nodes: 2, controlPlanes: 3, bootTime: '500ms' }
 
 const readState = (cluster: Cluster) => [
   cluster.now,
@@ -21,7 +21,7 @@ const readState = (cluster: Cluster) => [
 
 /** Starts a fault within the next second, so that it overlaps the change that follows. */
 function injectRandomFault(cluster: Cluster, seed: number): void {
-  const profile = { kinds: listDefaultFaultKinds(cluster), everyMs: 1_000, untilMs: cluster.now + 60_000 }
+  const profile = { kinds: listDefaultFaultKinds(cluster), every: '1s', until: cluster.now + 60_000 }
   const [fault = expect.unreachable()] = generateRandomFaults(
     cluster,
     profile,

@@ -56,7 +56,7 @@ test('a dead member must go before another joins or leaves', () => {
 })
 
 test('a fault in the joining host leaves a learner, which blocks the next join', () => {
-  const cluster = createCluster({ nodes: 0, controlPlanes: 3, bootMs: 2_000 })
+  const cluster = createCluster({ nodes: 0, controlPlanes: 3, bootTime: '2s' })
   cluster.run('6s')
   const fault = cluster.faults.inject({ kind: 'power', host: 'cp-4', start: { after: '1s' } })
   expect(() => join(cluster)).toThrow('in sync with leader')

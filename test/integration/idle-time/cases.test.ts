@@ -27,7 +27,7 @@ test.runIf(IS_SOAK)('the comparison catches a watchdog that stays periodic when 
     hasRandomFaults: false,
   }
   const careless = nodeLifecycleControllerMachine.provide({
-    delays: { 'node monitor period': periodic(5_000, { heartbeatMs: MAX_NODE_LEASE_INTERVAL_MS }) },
+    delays: { 'node monitor period': periodic(5_000, { heartbeat: MAX_NODE_LEASE_INTERVAL_MS }) },
   })
   expect(compareWithPlainRuns(lostNode, 1).differences).toEqual([])
   expect(compareWithPlainRuns(lostNode, 1, { machines: [careless] }).differences).toContainEqual(

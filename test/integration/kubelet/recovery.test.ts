@@ -123,7 +123,7 @@ describe('without its runtime', () => {
 })
 
 test.each([2_000, 0])('a host that boots in %d ms does not start a stopped process', (bootMs) => {
-  const cluster = createCluster({ nodes: 1, cloud: 'aws', bootMs })
+  const cluster = createCluster({ nodes: 1, cloud: 'aws', bootTime: bootMs })
   const name = cluster.addNode()
   cluster.faults.inject({ kind: 'stop', process: `kubelet/${name}`, duration: '2m' })
   cluster.run('119s')

@@ -213,7 +213,7 @@ test.each<[Fault, string[], string]>([
 test('a fault of API requests spares external calls, and random faults include them', () => {
   const cluster = run(createIfMissing, { kind: 'fail-request', clients: 'components' })
   expect(listBuckets(cluster)).toEqual(['one'])
-  const faults = generateRandomFaults(booted, { kinds: ['fail-request'], everyMs: 1, untilMs: 1_000_000 })
+  const faults = generateRandomFaults(booted, { kinds: ['fail-request'], every: '1ms', until: '16m40s' })
   expect(new Set(faults.map((fault) => 'system' in fault && fault.system))).toEqual(new Set(['storage', false]))
 })
 

@@ -85,7 +85,7 @@ describe('a program', () => {
     const strategy = createSeedStrategy(createBasketScenario(false), FAST)
     const power: Fault = { kind: 'power', host: 'node-1', anchor: { action: 3 }, duration: 20_000 }
     // The request is the fourth action.
-    const faults: Fault[] = [power, { kind: 'crash', pods: 'pod/basket', anchor: { action: 4, offsetMs: 100 } }]
+    const faults: Fault[] = [power, { kind: 'crash', pods: 'pod/basket', anchor: { action: 4, offset: '100ms' } }]
     const verdict = runSearch({ ...strategy, planJobs: (results) => (results.length > 0 ? [] : [{ seed: 1, faults }]) })
     expect(verdict.failures).toMatchObject([{ faults: [{ kind: 'crash' }], originalFaultCount: 2 }])
   })
@@ -186,7 +186,7 @@ test.each([
 })
 
 describe('the schedule', () => {
-  const profile = { kinds: DEFAULT_RANDOM_FAULT_KINDS, everyMs: 30_000, untilMs: 100_000_000 }
+  const profile = { kinds: DEFAULT_RANDOM_FAULT_KINDS, every: '30s', until: 100_000_000 }
 
   test('aims half of each kind', () => {
     const faults = generateRandomFaults(createCluster(withProgram()), profile)

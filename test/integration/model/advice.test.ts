@@ -155,7 +155,7 @@ test('a path that hangs is torn down, and holds up no other', async () => {
     teardown,
     events: { hang, go() {} },
     states: { '*': () => true },
-    timeoutMs: 1,
+    realTimeout: '1ms',
   })
   const timeout = { reason: { message: expect.stringContaining('did not finish within 1 ms') } }
   const pass = { status: 'fulfilled' }

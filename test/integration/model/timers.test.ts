@@ -200,9 +200,7 @@ test.each([
     states: { absent: (c) => !c.exists('jobs', 'work'), running: (c) => c.job('work').active === 1, complete },
     assertions: { running: () => (hasAsserted = true) },
   })
-  const faults = [
-    { kind: 'pause', process: 'kube-proxy/node-1', anchor: { action: 1, offsetMs: 0 }, duration },
-  ] as const
+  const faults = [{ kind: 'pause', process: 'kube-proxy/node-1', anchor: { action: 1, offset: 0 }, duration }] as const
   const { steps, result } = await runTaskAsync(runPath(model, paths[0] ?? [], { search: { faults } }))
   expect(steps.map((step) => step.status)).toEqual(['passed', status, 'passed'])
   expect(hasAsserted).toBe(status === 'passed')

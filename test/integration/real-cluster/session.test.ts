@@ -34,7 +34,7 @@ async function confirm(options: Partial<TestModelOptions<typeof machine, Cluster
 
 test('a promise that never settles ends its path, which is still cleaned up', async () => {
   const teardown = vi.fn()
-  const verdict = await confirm({ timeoutMs: 1, events: { a() {}, b: hang }, teardown })
+  const verdict = await confirm({ realTimeout: '1ms', events: { a() {}, b: hang }, teardown })
   expect(verdict).toMatchObject({ failures: [], inconclusive: [{ message: expect.stringContaining('never settles') }] })
   expect(teardown).toHaveBeenCalledTimes(2)
   expect(server.status).toBe('broken')
@@ -50,7 +50,10 @@ test.each([0, 400])('a wait that blocks does not exceed a timeoutMs of %i', asyn
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 600)
     await pause()
   }
-  expect(await confirm({ timeoutMs, events: { a: block, b() {} } })).toMatchObject({ ok: true, coverage: { runs: 2 } })
+  expect(await confirm({ realTimeout: timeoutMs, events: { a: block, b() {} } })).toMatchObject({
+    ok: true,
+    coverage: { runs: 2 },
+  })
 })
 
 test.each(['user/kubeconfig', undefined])(

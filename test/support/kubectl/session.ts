@@ -39,7 +39,7 @@ export class KubectlSession {
   static async start(speed: string, options: ClusterOptions = {}, quietMs?: number): Promise<KubectlSession> {
     const folder = mkdtempSync(join(tmpdir(), 'orrery-'))
     const cluster = createCluster({
-      epochMs: Math.floor(Date.now() / 1_000) * 1_000 - 7_000,
+      epoch: Math.floor(Date.now() / 1_000) * 1_000 - 7_000,
       ...options,
     })
     const fail = (error: unknown): void => {

@@ -41,7 +41,7 @@ export const readPodViews = memoizeByIdentity((trace: ClusterTrace) => {
       .flatMap(({ pods }) => pods)
       .find((pod) => pod.key === key)
     const listed = summarizeObject(trace, revision, step)
-    const instant = selectTimeline(trace, { object: key, fromMs: atMs, toMs: atMs })
+    const instant = selectTimeline(trace, { object: key, since: atMs, until: atMs })
     const views: PodView[] = [
       { view: 'Map', label: onMap?.label, severity: onMap?.severity, version: onMap?.version },
       { view: 'list of objects', label: listed.text, severity: listed.severity, version: listed.version },

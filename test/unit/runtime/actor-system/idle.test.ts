@@ -83,7 +83,7 @@ describe('planning a skip', () => {
 
   test('a loop without a round is postponed too, although no skip waits for it', () => {
     const { simulation, system, listTicks } = startLoop()
-    simulation.spawn(createLoop('slow', periodic(300_000, { roundMs: 0 })))
+    simulation.spawn(createLoop('slow', periodic(300_000, { round: 0 })))
     simulation.run(1_005_000)
     expect([listSkips(system), listTicks('slow')]).toEqual([[[20_000, 995_000]], []])
   })
@@ -212,7 +212,7 @@ describe('a heartbeat and its watchdog', () => {
   }
 
   const DECLARATIONS = [
-    ['with heartbeatMs', periodic(5_000, { heartbeatMs: 1_000 })],
+    ['with heartbeatMs', periodic(5_000, { heartbeat: '1s' })],
     ['without it', periodic(5_000)],
   ] as const
 
@@ -230,7 +230,7 @@ describe('a heartbeat and its watchdog', () => {
   })
 
   test('a heartbeat that the network delays still arrives first after a skip', () => {
-    const { simulation, system, getState } = startPair(periodic(1_700, { heartbeatMs: 1_000 }))
+    const { simulation, system, getState } = startPair(periodic(1_700, { heartbeat: '1s' }))
     system.operate({ op: 'delay', from: 'b', to: 'a', ms: 600 })
     for (let i = 0; i < 100; i++) simulation.run(100_000 + 137 * i)
     expect(system.idle.skippedMs).toBeGreaterThan(0)

@@ -77,7 +77,7 @@ const permitPlugin = setup({
       respond(from, call, {
         type: 'permit.response',
         verdict: pod.metadata.name === 'waiting' ? 'wait' : 'allow',
-        timeoutMs: 2_000,
+        timeout: '2s',
       }),
     ),
   },

@@ -15,7 +15,7 @@ const gang = setup({
   types: { context: {} as Context, events: {} as PermitRequest, input: {} as unknown },
   actions: {
     'add pod to gang': updateWithEffects('permit.request', ({ waiting }, { waiter }, { from, call }) => {
-      const permit: PermitResponse = { type: 'permit.response', verdict: 'wait', timeoutMs: 60_000 }
+      const permit: PermitResponse = { type: 'permit.response', verdict: 'wait', timeout: '1m' }
       const allowed = { type: 'permit.allowed', plugin: 'gang' }
       if (waiting.length + 1 < GANG_SIZE) return [{ waiting: [...waiting, waiter] }, respond(from, call, permit)]
       return [

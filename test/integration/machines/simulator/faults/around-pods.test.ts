@@ -382,7 +382,7 @@ test.each<[Fault, string]>([
 
 test('random faults around pods start, and the cluster recovers', () => {
   const cluster = forkShop()
-  const profile = { kinds: ['pods', 'delete'], everyMs: 1, untilMs: 3_600_000 } as const
+  const profile = { kinds: ['pods', 'delete'], every: '1ms', until: '1h' } as const
   const faults = generateRandomFaults(cluster, profile)
   const handles = ['partition', 'delay', 'fail-dns', 'fail-image-pull', 'delete'].map((kind) => {
     const fault = faults.find((each) => each.kind === kind) as Fault

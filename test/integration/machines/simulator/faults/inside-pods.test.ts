@@ -299,7 +299,7 @@ test('overlapping amounts and latencies add up, and each leaves with its fault',
 test('consume-cpu needs metrics, and is no random fault without them', () => {
   const cluster = createCluster({ nodes: 1 })
   expect(() => cluster.faults.inject({ kind: 'consume-cpu', ...API, quantity: '1' })).toThrow('metricsServer: true')
-  const faults = generateRandomFaults(cluster, { kinds: ['pods'], everyMs: 1_000, untilMs: 3_000_000 })
+  const faults = generateRandomFaults(cluster, { kinds: ['pods'], every: '1s', until: '50m' })
   expect(faults.map(({ kind }) => kind)).not.toContain('consume-cpu')
 })
 
@@ -493,7 +493,7 @@ test('skipping idle time and sleeping probes change nothing', () => {
     const cluster = createCluster({
       nodes: 1,
       skipIdle,
-      latencies: { loopback: { jitterMs: 0 }, lan: { jitterMs: 0 } },
+      latencies: { loopback: { jitter: 0 }, lan: { jitter: 0 } },
     })
     cluster.apply(toPod('api', { readinessProbe: HTTP }))
     cluster.faults.inject({ kind: 'fail-probe', ...API, probe: 'readiness', start: '200s', duration: '20s' })
@@ -510,7 +510,7 @@ test('skipping idle time and sleeping probes change nothing', () => {
 describe('random faults', () => {
   test("choose among the user's pods when they start", () => {
     const cluster = forkApp()
-    const faults = generateRandomFaults(cluster, { kinds: ['pods'], everyMs: 1_000, untilMs: 3_000_000 })
+    const faults = generateRandomFaults(cluster, { kinds: ['pods'], every: '1s', until: '50m' })
     expect(faults.map(({ kind }) => kind)).toEqual(
       expect.arrayContaining(['crash', 'pause', 'fail-http', 'consume-cpu']),
     )

@@ -178,7 +178,7 @@ test('fail-cloud-api fails only matching calls, a number of times', () => {
     call: 'InstanceExists',
     target: 'x',
     error: 'boom',
-    retryAfterMs: 5,
+    retryAfter: '5ms',
     times: 2,
   })
   expect(describeFault(fault.fault)).toBe('fail InstanceExists calls for x 2 times')
@@ -262,8 +262,8 @@ test.each<[unknown, string]>([
   [{ kind: 'partition', from: 'x', to: host }, 'no host "x"'],
   [{ kind: 'partition', from: host, to: 'x' }, 'no host "x"'],
   [{ kind: 'partition', from: host, to: host }, 'two different hosts'],
-  [{ kind: 'shutdown', host, gracePeriod: 0 }, 'must be positive'],
-  [{ kind: 'shutdown', host, gracePeriod: 1, criticalPodsGracePeriod: 2 }, 'must not exceed'],
+  [{ kind: 'shutdown', host, gracePeriod: '0s' }, 'must be positive'],
+  [{ kind: 'shutdown', host, gracePeriod: '1ms', criticalPodsGracePeriod: '2ms' }, 'must not exceed'],
   [{ kind: 'skew', host, offset: '--1s' }, 'such as 90s or -2m'],
   [{ kind: 'consume-memory', host, quantity: '-1Gi' }, 'not a valid size'],
   [{ kind: 'consume-memory', host: 'network', quantity: '1Gi' }, 'no node with a kubelet "network"'],

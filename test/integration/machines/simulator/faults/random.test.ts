@@ -4,7 +4,7 @@ import { FAULT_KINDS, type Fault, type FaultKind, getFaultDefinition } from '#fa
 import { DEFAULT_RANDOM_FAULT_KINDS, generateRandomFaults, listApplicableFaultKinds } from '#faults/random'
 import { forkBalancedCluster, forkCloudCluster, forkCluster, GENERATED, hasCondition } from './clusters.ts'
 
-const PROFILE = { kinds: DEFAULT_RANDOM_FAULT_KINDS, everyMs: 60_000, untilMs: 6_000_000 }
+const PROFILE = { kinds: DEFAULT_RANDOM_FAULT_KINDS, every: '1m', until: '1h40m' }
 
 test('a schedule depends only on the seed, and has one fault at a time within its limits', () => {
   const cluster = forkCluster()
@@ -30,7 +30,7 @@ test('a schedule depends only on the seed, and has one fault at a time within it
 test('faults start from now, and the last is cut short', () => {
   const cluster = forkCluster()
   const start = Math.ceil(cluster.now)
-  const profile = { kinds: ['power'], everyMs: 1, untilMs: start + 100 } as const
+  const profile = { kinds: ['power'], every: '1ms', until: start + 100 } as const
   expect(generateRandomFaults(cluster, profile)).toMatchObject([{ start, duration: 100 }])
   expect(generateRandomFaults(cluster, { ...profile, untilMs: start })).toEqual([])
   expect(generateRandomFaults(cluster, { ...profile, kinds: [] })).toEqual([])
@@ -42,7 +42,7 @@ test.each(RANDOM_KINDS)('a random %s is valid, starts, and leaves a cluster that
   const cluster =
     [forkCluster(), forkBalancedCluster()].find((each) => listApplicableFaultKinds(each).includes(kind)) ??
     forkCloudCluster()
-  const [fault] = generateRandomFaults(cluster, { kinds: [kind], everyMs: 1, untilMs: cluster.now + 2_000 })
+  const [fault] = generateRandomFaults(cluster, { kinds: [kind], every: '1ms', until: cluster.now + 2_000 })
   if (fault === undefined) throw new Error('no fault was generated')
   cluster.fork().faults.inject(fault)
   const handle = cluster.faults.inject(fault, GENERATED)
@@ -64,7 +64,7 @@ test.each([
   ['consume-disk', 'DiskPressure'],
 ] as const)('a random %s is large enough to cause pressure', (kind, condition) => {
   const cluster = forkCluster()
-  const [fault] = generateRandomFaults(cluster, { kinds: [kind], everyMs: 1, untilMs: cluster.now + 2_000 })
+  const [fault] = generateRandomFaults(cluster, { kinds: [kind], every: '1ms', until: cluster.now + 2_000 })
   if (fault !== undefined) cluster.faults.inject({ ...fault, duration: '1m' })
   cluster.runUntil(() => hasCondition(cluster, condition), { within: '1m' })
 })

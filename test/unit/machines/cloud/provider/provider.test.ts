@@ -79,7 +79,7 @@ describe('cloud API', () => {
 
 describe('instance', () => {
   const start = (state: string, onNotice?: string) =>
-    startMachine(cloudInstanceMachine, { instance: { ...instance, state }, spot: { noticeMs: 30_000, onNotice } })
+    startMachine(cloudInstanceMachine, { instance: { ...instance, state }, spot: { notice: '30s', onNotice } })
 
   test('stops, and starts only while its zone is up', () => {
     for (const state of ['running', 'pending'])

@@ -29,7 +29,7 @@ test.each([1, 3])('a one-pod Deployment is a short causal sequence with %i contr
       /^Msg|leases/.test(label),
     )
   expect([hasHeartbeats(false), hasHeartbeats(true)]).toEqual([false, true])
-  expect(selectSequence(trace, { object: 'deploy/web', messages: true, fromMs: 8_000 }).messages).toEqual(
+  expect(selectSequence(trace, { object: 'deploy/web', messages: true, since: '8s' }).messages).toEqual(
     messages.filter(({ atMs }) => atMs >= 8_000),
   )
 })

@@ -206,7 +206,8 @@ test('a fault follows its action, and is left out if the next action or an event
   })
   const faults = [1, 2].flatMap((action) =>
     [1_000, 3_000, 6_000].map(
-      (offsetMs) => ({ kind: 'skew', host: 'cp-1', offset: 1, duration: 1, anchor: { action, offsetMs } }) as const,
+      (offsetMs) =>
+        ({ kind: 'skew', host: 'cp-1', offset: 1, duration: 1, anchor: { action, offset: offsetMs } }) as const,
     ),
   )
   const startsMs = runScenario(definition, { faults }).result.faults.map(({ start }) => start)

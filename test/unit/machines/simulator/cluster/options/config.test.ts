@@ -68,9 +68,9 @@ const CONFIG: OrreryConfig = {
   ],
   schedulerRate: { perSecond: 1, burst: 1 },
   latencies: {
-    loopback: { baseMs: 1, jitterMs: 1 },
-    lan: { baseMs: 1, jitterMs: 1 },
-    pairs: { 'node-1>cp-1': { baseMs: 1, jitterMs: 1 } },
+    loopback: { base: '1ms', jitter: '1ms' },
+    lan: { base: '1ms', jitter: '1ms' },
+    pairs: { 'node-1>cp-1': { base: '1ms', jitter: '1ms' } },
     processingFactor: 1,
   },
   objects: [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'a' } }],
