@@ -23,7 +23,7 @@ const createCronJob = (name: string, schedule: string): CronJob => ({
 
 export const daylightSavingScenario = scenario(
   'a month of CronJobs across the start of daylight saving time',
-  { nodes: 1, epoch: Date.parse('2026-03-01T00:00:00-05:00') },
+  { nodes: 1, epoch: '2026-03-01T00:00:00-05:00' },
   ({ cluster, apply, run, always, assert }) => {
     // A CronJob keeps only its last three Jobs, so the scenario notes each one as it completes.
     const completed = new Map<string, string | undefined>()

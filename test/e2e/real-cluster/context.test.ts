@@ -203,7 +203,7 @@ test('under vitest, only scenarioTest and testModel get the real cluster, and th
         leave()
         expect(createCluster({ nodes: 4 }).get('nodes')).toHaveLength(4)
       })
-      testModel(model('note', { timeoutMs: 1, async setup() { enter(); await left; return createCluster() } }))
+      testModel(model('note', { realTimeout: 1, async setup() { enter(); await left; return createCluster() } }))
       scenarioTest('passes', {}, addNote, { realTimeout: '1ms' })
     })
     scenarioTest('fails', {}, breakAlways)`

@@ -36,7 +36,7 @@ test('a main flow lights the arrows that the run took within the range', () => {
       "Bind",
     ]
   `)
-  expect(listReached({ fromMs: cluster.now })).toEqual([])
+  expect(listReached({ since: cluster.now })).toEqual([])
 })
 
 test.each([false, true])('a run is drawn on the main flow (slide: %s)', async (slide) => {

@@ -37,10 +37,10 @@ test('a container that exits at once starts before each exit', () => {
 })
 
 test('the views of a run refuse an unknown option', () => {
-  const options: object = { since: 0 }
-  expect(() => drawSequence(trace, options)).toThrow('did you mean fromMs?')
-  expect(() => drawTimeline(trace, options)).toThrow('did you mean fromMs?')
-  expect(() => createStatechartRunOverlay(trace, 'container', options)).toThrow('did you mean fromMs?')
+  const options: object = { fromMs: 0 }
+  expect(() => drawSequence(trace, options)).toThrow('did you mean since?')
+  expect(() => drawTimeline(trace, options)).toThrow('did you mean since?')
+  expect(() => createStatechartRunOverlay(trace, 'container', options)).toThrow('did you mean since?')
 })
 
 test.each([

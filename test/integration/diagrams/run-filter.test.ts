@@ -44,14 +44,14 @@ test('a lifecycle', async () => {
   const draw = (filter = {}) => drawLifecycle(trace, 'pods', { ...filter, format: 'dot' })
   await expect(draw({ actors: ['kublet'] })).rejects.toThrow('did you mean kubelet?')
   expect(await draw()).toContain('kube-scheduler ×2')
-  for (const filter of [{ object: 'pod/late' }, { fromMs: noteMs }, { toMs: noteMs - 1 }])
+  for (const filter of [{ object: 'pod/late' }, { since: noteMs }, { until: noteMs - 1 }])
     expect(await draw(filter), JSON.stringify(filter)).toContain('kube-scheduler ×1')
   expect(await draw({ actors: ['kube-scheduler'] })).toMatch(/^(?!.*kubelet).*first seen here.*kube-scheduler ×2/s)
 })
 
 test.each([
   ['pdos', {}, 'the run has no objects of the kind "pdos"; did you mean pods?'],
-  ['pods', { fromMs: 1e9 }, 'the filter matches no change in the state of pods'],
+  ['pods', { since: 1e9 }, 'the filter matches no change in the state of pods'],
   ['leases.v1.coordination.k8s.io', {}, /never changed their state.*the option `state`/],
   ['events', {}, 'the events never changed their state'],
 ])('an empty lifecycle of %s is explained', async (resource, filter, message) => {
@@ -101,7 +101,7 @@ test.each(['kube-controller-manager', 'kube-controller-manager/cp-1'])('%s inclu
 test('an overlay', () => {
   const countActors = (filter = {}) => createStatechartRunOverlay(trace, 'pod-worker', filter).activeStates?.length ?? 0
   expect(countActors({ object: 'pod/late' })).toBeLessThan(countActors())
-  expect(countActors({ toMs: noteMs - 1 })).toBeLessThan(countActors())
+  expect(countActors({ until: noteMs - 1 })).toBeLessThan(countActors())
   expect(createStatechartRunOverlay(trace, 'pod-worker', { since: 1e9 }).takenTransitions).toEqual([])
 })
 
@@ -158,7 +158,7 @@ test('a default sequence diagram begins at the first note, and has no lane that 
   expect(drawSequence(trace, { since: 0 })).toContain('>early<')
   const listLanes = (filter = {}) =>
     JSON.parse(drawSequence(trace, { ...filter, messages: true, format: 'json' })).lanes
-  expect(listLanes({ fromMs: noteMs })).toContain('replicaset-controller')
+  expect(listLanes({ since: noteMs })).toContain('replicaset-controller')
   expect(listLanes()).not.toContain('replicaset-controller')
 })
 

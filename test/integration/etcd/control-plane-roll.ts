@@ -21,7 +21,7 @@ const readState = (cluster: Cluster) => [
 
 /** Starts a fault within the next second, so that it overlaps the change that follows. */
 function injectRandomFault(cluster: Cluster, seed: number): void {
-  const profile = { kinds: listDefaultFaultKinds(cluster), every: '1s', until: cluster.now + 60_000 }
+  const profile = { kinds: listDefaultFaultKinds(cluster), every: '1s', until: cluster.now + 60_000 } as const
   const [fault = expect.unreachable()] = generateRandomFaults(
     cluster,
     profile,

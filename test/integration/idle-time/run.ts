@@ -51,7 +51,7 @@ export function runCase(testCase: IdleCase, overrides: ClusterOptions): Outcome 
 /** The schedule depends on the case, and not on the seed of the cluster. */
 function injectRandomFaults(cluster: Cluster, { steps }: IdleCase): void {
   const untilMs = steps.reduce((sum, { waitMs }) => sum + waitMs, 300_000)
-  const profile = { kinds: listApplicableFaultKinds(cluster), every: '4m', until: untilMs }
+  const profile = { kinds: listApplicableFaultKinds(cluster), every: '4m', until: untilMs } as const
   for (const fault of generateRandomFaults(cluster, profile, untilMs))
     cluster.faults.inject(fault, { owner: 'generated' })
 }

@@ -255,7 +255,7 @@ test('a program that closes its server on SIGTERM first answers its queue', () =
 
 test('skipping idle time before and after an overload changes nothing', () => {
   const [plain, skipping] = [false, true].map((skipIdle) => {
-    const latency = { baseMs: 0.1, jitterMs: 0 }
+    const latency = { base: 0.1, jitter: 0 }
     const cluster = deploy(
       { probe: liveness() },
       createCluster({ nodes: 1, skipIdle, latencies: { lan: latency, loopback: latency } }),

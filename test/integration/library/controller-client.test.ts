@@ -83,7 +83,7 @@ test.each([
 
 test.each(['delete', 'evict'] as const)('%s takes a grace period', (method) => {
   const cluster = run((client) => {
-    client[method](free, { gracePeriodSeconds: 7 })
+    client[method](free, { gracePeriod: '7s' })
     expect(client.get('pods', 'free')?.metadata.deletionGracePeriodSeconds).toBe(7)
   })
   cluster.runUntil((c) => !c.exists('pods', 'free'))

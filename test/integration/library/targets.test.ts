@@ -186,7 +186,7 @@ test.each([
 })
 
 describe('the schedule', () => {
-  const profile = { kinds: DEFAULT_RANDOM_FAULT_KINDS, every: '30s', until: 100_000_000 }
+  const profile = { kinds: DEFAULT_RANDOM_FAULT_KINDS, every: '30s', until: 100_000_000 } as const
 
   test('aims half of each kind', () => {
     const faults = generateRandomFaults(createCluster(withProgram()), profile)

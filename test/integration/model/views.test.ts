@@ -136,9 +136,9 @@ describe('the live inspector', () => {
   test.each([
     ['a mistake', '() => misspelled', 0, 'misspelled'],
     ['a timeout', '() => new Promise(() => {})', 1, 'did not finish'],
-  ])('tears the system down after %s', async (_, action, timeoutMs, message) => {
+  ])('tears the system down after %s', async (_, action, realTimeout, message) => {
     const { send } = await open(
-      `{ ...${LOGGED_DOOR}, events: { open: ${action}, shut() {} }, timeoutMs: ${timeoutMs} }`,
+      `{ ...${LOGGED_DOOR}, events: { open: ${action}, shut() {} }, realTimeout: ${realTimeout} }`,
     )
     await expect(send(take('open'))).rejects.toThrow(message)
     expect(calls.splice(0)).toEqual(['setup', 'teardown'])
@@ -148,7 +148,7 @@ describe('the live inspector', () => {
     ['passes', "d.state = 'open'"],
     ['fails', ''],
   ])('a step that %s after its timeout leads to no action and no verdict', async (_, effect) => {
-    const { send } = await open(`{ ...${LOGGED_DOOR}, timeoutMs: 1, paths: [[{ type: 'open' }, { type: 'shut' }]],
+    const { send } = await open(`{ ...${LOGGED_DOOR}, realTimeout: 1, paths: [[{ type: 'open' }, { type: 'shut' }]],
       events: { shut: () => modelCalls.push('shut'),
         async open(d) { await new Promise((resolve) => { globalThis.wakeModel = resolve }); ${effect} } } }`)
     await expect(send({ type: 'run-path', index: 0 })).rejects.toThrow('did not finish')
@@ -378,7 +378,7 @@ describe('draw and why', () => {
   test.each([
     ['web', '--path=stop', /"stop", cannot follow in "absent"; choose from start, lock#1 .*lock#2/],
     ['web', '--nodes=2', /creates its own cluster/],
-    ['{ ...door, setup: () => new Promise(() => {}), timeoutMs: 1 }', '--path=open', /did not finish within 2 ms/],
+    ['{ ...door, setup: () => new Promise(() => {}), realTimeout: 1 }', '--path=open', /did not finish within 2 ms/],
     ['door', '--path=open', /no simulated cluster/],
     ["{ name: 's', options: {}, body() {} }", '--path=open', /needs a file with a model/],
   ])('refuse %s with %s', async (model, flag, message) => {

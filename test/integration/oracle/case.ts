@@ -76,7 +76,7 @@ export interface OracleCase {
   /** The number of runs of a search. */
   readonly seeds: number
   /** The random faults of a search. */
-  readonly profile?: FaultProfile | undefined
+  readonly profile?: (FaultProfile & { readonly every: number; readonly until: number }) | undefined
   /** The generated faults of `runScenario`. Unlike those of a profile, they may overlap. */
   readonly schedule: readonly Fault[]
 }

@@ -38,8 +38,8 @@ export function expectSearch(testCase: OracleCase): Expectation {
     // The generator reads only the cluster's hosts, which a case does not change.
     const generate = (action: number, fromMs: number, originMs: number): readonly Fault[] => {
       const actionSeed = deriveRandom(seed, action)
-      const startMs = fromMs + drawFirstOffsetMs(actionSeed, profile.everyMs)
-      return generateRandomFaults(cluster, { ...profile, untilMs: originMs + profile.untilMs }, actionSeed, startMs)
+      const startMs = fromMs + drawFirstOffsetMs(actionSeed, profile.every)
+      return generateRandomFaults(cluster, { ...profile, until: originMs + profile.until }, actionSeed, startMs)
     }
     return judgeRun(cluster, testCase, generate)
   })
@@ -47,7 +47,7 @@ export function expectSearch(testCase: OracleCase): Expectation {
 }
 
 export const toSearchOptions = ({ seeds, stableFor, profile }: OracleCase) =>
-  ({ seeds, stableFor, faults: profile?.kinds ?? 'none', every: profile?.everyMs, until: profile?.untilMs }) as const
+  ({ seeds, stableFor, faults: profile?.kinds ?? 'none', every: profile?.every, until: profile?.until }) as const
 
 /** A vitest case shows only a message, which has no field for the object. */
 export function parseVitestError(message: string | undefined): Outcome {

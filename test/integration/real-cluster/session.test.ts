@@ -40,17 +40,17 @@ test('a promise that never settles ends its path, which is still cleaned up', as
   expect(server.status).toBe('broken')
 })
 
-test.each(['setup', 'teardown'])('timeoutMs limits %s', async (name) => {
-  expect((await confirm({ timeoutMs: 1, [name]: hang })).inconclusive[0]?.message).toContain('within 1 ms')
+test.each(['setup', 'teardown'])('realTimeout limits %s', async (name) => {
+  expect((await confirm({ realTimeout: 1, [name]: hang })).inconclusive[0]?.message).toContain('within 1 ms')
 })
 
-test.each([0, 400])('a wait that blocks does not exceed a timeoutMs of %i', async (timeoutMs) => {
+test.each([0, 400])('a wait that blocks does not exceed a realTimeout of %i', async (realTimeout) => {
   const block = async () => {
     await pause()
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 600)
     await pause()
   }
-  expect(await confirm({ realTimeout: timeoutMs, events: { a: block, b() {} } })).toMatchObject({
+  expect(await confirm({ realTimeout, events: { a: block, b() {} } })).toMatchObject({
     ok: true,
     coverage: { runs: 2 },
   })

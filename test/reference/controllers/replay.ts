@@ -50,6 +50,7 @@ function forkBootedCluster(trace: ControllerTrace, { seed, loopback }: ReplayPar
   const key = JSON.stringify([rate, seed, loopback, flags, inferKwokNodes(trace)])
   const cached = bootedClusters.get(key)
   if (cached !== undefined) return cached.fork()
+  const latency = { base: loopback.baseMs, jitter: loopback.jitterMs }
   const cluster = createCluster({
     nodes: 0,
     ready: false,
@@ -57,7 +58,7 @@ function forkBootedCluster(trace: ControllerTrace, { seed, loopback }: ReplayPar
     csi: false,
     ...RATE_LIMITS[rate],
     seed,
-    latencies: { loopback, lan: loopback },
+    latencies: { loopback: latency, lan: latency },
     ...flags,
   })
   cluster.system.bindExternal(CLIENT_ADDRESS, () => {})

@@ -33,7 +33,7 @@ export const kubeletCliFamily: RecordingFamily = {
     const kubectl = await KubectlSession.start('paused', {
       ...RECORDED_RELEASE,
       ...RECORDED_NODE_OPTIONS,
-      epochMs: Date.now() - 60_000,
+      epoch: Date.now() - 60_000,
     })
     const advance = (ms: number) => new Promise<void>((done) => kubectl.server.live.fastForward(ms, done))
     try {

@@ -75,7 +75,7 @@ function* checkViews(trace: ClusterTrace, getVersion: VersionReader): Generator<
 function* checkSequences(trace: ClusterTrace, getVersion: VersionReader): Generator<string> {
   const revisions = listPodRevisions(trace)
   const middleMs = trace.getTimeMs(Math.floor(trace.steps.length / 2))
-  for (const range of [{}, { toMs: middleMs }, { fromMs: middleMs }]) {
+  for (const range of [{}, { until: middleMs }, { since: middleMs }]) {
     const { names = [] } = selectSequence(trace, { ...range, limit: Infinity })
     if (new Set(names.map(({ short }) => short)).size < names.length) yield 'two objects have the same short name'
     for (const { short, full } of names) {

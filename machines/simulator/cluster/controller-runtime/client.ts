@@ -1,7 +1,7 @@
 /** The client that a `reconcile` function receives. */
 import * as v from 'valibot'
 import { type ApiProfile, findResourceByName } from '#api/schema/schema'
-import { closedObject, mapOf, oneOf, openObject, stringSchema, wholeNumber } from '#base/schema'
+import { closedObject, mapOf, oneOf, openObject, stringSchema } from '#base/schema'
 import { type AccessLog, matchesQuery } from '#cluster-core/diagnosis/missed-changes'
 import { isPlainObject } from '#cluster-core/external-systems/copy-data'
 import { newFailureStatus } from '#control-plane/kube-apiserver/statuses'

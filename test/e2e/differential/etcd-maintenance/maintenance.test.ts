@@ -59,7 +59,12 @@ function connect(cluster: Cluster): ControlPlane {
 test.each([1, 3])(
   'clients and watches see what they see on a real control plane (%i members)',
   async (controlPlanes) => {
-    const cluster = createCluster({ apiOnly: true, kubernetesVersion: '1.34', controlPlanes, etcdQuota: QUOTA_BYTES })
+    const cluster = createCluster({
+      apiOnly: true,
+      kubernetesVersion: '1.34',
+      controlPlanes,
+      etcdQuota: String(QUOTA_BYTES),
+    })
     const { quota, restore, restoreWithBump } = await runMaintenanceConversation(connect(cluster))
     expect.soft(quota.seen).toEqual(recorded.quota.seen)
     expect.soft(restoreWithBump).toEqual(recorded.restoreWithBump)

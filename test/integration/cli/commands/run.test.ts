@@ -243,7 +243,8 @@ test.each([
 test.each([
   ['nonsense', /not a replay token: expected the prefix "orrery1\."/],
   ['orrery1.abc', /the token is truncated/],
-  ['{"version":99}', /the recording has version 99; this orrery reads version 3/],
+  ['{"version":99}', /the recording has version 99; this orrery reads version 4/],
+  ['{"version":3,"setting":{"diskMs":1}}', /has version 3; this orrery reads version 4\. Run the test again/],
 ])('replay rejects %s as a recording', async (text, message) => {
   expect(await runCliCommand(replayCommand(), text)).toMatchObject({ code: 2, err: expect.stringMatching(message) })
 })

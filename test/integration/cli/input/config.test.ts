@@ -29,7 +29,11 @@ test.each([
   ['d.yaml', 'nodes: 1\n\netcd: 3', ':3: etcd: 3 members need as many control planes'],
   ['e.yaml', '- nodes', ':1: expected an object, but got a list'],
   ['f.json', '{\n"__proto__": {} }', ':2: __proto__: unknown field'],
-  ['g.mjs', 'export default { diskMs: NaN }', ': diskMs: expected a number of milliseconds from 0 up, but got NaN'],
+  [
+    'g.mjs',
+    'export default { diskTime: NaN }',
+    ': diskTime: expected a duration such as 90s, 2m or 500ms, but got NaN',
+  ],
   ['h.mjs', 'export const nodes = 1', ': has no default export'],
 ])('an invalid %s exits with 2 and names the file, the line and the path', async (name, text, message) => {
   const config = write(name, text)

@@ -18,7 +18,7 @@ test('duration flags are parsed to milliseconds', () => {
 })
 
 test('flags that are set override the base options', () => {
-  const base = { nodes: 5, controlPlanes: 3, diskTime: '7ms' }
+  const base = { nodes: 5, controlPlanes: 3, diskTime: 7 }
   expect(toClusterOptions({ nodes: 1, seed: 0, etcd: undefined }, base)).toEqual({ ...base, nodes: 1, seed: 0 })
   expect(toClusterOptions({})).toEqual({})
 })

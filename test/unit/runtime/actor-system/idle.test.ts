@@ -62,20 +62,20 @@ describe('planning a skip', () => {
     expect(listSkips(simulation.system)).toEqual(skips)
   })
 
-  test('roundMs sets the length of the round before and after a skip', () => {
-    const { simulation, system } = startLoop({ roundMs: 30_000 })
+  test('round sets the length of the round before and after a skip', () => {
+    const { simulation, system } = startLoop({ round: 30_000 })
     simulation.run(1_000_000)
     expect(listSkips(system)).toEqual([[40_000, 970_000]])
   })
 
   test('catchUpMs shortens only the time after a skip', () => {
-    const { simulation, system } = startLoop({ roundMs: 30_000, catchUpMs: 4_000 })
+    const { simulation, system } = startLoop({ round: 30_000, catchUpMs: 4_000 })
     simulation.run(1_000_000)
     expect(listSkips(system)).toEqual([[40_000, 996_000]])
   })
 
   test('a watchdog needs a heartbeat and two ticks before a skip, and a heartbeat and one tick after it', () => {
-    const { simulation, system } = startLoop({ heartbeatMs: 25_000 })
+    const { simulation, system } = startLoop({ heartbeat: 25_000 })
     expect([system.idle.roundMs, system.idle.catchUpMs].map((ms) => Math.floor(ms / 1_000))).toEqual([45, 35])
     simulation.run(1_000_000)
     expect(listSkips(system)).toEqual([[60_000, 1_000_000 - system.idle.catchUpMs]])
@@ -108,9 +108,9 @@ describe('planning a skip', () => {
     expect(listSkips(system)[1]).toEqual([505_000, 990_000])
   })
 
-  test('the end of idleForMs acts as an ordinary timer, and later ticks are ordinary', () => {
+  test('the end of idleFor acts as an ordinary timer, and later ticks are ordinary', () => {
     const { epochMs } = createSimulation().system.internals.options
-    const { simulation, system, listTicks } = startLoop({ idleForMs: (_, at) => epochMs + 505_000 - at })
+    const { simulation, system, listTicks } = startLoop({ idleFor: (_, at) => epochMs + 505_000 - at })
     expect(system.idle.listPendingTimers()).toMatchObject([{ dueMs: 505_000 }])
     simulation.run(600_000)
     expect(listSkips(system)).toEqual([[20_000, 495_000]])
@@ -154,13 +154,13 @@ describe('the skip operation', () => {
   })
 
   test('a loop that is longer than its round ticks within that round', () => {
-    const { system } = startLoop({ roundMs: 1_000 })
+    const { system } = startLoop({ round: 1_000 })
     system.operate({ op: 'skip', toMs: 500_500 })
     expect(system.due).toBe(501_000)
   })
 
   test('a watchdog waits for one heartbeat period', () => {
-    const { system } = startLoop({ heartbeatMs: 25_000 })
+    const { system } = startLoop({ heartbeat: 25_000 })
     system.operate({ op: 'skip', toMs: 500_000 })
     expect(system.due).toBe(530_000)
   })
@@ -212,7 +212,7 @@ describe('a heartbeat and its watchdog', () => {
   }
 
   const DECLARATIONS = [
-    ['with heartbeatMs', periodic(5_000, { heartbeat: '1s' })],
+    ['with heartbeat', periodic(5_000, { heartbeat: '1s' })],
     ['without it', periodic(5_000)],
   ] as const
 

@@ -5,13 +5,14 @@ import { formatActions, formatGuard } from '#runtime/diagrams/statechart/model'
 import { checkDiagramOptions } from '#runtime/diagrams/steps'
 
 test.each([
-  ['sequence', { until: 1 }, 'unknown option "until"; did you mean toMs?'],
+  ['sequence', { toMs: 1 }, 'unknown option "toMs"; did you mean until?'],
   ['timeline', { podsIn: 'shop' }, 'did you mean namespace?'],
   ['architecture', { slides: false }, 'did you mean slide?'],
-  ['lifecycle', { cluster: {} }, 'choose from object, actors, fromMs, toMs, state,'],
-  ['statechart', { fromMs: 1 }, 'unknown option "fromMs"'],
-  ['sequence', { fromMs: '20s' }, 'must be a number of milliseconds'],
-  ['sequence', { toMs: NaN }, 'must be a number of milliseconds'],
+  ['lifecycle', { cluster: {} }, 'choose from object, actors, since, until, state,'],
+  ['statechart', { since: 1 }, 'unknown option "since"'],
+  ['sequence', { since: 'noon' }, 'must be a time since power-on'],
+  ['sequence', { until: NaN }, 'must be a time since power-on'],
+  ['sequence', { since: '1m', until: 59_999 }, 'since must not be later than the option until'],
 ] as const)('the view %s refuses %j', (view, options: object, message) => {
   expect(() => checkDiagramOptions('run', view, options)).toThrow(message)
 })

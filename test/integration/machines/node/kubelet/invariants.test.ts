@@ -168,7 +168,7 @@ test.each([1, 2, 3])('kubelet invariants hold after every step under fault injec
   cluster.apply(createBoundPods(12))
   cluster.run('15s')
   expect(cluster.get('pods').map((item) => (item as Pod).status?.phase)).toContain('Failed')
-  const profile = { kinds: DEFAULT_RANDOM_FAULT_KINDS, every: '15s', until: '4m' }
+  const profile = { kinds: DEFAULT_RANDOM_FAULT_KINDS, every: '15s', until: '4m' } as const
   const faults = generateRandomFaults(cluster, profile).map((fault) =>
     cluster.faults.inject(fault, { owner: 'generated' }),
   )

@@ -265,7 +265,7 @@ test.each<[unknown, string]>([
   [{ kind: 'shutdown', host, gracePeriod: '0s' }, 'must be positive'],
   [{ kind: 'shutdown', host, gracePeriod: '1ms', criticalPodsGracePeriod: '2ms' }, 'must not exceed'],
   [{ kind: 'skew', host, offset: '--1s' }, 'such as 90s or -2m'],
-  [{ kind: 'consume-memory', host, quantity: '-1Gi' }, 'not a valid size'],
+  [{ kind: 'consume-memory', host, quantity: '-1Gi' }, 'expected a quantity such as 4Mi or 2Gi'],
   [{ kind: 'consume-memory', host: 'network', quantity: '1Gi' }, 'no node with a kubelet "network"'],
   [{ kind: 'crash', process: 'netfilter/node-1' }, 'is part of the kernel'],
   [{ kind: 'stop', process: 'netfilter/node-1' }, 'is part of the kernel'],

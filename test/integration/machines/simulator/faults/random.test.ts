@@ -4,7 +4,7 @@ import { FAULT_KINDS, type Fault, type FaultKind, getFaultDefinition } from '#fa
 import { DEFAULT_RANDOM_FAULT_KINDS, generateRandomFaults, listApplicableFaultKinds } from '#faults/random'
 import { forkBalancedCluster, forkCloudCluster, forkCluster, GENERATED, hasCondition } from './clusters.ts'
 
-const PROFILE = { kinds: DEFAULT_RANDOM_FAULT_KINDS, every: '1m', until: '1h40m' }
+const PROFILE = { kinds: DEFAULT_RANDOM_FAULT_KINDS, every: 60_000, until: 6_000_000 }
 
 test('a schedule depends only on the seed, and has one fault at a time within its limits', () => {
   const cluster = forkCluster()
@@ -17,14 +17,14 @@ test('a schedule depends only on the seed, and has one fault at a time within it
   )
   expect(faults.length).toBeGreaterThan(70)
   expect(faults.length).toBeLessThan(110)
-  let freeAtMs = PROFILE.everyMs / 2
+  let freeAtMs = PROFILE.every / 2
   for (const { kind, start, duration } of faults) {
     expect(start).toBeGreaterThanOrEqual(freeAtMs)
     expect(duration === 0).toBe(kind === 'crash' || kind === 'reset')
     expect(duration).toBeLessThan(60_000)
     freeAtMs = Number(start) + Number(duration)
   }
-  expect(freeAtMs).toBeLessThanOrEqual(PROFILE.untilMs)
+  expect(freeAtMs).toBeLessThanOrEqual(PROFILE.until)
 })
 
 test('faults start from now, and the last is cut short', () => {
@@ -32,7 +32,7 @@ test('faults start from now, and the last is cut short', () => {
   const start = Math.ceil(cluster.now)
   const profile = { kinds: ['power'], every: '1ms', until: start + 100 } as const
   expect(generateRandomFaults(cluster, profile)).toMatchObject([{ start, duration: 100 }])
-  expect(generateRandomFaults(cluster, { ...profile, untilMs: start })).toEqual([])
+  expect(generateRandomFaults(cluster, { ...profile, until: start })).toEqual([])
   expect(generateRandomFaults(cluster, { ...profile, kinds: [] })).toEqual([])
 })
 
@@ -111,8 +111,8 @@ test.each([
   ],
   [{ kinds: ['stop-instance'] }, 'needs a cloud'],
   [{ kinds: ['pwoer' as FaultKind] }, 'did you mean "power"'],
-  [{ everyMs: 0 }, 'greater than zero'],
-  [{ untilMs: Number.POSITIVE_INFINITY }, 'finite'],
+  [{ every: 0 }, 'greater than zero'],
+  [{ until: Number.POSITIVE_INFINITY }, 'finite'],
 ] as const)('rejects the profile %j', (fields, message) => {
   expect(() => generateRandomFaults(forkCluster(), { ...PROFILE, ...fields })).toThrow(message)
 })

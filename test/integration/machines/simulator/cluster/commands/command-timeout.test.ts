@@ -32,7 +32,7 @@ test.each([0, undefined])('delete does not wait for a replacement of the same na
   cluster.faults.inject({ kind: 'delay-request', verb: 'list', resource: 'pods', delay: '40s', times: 1 })
   cluster.kubectl.delete('pod/db-0', {
     within,
-    ...(seconds !== undefined && { gracePeriod: seconds, force: seconds === 0 }),
+    ...(seconds !== undefined && { gracePeriod: `${seconds}s` as const, force: seconds === 0 }),
   })
   expect(cluster.pod('db-0').object?.metadata.uid).toSatisfy((now) => now !== undefined && now !== uid)
 })

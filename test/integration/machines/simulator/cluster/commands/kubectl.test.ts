@@ -84,7 +84,10 @@ test.each<[string, (kubectl: Kubectl) => unknown]>([
   ['unquoted "\\n"', (kubectl) => kubectl('cordon node-1 # first\ncordon node-2')],
   ['options must be an object, not 7', (kubectl) => kubectl.rolloutUndo('deploy/web', 7 as never)],
   ['options must be an object, not "pods"', (kubectl) => kubectl('get', 'pods' as never)],
-  ['"true" for --grace-period', (kubectl) => kubectl.delete('deploy/web', { gracePeriod: true as never })],
+  [
+    'gracePeriod: expected a duration such as 30s or 2m, but got true',
+    (kubectl) => kubectl.delete('deploy/web', { gracePeriod: true as never }),
+  ],
   ['"a=b" is not a valid key', (kubectl) => kubectl.annotate('deploy/web', { 'a=b': 'c' })],
   ['"replicas" is NaN', (kubectl) => kubectl.patch('deploy/web', { spec: { replicas: NaN } })],
   ['"replicas" is undefined', (kubectl) => kubectl.patch('deploy/web', { spec: { replicas: undefined } })],

@@ -25,7 +25,7 @@ const listRows = (filter: SequenceDiagramFilter): string[] =>
   )
 
 test('a Deployment of three replicas is drawn as its changes, with the replicas folded', () => {
-  expect(listRows({ object, toMs: faultMs - 1 })).toMatchInlineSnapshot(`
+  expect(listRows({ object, until: faultMs - 1 })).toMatchInlineSnapshot(`
     [
       "command: kubectl apply Deployment/web",
       "kubectl: create Deployment web replicas: 3",
@@ -53,7 +53,7 @@ test('a Deployment of three replicas is drawn as its changes, with the replicas 
 })
 
 test('the diagram of an object starts at the fault behind its changes', () => {
-  expect(listRows({ object, fromMs: faultMs })).toMatchInlineSnapshot(`
+  expect(listRows({ object, since: faultMs })).toMatchInlineSnapshot(`
     [
       "fault: node-2 lost power",
       "wait: 53s later",
@@ -102,8 +102,8 @@ test('a partition from all hosts is one row', () => {
 })
 
 test('taints from startup are omitted, and those after a fault are drawn', () => {
-  expect(listRows({ toMs: faultMs - 1 }).join()).not.toContain('taint')
-  expect(listRows({ fromMs: faultMs }).join()).toContain('add taint')
+  expect(listRows({ until: faultMs - 1 }).join()).not.toContain('taint')
+  expect(listRows({ since: faultMs }).join()).toContain('add taint')
 })
 
 test('messages are drawn on request', () => {
@@ -114,7 +114,7 @@ test('faults are drawn among messages', () => {
   const filter = { messages: true, actors: ['node-lifecycle-controller'] }
   expect(listRows(filter)).toContain('fault: node-2 lost power')
   expect(listRows({ object, messages: true })).toContain('fault: node-2 lost power')
-  expect(listRows({ ...filter, toMs: faultMs - 1 }).join()).not.toContain('fault: ')
+  expect(listRows({ ...filter, until: faultMs - 1 }).join()).not.toContain('fault: ')
 })
 
 test('an empty diagram is blamed only on the filters that were given', () => {

@@ -136,9 +136,7 @@ export default (): void => {
     test('may make the pod wait for up to 15 minutes without blocking the loop', () => {
       const permits = (overrides: object) =>
         getBindingCycleInput(scheduleWithPermit().on(permitResponse('wait', overrides))).permits
-      expect(permits({ timeoutMs: 5_000 })).toEqual([
-        { plugin: 'gang', timeoutMs: 5_000, until: START_TIME_MS + 5_000 },
-      ])
+      expect(permits({ timeout: '5s' })).toEqual([{ plugin: 'gang', timeoutMs: 5_000, until: START_TIME_MS + 5_000 }])
       expect(permits({})).toEqual([{ plugin: 'gang', timeoutMs: 900_000, until: START_TIME_MS + 900_000 }])
       expect(getLoopState(scheduleWithPermit().on(permitResponse('wait')))).toBe('loop.idle')
     })

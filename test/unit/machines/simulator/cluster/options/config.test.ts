@@ -68,9 +68,9 @@ const CONFIG: OrreryConfig = {
   ],
   schedulerRate: { perSecond: 1, burst: 1 },
   latencies: {
-    loopback: { base: '1ms', jitter: '1ms' },
-    lan: { base: '1ms', jitter: '1ms' },
-    pairs: { 'node-1>cp-1': { base: '1ms', jitter: '1ms' } },
+    loopback: { base: 1, jitter: 1 },
+    lan: { base: 1, jitter: 1 },
+    pairs: { 'node-1>cp-1': { base: 1, jitter: 1 } },
     processingFactor: 1,
   },
   objects: [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'a' } }],
@@ -87,7 +87,7 @@ const CONFIG: OrreryConfig = {
 }
 
 /** The numbers that may have a fraction. */
-const AMOUNT = /(Ms|Bytes|Millis|Factor|perSecond)$/
+const AMOUNT = /(Ms|Bytes|Millis|Time|epoch|base|jitter|Factor|perSecond)$/
 /** The strings that may be any text. */
 const FREE_TEXT =
   /(image|command|entrypoint.0|text|machine|apiVersion|kind|metadata.name|object|cause|reason|Columns.0.name|jsonPath)$/

@@ -140,23 +140,26 @@ test.for<[string, (simulation: Simulation) => unknown]>([
   ['sleeps', poll(0)],
   ['never yields', spin],
   ['never yields after an await', () => sleep(1).then(spin)],
-])('a loop that waits for a later Date and %s ends after timeoutMs', async ([, action]) => {
-  await expect(runAction(action, { timeoutMs: 20 })).rejects.toThrow(
+])('a loop that waits for a later Date and %s ends after realTimeout', async ([, action]) => {
+  await expect(runAction(action, { realTimeout: 20 })).rejects.toThrow(
     'over 20 ms of real time. Date is the virtual clock',
   )
 })
 
-test('a loop may poll Date for longer than timeoutMs if it advances the clock', async () => {
-  expect((await runAction(poll(1), { timeoutMs: 20 })).status).toBe('passed')
+test('a loop may poll Date for longer than realTimeout if it advances the clock', async () => {
+  expect((await runAction(poll(1), { realTimeout: 20 })).status).toBe('passed')
 })
 
-test.concurrent.for([undefined, 0])('a slow function may log many timestamps (timeoutMs: %s)', async (timeoutMs) => {
-  const log: number[] = []
-  const work = async () => {
-    while (log.push(Date.now()) < 22) await sleep(155)
-  }
-  assert.equal((await runAction(work, { timeoutMs })).status, 'passed')
-})
+test.concurrent.for([undefined, 0])(
+  'a slow function may log many timestamps (realTimeout: %s)',
+  async (realTimeout) => {
+    const log: number[] = []
+    const work = async () => {
+      while (log.push(Date.now()) < 22) await sleep(155)
+    }
+    assert.equal((await runAction(work, { realTimeout })).status, 'passed')
+  },
+)
 
 test('without AsyncLocalStorage, only a read after an await is refused', async () => {
   vi.spyOn(process, 'getBuiltinModule').mockReturnValue(undefined)

@@ -1,4 +1,4 @@
-/** Tests the `idleForMs` of each built-in poll: how long its ticks may be skipped. */
+/** Tests the `idleFor` of each built-in poll: how long its ticks may be skipped. */
 import { describe, expect, test } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
 import { leaderElectorMachine } from '#client/leader-election/leader-elector'
@@ -18,7 +18,8 @@ const NOW_MS = 1_000_000
 /** @param context The fields that the delay's declaration reads. */
 function computeIdleForMs(machine: AnyStateMachine, delay: string, context: object): number | undefined {
   const [, declaration] = [...getDeclaredDelays(machine)].find(([key]) => key.includes(delay)) ?? []
-  return declaration?.class === 'periodic' ? declaration.idleForMs?.(context, NOW_MS, 0) : undefined
+  const idleFor = declaration?.class === 'periodic' ? declaration.idleForMs : undefined
+  return typeof idleFor === 'function' ? idleFor(context, NOW_MS, 0) : idleFor
 }
 
 test.for([
