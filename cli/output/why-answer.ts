@@ -55,6 +55,6 @@ function listMessages(run: RecordedRun, target: string): MessagesAnswer {
   const [resource, namespace = ''] = isActor ? [] : resolveObjectKey(trace, target).split('/')
   if (resource !== 'pods') return { chain }
   const attempts = recorder.attempts.filter(({ explanation }) => explanation.pod === `${namespace}/${name}`)
-  if (attempts.length > 0 || !run.cluster.exists('pod', name, namespace)) return { chain, attempts }
+  if (attempts.length > 0 || !run.cluster.exists('pod', name, { namespace })) return { chain, attempts }
   return { chain, attempts, prediction: run.cluster.explain(`${namespace}/pod/${name}`) }
 }

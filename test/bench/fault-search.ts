@@ -28,7 +28,7 @@ const websiteStarts = scenario('a Website starts', { nodes: 1, controllers: [con
     metadata: { name: 'blog' },
     spec: { image: 'nginx', replicas: 1 },
   })
-  eventually('it is ready', (c) => c.object<Website>('websites', 'blog')?.status?.ready)
+  eventually('it is ready', (c) => c.get<Website>('websites', 'blog')?.status?.ready)
 })
 
 /** Cycles through the single faults. Returns milliseconds of CPU time over all threads, which is the time on one core. */

@@ -35,7 +35,7 @@ const isGenerationObserved = ({ metadata, status }: Deployment): boolean =>
 
 const describeReplicaSets = (cluster: Cluster): string[] =>
   cluster
-    .get<ReplicaSet>('replicasets', 'default')
+    .get<ReplicaSet>('replicasets', { namespace: 'default' })
     .filter(({ spec, status }) => spec.replicas || status?.replicas)
     .map(
       ({ spec, status }) =>
@@ -47,7 +47,7 @@ const describeReplicaSets = (cluster: Cluster): string[] =>
 const hasReplicaSets =
   (...expected: string[]) =>
   (cluster: Cluster): boolean =>
-    cluster.get<Deployment>('deployments', 'default').every(isGenerationObserved) &&
+    cluster.get<Deployment>('deployments', { namespace: 'default' }).every(isGenerationObserved) &&
     describeReplicaSets(cluster).join() === expected.join()
 
 export const rolloutModel: Omit<ModelTest<typeof machine, Cluster>, 'setup'> = {

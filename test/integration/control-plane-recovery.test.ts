@@ -31,7 +31,7 @@ function measureSeconds(cluster: ReturnType<typeof start>, isDone: () => boolean
 
 test.each(SEEDS)('a kubelet hears of a deletion at the retransmission after a partition (seed %i)', (seed) => {
   const cluster = start('StatefulSet', { seed })
-  const getUid = () => cluster.object('pods', 'app-0')?.metadata.uid
+  const getUid = () => cluster.get('pods', 'app-0')?.metadata.uid
   const uid = getUid()
   cluster.faults.inject({ kind: 'partition', from: 'node-2', duration: '20s' })
   cluster.run('5s')

@@ -15,12 +15,12 @@ test('a DaemonSet counts both pods as available although its third is refused', 
         command: [sleep, 1d], readinessProbe: {exec: {command: [cat, /tmp/ok]}, periodSeconds: 2}}]}}}}`)
   cluster.run('3m')
   // The queue keeps only the timer of the first pod, so the second depends on the timer of a failing sync.
-  for (const { metadata } of cluster.get('pods', 'default')) {
+  for (const { metadata } of cluster.get('pods', { namespace: 'default' })) {
     cluster.exec(metadata.name, 'touch /tmp/ok')
     cluster.run('10s')
   }
   cluster.run('35s')
-  expect(cluster.get<DaemonSet>('daemonsets', 'default')[0]?.status?.numberAvailable).toBe(2)
+  expect(cluster.get<DaemonSet>('daemonsets', { namespace: 'default' })[0]?.status?.numberAvailable).toBe(2)
 })
 
 test('a quota is counted within its resync period after a long outage', () => {
@@ -28,7 +28,7 @@ test('a quota is counted within its resync period after a long outage', () => {
   cluster.faults.inject({ kind: 'fail-request', resource: 'resourcequotas', subresource: 'status', duration: '12m' })
   cluster.kubectl('create quota two --hard=pods=2')
   cluster.run('17m')
-  expect(cluster.get('resourcequotas', 'default')).toMatchObject([{ status: { used: { pods: '0' } } }])
+  expect(cluster.get('resourcequotas', { namespace: 'default' })).toMatchObject([{ status: { used: { pods: '0' } } }])
 })
 
 test('a claim is bound within the resync period after a long series of conflicts', () => {
@@ -46,5 +46,7 @@ test('a claim is bound within the resync period after a long series of conflicts
   cluster.apply(`{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data},
     spec: {${common}, resources: {requests: {storage: 1Gi}}}}`)
   cluster.run('4m31s')
-  expect(cluster.get('persistentvolumeclaims', 'default')).toMatchObject([{ status: { phase: 'Bound' } }])
+  expect(cluster.get('persistentvolumeclaims', { namespace: 'default' })).toMatchObject([
+    { status: { phase: 'Bound' } },
+  ])
 })

@@ -38,10 +38,10 @@ test.each([
   cluster.run('200s')
   cluster.kubectl('delete quota one')
   cluster.run('2s')
-  expect(cluster.get('pods', 'default')).toHaveLength(1)
+  expect(cluster.get('pods', { namespace: 'default' })).toHaveLength(1)
   cluster.kubectl('annotate pods --all touched=yes')
   cluster.run('2s')
-  expect(cluster.get('pods', 'default')).toHaveLength(2)
+  expect(cluster.get('pods', { namespace: 'default' })).toHaveLength(2)
 })
 
 test('a recreated StatefulSet ignores the removal of the old pod, and waits for its backoff', () => {
@@ -64,7 +64,7 @@ test('a pod gets its ephemeral claim as soon as a foreign claim with that name i
   cluster.run('100s')
   cluster.kubectl('delete pvc db-0-my-data --wait=false')
   cluster.run('2s')
-  expect(cluster.object('persistentvolumeclaims', 'db-0-my-data')?.metadata.ownerReferences).toMatchObject([
+  expect(cluster.get('persistentvolumeclaims', 'db-0-my-data')?.metadata.ownerReferences).toMatchObject([
     { name: 'db-0' },
   ])
 })
@@ -79,7 +79,7 @@ function createBudgetOverCustomOwner(kind: string, version: string) {
       {name: v1beta1, storage: false, ${served}}]}}`)
   cluster.run('35s')
   cluster.apply(`{apiVersion: example.com/v1, kind: ${kind}, metadata: {name: db}, spec: {replicas: 2}}`)
-  const owner = cluster.object(`${kind.toLowerCase()}s.example.com`, 'db') as ApiObject
+  const owner = cluster.get(`${kind.toLowerCase()}s.example.com`, 'db') as ApiObject
   const reference = JSON.stringify(newControllerRef({ ...owner, apiVersion: `example.com/${version}` }))
   for (const n of [1, 2])
     cluster.apply(`{apiVersion: v1, kind: Pod, metadata: {name: db-${n}, ownerReferences: [${reference}]},
@@ -101,7 +101,7 @@ test.each([
   ['Fleet', 'v1', 'fleets.example.com does not implement the scale subresource'],
   ['Database', 'v2', 'no matches for kind "Database" in version "example.com/v2"'],
 ])('a budget over a %s %s allows no disruption', (kind, version, message) => {
-  expect(createBudgetOverCustomOwner(kind, version).object('poddisruptionbudgets.policy', 'db')).toMatchObject({
+  expect(createBudgetOverCustomOwner(kind, version).get('poddisruptionbudgets.policy', 'db')).toMatchObject({
     status: { disruptionsAllowed: 0, conditions: [{ reason: 'SyncFailed', message }] },
   })
 })
@@ -109,7 +109,7 @@ test.each([
 test.each(['background', 'foreground'])('kinds of configuration are collected in the %s', (cascade) => {
   const cluster = base.fork()
   cluster.apply('{apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, metadata: {name: owner}, value: 1}')
-  const owner = newControllerRef(cluster.object('priorityclasses.scheduling.k8s.io', 'owner') as ApiObject)
+  const owner = newControllerRef(cluster.get('priorityclasses.scheduling.k8s.io', 'owner') as ApiObject)
   cluster.apply(`{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration,
     metadata: {name: guard, ownerReferences: [${JSON.stringify(owner)}]}}`)
   cluster.run('2s')
@@ -129,7 +129,7 @@ test.each([
     spec: {nodeName: node-1, restartPolicy: Never, containers: [{name: main, image: busybox, command: [sh, -c, ${script}]}]}}`)
   cluster.run('30s')
   let last: Pod | undefined
-  cluster.watch$('pods', 'default').subscribe(({ object }) => {
+  cluster.watch$('pods', { namespace: 'default' }).subscribe(({ object }) => {
     last = object as Pod
   })
   if (state === 'terminating') cluster.kubectl('delete pod app --wait=false')
@@ -139,8 +139,8 @@ test.each([
 
 test('identical owner references are merged, and different controllers are refused', () => {
   const cluster = base.fork()
-  const owner = newControllerRef(cluster.object('serviceaccounts', 'default') as ApiObject)
-  const expectOneOwner = () => expect(cluster.object('configmaps', 'owned')?.metadata.ownerReferences).toEqual([owner])
+  const owner = newControllerRef(cluster.get('serviceaccounts', 'default') as ApiObject)
+  const expectOneOwner = () => expect(cluster.get('configmaps', 'owned')?.metadata.ownerReferences).toEqual([owner])
   const patch = (...ownerReferences: object[]) =>
     cluster.kubectl.patch('configmap/owned', { metadata: { ownerReferences } }, { type: 'merge' })
   cluster.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'owned', ownerReferences: [owner, owner] } })

@@ -65,7 +65,7 @@ const pods = (cluster: Cluster) => cluster.get('pods') as readonly Pod[]
 const attachedNodes = (cluster: Cluster) =>
   (cluster.get(VOLUME_ATTACHMENTS) as readonly VolumeAttachment[]).map(({ spec }) => spec.nodeName)
 const claimStatus = (cluster: Cluster) =>
-  (cluster.object('persistentvolumeclaims', 'data') as PersistentVolumeClaim).status
+  (cluster.get('persistentvolumeclaims', 'data') as PersistentVolumeClaim).status
 
 function waitForReport(cluster: Cluster, name: string) {
   const exit = () => cluster.pod(name).object?.status?.containerStatuses?.[0]?.state?.terminated

@@ -39,7 +39,7 @@ test.each([
   const recordDeletions = () => {
     for (let second = 0; second < 15; second++) {
       cluster.run('1s')
-      const terminating = cluster.get<Pod>('pods', 'default').filter(isTerminating)
+      const terminating = cluster.get<Pod>('pods', { namespace: 'default' }).filter(isTerminating)
       const ordinals = terminating.map(({ metadata }) => metadata.name.slice(-1))
       if (ordinals.some((ordinal) => !deleted.has(ordinal))) steps.push(ordinals.join('+'))
       for (const ordinal of ordinals) deleted.add(ordinal)
@@ -58,7 +58,7 @@ test.each([
 
 test('a Job replaces one of two pods after 10 s, although its status is refused until then', () => {
   const cluster = base.fork()
-  const listPods = () => cluster.get<Pod>('pods', 'default').filter((pod) => !isTerminating(pod))
+  const listPods = () => cluster.get<Pod>('pods', { namespace: 'default' }).filter((pod) => !isTerminating(pod))
   cluster.apply(formatJob('parallelism: 2'))
   cluster.run('15s')
   cluster.kubectl(`delete pod ${listPods()[0]?.metadata.name} --wait=false`)
@@ -71,7 +71,7 @@ test('a Job replaces one of two pods after 10 s, although its status is refused 
 
 test('a Job whose pods are refused fails at its deadline, and not at its next retry', () => {
   const cluster = base.fork()
-  const getReason = () => cluster.get<Job>('jobs', 'default')[0]?.status?.conditions?.[0]?.reason
+  const getReason = () => cluster.get<Job>('jobs', { namespace: 'default' })[0]?.status?.conditions?.[0]?.reason
   cluster.kubectl('create quota none --hard=pods=0')
   cluster.run('2s')
   cluster.apply(formatJob('activeDeadlineSeconds: 20'))
@@ -85,7 +85,7 @@ test('a finished pod stays an unready endpoint until its Service is synced again
   const cluster = base.fork()
   const listEndpoints = () =>
     cluster
-      .get<EndpointSlice>('endpointslices', 'default')
+      .get<EndpointSlice>('endpointslices', { namespace: 'default' })
       .flatMap(({ endpoints }) => endpoints ?? [])
       .filter(({ targetRef }) => targetRef?.name === 'p')
   cluster.kubectl('run p --image=busybox:1.36 --restart=Never -- sleep 10')

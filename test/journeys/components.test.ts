@@ -11,7 +11,7 @@ serving.waitForReady()
 const canFetch = (cluster: Cluster, host: string | undefined): boolean =>
   cluster.exec('client', `wget -q -T 2 -O - http://${host}`).exitCode === 0
 
-const getServiceIp = (cluster: Cluster, name: string) => cluster.object('services', name)?.spec?.clusterIP
+const getServiceIp = (cluster: Cluster, name: string) => cluster.get('services', name)?.spec?.clusterIP
 
 const getWebPod = (cluster: Cluster, node: string) =>
   cluster.deployment('web').pods.find(({ spec }) => spec.nodeName === node) ?? expect.fail(`${node} has no pod of web`)
@@ -52,7 +52,7 @@ test('kube-scheduler leaves a pod pending until a node can take it', () => {
   expect(cluster.events('pod/db').map(({ reason }) => reason)).toEqual(['FailedScheduling'])
   cluster.kubectl('label node node-2 disk=ssd')
   cluster.run('15s')
-  expect(cluster.object('pods', 'db')?.spec.nodeName).toBe('node-2')
+  expect(cluster.get('pods', 'db')?.spec.nodeName).toBe('node-2')
 })
 
 test('kube-controller-manager replaces a deleted pod, but only while it runs', () => {
@@ -70,7 +70,7 @@ test('the kubelet restarts a container that has crashed', () => {
   const cluster = serving.fork()
   cluster.faults.crash('pod/client')
   cluster.run('20s')
-  expect(cluster.object('pods', 'client')?.status?.containerStatuses).toMatchObject([{ restartCount: 1, ready: true }])
+  expect(cluster.get('pods', 'client')?.status?.containerStatuses).toMatchObject([{ restartCount: 1, ready: true }])
 })
 
 test('containerd runs a command, and reports its output and exit code', () => {
@@ -78,7 +78,7 @@ test('containerd runs a command, and reports its output and exit code', () => {
   cluster.kubectl(`run once --image=busybox --restart=Never -- sh -c 'echo hello; exit 3'`)
   cluster.run('20s')
   expect(cluster.logs('once')).toBe('hello\n')
-  expect(cluster.object('pods', 'once')?.status?.containerStatuses?.[0]?.state?.terminated?.exitCode).toBe(3)
+  expect(cluster.get('pods', 'once')?.status?.containerStatuses?.[0]?.state?.terminated?.exitCode).toBe(3)
 })
 
 test('kube-proxy makes a new Service reachable, but only while it runs', () => {
@@ -116,7 +116,7 @@ test('CoreDNS resolves the name of a Service, and no misspelled one', () => {
 test('cloud-controller-manager gives a Service a load balancer', () => {
   const cluster = createCluster({ nodes: 1, cloud: 'aws' })
   cluster.kubectl('create service loadbalancer web --tcp=80')
-  const getHostname = () => cluster.object('services', 'web')?.status?.loadBalancer?.ingress?.[0]?.hostname
+  const getHostname = () => cluster.get('services', 'web')?.status?.loadBalancer?.ingress?.[0]?.hostname
   cluster.runUntil(() => getHostname() !== undefined)
   expect(getHostname()).toMatch(/\.amazonaws\.com$/)
 })

@@ -132,14 +132,14 @@ export const createNodeHeartbeatReactor =
     const clock = cluster.system.clock('cp-1')
     return names.flatMap((name) => [
       ...renewLease(cluster, name, clock),
-      ...reportNodeStatus(cluster.object<Node>('nodes', name), clock),
+      ...reportNodeStatus(cluster.get<Node>('nodes', name), clock),
     ])
   }
 
 type ReactorCluster = Parameters<Reactor>[0]
 function renewLease(cluster: ReactorCluster, name: string, clock: number): readonly ApiRequest[] {
   const target = { resource: 'leases.coordination.k8s.io', namespace: 'kube-node-lease', name }
-  const existing = cluster.object<Lease>('leases', name, 'kube-node-lease')
+  const existing = cluster.get<Lease>('leases', name, { namespace: 'kube-node-lease' })
   const renewTime = formatRfc3339Micro(clock - (clock % 10_000))
   if (existing?.spec?.renewTime === renewTime) return []
   const spec = { holderIdentity: name, leaseDurationSeconds: 40, renewTime }

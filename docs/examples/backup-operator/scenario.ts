@@ -2,5 +2,5 @@ import { scenario } from 'kube-orrery'
 
 export default scenario('a backup starts one Job', { nodes: 1 }, ({ apply, runUntil }) => {
   apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'backup-db' } })
-  runUntil((c) => c.object('configmaps', 'backup-db')?.data?.['started'] === 'true')
+  runUntil((c) => c.get('configmaps', 'backup-db')?.data?.['started'] === 'true')
 })

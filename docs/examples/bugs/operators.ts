@@ -20,8 +20,8 @@ const claim = (name: string) =>
     metadata: { name },
     spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
   }) as const
-const countSecrets = (cluster: Cluster) => cluster.get('secrets', 'default').length
-const hasClaim = (cluster: Cluster) => cluster.object('persistentvolumeclaims', 'db') !== undefined
+const countSecrets = (cluster: Cluster) => cluster.get('secrets', { namespace: 'default' }).length
+const hasClaim = (cluster: Cluster) => cluster.get('persistentvolumeclaims', 'db') !== undefined
 
 export const createProvisioner = (variant: Variant) =>
   defineController<Database>({
@@ -132,7 +132,7 @@ function deleteOnScaleDown(variant: Variant): Scenario {
     }
     always(
       'the new claim is kept',
-      (c) => hasClaim(c) && !c.object('persistentvolumeclaims', 'db')?.metadata.deletionTimestamp,
+      (c) => hasClaim(c) && !c.get('persistentvolumeclaims', 'db')?.metadata.deletionTimestamp,
     )
   })
 }

@@ -47,7 +47,7 @@ export function listRoutes(cluster: Cluster) {
 
 /** In a simulated cloud, the ingress controller gets its address a while after it has started. */
 function isLoadBalancerPending(cluster: Cluster): boolean {
-  const services = cluster.get('services', 'ingress-nginx')
+  const services = cluster.get('services', { namespace: 'ingress-nginx' })
   return services.some(({ spec, status }) => spec.type === 'LoadBalancer' && !status?.loadBalancer?.ingress)
 }
 

@@ -52,7 +52,7 @@ export const machine = createMachine({
 const NAME = 'settings'
 const CONFIG_MAP = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: NAME } }
 
-const readMetadata = (c: Cluster) => c.object('configmaps', NAME)?.metadata
+const readMetadata = (c: Cluster) => c.get('configmaps', NAME)?.metadata
 const listFinalizers = (c: Cluster) => readMetadata(c)?.finalizers ?? []
 const isTerminating = (c: Cluster) => readMetadata(c)?.deletionTimestamp !== undefined
 
@@ -62,7 +62,7 @@ type Verb = 'create' | 'update' | 'delete'
 function sendOnce(c: Cluster, verb: Verb, body: object | undefined, options: object) {
   let status: string
   const events: string[] = []
-  const watch = c.watch$('configmaps', 'default').subscribe(({ type, object }) => {
+  const watch = c.watch$('configmaps', { namespace: 'default' }).subscribe(({ type, object }) => {
     if (object.metadata.name === NAME) events.push(type)
   })
   // A new watch begins with an ADDED for each object that exists.

@@ -37,7 +37,7 @@ export const machine = createMachine({
 const EXCLUDE = 'node.kubernetes.io/exclude-from-external-load-balancers'
 const SHUTDOWN = 'node.cloudprovider.kubernetes.io/shutdown'
 
-const readService = (c: Cluster) => c.object('services', 'web')
+const readService = (c: Cluster) => c.get('services', 'web')
 const readAddress = (c: Cluster) => readService(c)?.status?.loadBalancer?.ingress?.[0]?.ip
 const readPort = (c: Cluster) => readService(c)?.spec?.ports?.[0]?.port ?? 0
 const hasFinalizer = (c: Cluster) => readService(c)?.metadata.finalizers?.length === 1

@@ -55,7 +55,8 @@ spec:
       containers:
         - { name: agent, image: '${OLD_IMAGE}', readinessProbe: { tcpSocket: { port: 80 }, initialDelaySeconds: 2 } }`
 
-const listPods = (c: Cluster) => c.get('pods', 'default').filter(({ metadata }) => !metadata.deletionTimestamp)
+const listPods = (c: Cluster) =>
+  c.get('pods', { namespace: 'default' }).filter(({ metadata }) => !metadata.deletionTimestamp)
 const listReadyPods = (c: Cluster) => listPods(c).filter(isReady)
 const countServedNodes = (c: Cluster) => new Set(listReadyPods(c).map(({ spec }) => spec.nodeName)).size
 const findPod = (c: Cluster) => listPods(c).find(({ spec }) => spec.nodeName === NODE)

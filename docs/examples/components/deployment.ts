@@ -57,8 +57,8 @@ const deploy =
   }
 
 const readDeployment = (c: Cluster) => c.deployment('web').object
-const listPods = (c: Cluster) => c.get('pods', 'default')
-const listReplicaSets = (c: Cluster) => c.get('replicasets', 'default')
+const listPods = (c: Cluster) => c.get('pods', { namespace: 'default' })
+const listReplicaSets = (c: Cluster) => c.get('replicasets', { namespace: 'default' })
 const usesRecreate = (c: Cluster) => readDeployment(c)?.spec.strategy?.type === 'Recreate'
 
 /** Returns a condition on the reason of Progressing, and on each ReplicaSet's revision and ready and desired pods. */

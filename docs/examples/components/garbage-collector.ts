@@ -42,7 +42,7 @@ const create = (c: Cluster, name: string, metadata: object = {}) =>
   c.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, labels: { test: 'ownership' }, ...metadata } })
 
 function referTo(c: Cluster, name: string, fields: object = { blockOwnerDeletion: true }) {
-  const uid = c.object('configmaps', name)?.metadata.uid
+  const uid = c.get('configmaps', name)?.metadata.uid
   return { apiVersion: 'v1', kind: 'ConfigMap', name, uid, ...fields }
 }
 
@@ -63,7 +63,9 @@ function tryReferences(c: Cluster, ...references: object[]): string {
 
 /** Returns a condition on all objects that exist. Each is either `terminating`, or has the listed owners. */
 const has = (expected: Record<string, string[] | 'terminating'>) => (c: Cluster) => {
-  const objects = c.get('configmaps', 'default').filter(({ metadata }) => metadata.labels?.test === 'ownership')
+  const objects = c
+    .get('configmaps', { namespace: 'default' })
+    .filter(({ metadata }) => metadata.labels?.test === 'ownership')
   return (
     objects.length === Object.keys(expected).length &&
     objects.every(({ metadata }) => {

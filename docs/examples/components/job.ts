@@ -61,7 +61,9 @@ spec:
         - { name: last, image: 'busybox:1.37', command: ${COMMAND} }`
 
 const listUnfinishedPods = (c: Cluster) =>
-  c.get('pods', 'default').filter(({ status }) => status?.phase !== 'Succeeded' && status?.phase !== 'Failed')
+  c
+    .get('pods', { namespace: 'default' })
+    .filter(({ status }) => status?.phase !== 'Succeeded' && status?.phase !== 'Failed')
 
 /** Makes the two containers of a running pod exit with these codes, and returns the pod's name. */
 function exitPod(c: Cluster, first: number, last: number): string {

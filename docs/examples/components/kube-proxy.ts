@@ -85,11 +85,11 @@ function send(c: Cluster, url: string, from: 'node/node-1' | 'outside'): string 
   }
   return [...pods].sort().join(', ')
 }
-const request = (c: Cluster) => send(c, `http://${c.object('services', 'web')?.spec?.clusterIP}`, 'node/node-1')
+const request = (c: Cluster) => send(c, `http://${c.get('services', 'web')?.spec?.clusterIP}`, 'node/node-1')
 const requestNodePort = (c: Cluster) => send(c, 'http://node-1:30080', 'outside')
 const isServedBy = (c: Cluster, pods: string) => request(c) === pods && requestNodePort(c) === pods
 function healthCheck(c: Cluster) {
-  const port = c.object('services', 'web')?.spec?.healthCheckNodePort
+  const port = c.get('services', 'web')?.spec?.healthCheckNodePort
   return c.request(`http://node-1:${port}`, { from: 'outside' }).status
 }
 

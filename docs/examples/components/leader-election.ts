@@ -35,7 +35,7 @@ export const machine = createMachine({
 const FIRST = 'kube-scheduler/cp-1'
 const SECOND = 'kube-scheduler/cp-2'
 
-const readLease = (c: Cluster) => c.object('leases', 'kube-scheduler', 'kube-system')?.spec ?? {}
+const readLease = (c: Cluster) => c.get('leases', 'kube-scheduler', { namespace: 'kube-system' })?.spec ?? {}
 const readAgeMs = (c: Cluster) => c.options.epoch + c.now - Date.parse(readLease(c).renewTime ?? '')
 
 /** Returns a condition: a process on the host holds the Lease, and renews it on time. */

@@ -142,7 +142,7 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
   },
   assertions: {
     taintedUnreachable(c) {
-      const renewedAt = c.object('leases', 'node-1', 'kube-node-lease')?.spec?.renewTime ?? ''
+      const renewedAt = c.get('leases', 'node-1', { namespace: 'kube-node-lease' })?.spec?.renewTime ?? ''
       const seconds = (Date.parse(readReady(c)?.lastTransitionTime ?? '') - Date.parse(renewedAt)) / 1000
       // The controller looks every five seconds, both for a renewal and for its absence.
       assert.ok(seconds >= 49 && seconds <= 60, `the node became Unknown ${seconds}s after its last heartbeat`)

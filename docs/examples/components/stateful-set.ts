@@ -63,8 +63,8 @@ spec:
     - metadata: { name: data }
       spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Mi } } }`
 
-const listPods = (c: Cluster) => c.get('pods', 'default')
-const listClaims = (c: Cluster) => c.get('persistentvolumeclaims', 'default')
+const listPods = (c: Cluster) => c.get('pods', { namespace: 'default' })
+const listClaims = (c: Cluster) => c.get('persistentvolumeclaims', { namespace: 'default' })
 const isServing = (pod: Pod) => isReady(pod) && !pod.metadata.deletionTimestamp
 const isSettled = (c: Cluster) => c.statefulSet('db').rolledOut && listPods(c).every(isServing)
 const patch = (spec: object) => (c: Cluster) => c.kubectl.patch('statefulset/db', { spec })
@@ -75,7 +75,7 @@ const DELETE_CLAIMS = { persistentVolumeClaimRetentionPolicy: { whenScaled: 'Del
 /** Returns an action that makes a change, and answers with the pods that come and go until the set has settled. */
 const recordOrder = (change: (c: Cluster) => unknown) => (c: Cluster) => {
   const order: string[] = []
-  const watch = c.watch$('pods', 'default').subscribe(({ type, object }) => {
+  const watch = c.watch$('pods', { namespace: 'default' }).subscribe(({ type, object }) => {
     if (type === 'ADDED') order.push(`add ${object.metadata.name}`)
     if (type === 'DELETED') order.push(`remove ${object.metadata.name}`)
   })
@@ -89,7 +89,7 @@ const recordOrder = (change: (c: Cluster) => unknown) => (c: Cluster) => {
 
 /** Whether a pod has the version, and the host name and the claim of its ordinal. */
 function isReplica(c: Cluster, ordinal: number, version: string): boolean {
-  const pod = c.object('pods', `db-${ordinal}`)
+  const pod = c.get('pods', `db-${ordinal}`)
   const claim = pod?.spec.volumes?.find(({ name }) => name === 'data')?.persistentVolumeClaim?.claimName
   return (
     pod?.spec.hostname === `db-${ordinal}` && claim === `data-db-${ordinal}` && pod.metadata.labels?.version === version

@@ -2,7 +2,7 @@ import { type Cluster, type CustomObject, scenario } from 'kube-orrery'
 
 const database = { apiVersion: 'example.com/v1', kind: 'Database', metadata: { name: 'db' } }
 const isReady = (cluster: Cluster) =>
-  cluster.object<CustomObject<unknown, { ready?: boolean }>>('databases', 'db')?.status?.ready === true
+  cluster.get<CustomObject<unknown, { ready?: boolean }>>('databases', 'db')?.status?.ready === true
 
 export default scenario(
   'a Database is created, deleted and recreated',
@@ -11,7 +11,7 @@ export default scenario(
     apply(database)
     runUntil(isReady)
     kubectl.delete('database/db')
-    runUntil((c) => !c.exists('configmaps', 'db.default', 'kube-public'))
+    runUntil((c) => !c.exists('configmaps', 'db.default', { namespace: 'kube-public' }))
     apply(database)
     runUntil(isReady)
   },

@@ -59,7 +59,7 @@ export const memoryLeak = recipe('a memory leak stays in its container', ({ faul
 
 export const cpuSpike = recipe('the autoscaler reacts to CPU load', ({ faults, eventually }) => {
   faults.inject({ kind: 'consume-cpu', pods: 'deployment/web', count: 'all', quantity: '500m' })
-  const getStatus = (c: Cluster) => c.object<HorizontalPodAutoscaler>('hpa', 'web')?.status
+  const getStatus = (c: Cluster) => c.get<HorizontalPodAutoscaler>('hpa', 'web')?.status
   eventually('web has four replicas', (c) => getStatus(c)?.currentReplicas === 4, { within: '2m' })
 })
 

@@ -5,7 +5,7 @@ export default scenario(
   { nodes: 1, controlPlanes: 3 },
   ({ cluster, faults, apply, run, runUntil, assert }) => {
     const getLeader = () =>
-      cluster.object<Lease>('leases', 'kube-scheduler', 'kube-system')?.spec?.holderIdentity?.split('_')[0]
+      cluster.get<Lease>('leases', 'kube-scheduler', { namespace: 'kube-system' })?.spec?.holderIdentity?.split('_')[0]
     run('20s')
     cluster.note('Leader failover: of the replicas of the scheduler, only the holder of the Lease works.')
     run('2s')

@@ -9,7 +9,7 @@ export const createWebDisruptionBudget = (spec: { readonly maxUnavailable: numbe
 })
 
 export const getDisruptionsAllowed = (cluster: Cluster): number =>
-  cluster.object<PodDisruptionBudget>('poddisruptionbudgets.policy', 'web')?.status?.disruptionsAllowed ?? 0
+  cluster.get<PodDisruptionBudget>('poddisruptionbudgets.policy', 'web')?.status?.disruptionsAllowed ?? 0
 
 /**
  * Returns a condition that compares successive versions of the budget's status. Each evicted pod must have been added
@@ -21,7 +21,7 @@ export function createEvictionBudgetCheck(): (cluster: Cluster) => boolean {
   let previouslyDisrupted: readonly string[] = []
   let allowed = 0
   return (cluster) => {
-    const { status } = cluster.object<PodDisruptionBudget>('poddisruptionbudgets.policy', 'web') ?? {}
+    const { status } = cluster.get<PodDisruptionBudget>('poddisruptionbudgets.policy', 'web') ?? {}
     const newlyDisrupted = Object.keys(status?.disruptedPods ?? {}).filter(
       (name) => !previouslyDisrupted.includes(name),
     )

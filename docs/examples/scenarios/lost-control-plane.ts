@@ -41,10 +41,10 @@ export const controlPlaneLossScenario = scenario(
 
 /** Returns the host that holds the controller manager's leader Lease. */
 function getLeaderHost(cluster: Cluster): string {
-  const lease = cluster.object<ApiObject & { readonly spec?: { readonly holderIdentity?: string } }>(
+  const lease = cluster.get<ApiObject & { readonly spec?: { readonly holderIdentity?: string } }>(
     'leases',
     'kube-controller-manager',
-    'kube-system',
+    { namespace: 'kube-system' },
   )
   return lease?.spec?.holderIdentity?.split('_')[0] ?? 'cp-1'
 }

@@ -34,7 +34,7 @@ export const etcdLeaderLossScenario = scenario(
     runUntil(() => listLeaders(cluster).some((member) => member !== leader), { within: '2m' })
     faults.powerOn(host)
     write(10)
-    eventually('every acknowledged write is stored', () => written.every((name) => cluster.object('cm', name)))
+    eventually('every acknowledged write is stored', () => written.every((name) => cluster.get('cm', name)))
     eventually('all etcd members are running', () =>
       MEMBERS.every((member) => /leader|follower/.test(cluster.state(member) ?? '')),
     )

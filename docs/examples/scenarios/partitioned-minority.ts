@@ -23,9 +23,7 @@ export const partitionedEtcdMinorityScenario = scenario(
       })),
     )
     runUntil((c) => c.deployment('web').available, { within: '10m' })
-    always('deleted ConfigMaps stay deleted', () =>
-      [...deleted].every((name) => cluster.object('cm', name) === undefined),
-    )
+    always('deleted ConfigMaps stay deleted', () => [...deleted].every((name) => cluster.get('cm', name) === undefined))
     sometimes(
       'the partitioned member lags behind',
       () => getEtcdRevision(cluster, PARTITIONED_HOST) < cluster.revision - 5,
@@ -49,7 +47,7 @@ export const partitionedEtcdMinorityScenario = scenario(
     run('30s')
     eventually('all deleted objects and their dependents are gone', () => {
       const isEmpty = cluster.get<Pod>('pods').length === 0 && cluster.get('replicasets').length === 0
-      return isEmpty && CONFIG_MAP_NAMES.every((name) => cluster.object('cm', name) === undefined)
+      return isEmpty && CONFIG_MAP_NAMES.every((name) => cluster.get('cm', name) === undefined)
     })
     eventually(
       'the partitioned member catches up',

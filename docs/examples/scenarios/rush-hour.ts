@@ -47,5 +47,5 @@ export const autoscalingScenario = scenario(
 
 const hasHpaConditionReason = (cluster: Cluster, reason: string): boolean =>
   cluster
-    .object<HorizontalPodAutoscaler>('hpa', 'web')
+    .get<HorizontalPodAutoscaler>('hpa', 'web')
     ?.status?.conditions?.some((condition) => condition.reason === reason) === true

@@ -36,7 +36,7 @@ export const shopDemoScenario = scenario(
 /** Returns an app's pods that are Running and not terminating. */
 const listRunningPods = (cluster: Cluster, app: string): readonly Pod[] =>
   cluster
-    .get<Pod>('pods', 'shop')
+    .get<Pod>('pods', { namespace: 'shop' })
     .filter((pod) => pod.metadata.labels?.['app'] === app)
     .filter((pod) => pod.status?.phase === 'Running' && pod.metadata.deletionTimestamp === undefined)
 

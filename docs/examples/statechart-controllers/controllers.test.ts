@@ -6,7 +6,8 @@ import { diskAgent } from './disk-agent.ts'
 import { type Database, databaseOperator, databaseResource } from './operator.ts'
 import { spreadScheduler } from './scheduler.ts'
 
-const listPodNodes = (cluster: Cluster) => cluster.get('pods', 'default').flatMap(({ spec }) => spec.nodeName ?? [])
+const listPodNodes = (cluster: Cluster) =>
+  cluster.get('pods', { namespace: 'default' }).flatMap(({ spec }) => spec.nodeName ?? [])
 
 const scheduling = scenario('the scheduler spreads pods', { nodes: 2 }, ({ cluster, apply, eventually }) => {
   cluster.spawn(spreadScheduler)
@@ -37,8 +38,8 @@ const provisioning = scenario(
     cluster.spawn(databaseOperator)
     for (const size of ['small', 'large']) {
       apply({ apiVersion: 'example.com/v1', kind: 'Database', metadata: { name: 'db' }, spec: { size } })
-      runUntil((c) => c.object<Database>('databases', 'db')?.status?.size === size)
-      runUntil((c) => c.exists('secrets', 'db') && c.object('configmaps', 'db')?.data?.['size'] === size)
+      runUntil((c) => c.get<Database>('databases', 'db')?.status?.size === size)
+      runUntil((c) => c.exists('secrets', 'db') && c.get('configmaps', 'db')?.data?.['size'] === size)
     }
     kubectl('delete secret db --wait=false')
     runUntil((c) => c.exists('secrets', 'db'))

@@ -63,7 +63,7 @@ function observe(cluster: Cluster) {
     cluster.run(SETTLE_TIME)
     const resources = ['configmaps', 'services', 'deployments', 'statefulsets', 'daemonsets', 'jobs']
     if (cluster.exists('crd', 'widgets.example.com')) resources.push('widgets.example.com')
-    const objects = resources.flatMap((resource) => cluster.get(resource, 'default'))
+    const objects = resources.flatMap((resource) => cluster.get(resource, { namespace: 'default' }))
     collectChanges()
     return {
       hasSucceeded,
@@ -71,7 +71,7 @@ function observe(cluster: Cluster) {
       isInstalling: stdout.includes('Installing it now'),
       logs: /\n*POD LOGS: .*/s.exec(stdout)?.[0],
       order: order.splice(0),
-      history: cluster.get('secrets', 'default').map(describeRevision),
+      history: cluster.get('secrets', { namespace: 'default' }).map(describeRevision),
       objects: objects.filter(({ metadata }) => !metadata.name.startsWith('kube')).map(describeObject),
     }
   }

@@ -16,7 +16,7 @@ const FILES = {
 import { appendFileSync } from 'node:fs'
 import { scenarioTest } from 'kube-orrery/vitest'
 
-const read = (c) => c.object('secrets', 'db').data.password
+const read = (c) => c.get('secrets', 'db').data.password
 for (const keep of [false, true])
   scenarioTest('keep=' + keep, { nodes: 1 }, (s) => {
     s.helm('install db ./chart --set keep=' + keep)

@@ -33,7 +33,7 @@ async function runController(controllerDelay: DelaySchedule, clusterDelay: Delay
     if (isFinished) return
     log.push(formatTraceRecord(record))
     // Events after the controller's last write depend on when this process receives the response.
-    isFinished = cluster.object('cm', 'herring')?.metadata.annotations?.['fleet/home'] === 'true'
+    isFinished = cluster.get('cm', 'herring')?.metadata.annotations?.['fleet/home'] === 'true'
   })
   const stallTimer = setInterval(() => blockEventLoop(clusterDelay(cluster.system.counts.count)), 10)
   const startedAt = cluster.now
@@ -44,7 +44,7 @@ async function runController(controllerDelay: DelaySchedule, clusterDelay: Delay
   )
   clearInterval(stallTimer)
   stopObserving()
-  const voyages = cluster.object('cm', 'herring')?.metadata.annotations?.['fleet/voyages']
+  const voyages = cluster.get('cm', 'herring')?.metadata.annotations?.['fleet/voyages']
   session.end()
   return { log, voyages, elapsedMs: cluster.now - startedAt }
 }

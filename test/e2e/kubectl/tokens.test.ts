@@ -139,7 +139,7 @@ test('the recording replays without the key', () => {
   const { cluster } = session
   const replayed = createCluster(cluster.options)
   replayRecording(replayed.system, JSON.parse(JSON.stringify(cluster.recording)))
-  expect(replayed.object('secrets', 'victim')).toMatchObject(cluster.object('secrets', 'victim') as object)
+  expect(replayed.get('secrets', 'victim')).toMatchObject(cluster.get('secrets', 'victim') as object)
 })
 
 test("a system:masters certificate from the simulation's public authority grants no access", async () => {

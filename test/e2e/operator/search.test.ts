@@ -26,9 +26,7 @@ const reader = createCluster({ apiOnly: true })
 reader.apply(CRD)
 const read = (...objects: readonly object[]) => ({ manifests: reader.read(objects as never) })
 const readWidget = (cluster: Cluster) =>
-  cluster.object('widgets', 'a') as
-    | { status?: { phase: string; outputs: string[] }; spec?: { port: string } }
-    | undefined
+  cluster.get('widgets', 'a') as { status?: { phase: string; outputs: string[] }; spec?: { port: string } } | undefined
 const isReady = (cluster: Cluster): boolean => readWidget(cluster)?.status?.phase === 'Ready'
 
 const [creation, deletion, recreation] = listLifecycleScenarios(read(CRD, WIDGET)) as [

@@ -24,7 +24,7 @@ for (const { request } of recording.steps) {
 }
 cluster.run('5s')
 
-const getStatus = (name: string) => (cluster.object(SIGNING_REQUESTS, name) as SigningRequest).status
+const getStatus = (name: string) => (cluster.get(SIGNING_REQUESTS, name) as SigningRequest).status
 const getNames = (objects: readonly ApiObject[]) => objects.map(({ metadata }) => metadata.name)
 const AUTHORITY_KEY_IDENTIFIER = '2.5.29.35'
 
@@ -54,8 +54,11 @@ test.each(Object.entries(recording.statuses))('the request %s gets the same stat
 })
 
 test('the same tokens sign cluster-info, and the same are deleted', () => {
-  expect(cluster.object('configmaps', 'cluster-info', 'kube-public')).toHaveProperty('data', recording.clusterInfo)
-  expect(getNames(cluster.get('secrets', 'kube-system'))).toEqual(recording.secrets)
+  expect(cluster.get('configmaps', 'cluster-info', { namespace: 'kube-public' })).toHaveProperty(
+    'data',
+    recording.clusterInfo,
+  )
+  expect(getNames(cluster.get('secrets', { namespace: 'kube-system' }))).toEqual(recording.secrets)
 })
 
 test('a restarted cleaner does not delete old requests at once', () => {

@@ -155,7 +155,7 @@ test('reports only the load balancer settings that are not modelled', () => {
 test('a change of type clears the address at once, and then deletes the load balancer', () => {
   const cluster = createCluster({ cloud: 'aws', nodes: 0 })
   cluster.apply(SERVICE)
-  const getService = () => cluster.object('services', 'web')
+  const getService = () => cluster.get('services', 'web')
   cluster.runUntil(() => getService()?.status?.loadBalancer?.ingress !== undefined)
   inject(cluster, 'fail-cloud-api', 'EnsureLoadBalancerDeleted')
   cluster.kubectl.patch('service/web', { spec: { type: 'ClusterIP' } })

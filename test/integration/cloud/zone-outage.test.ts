@@ -22,10 +22,10 @@ test.each(['aws', 'gcp', 'azure'] as const)(
     cluster.kubectl.patch('service/web', { spec: { type: 'LoadBalancer' } }, { namespace })
     cluster.kubectl.patch('deployment/cart', { spec: { template: { spec: CART_DISK } } }, { namespace })
     cluster.waitForReady()
-    const getIngress = () => cluster.object('services', 'web', namespace)?.status?.loadBalancer?.ingress?.[0]
+    const getIngress = () => cluster.get('services', 'web', { namespace })?.status?.loadBalancer?.ingress?.[0]
     const getCart = () =>
       cluster
-        .get('pods', namespace)
+        .get('pods', { namespace })
         .find(({ metadata }) => metadata.labels?.['app'] === 'cart' && !metadata.deletionTimestamp)
     const runInCart = (script: string) =>
       cluster.exec(`pod/${getCart()?.metadata.name}`, ['sh', '-c', script], { namespace })

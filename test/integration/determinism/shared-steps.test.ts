@@ -23,7 +23,7 @@ function scale(cluster: Cluster, replicas = 2): void {
 
 const createConfigMap = (data: Record<string, string> = {}) =>
   ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' }, data }) as const
-const readSetting = (cluster: Cluster) => cluster.object('configmaps', 'settings')?.data?.['run']
+const readSetting = (cluster: Cluster) => cluster.get('configmaps', 'settings')?.data?.['run']
 
 /** Three runs, like the paths of a model. */
 const RUNS = ['0', '1', '2']
@@ -214,7 +214,7 @@ test('each test learns the Secret values that a shared step has stored', () => {
       metadata: {name: token, annotations: {kubernetes.io/service-account.name: default}}}`)
     cluster.run('2s')
     // A controller has written the token, so the test has never sent it.
-    const token = cluster.object('secrets', 'token')?.data?.['token'] ?? ''
+    const token = cluster.get('secrets', 'token')?.data?.['token'] ?? ''
     expect(token).not.toBe('')
     return filterText(token).includes(token) ? 'shown' : 'redacted'
   }

@@ -93,7 +93,7 @@ test('in a trace that begins in a stalled rollout, the earlier template is A, ev
   const cluster = booted.fork()
   cluster.apply(deployment)
   cluster.run('15s')
-  const names = cluster.get('pods', 'default').map(({ metadata }) => metadata.name)
+  const names = cluster.get('pods', { namespace: 'default' }).map(({ metadata }) => metadata.name)
   cluster.kubectl(setImage('broken'))
   cluster.run('5s')
   cluster.kubectl(`delete pod ${names.join(' ')}`)

@@ -121,7 +121,7 @@ spec:
     stateful.waitForReady()
   })
   const getVolume = (claim: string) =>
-    stateful.object<PersistentVolumeClaim>('persistentvolumeclaims', claim)?.spec?.volumeName ?? expect.unreachable()
+    stateful.get<PersistentVolumeClaim>('persistentvolumeclaims', claim)?.spec?.volumeName ?? expect.unreachable()
   for (const object of ['statefulset/db', 'pod/db-0', 'pvc/data-db-0']) {
     const sequence = drawSequence(run, { object, format: 'mermaid' })
     expect(sequence, object).toMatch(/create.*PersistentVolumeClaim data-db-0/)

@@ -160,7 +160,7 @@ function requestPodSubresources(cluster: Cluster): void {
   const user = { name: 'kubernetes-admin', groups: ['system:masters', 'system:authenticated'] }
   const from = 'reader/workstation'
   cluster.system.bindExternal(from, () => undefined)
-  for (const { metadata } of cluster.get('pods', 'shop')) {
+  for (const { metadata } of cluster.get('pods', { namespace: 'shop' })) {
     const target = { resource: 'pods', namespace: 'shop', name: metadata.name, subresource: 'log' } as const
     const event: ApiRequest = { ...buildGetRequest(user, target), body: {} }
     cluster.system.operate({ op: 'call', to: 'kube-apiserver/cp-1', event, from })

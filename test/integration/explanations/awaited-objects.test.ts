@@ -66,7 +66,7 @@ beforeAll(() => {
   cluster.run('30s')
   cluster.apply({ apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'a' } })
   cluster.apply({ apiVersion: 'example.com/v1', kind: 'Gadget', metadata: { name: 'a', finalizers: FINALIZERS } })
-  const uid = cluster.object('widgets', 'a')?.metadata.uid ?? ''
+  const uid = cluster.get('widgets', 'a')?.metadata.uid ?? ''
   kubectl.patch('deployment/web', {
     metadata: { ownerReferences: [{ apiVersion: 'example.com/v1', kind: 'Widget', name: 'a', uid }] },
   })
@@ -76,7 +76,7 @@ beforeAll(() => {
 })
 
 const diagnose = (resource: string, name: string): string =>
-  describeBlockers(cluster, [cluster.object(resource, name) as ApiObject]).join('\n')
+  describeBlockers(cluster, [cluster.get(resource, name) as ApiObject]).join('\n')
 
 test.each([
   ['cronjobs', 'forbid', /is still active/, CANNOT_PULL],

@@ -113,7 +113,7 @@ describe('an autoscaler', () => {
     ['an assertion on replicas', ({ cluster, assert }) => assert(cluster.deployment('web').replicas > 1)],
     [
       'a wait for its status',
-      ({ cluster }) => cluster.runUntil((c) => c.object('hpa', 'web')?.status?.desiredReplicas === 2, { within }),
+      ({ cluster }) => cluster.runUntil((c) => c.get('hpa', 'web')?.status?.desiredReplicas === 2, { within }),
     ],
   ])('that lacks a request is named by %s', (_, body) => {
     expect(report(blocked, body)).toMatch(cause)

@@ -22,7 +22,9 @@ test.each(sampleRows([1, 2, 3, 4, 7, 8, 9, 10, 15], 2))(
 
 describe('with three control planes', () => {
   const booted = createCluster({ controlPlanes: 3, nodes: 2 })
-  const leader = booted.object('leases', 'kube-scheduler', 'kube-system')?.spec?.holderIdentity?.split('_')[0]
+  const leader = booted
+    .get('leases', 'kube-scheduler', { namespace: 'kube-system' })
+    ?.spec?.holderIdentity?.split('_')[0]
 
   test('a pod that waited for a new scheduler is explained by the old one and its Lease', () => {
     const cluster = booted.fork()

@@ -35,13 +35,13 @@ test.each<[string, (c: Cluster) => boolean, RegExp]>([
   ['an exists', (c) => areRolledOut(c) && !c.exists('deploy', 'a'), /default\/a: rolledOut = true, exists = true$/],
   [
     'an exists after a field of the object',
-    (c) => c.object('deploy', 'a')?.spec.replicas === 1 && !c.exists('deploy', 'a'),
+    (c) => c.get('deploy', 'a')?.spec.replicas === 1 && !c.exists('deploy', 'a'),
     /default\/a: exists = true, spec.replicas = 1$/,
   ],
   [
     'a field of an object that was fetched first',
     (c) => {
-      const a = c.object('deploy', 'a')
+      const a = c.get('deploy', 'a')
       return areRolledOut(c) && a?.spec.replicas === 2
     },
     /default\/a: .*spec.replicas = 1$/,
@@ -49,7 +49,7 @@ test.each<[string, (c: Cluster) => boolean, RegExp]>([
   [
     'a second read of the first of many fields',
     (c) => {
-      const { spec, status } = c.object('deploy', 'a') ?? {}
+      const { spec, status } = c.get('deploy', 'a') ?? {}
       const counts = [spec?.replicas, status?.replicas, status?.readyReplicas, status?.updatedReplicas, spec?.paused]
       return counts.length > 0 && spec?.replicas === 2
     },
@@ -57,17 +57,20 @@ test.each<[string, (c: Cluster) => boolean, RegExp]>([
   ],
   [
     'the presence of a map',
-    (c) => c.object('deploy', 'a')?.spec.strategy?.rollingUpdate === undefined,
+    (c) => c.get('deploy', 'a')?.spec.strategy?.rollingUpdate === undefined,
     /default\/a: spec.strategy.rollingUpdate = \{…\}$/,
   ],
   [
     'the length of a list that was fetched before',
-    (c) => c.get('services', 'default').length > 0 && areRolledOut(c) && c.get('services', 'default').length === 1,
+    (c) =>
+      c.get('services', { namespace: 'default' }).length > 0 &&
+      areRolledOut(c) &&
+      c.get('services', { namespace: 'default' }).length === 1,
     /services in default: items.length = 2$/,
   ],
   [
     'an object after the items of a list',
-    (c) => c.get('pods', 'default').every(({ spec }) => spec.nodeName) && !c.node('node-1').ready,
+    (c) => c.get('pods', { namespace: 'default' }).every(({ spec }) => spec.nodeName) && !c.node('node-1').ready,
     /Node node-1: ready = true$/,
   ],
   [

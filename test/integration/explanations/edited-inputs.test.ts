@@ -197,7 +197,7 @@ test.each([
     patch('cronjob rep', { spec: { failedJobsHistoryLimit: 2 } }),
     '70s',
   ])
-  const text = formatCauses(cluster.why(`job/${cluster.get('jobs', 'default')[0]?.metadata.name}`))
+  const text = formatCauses(cluster.why(`job/${cluster.get('jobs', { namespace: 'default' })[0]?.metadata.name}`))
   expect(text).toContain(`kubectl ${command}`)
 })
 
@@ -242,7 +242,7 @@ test.each(['view', 'object'])('the write shows the counter that was read from th
   ])
   const scaling = scenario('test', {}, ({ always, kubectl }) => {
     always('two are available', (c) => {
-      const status = source === 'view' ? c.deployment('web') : c.object('deployments', 'web')?.status
+      const status = source === 'view' ? c.deployment('web') : c.get('deployments', 'web')?.status
       return (status?.availableReplicas ?? 0) >= 2
     })
     kubectl.scale('deployment/web', 1)

@@ -34,7 +34,7 @@ test.each<[string, ScenarioBody, RegExp]>([
   [
     'a list that loses an object',
     ({ always, kubectl }) => {
-      always('two pods', (c) => c.get('pods', 'default').length === 2)
+      always('two pods', (c) => c.get('pods', { namespace: 'default' }).length === 2)
       kubectl.scale('deployment/web', 1)
     },
     /the whole list of pods in default: items.length = 1 \(was 2\)\n.*Changed by: .*Pod default\/web-.*\n.*Because: +kubectl scale/,
@@ -42,7 +42,7 @@ test.each<[string, ScenarioBody, RegExp]>([
   [
     'the contents of an object',
     ({ always, kubectl }) => {
-      always('no label', (c) => c.object('deployments', 'web')?.metadata.labels?.['a'] === undefined)
+      always('no label', (c) => c.get('deployments', 'web')?.metadata.labels?.['a'] === undefined)
       kubectl.label('deployment/web', { a: 'b' })
     },
     /web: metadata.labels.a = "b"\n +Changed by: +kubectl .*Deployment default\/web/,
@@ -96,7 +96,8 @@ test.each<[string, ScenarioBody, RegExp]>([
   ],
   [
     'equal items of a list in one line',
-    ({ always }) => void always('done', (c) => c.get('pods', 'default').some((p) => p.status?.phase === 'Succeeded')),
+    ({ always }) =>
+      void always('done', (c) => c.get('pods', { namespace: 'default' }).some((p) => p.status?.phase === 'Succeeded')),
     /items.length = 2\n +Pod default\/web-\S+ and 1 more: status.phase = "Running"\n +The condition was never/,
   ],
   [
@@ -113,7 +114,7 @@ test.each<[string, ScenarioBody, RegExp]>([
         'none',
         (c) =>
           c
-            .get('configmaps', 'default')
+            .get('configmaps', { namespace: 'default' })
             .filter(({ metadata, data }) => metadata.name.length === 1 && data?.['n'] === '48').length === 0,
       )
     },
@@ -130,7 +131,8 @@ test.each<[string, ScenarioBody, RegExp]>([
   ],
   [
     'a name, if nothing else was read',
-    ({ always }) => void always('x', (c) => c.get('deployments', 'default').some((d) => d.metadata.name === 'x')),
+    ({ always }) =>
+      void always('x', (c) => c.get('deployments', { namespace: 'default' }).some((d) => d.metadata.name === 'x')),
     /Deployment default\/web: metadata.name = "web"/,
   ],
   [
@@ -142,7 +144,9 @@ test.each<[string, ScenarioBody, RegExp]>([
     'no fields if proxies change the result',
     ({ always, cluster }) => {
       const [first] = cluster.deployment('web').pods
-      always('other', (c) => c.get('pods', 'default').every((pod) => pod.metadata.name !== '' && pod !== first))
+      always('other', (c) =>
+        c.get('pods', { namespace: 'default' }).every((pod) => pod.metadata.name !== '' && pod !== first),
+      )
     },
     /items.length = 2\n +The condition was never/,
   ],
@@ -207,7 +211,7 @@ test.each([
   const result = run(({ kubectl, eventually }) => {
     const literals = '--from-literal=mode=slow --from-literal=password=abc --from-literal=url=db://a:b@c'
     kubectl(`create ${kind === 'secret' ? 'secret generic' : kind} app ${literals}`)
-    eventually('fast', (c) => c.object(kind as 'configmaps', 'app')?.data?.[key] === 'fast', { within })
+    eventually('fast', (c) => c.get(kind as 'configmaps', 'app')?.data?.[key] === 'fast', { within })
   })
   expect(formatDiagnostics(result)).toContain(`default/app: ${expected}`)
 })
@@ -277,7 +281,7 @@ test('a condition that advances time is not called again for its report', () => 
   const cluster = base.fork()
   const condition = () => {
     cluster.kubectl('get nodes')
-    return cluster.object('deployments', 'web')?.spec.replicas === 9
+    return cluster.get('deployments', 'web')?.spec.replicas === 9
   }
   const log = new ReadLog(cluster.reader)
   log.record(condition)

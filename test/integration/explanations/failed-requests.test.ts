@@ -19,11 +19,11 @@ const base = createCluster({
   ],
 })
 base.kubectl('scale deployment/ingress-nginx-controller -n ingress-nginx --replicas=1')
-base.runUntil(() => base.get('pods', 'ingress-nginx').length === 1)
+base.runUntil(() => base.get('pods', { namespace: 'ingress-nginx' }).length === 1)
 // Each explanation replays all that follows, so the setup waits no longer than it must.
 base.waitForReady({ stableFor: 0 })
 // The server gets a node of its own, so that its faults hit neither the client nor the ingress controller.
-const proxyNodes = base.get('pods', 'ingress-nginx').map(({ spec }) => spec.nodeName)
+const proxyNodes = base.get('pods', { namespace: 'ingress-nginx' }).map(({ spec }) => spec.nodeName)
 const node = base
   .get('nodes')
   .map(({ metadata }) => metadata.name)
@@ -39,7 +39,7 @@ metadata: { name: web }
 spec: { defaultBackend: { service: { name: web, port: { number: 80 } } } }`)
 base.kubectl('expose deployment web --port=80 --type=LoadBalancer')
 base.kubectl('expose deployment web --port=80 --name=headless --cluster-ip=None')
-base.runUntil((c) => c.object('services', 'web')?.status?.loadBalancer?.ingress !== undefined)
+base.runUntil((c) => c.get('services', 'web')?.status?.loadBalancer?.ingress !== undefined)
 base.run('5s')
 
 function report(body: ScenarioBody) {

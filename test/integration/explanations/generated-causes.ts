@@ -37,9 +37,10 @@ const NEW_POD = `{ apiVersion: v1, kind: Pod, metadata: { name: new },
   spec: { nodeSelector: { kubernetes.io/hostname: node-1 }, containers: [{ name: c, image: 'nginx:1' }] } }`
 
 const getHolder = (cluster: Cluster, lease: string): string =>
-  cluster.object('leases', lease, 'kube-system')?.spec?.holderIdentity ?? ''
+  cluster.get('leases', lease, { namespace: 'kube-system' })?.spec?.holderIdentity ?? ''
 const getLeaderHost = (cluster: Cluster, lease: string): string => getHolder(cluster, lease).split('_')[0] as string
-const getFirstPodName = (cluster: Cluster): string => cluster.get('pods', 'default')[0]?.metadata.name as string
+const getFirstPodName = (cluster: Cluster): string =>
+  cluster.get('pods', { namespace: 'default' })[0]?.metadata.name as string
 const halt = (process: string): Fault[] => [
   { kind: 'stop', process },
   { kind: 'pause', process },
@@ -82,7 +83,7 @@ const EFFECTS: readonly Effect[] = [
     act: (cluster) => cluster.apply(NEW_POD),
     durationMs: 10_000,
     getTarget: () => 'pod/new',
-    hasOccurred: (cluster) => cluster.object('pods', 'new', 'default')?.status?.phase === 'Pending',
+    hasOccurred: (cluster) => cluster.get('pods', 'new', { namespace: 'default' })?.status?.phase === 'Pending',
   },
   {
     name: 'a delayed rollout',
@@ -98,7 +99,9 @@ const EFFECTS: readonly Effect[] = [
     durationMs: 15_000,
     getTarget: () => 'deployment/web',
     hasOccurred: (cluster) =>
-      !cluster.get('pods', 'default').some((pod) => pod.spec.containers[0]?.image === 'nginx:2' && isReady(pod)),
+      !cluster
+        .get('pods', { namespace: 'default' })
+        .some((pod) => pod.spec.containers[0]?.image === 'nginx:2' && isReady(pod)),
   },
   {
     name: 'a node that is not ready',
@@ -115,7 +118,7 @@ const EFFECTS: readonly Effect[] = [
     durationMs: 85_000,
     getTarget: (initial) => `pod/${getFirstPodName(initial)}`,
     hasOccurred: (cluster, initial) =>
-      cluster.object('pods', getFirstPodName(initial), 'default')?.metadata.deletionTimestamp !== undefined,
+      cluster.get('pods', getFirstPodName(initial), { namespace: 'default' })?.metadata.deletionTimestamp !== undefined,
   },
   {
     name: 'lost endpoints',
@@ -127,7 +130,7 @@ const EFFECTS: readonly Effect[] = [
     ],
     durationMs: 60_000,
     getTarget: () => 'service/web',
-    hasOccurred: (cluster) => !cluster.get('pods', 'default').some(isReady),
+    hasOccurred: (cluster) => !cluster.get('pods', { namespace: 'default' }).some(isReady),
   },
   {
     name: 'a new leader',
@@ -163,7 +166,8 @@ const EFFECTS: readonly Effect[] = [
     decoys: [SMALL_DISK_USE],
     durationMs: 20_000,
     getTarget: (initial) => `pod/${getFirstPodName(initial)}`,
-    hasOccurred: (cluster, initial) => !isReady(cluster.object('pods', getFirstPodName(initial), 'default') as Pod),
+    hasOccurred: (cluster, initial) =>
+      !isReady(cluster.get('pods', getFirstPodName(initial), { namespace: 'default' }) as Pod),
   },
   {
     name: 'a rollout that fails after a delay',
@@ -179,7 +183,8 @@ const EFFECTS: readonly Effect[] = [
     act: (cluster) => cluster.kubectl.setImage('deployment/web', { web: 'nginx:2' }),
     durationMs: 70_000,
     getTarget: () => 'deployment/web',
-    hasOccurred: (cluster) => cluster.get('pods', 'default').some(({ spec }) => spec.nodeName === undefined),
+    hasOccurred: (cluster) =>
+      cluster.get('pods', { namespace: 'default' }).some(({ spec }) => spec.nodeName === undefined),
   },
 ]
 

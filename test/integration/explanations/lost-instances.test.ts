@@ -25,7 +25,7 @@ test.each([
   ['aws', { kind: 'zone-outage', zone: 'eu-west-1b' }, 'zone outage eu-west-1b'],
 ] as const)('on %s, %j explains the Node, its pod and the workload', (cloud, fault, cause) => {
   const cluster = deploy(cloud)
-  const [pod] = cluster.get('pods', 'default')
+  const [pod] = cluster.get('pods', { namespace: 'default' })
   cluster.faults.inject(fault)
   const faultAtMs = cluster.now
   cluster.run('7m')

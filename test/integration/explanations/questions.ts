@@ -84,7 +84,7 @@ const POLICY_SERVER =
   web({ name: 'policy' }) +
   object('v1', 'Service', 'name: policy', 'spec: { selector: { app: policy }, ports: [{ port: 80 }] }')
 
-const findPod = (cluster: Cluster) => cluster.get('pods', 'default')[0] as Pod
+const findPod = (cluster: Cluster) => cluster.get('pods', { namespace: 'default' })[0] as Pod
 const podOf = (cluster: Cluster): string => `pod/${findPod(cluster).metadata.name}`
 const nodeOf = (cluster: Cluster): string => findPod(cluster).spec.nodeName as string
 
@@ -103,7 +103,7 @@ const askAbout = (target: string, manifests: string) => (cluster: Cluster) => de
 const after =
   (manifests: string, act: (cluster: Cluster) => unknown, target?: string, duration: number = 20_000) =>
   (cluster: Cluster): string => {
-    const pod = deploy(cluster, manifests).get('pods', 'default').length > 0 ? podOf(cluster) : ''
+    const pod = deploy(cluster, manifests).get('pods', { namespace: 'default' }).length > 0 ? podOf(cluster) : ''
     act(cluster)
     cluster.run(duration)
     return target ?? pod

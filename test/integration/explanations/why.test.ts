@@ -178,7 +178,7 @@ describe('reports', () => {
     apply(web())
     run('10s')
     always('available', (c) => c.deployment('web').available)
-    cluster.kubectl.delete(`pod/${cluster.get('pods', 'default')[0]?.metadata.name}`, { wait: false })
+    cluster.kubectl.delete(`pod/${cluster.get('pods', { namespace: 'default' })[0]?.metadata.name}`, { wait: false })
   })
   test('a search and a single run explain their failure', () => {
     for (const verdict of [checkScenario(outage, { seeds: 1, faults: 'none' }), runScenario(outage)])

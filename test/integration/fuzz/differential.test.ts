@@ -182,7 +182,7 @@ test.each([
   }
   client.send({ method: 'POST', path: `${CORE}/pods`, body: { metadata: { name: 'a' }, spec } })
   client.advance(20_000)
-  expect(client.cluster.object('pods', 'a')?.status?.phase).toBe(phase)
+  expect(client.cluster.get('pods', 'a')?.status?.phase).toBe(phase)
   expect(JSON.stringify(client.cluster.get('events')).includes('git-repo volume plugin has been disabled')).toBe(
     phase === 'Pending',
   )

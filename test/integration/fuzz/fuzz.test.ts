@@ -145,7 +145,7 @@ describe('null, absent and wrongly typed values', () => {
     const metadata = { annotations: { 'autoscaling.alpha.kubernetes.io/behavior': '{"ScaleUp":{"Policies":1}}' } }
     const path = '/apis/autoscaling/v1/namespaces/default/horizontalpodautoscalers/rs'
     expect(send('PATCH', path, { metadata }, 'merge-patch+json').code).toBe(200)
-    expect(client.cluster.object('hpa', 'rs')).not.toHaveProperty('spec.behavior')
+    expect(client.cluster.get('hpa', 'rs')).not.toHaveProperty('spec.behavior')
   })
 
   test.each([

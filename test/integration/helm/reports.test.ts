@@ -35,7 +35,7 @@ test('explanations and diagrams name the command, and nothing shows a stored rel
   const outputs = [why, drawTimeline(trace), drawSequence(trace, { object: 'deployment/web' })]
   for (const output of outputs) expect(output).toContain('helm install web')
   expect(drawSequence(trace)).toContain('release web, revision 1: status deployed')
-  const encoded = cluster.object('secrets', 'sh.helm.release.v1.web.v1')?.data?.['release'] ?? ''
+  const encoded = cluster.get('secrets', 'sh.helm.release.v1.web.v1')?.data?.['release'] ?? ''
   const shown = [...outputs, JSON.stringify(trace.chunk), filterText(`${encoded} ${atob(encoded)}`)].join()
   for (const secret of ['hunter22', encoded.slice(40, 80), atob(encoded).slice(40, 80)])
     expect(shown.includes(secret), secret).toBe(false)
@@ -92,7 +92,7 @@ test('a chart that needs an add-on gets one notice, and with the CRD its Externa
   const notices = stderr.mock.calls.map(([text]) => text)
   stderr.mockRestore()
   expect(notices).toEqual([expect.stringMatching(/out: external-secrets\.io\/v1\. .* apply their CRDs/)])
-  expect(cluster.object('secrets', 'db')?.data).toEqual({ x: btoa('placeholder') })
+  expect(cluster.get('secrets', 'db')?.data).toEqual({ x: btoa('placeholder') })
   cluster.kubectl('wait externalsecret/db --for=condition=Ready --timeout=1s')
 })
 
@@ -163,5 +163,5 @@ test('the ingress add-on supplies the CRDs of the kinds that it reads', () => {
   expect(() => cluster.helm(deploy('HttpRoute'))).toThrow('no matches for kind')
   cluster.helm(deploy('HTTPRoute', 'v1beta1'))
   cluster.helm(deploy('HTTPRoute'))
-  expect(cluster.object('httproutes.gateway.networking.k8s.io', 'web')).toBeDefined()
+  expect(cluster.get('httproutes.gateway.networking.k8s.io', 'web')).toBeDefined()
 })

@@ -48,7 +48,9 @@ spec:
 `
 
 const listHistory = (cluster: Cluster): string[] =>
-  cluster.get('secrets', 'default').map(({ metadata: { labels } }) => `${labels?.['version']} ${labels?.['status']}`)
+  cluster
+    .get('secrets', { namespace: 'default' })
+    .map(({ metadata: { labels } }) => `${labels?.['version']} ${labels?.['status']}`)
 
 /** Calls `action` once, as soon as `condition` holds. */
 function when(cluster: Cluster, condition: () => boolean, action: () => void): void {
@@ -65,7 +67,7 @@ describe.for(sampleRows([4, 3] as const, 1))('Helm %i', (major) => {
   test.for(AIMED_SEQUENCES)('$name', ({ namespace, commands, expected }) => {
     const cluster = booted.fork()
     for (const args of commands) cluster.helm.attempt(args)
-    expect(summarize([...cluster.get('configmaps', namespace), ...cluster.get('deployments', namespace)])).toBe(
+    expect(summarize([...cluster.get('configmaps', { namespace }), ...cluster.get('deployments', { namespace })])).toBe(
       expected,
     )
   })
@@ -251,7 +253,7 @@ describe.for(sampleRows([4, 3] as const, 1))('Helm %i', (major) => {
     let failedAtMs = NaN
     when(
       cluster,
-      () => cluster.get('jobs', 'default').some(({ status }) => status?.failed),
+      () => cluster.get('jobs', { namespace: 'default' }).some(({ status }) => status?.failed),
       () => (failedAtMs = cluster.now),
     )
     const line = `install app test/e2e/helm/oracle-chart --set job=test --no-hooks --wait=${strategy} --wait-for-jobs`
@@ -319,7 +321,8 @@ describe.for(sampleRows([4, 3] as const, 1))('Helm %i', (major) => {
   describe('a hook that fails under a generated fault', () => {
     const install = (fault: Fault, migration: string) => {
       const cluster = booted.fork()
-      const isRunning = () => cluster.get('pods', 'default').some(({ status }) => status?.phase === 'Running')
+      const isRunning = () =>
+        cluster.get('pods', { namespace: 'default' }).some(({ status }) => status?.phase === 'Running')
       when(cluster, isRunning, () => cluster.faults.inject(fault, { owner: 'generated' }))
       return cluster.helm.attempt(`install web ${CHART} --set "migration=sleep 20; ${migration}"`)
     }
@@ -361,7 +364,8 @@ describe.for(sampleRows([4, 3] as const, 1))('Helm %i', (major) => {
 
     test('a hook is killed', () => {
       const cluster = booted.fork()
-      const isRunning = () => cluster.get('pods', 'default').some(({ status }) => status?.phase === 'Running')
+      const isRunning = () =>
+        cluster.get('pods', { namespace: 'default' }).some(({ status }) => status?.phase === 'Running')
       when(cluster, isRunning, () => cluster.faults.inject({ kind: 'crash', pods: 'job/web-migrate' }, { owner }))
       install(cluster, '--set "migration=sleep 20"')
     })
@@ -381,7 +385,8 @@ test('an upgrade follows --cleanup-on-fail, --history-max and --description', (c
   const cluster = booted.fork()
   const upgrade = (flags: string) =>
     cluster.helm.attempt(`upgrade -i app test/e2e/helm/oracle-chart --no-hooks --disable-openapi-validation ${flags}`)
-  const listNames = (resource: string) => cluster.get(resource, 'default').map(({ metadata }) => metadata.name)
+  const listNames = (resource: string) =>
+    cluster.get(resource, { namespace: 'default' }).map(({ metadata }) => metadata.name)
   expect(upgrade('--description first').stdout).toContain('DESCRIPTION: first')
   upgrade('--set name=second,selector=b')
   upgrade('--set name=third,selector=b --cleanup-on-fail --history-max 0')

@@ -57,7 +57,7 @@ function injectRandomFaults(cluster: Cluster, { steps }: IdleCase): void {
 }
 
 function resolveLeader(cluster: Cluster, fault: Fault): Fault {
-  const holder = cluster.object('leases', 'kube-controller-manager', 'kube-system')?.spec?.holderIdentity
+  const holder = cluster.get('leases', 'kube-controller-manager', { namespace: 'kube-system' })?.spec?.holderIdentity
   const host = /^cp-\d+/.exec(holder ?? '')?.[0] ?? 'cp-1'
   return JSON.parse(JSON.stringify(fault).replace(LEADER, host)) as Fault
 }
@@ -82,7 +82,7 @@ function recordMilestones(cluster: Cluster, milestones: Map<string, number[]>): 
       const taints = (node.spec?.taints ?? []).map(({ key, effect }) => `${key}:${effect}`)
       record(node, [isReady(node) ? 'Ready' : 'NotReady', ...taints])
     }),
-    cluster.watch$('pods', 'default').subscribe(({ type, object: pod }) => {
+    cluster.watch$('pods', { namespace: 'default' }).subscribe(({ type, object: pod }) => {
       const restarts = pod.status?.containerStatuses?.[0]?.restartCount ?? 0
       record(pod, [
         isReady(pod) ? 'ready' : 'not ready',
@@ -94,7 +94,7 @@ function recordMilestones(cluster: Cluster, milestones: Map<string, number[]>): 
     cluster.watch$('jobs').subscribe(({ type, object: job }) => {
       record(job, [type === 'DELETED' ? 'deleted' : 'created', ...listTrueConditions(job)], `Job ${job.metadata.name}`)
     }),
-    cluster.watch$('deployments', 'default').subscribe(({ object }) => {
+    cluster.watch$('deployments', { namespace: 'default' }).subscribe(({ object }) => {
       record(object, [`${object.spec?.replicas} replicas`])
     }),
     // Watching the Leases themselves would prevent skipping.
@@ -116,11 +116,12 @@ function recordFinalState(cluster: Cluster, results: Map<string, string>): void 
   }
   for (const node of cluster.get('nodes'))
     add(node, [listTrueConditions(node), node.spec?.taints?.map(({ key }) => key)])
-  for (const pod of cluster.get('pods', 'default')) {
+  for (const pod of cluster.get('pods', { namespace: 'default' })) {
     const restarts = pod.status?.containerStatuses?.[0]?.restartCount
     add(pod, [pod.spec.nodeName, pod.status?.phase, isReady(pod), restarts, 'deletionTimestamp' in pod.metadata])
   }
   for (const job of cluster.get('jobs')) add(job, [listTrueConditions(job), job.status?.succeeded, job.status?.failed])
-  for (const each of cluster.get('deployments', 'default')) add(each, [each.spec?.replicas, each.status?.readyReplicas])
-  for (const service of cluster.get('services', 'default')) add(service, service.status)
+  for (const each of cluster.get('deployments', { namespace: 'default' }))
+    add(each, [each.spec?.replicas, each.status?.readyReplicas])
+  for (const service of cluster.get('services', { namespace: 'default' })) add(service, service.status)
 }

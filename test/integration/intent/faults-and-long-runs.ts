@@ -101,7 +101,7 @@ export const cases: IntentCase[] = [
       waitForReady()
       always(
         'the cache is not evicted',
-        (c) => c.exists('pods', 'cache') && !c.object('pods', 'cache')?.metadata.deletionTimestamp,
+        (c) => c.exists('pods', 'cache') && !c.get('pods', 'cache')?.metadata.deletionTimestamp,
       )
       faults.powerOff('cp-1')
       faults.powerOff('node-1')

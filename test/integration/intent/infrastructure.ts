@@ -31,7 +31,7 @@ export const cases: IntentCase[] = [
     (t) => {
       t.apply(statefulSet('db', 1))
       t.waitForReady()
-      t.faults.powerOff(t.cluster.object('pods', 'db-0')?.spec?.nodeName ?? '')
+      t.faults.powerOff(t.cluster.get('pods', 'db-0')?.spec?.nodeName ?? '')
       t.eventually('db is ready again', (c) => c.statefulSet('db').readyReplicas === 1, { within: '30m' })
     },
   ),
@@ -43,7 +43,7 @@ export const cases: IntentCase[] = [
     (t) => {
       t.apply(withVolume('db'))
       t.waitForReady()
-      const node = t.cluster.object('nodes', t.cluster.object('pods', 'db-0')?.spec?.nodeName ?? '')
+      const node = t.cluster.get('nodes', t.cluster.get('pods', 'db-0')?.spec?.nodeName ?? '')
       t.faults.zoneOutage(node?.metadata.labels?.['topology.kubernetes.io/zone'] ?? '')
       t.run('2m')
       t.eventually('db is ready again', (c) => c.statefulSet('db').readyReplicas === 1, { within: '30m' })
@@ -64,7 +64,7 @@ export const cases: IntentCase[] = [
     t.waitForReady()
     t.apply(daemonSet('agent', 'sleep 21600; exit 1'))
     t.kubectl.rolloutStatus('daemonset/agent')
-    t.always('both agents are ready', (c) => c.object('daemonsets', 'agent')?.status?.numberReady === 2)
+    t.always('both agents are ready', (c) => c.get('daemonsets', 'agent')?.status?.numberReady === 2)
   }),
 
   once(

@@ -9,7 +9,7 @@ const databaseOutage =
     waitForReady()
     always(
       'db-0 is never evicted',
-      (c) => c.exists('pods', 'db-0') && !c.object('pods', 'db-0')?.metadata.deletionTimestamp,
+      (c) => c.exists('pods', 'db-0') && !c.get('pods', 'db-0')?.metadata.deletionTimestamp,
     )
     faults.powerOff('node-1')
     run(outage ?? '30s')
@@ -23,7 +23,7 @@ const workerNeverRestarts =
     waitForReady()
     always(
       'the worker never restarts',
-      (c) => c.object('pods', 'worker-0')?.status?.containerStatuses?.[0]?.restartCount === 0,
+      (c) => c.get('pods', 'worker-0')?.status?.containerStatuses?.[0]?.restartCount === 0,
     )
     run('1m')
   }
@@ -34,7 +34,7 @@ const jobNeverFails =
     apply(job('migrate', script, spec))
     always(
       'the migration does not fail',
-      (c) => !c.object('jobs', 'migrate')?.status?.conditions?.some((x) => x.type === 'Failed' && x.status === 'True'),
+      (c) => !c.get('jobs', 'migrate')?.status?.conditions?.some((x) => x.type === 'Failed' && x.status === 'True'),
     )
     run('30s')
   }
@@ -131,7 +131,7 @@ export const cases: IntentCase[] = [
     { nodes: 1 },
     ({ apply, runUntil, always }) => {
       apply(job('audit', 'sleep 5', { ttlSecondsAfterFinished: 3600 }))
-      runUntil((c) => c.object('jobs', 'audit')?.status?.succeeded === 1)
+      runUntil((c) => c.get('jobs', 'audit')?.status?.succeeded === 1)
       always('the Job is kept', (c) => c.exists('jobs', 'audit'))
     },
   ),
@@ -141,7 +141,7 @@ export const cases: IntentCase[] = [
     { nodes: 1 },
     ({ apply, eventually }) => {
       apply(job('import', 'sleep 5', { ttlSecondsAfterFinished: 600 }))
-      eventually('the import succeeds', (c) => c.object('jobs', 'import')?.status?.succeeded === 1)
+      eventually('the import succeeds', (c) => c.get('jobs', 'import')?.status?.succeeded === 1)
     },
   ),
   once(
@@ -165,8 +165,7 @@ export const cases: IntentCase[] = [
       waitForReady()
       always(
         'the rollout never stalls',
-        (c) =>
-          !c.object('deployments', 'web')?.status?.conditions?.some((x) => x.reason === 'ProgressDeadlineExceeded'),
+        (c) => !c.get('deployments', 'web')?.status?.conditions?.some((x) => x.reason === 'ProgressDeadlineExceeded'),
       )
       apply(deployment('web', 2, { pod: { nodeSelector: { disk: 'ssd' } } }))
       run('1m')

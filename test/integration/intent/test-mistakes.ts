@@ -30,7 +30,7 @@ export const cases: IntentCase[] = [
   ),
   once('An invariant names a Job that does not exist.', 'warned', { nodes: 1 }, ({ apply, always, run }) => {
     apply(job('migrate', 'exit 1', { backoffLimit: 0 }))
-    always('the migration does not fail', (c) => !c.object('jobs', 'migration')?.status?.failed)
+    always('the migration does not fail', (c) => !c.get('jobs', 'migration')?.status?.failed)
     run('1m')
   }),
   once(
@@ -89,7 +89,7 @@ export const cases: IntentCase[] = [
     ({ apply, waitForReady, cluster, eventually, faults }) => {
       apply(deployment('web', 1, { pod: onNode('node-1') }))
       waitForReady()
-      const web = cluster.object('deployments', 'web')
+      const web = cluster.get('deployments', 'web')
       faults.powerOff('node-1')
       eventually('web runs without node-1', (c) => !c.node('node-1').ready && web?.status?.availableReplicas === 1)
     },

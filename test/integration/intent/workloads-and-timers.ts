@@ -29,7 +29,7 @@ export const cases: IntentCase[] = [
       t.waitForReady()
       t.always(
         'the worker never restarts',
-        (c) => c.object('pods', 'worker')?.status?.containerStatuses?.[0]?.restartCount === 0,
+        (c) => c.get('pods', 'worker')?.status?.containerStatuses?.[0]?.restartCount === 0,
       )
       t.cluster.exec('worker', ['rm', '/tmp/healthy'])
     },
@@ -126,7 +126,7 @@ export const cases: IntentCase[] = [
   once('A pod with an active deadline of four hours does not keep running.', 'failed', { nodes: 1 }, (t) => {
     t.apply(pod('notebook', { pod: { activeDeadlineSeconds: 14400 } }))
     t.waitForReady()
-    t.always('the notebook runs', (c) => c.object('pods', 'notebook')?.status?.phase === 'Running')
+    t.always('the notebook runs', (c) => c.get('pods', 'notebook')?.status?.phase === 'Running')
   }),
 
   once(
@@ -200,7 +200,7 @@ export const cases: IntentCase[] = [
       }),
     )
     t.waitForReady()
-    t.always('the logger runs', (c) => c.object('pods', 'logger')?.status?.phase === 'Running')
+    t.always('the logger runs', (c) => c.get('pods', 'logger')?.status?.phase === 'Running')
   }),
 
   once('A StatefulSet updates its three pods one at a time.', 'passed', { nodes: 2 }, (t) => {

@@ -172,7 +172,7 @@ test.each([
 
 test('a pod waits for the Secret that another program creates', () => {
   const cluster = deploy(pod('image: app, env: [{name: K, valueFrom: {secretKeyRef: {name: tls, key: b}}}]'))
-  expect(describeBlockers(cluster, cluster.get('pods', 'default')).join()).toContain('`creates`')
+  expect(describeBlockers(cluster, cluster.get('pods', { namespace: 'default' })).join()).toContain('`creates`')
   deploy(pod('image: app', 'restartPolicy: Never', 'creates: secret/tls/a secret/tls/b', 'setup'), cluster)
   expect(getOutcome(cluster)).toBe('ready')
 })

@@ -35,7 +35,7 @@ test.each([
   const cluster = base.fork()
   cluster.apply(makeScriptPod('app', `printf a${'é'.repeat(2_047)}yz > /dev/termination-log`, {}, containerCount))
   cluster.run('30s')
-  expect(cluster.object('pods', 'app')?.status?.containerStatuses?.[0]?.state?.terminated?.message).toBe(expected)
+  expect(cluster.get('pods', 'app')?.status?.containerStatuses?.[0]?.state?.terminated?.message).toBe(expected)
 })
 
 test.each([
@@ -54,6 +54,8 @@ test.each([
   setDeadline('a', 500)
   cluster.run('2s')
   const used = moves ? ['1', '1'] : ['2', '0']
-  expect(cluster.get('resourcequotas', 'default')).toMatchObject(used.map((pods) => ({ status: { used: { pods } } })))
+  expect(cluster.get('resourcequotas', { namespace: 'default' })).toMatchObject(
+    used.map((pods) => ({ status: { used: { pods } } })),
+  )
   if (moves) expect(() => setDeadline('b', 600)).toThrow('exceeded quota: timed')
 })

@@ -39,7 +39,7 @@ describe('the CPU time of requests', () => {
     cluster.traffic('http://web', { perSecond: 2 })
     cluster.run('50s')
     // 140 millicores need three pods of at most 50 each.
-    expect(cluster.object('deployments', 'web')?.spec.replicas).toBe(3)
+    expect(cluster.get('deployments', 'web')?.spec.replicas).toBe(3)
     expect(cluster.assumptions).toEqual([])
   })
 

@@ -105,7 +105,7 @@ test('a script that reads a device with `dd` is reported as not simulated', () =
 
 test('`hostname -i` and `nproc` agree with the pod and its node', () => {
   const cluster = fork()
-  const cpus = cluster.object('nodes', 'node-1')?.status?.capacity?.['cpu']
+  const cpus = cluster.get('nodes', 'node-1')?.status?.capacity?.['cpu']
   expect(execScript(cluster, 'user', 'hostname -i; nproc')).toBe(`${getPodStatus(cluster, 'user').podIP}\n${cpus}\n`)
 })
 

@@ -179,8 +179,8 @@ describe('fromClient', () => {
       client.apply(configMap('b'))
     })
     const { cluster } = start(createMachine({ id: 'writer', invoke: { src, input: { count: 0 } } }))
-    expect(cluster.object('configmaps', 'a')?.data?.value).toContain(`1,${base.now},`)
-    expect(cluster.object('configmaps', 'b')?.metadata.managedFields).toMatchObject([{ manager: 'writer' }])
+    expect(cluster.get('configmaps', 'a')?.data?.value).toContain(`1,${base.now},`)
+    expect(cluster.get('configmaps', 'b')?.metadata.managedFields).toMatchObject([{ manager: 'writer' }])
   })
 
   test.each([
@@ -468,7 +468,9 @@ describe('generated faults', () => {
     scenario('installs', { nodes: 1 }, ({ cluster, eventually }) => {
       cluster.apply(configMap('earlier'))
       cluster.spawn(
-        createCaller((client) => (isHasty && client.get('configmaps', 'a', 'default')) || applyBoth(client)),
+        createCaller(
+          (client) => (isHasty && client.get('configmaps', 'a', { namespace: 'default' })) || applyBoth(client),
+        ),
         { host },
       )
       eventually('installed', (c) => c.exists('configmaps', 'b'), { within: '10s' })

@@ -35,8 +35,8 @@ booted.apply([
   { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'unbound' }, spec: { ...spec, schedulerName: 'mine' } },
 ])
 booted.run('30s')
-const replicaSet = booted.get('replicasets', 'default')[0]!
-const [free, unbound, web] = booted.get('pods', 'default') as [Pod, Pod, Pod]
+const replicaSet = booted.get('replicasets', { namespace: 'default' })[0]!
+const [free, unbound, web] = booted.get('pods', { namespace: 'default' }) as [Pod, Pod, Pod]
 
 /** Runs the action in one reconcile, and stops as soon as it has ended. */
 function run(chosen: typeof action) {
@@ -76,7 +76,7 @@ test.each([
 ] as const)('the propagation policy %s', (propagationPolicy, isKept) => {
   const cluster = run((client) => client.delete(replicaSet, { propagationPolicy }))
   if (propagationPolicy === 'Foreground')
-    expect(cluster.object('replicasets', 'web')?.metadata.finalizers).toEqual(['foregroundDeletion'])
+    expect(cluster.get('replicasets', 'web')?.metadata.finalizers).toEqual(['foregroundDeletion'])
   cluster.run('1m')
   expect([cluster.exists('replicasets', 'web'), cluster.exists('pods', web.metadata.name)]).toEqual([false, isKept])
 })
@@ -96,7 +96,7 @@ test('binds and scales', () => {
     expect(client.updateScale(replicaSet, { spec: { replicas: 2 } }).spec.replicas).toBe(2)
   })
   expect(cluster.pod('unbound').object?.spec.nodeName).toBe('node-1')
-  expect(cluster.object('replicasets', 'web')?.spec?.replicas).toBe(2)
+  expect(cluster.get('replicasets', 'web')?.spec?.replicas).toBe(2)
 })
 
 test.each<[keyof ControllerClient, unknown[], string]>([

@@ -39,16 +39,19 @@ test('reconciles dependents, status and finalizers, and then stops writing', () 
     client.apply(setControllerReference(configMap('a', object.spec.text)))
     client.updateStatus({ ...object, status: { copies: client.list('cm', { controlledBy: object }).length } })
   })
-  expect(cluster.object<Note>('notes', 'a')?.status).toEqual({ copies: 1 })
+  expect(cluster.get<Note>('notes', 'a')?.status).toEqual({ copies: 1 })
   cluster.kubectl.patch('cm/a', { data: { text: 'drift' } })
   cluster.run('5s')
-  expect(cluster.object('cm', 'a')?.data).toEqual({ text: 'hello' })
+  expect(cluster.get('cm', 'a')?.data).toEqual({ text: 'hello' })
   const { changeCount } = cluster.reader
   cluster.run('1m')
   expect(cluster.reader.changeCount).toBe(changeCount)
   cluster.kubectl.delete('note/a')
   cluster.run('5s')
-  expect(cluster.get('cm', 'default').map(({ metadata }) => metadata.name)).toEqual(['archive', 'kube-root-ca.crt'])
+  expect(cluster.get('cm', { namespace: 'default' }).map(({ metadata }) => metadata.name)).toEqual([
+    'archive',
+    'kube-root-ca.crt',
+  ])
 })
 
 test('a catch-all does not act on a request in flight, and API errors can be handled', () => {
@@ -140,7 +143,7 @@ test('a controller waits for a CRD that is applied later', () => {
     },
     note,
   ])
-  cluster.runUntil((c) => c.object<Note>('notes', 'a')?.spec.text === 'seen')
+  cluster.runUntil((c) => c.get<Note>('notes', 'a')?.spec.text === 'seen')
 })
 
 test('rejects async and nondeterministic functions, and unknown resources', () => {

@@ -67,7 +67,7 @@ const createIfMissing: Reconcile = ({ metadata: { name } }, { external }) => {
 
 test('a call happens once, and its state forks, rewinds, replays and outlasts an outage', () => {
   const cluster = run(createOnce)
-  expect(cluster.object<CustomObject>('buckets', 'one')?.status).toEqual({ bucket: 'one' })
+  expect(cluster.get<CustomObject>('buckets', 'one')?.status).toEqual({ bucket: 'one' })
   listBuckets(cluster).push('only in a copy')
   expect(listBuckets(cluster)).toEqual(['one'])
   expect(listBuckets(booted)).toEqual([])

@@ -25,12 +25,12 @@ test('set image finds the containers of each kind', () => {
   const cluster = createObjects()
   const images = { c: 'nginx:1.27' }
   cluster.kubectl.setImage('pod/x', { ...images, i: 'busybox:1.37' })
-  expect(cluster.object('pods', 'x')?.spec).toMatchObject({
+  expect(cluster.get('pods', 'x')?.spec).toMatchObject({
     containers: [{ image: images.c }],
     initContainers: [{ image: 'busybox:1.37' }],
   })
   cluster.kubectl.setImage('cronjob/x', images)
-  expect(cluster.object('cronjobs.batch', 'x')?.spec.jobTemplate.spec?.template.spec?.containers).toMatchObject([
+  expect(cluster.get('cronjobs.batch', 'x')?.spec.jobTemplate.spec?.template.spec?.containers).toMatchObject([
     { image: images.c },
   ])
   expect(() => cluster.kubectl.setImage('job/x', images)).toThrow('field is immutable')

@@ -185,12 +185,12 @@ describe('a missing controller is printed only if something has needed it', () =
     [
       'a condition on the address of an Ingress',
       ['ingress'],
-      (t) => t.runUntil((c) => !c.object('ingresses', 'web')?.status?.loadBalancer?.ingress),
+      (t) => t.runUntil((c) => !c.get('ingresses', 'web')?.status?.loadBalancer?.ingress),
     ],
     [
       'a condition on the address of a Service',
       ['load-balancer'],
-      (t) => t.runUntil((c) => !c.object('services', 'web')?.status?.loadBalancer?.ingress),
+      (t) => t.runUntil((c) => !c.get('services', 'web')?.status?.loadBalancer?.ingress),
     ],
     ['a request from outside', ['load-balancer'], (t) => t.request('http://web', { from: 'outside' })],
     [

@@ -65,7 +65,7 @@ test('apply takes typed variables, alone, in lists, spread and as parts of a lit
   cluster.apply({ ...deployment, spec: { ...spec, replicas: 2 } })
   cluster.apply([{ ...settings, metadata: { name: 'copy' } }])
   cluster.apply({ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'other', labels: undefined }, spec })
-  expect(cluster.get('deployments', 'default').map(({ spec }) => spec.replicas)).toEqual([1, 2])
+  expect(cluster.get('deployments', { namespace: 'default' }).map(({ spec }) => spec.replicas)).toEqual([1, 2])
   expect(cluster.exists('configmap', 'settings')).toBe(true)
 })
 
@@ -110,9 +110,9 @@ test("client-node's renamed fields and Dates reach the API under their real name
   }
   const list = { apiVersion: 'v1', kind: 'List', items: [limits] }
   cluster.apply([policy, lease, list])
-  expect(cluster.object('netpol', 'web')?.spec?.ingress).toEqual([{ from: [{ podSelector: { matchLabels: labels } }] }])
-  expect(cluster.object('limits', 'limits')?.spec?.limits[0]?.default).toEqual({ cpu: '1' })
-  expect(cluster.object('lease', 'web')?.spec?.renewTime).toBe('1970-01-01T00:00:01.500000Z')
+  expect(cluster.get('netpol', 'web')?.spec?.ingress).toEqual([{ from: [{ podSelector: { matchLabels: labels } }] }])
+  expect(cluster.get('limits', 'limits')?.spec?.limits[0]?.default).toEqual({ cpu: '1' })
+  expect(cluster.get('lease', 'web')?.spec?.renewTime).toBe('1970-01-01T00:00:01.500000Z')
   expect(limits.spec?.limits[0]).toHaveProperty('_default')
 })
 
@@ -122,7 +122,7 @@ test.for(['apply', 'defineController'])("a CRD's schema is converted for %s, but
   if (via === 'apply') cluster.apply(crd)
   const data = { apiVersion: 'v1', kind: 'LimitRange', spec: limits.spec }
   cluster.apply({ ...site, data })
-  expect(cluster.object('sites', 'a')).toMatchObject({ _from: 'here', data })
+  expect(cluster.get('sites', 'a')).toMatchObject({ _from: 'here', data })
   expect(() => cluster.apply({ ...site, sizes: ['large'] })).toThrow(/Unsupported value/)
 })
 
@@ -133,7 +133,7 @@ test('class instances and cdk8s constructs are applied', () => {
   const chart = { toJson: () => [deployment], node: {} }
   chart.node = { chart, again: chart }
   cluster.apply([instance, chart])
-  expect(cluster.object('configmap', 'settings')?.data).toEqual({ _from: 'a' })
+  expect(cluster.get('configmap', 'settings')?.data).toEqual({ _from: 'a' })
   expect(cluster.exists('deployment', 'web')).toBe(true)
 })
 

@@ -86,7 +86,7 @@ test('an outage that goes on is not hidden behind the measured downtime of a sin
     traffic: 'involuntary',
     disrupt({ cluster }) {
       cluster.kubectl.patch('service/web', { spec: { selector: { app: 'other' } } })
-      cluster.kubectl.delete(`pod/${cluster.get('pods', 'default')[0]?.metadata.name}`)
+      cluster.kubectl.delete(`pod/${cluster.get('pods', { namespace: 'default' })[0]?.metadata.name}`)
     },
   })
   const options = { ...SMALL, experiments: ['misroute'], customExperiments: [experiment] }
@@ -106,7 +106,7 @@ test('requests that fail long after the last change to a pod are not blamed on t
     name: 'misroute',
     traffic: 'voluntary',
     disrupt({ cluster }) {
-      cluster.kubectl.delete(`pod/${cluster.get('pods', 'default')[0]?.metadata.name}`)
+      cluster.kubectl.delete(`pod/${cluster.get('pods', { namespace: 'default' })[0]?.metadata.name}`)
       cluster.run('1m')
       cluster.kubectl.patch('service/web', { spec: { selector: { app: 'other' } } })
       cluster.run('3s')

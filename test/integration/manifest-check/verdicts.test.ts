@@ -48,11 +48,12 @@ describe('each experiment disrupts the cluster', () => {
   let deployed: ManifestCheck | undefined
   const getCheck = () =>
     (deployed ??= new ManifestCheck([configured(), configMap(), cronJob('true'), budget()], TWO_NODES))
-  const listPods = (cluster: Cluster) => cluster.get('pods', 'default').filter(({ metadata }) => metadata.labels?.app)
+  const listPods = (cluster: Cluster) =>
+    cluster.get('pods', { namespace: 'default' }).filter(({ metadata }) => metadata.labels?.app)
   const countEvents = (cluster: Cluster, reason: string) =>
-    cluster.events(undefined, 'default').filter((event) => event.reason === reason).length
+    cluster.events({ namespace: 'default' }).filter((event) => event.reason === reason).length
   const listRevisions = (cluster: Cluster) =>
-    cluster.get('replicasets', 'default').map(({ spec }) => spec.template?.spec?.containers[0]?.image)
+    cluster.get('replicasets', { namespace: 'default' }).map(({ spec }) => spec.template?.spec?.containers[0]?.image)
   const listDown = ({ system }: Cluster) => system.hosts.filter((host) => !system.isUp(host))
   const listCordoned = (cluster: Cluster) => cluster.get('nodes').filter(({ spec }) => spec?.unschedulable)
   const countCommands = ({ recording }: Cluster, name: string) =>
@@ -66,7 +67,7 @@ describe('each experiment disrupts the cluster', () => {
       (c) => [listRevisions(c).sort(), listPods(c).length],
       [['nginx', 'nginx:orrery-broken-release'], 2],
     ],
-    'config-change': [(c) => c.object('configmaps', 'web')?.data, { a: 'b\n' }],
+    'config-change': [(c) => c.get('configmaps', 'web')?.data, { a: 'b\n' }],
     scale: [(c) => listPods(c).length, 4],
     'pod-loss': [(c) => countEvents(c, 'Killing'), 1],
     'pod-loss all': [(c) => countEvents(c, 'Killing'), 2],
@@ -86,7 +87,9 @@ describe('each experiment disrupts the cluster', () => {
   })
   test('new-node, which needs pods that can fill a node', () => {
     const cluster = new ManifestCheck(crowded(), TWO_NODES).replay({ experiment: 'new-node' })
-    expect(cluster.get('pods', 'default').filter(({ spec }) => spec.nodeName === 'node-3')).toHaveLength(2)
+    expect(cluster.get('pods', { namespace: 'default' }).filter(({ spec }) => spec.nodeName === 'node-3')).toHaveLength(
+      2,
+    )
   })
   test.each(Object.entries(EFFECTS))('%s', (name, [observe, expected]) => {
     const job = getCheck()

@@ -73,7 +73,7 @@ test('the watch of the last state gives no command, and asks for no name', async
     events: { go() {} },
     states: {
       parent: (c) => hasNamespace(c) && (!hasEnded || awaitCreation('note')(c)),
-      'parent.a': (c) => hasNamespace(c) && (!hasEnded || c.object('configmaps', 'never') === undefined),
+      'parent.a': (c) => hasNamespace(c) && (!hasEnded || c.get('configmaps', 'never') === undefined),
     },
     assertions: {
       parent(c) {

@@ -5,7 +5,7 @@ import { runModel } from '#machines/testing'
 
 const create = (cluster: Cluster) => cluster.kubectl.attempt('create configmap a').exitCode
 const hasSettled = (cluster: Cluster) =>
-  Date.now() - Date.parse(cluster.object('configmaps', 'a')?.metadata.creationTimestamp ?? '') >= 4_000
+  Date.now() - Date.parse(cluster.get('configmaps', 'a')?.metadata.creationTimestamp ?? '') >= 4_000
 
 function runChain(answers: { readonly first: number; readonly second?: boolean }, overlap = false) {
   return runModel({

@@ -111,7 +111,7 @@ test('a call is a site for each type of event, and its fault follows that event 
     initial: 'absent',
     states: { absent: { on: { create: 'v1', wait: {} } }, v1: { on: { upgrade: 'v2', wait: {} } }, v2: {} },
   })
-  const isPublished = (c: Cluster) => JSON.stringify(c.object('sites', 'blog') ?? {}).includes('site-v1')
+  const isPublished = (c: Cluster) => JSON.stringify(c.get('sites', 'blog') ?? {}).includes('site-v1')
   const states = { absent: hasOnly(), v1: isPublished, v2: hasOnly('v2') }
   const paths = [['wait', 'create', 'wait', 'upgrade'].map((type) => ({ type }))]
   const { failures } = await runModel({ ...model, machine, states, paths, faults: ['crash'] })

@@ -74,7 +74,7 @@ test.each<[string, Conditions, string[]]>([
     'a condition throws before its action',
     {
       labelled: isBlind,
-      noted: ({ cluster }) => (cluster.object('configmaps', 'note') as object).constructor === Object,
+      noted: ({ cluster }) => (cluster.get('configmaps', 'note') as object).constructor === Object,
     },
     ['label'],
   ],

@@ -14,7 +14,7 @@ const podModel: ModelTest<typeof machine, Cluster> = {
   machine,
   setup: () => booted.fork(),
   events: { create: (cluster) => cluster.apply(buildPod('web')) },
-  states: { absent: (c) => c.object('pods', 'web') === undefined, ready: (c) => c.pod('web').ready },
+  states: { absent: (c) => c.get('pods', 'web') === undefined, ready: (c) => c.pod('web').ready },
   paths: [[{ type: 'create' }]],
   lookAhead: 0,
   within: '10s',
@@ -32,7 +32,7 @@ describe('conditions', () => {
   })
 
   test('are not true when they are undefined', async () => {
-    const ready = (c: Cluster) => c.object('pods', 'web')?.status?.containerStatuses?.every((each) => each.ready)
+    const ready = (c: Cluster) => c.get('pods', 'web')?.status?.containerStatuses?.every((each) => each.ready)
     const { status, failures } = await runWithReady(ready, { events: { create: () => undefined } })
     expect(status).toBe('failed')
     expect(failures).toMatchObject([
@@ -99,7 +99,7 @@ describe('paths that branch', () => {
     states: { start: { on: { prepare: 'fork' } }, fork: { on: { left: 'left', right: 'right' } }, left: {}, right: {} },
   })
   const note = buildObject('v1', 'ConfigMap', 'note')
-  const isAbsent = (name: string) => (c: Cluster) => c.object('configmaps', name) === undefined
+  const isAbsent = (name: string) => (c: Cluster) => c.get('configmaps', name) === undefined
   const createModel = (events: object, right: (c: Cluster) => boolean): ModelTest<typeof branches, Cluster> => ({
     machine: branches,
     setup: () => booted.fork(),

@@ -201,7 +201,7 @@ describe('the live inspector', () => {
   test('a path that is ended gets the verdict of the test, from its look-ahead', async () => {
     const { send, model } = await open(`{ ...web, paths: [[{ type: 'start' }]],
       events: { ...web.events, start: (c) => create(c, 'Pod', { spec: { activeDeadlineSeconds: 90, containers: [{ name: 'web', image: 'nginx' }] } }) },
-      always: { alive: (c) => c.get('pods', 'default').every((pod) => pod.status.phase !== 'Failed') } }`)
+      always: { alive: (c) => c.get('pods', { namespace: 'default' }).every((pod) => pod.status.phase !== 'Failed') } }`)
     const clicked = await send(take('start'))
     expect([clicked.pathStatus, listStatuses(clicked)]).toEqual(['open', [undefined]])
     const { pathStatus, failure, trace } = await send({ type: 'end-path' })

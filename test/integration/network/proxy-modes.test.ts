@@ -59,7 +59,7 @@ describe('IPVS schedulers', () => {
   })
   test('sh keeps each source on one endpoint', () => {
     const cluster = deployShop({ proxyMode: 'ipvs', ipvsScheduler: 'sh' })
-    const pods = cluster.get('pods', 'shop').filter(({ status }) => status?.phase === 'Running')
+    const pods = cluster.get('pods', { namespace: 'shop' }).filter(({ status }) => status?.phase === 'Running')
     const servers = pods.flatMap(({ metadata }) =>
       Object.keys(countByServer(cluster, { from: `pod/${metadata.name}`, requests: 4 })),
     )

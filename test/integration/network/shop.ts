@@ -30,7 +30,7 @@ export function findShopPod(
   cluster: Cluster,
   app: string,
 ): { name: string; node: string; ip: string; otherNode: string } {
-  const pod = cluster.get('pods', 'shop').find(({ metadata }) => metadata.labels?.['app'] === app)
+  const pod = cluster.get('pods', { namespace: 'shop' }).find(({ metadata }) => metadata.labels?.['app'] === app)
   const node = pod?.spec.nodeName ?? ''
   return {
     name: pod?.metadata.name ?? '',

@@ -308,7 +308,7 @@ test.each<ClusterOptions>([{}, { cloud: 'aws' }])(
     cluster.kubectl.rolloutRestart('deployment/ingress-nginx-controller', { namespace: 'ingress-nginx' })
     cluster.run('40s')
     expect([traffic.outages, Object.keys(traffic.servers).length]).toEqual([[], 2])
-    expect(cluster.object('ingress', 'web')).toMatchObject({ status: { loadBalancer: { ingress: [{}] } } })
+    expect(cluster.get('ingress', 'web')).toMatchObject({ status: { loadBalancer: { ingress: [{}] } } })
     expect(cluster.assumptions).toEqual([])
   },
 )

@@ -6,7 +6,7 @@ const createPod = (name: string, spec: string, ports = '') =>
   `{apiVersion: v1, kind: Pod, metadata: {name: ${name}, labels: {app: ${name}}}, spec: {${spec}, containers: [{name: main, image: nginx, ports: [${ports}]}]}}`
 const createService = (name: string, spec: string) =>
   `{apiVersion: v1, kind: Service, metadata: {name: ${name}}, spec: {selector: {app: web}, ${spec}}}`
-const getNodeIp = (cluster: Cluster, node: string) => cluster.object('nodes', node)?.status?.addresses?.[0]?.address
+const getNodeIp = (cluster: Cluster, node: string) => cluster.get('nodes', node)?.status?.addresses?.[0]?.address
 
 describe('a host port', () => {
   let base: Cluster

@@ -14,7 +14,7 @@ function startPod(behaviour: string, container: Partial<core.Container>) {
     spec: { containers: [{ name: 'c', image: 'nginx', ...container }] },
   })
   cluster.run('20s')
-  const getStatus = () => cluster.object('pods', 'p')?.status?.containerStatuses?.[0]
+  const getStatus = () => cluster.get('pods', 'p')?.status?.containerStatuses?.[0]
   expect(getStatus()?.ready).toBe(true)
   return { cluster, getStatus }
 }

@@ -16,13 +16,13 @@ test.each([
   const cluster = base.fork()
   cluster.kubectl.delete(`lease/${name}`, { namespace, wait: false })
   cluster.run('25s')
-  expect(cluster.exists('lease', name, namespace)).toBe(true)
+  expect(cluster.exists('lease', name, { namespace })).toBe(true)
 })
 
 test.each([
   ['service', 'kubernetes', 'default', true],
   ['endpoints', 'kubernetes', 'default', true],
-  ['lease', base.get('leases', 'kube-system')[0]?.metadata.name ?? '', 'kube-system', true],
+  ['lease', base.get('leases', { namespace: 'kube-system' })[0]?.metadata.name ?? '', 'kube-system', true],
   ['configmap', 'extension-apiserver-authentication', 'kube-system', true],
   ['flowschema', 'catch-all', 'default', true],
   ['apiservice', 'v1.apps', 'default', true],
@@ -31,22 +31,24 @@ test.each([
   const cluster = base.fork()
   cluster.kubectl.delete(`${kind}/${name}`, { namespace, within: '5s' })
   cluster.run('5s')
-  expect(cluster.exists(kind, name, namespace)).toBe(isRestored)
+  expect(cluster.exists(kind, name, { namespace })).toBe(isRestored)
 })
 
 test('the Leases of the nodes return after their namespace was deleted', () => {
   const cluster = base.fork()
   cluster.kubectl.delete('namespace/kube-node-lease')
   cluster.run('30s')
-  expect(cluster.get('leases', 'kube-node-lease')).toHaveLength(2)
+  expect(cluster.get('leases', { namespace: 'kube-node-lease' })).toHaveLength(2)
 })
 
 test('the Lease of a deleted Node stays deleted', () => {
   const cluster = base.fork()
   cluster.kubectl.delete('node/node-1')
-  cluster.runUntil((c) => !c.exists('lease', 'node-1', 'kube-node-lease'))
+  cluster.runUntil((c) => !c.exists('lease', 'node-1', { namespace: 'kube-node-lease' }))
   const events: string[] = []
-  cluster.watch$('leases', 'kube-node-lease').subscribe(({ object }) => events.push(object.metadata.name))
+  cluster
+    .watch$('leases', { namespace: 'kube-node-lease' })
+    .subscribe(({ object }) => events.push(object.metadata.name))
   cluster.run('25s')
   expect(events).not.toContain('node-1')
 })

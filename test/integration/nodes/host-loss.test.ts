@@ -65,10 +65,10 @@ spec: {podSelector: {matchLabels: {app: web}}}`
 
 function expectEndpointsWithout(cluster: Cluster, lost?: string): void {
   const ips = Object.entries(API_SERVERS).flatMap(([host, ip]) => (host === lost ? [] : ip))
-  expect(cluster.object('endpoints', 'kubernetes')).toMatchObject({
+  expect(cluster.get('endpoints', 'kubernetes')).toMatchObject({
     subsets: [{ addresses: ips.map((ip) => ({ ip })) }],
   })
-  expect(cluster.object('endpointslices', 'kubernetes')).toMatchObject({
+  expect(cluster.get('endpointslices', 'kubernetes')).toMatchObject({
     endpoints: ips.map((ip) => ({ addresses: [ip] })),
   })
 }
@@ -169,7 +169,7 @@ test.each([
   ['coredns', 'kubernetes.io/hostname', { ingress: true, systemPods: true }],
 ])('the pods of %s differ in %s', (name, label, options) => {
   const cluster = createCluster(options)
-  const pods = ['ingress-nginx', 'kube-system'].flatMap((namespace) => cluster.get('pods', namespace))
+  const pods = ['ingress-nginx', 'kube-system'].flatMap((namespace) => cluster.get('pods', { namespace }))
   const nodes = pods.filter(({ metadata }) => metadata.name.startsWith(name)).map(({ spec }) => spec.nodeName ?? '')
   expect(new Set(nodes.map((node) => cluster.node(node).object?.metadata.labels?.[label])).size).toBe(2)
 })

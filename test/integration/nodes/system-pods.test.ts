@@ -14,7 +14,7 @@ beforeAll(() => {
 })
 const listReadyPods = (cluster: Cluster) =>
   cluster
-    .get('pods', namespace)
+    .get('pods', { namespace })
     .filter(isReady)
     .map(({ metadata }) => metadata.generateName?.replace(/(-\w{8,10})?-$/, '') ?? metadata.name)
 

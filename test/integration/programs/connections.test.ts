@@ -19,7 +19,7 @@ beforeAll(async () => {
   base = createCluster({ nodes: 3, images, ingress: true })
   // With one replica, the proxy, the server and the client each have a node of their own.
   base.kubectl('scale deployment/ingress-nginx-controller -n ingress-nginx --replicas=1')
-  base.runUntil(() => base.get('pods', 'ingress-nginx').length === 1)
+  base.runUntil(() => base.get('pods', { namespace: 'ingress-nginx' }).length === 1)
   base.waitForReady()
   const ingress = String(base.kubectl('get pods -n ingress-nginx -o jsonpath={.items[0].spec.nodeName}')).trim()
   const [server, client] = ['node-1', 'node-2', 'node-3'].filter((name) => name !== ingress)

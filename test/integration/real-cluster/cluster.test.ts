@@ -42,7 +42,7 @@ const deployment = (availableReplicas: number) => ({
   spec: { replicas: 2 },
   status: { availableReplicas },
 })
-const isOn = (c: Cluster) => c.object('configmaps', 'flag')?.data?.['value'] === 'on'
+const isOn = (c: Cluster) => c.get('configmaps', 'flag')?.data?.['value'] === 'on'
 const writeAt = (atMs: number, ...objects: ApiObject[]) =>
   server.at(atMs, () => objects.forEach((each) => server.write(each)))
 const setStatusAt = (atMs: number, status: ScriptedConnection['status']) =>
@@ -67,7 +67,7 @@ describe('queries', () => {
     writeAt(500, widget)
     cluster.run('1s')
     expect(seen).toEqual(['ADDED 7003', 'MODIFIED 7004'])
-    expect(cluster.object('widget', 'one')?.metadata.resourceVersion).toBe('7004')
+    expect(cluster.get('widget', 'one')?.metadata.resourceVersion).toBe('7004')
   })
 
   test('never see a resource as it was before its first list', () => {
@@ -389,7 +389,7 @@ describe('refusals', () => {
     ['cluster.cloud', () => cluster.cloud],
     ['the actor of an object', (s) => s.deployment('web').actor],
     ['pod().machine', (s) => s.pod('web').machine('a')],
-    ['the namespace "shop"', (s) => s.exists('pod', 'web', 'shop')],
+    ['the namespace "shop"', (s) => s.exists('pod', 'web', { namespace: 'shop' })],
     ['the namespace "kube-system"', (s) => s.exists('namespace', 'kube-system')],
     ['the namespace "other"', (s) => s.workloads('other')],
     ['componentstatuses cannot be queried', (s) => s.get('componentstatuses')],

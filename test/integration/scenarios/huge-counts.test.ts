@@ -68,7 +68,7 @@ const HUGE_WORKLOADS: readonly [string, readonly ApiObject[], number][] = [
 
 test.each(HUGE_WORKLOADS)('pods are created gradually with huge %s', (_, objects, count) => {
   const cluster = base.fork()
-  const countPods = (): number => cluster.get('pods', 'default').length
+  const countPods = (): number => cluster.get('pods', { namespace: 'default' }).length
   cluster.apply(objects)
   cluster.runUntil(() => countPods() >= count, { within: '1m' })
   cluster.run('1s')
@@ -84,7 +84,7 @@ test.each([
   for (const image of ['nginx:1', 'nginx:2']) {
     cluster.apply(workload(kind, { ...spec, template: template('Always', image) }))
     cluster.run('1m')
-    expect(cluster.get('pods', 'default')).toMatchObject([{ spec: { containers: [{ image }] } }])
+    expect(cluster.get('pods', { namespace: 'default' })).toMatchObject([{ spec: { containers: [{ image }] } }])
   }
 })
 

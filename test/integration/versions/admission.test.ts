@@ -62,7 +62,7 @@ test("a controller's pod is mutated by a policy, and reads its node's zone", () 
   expect(pod?.spec.tolerations?.at(-1)).toEqual({ key: 'spot', operator: 'Exists' })
   expect(cluster.logs('deployment/web', { container: 'web' })).toBe('north\n')
   expect(cluster.assumptions.map(({ feature }) => feature)).toContain('service-cidr')
-  expect(cluster.object('servicecidrs', 'extra')?.status?.conditions).toMatchObject([{ type: 'Ready', status: 'True' }])
+  expect(cluster.get('servicecidrs', 'extra')?.status?.conditions).toMatchObject([{ type: 'Ready', status: 'True' }])
 })
 
 test('a refused CEL function names the release that accepts it', () => {
@@ -125,9 +125,7 @@ test('a policy mutates an object in the version that it names', () => {
   cluster.apply(bindPolicy('Mutating', 'Equivalent', `reinvocationPolicy: Never\n  mutations: [${mutation}]`))
   cluster.run('1s')
   cluster.apply(autoscaler('v2'))
-  expect(cluster.object('hpa', 'v2')?.spec?.metrics).toMatchObject([
-    { resource: { target: { averageUtilization: 42 } } },
-  ])
+  expect(cluster.get('hpa', 'v2')?.spec?.metrics).toMatchObject([{ resource: { target: { averageUtilization: 42 } } }])
 })
 
 test('an object that has outlived its namespace can be updated only from 1.37', () => {
@@ -137,7 +135,7 @@ test('an object that has outlived its namespace can be updated only from 1.37', 
     cluster.apply('{apiVersion: v1, kind: ConfigMap, metadata: {name: a, namespace: gone, finalizers: [a.test/b]}}')
     cluster.kubectl('delete namespace gone --wait=false')
     cluster.run('20s')
-    const body = { ...cluster.object('namespaces', 'gone'), spec: { finalizers: [] } }
+    const body = { ...cluster.get('namespaces', 'gone'), spec: { finalizers: [] } }
     cluster.kubectl.request({ verb: 'update', resource: 'namespaces', name: 'gone', subresource: 'finalize', body })
     cluster.run('1s')
     cluster.kubectl('label configmap a -n gone b=c')

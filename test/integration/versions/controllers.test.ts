@@ -17,9 +17,14 @@ describe.each(KUBERNETES_VERSIONS)('an empty cluster of %s', (kubernetesVersion)
 
   // The bindings come from the recordings of real API servers.
   test('has ServiceAccounts only for the controllers to which the release binds a role', () => {
-    const bindings = [...cluster.get('clusterrolebindings'), ...cluster.get('rolebindings', 'kube-system')]
+    const bindings = [
+      ...cluster.get('clusterrolebindings'),
+      ...cluster.get('rolebindings', { namespace: 'kube-system' }),
+    ]
     const bound = new Set(bindings.flatMap(({ subjects = [] }) => subjects.map(({ name }) => name)))
-    const accounts = cluster.get('serviceaccounts', 'kube-system').map(({ metadata }) => metadata.name ?? '')
+    const accounts = cluster
+      .get('serviceaccounts', { namespace: 'kube-system' })
+      .map(({ metadata }) => metadata.name ?? '')
     expect(accounts.filter((name) => !bound.has(name))).toEqual(['default'])
     expect(accounts.includes('resource-claim-controller')).toBe(bound.has('resource-claim-controller'))
   })

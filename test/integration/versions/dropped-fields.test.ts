@@ -31,7 +31,7 @@ describe('a dropped field is reported', () => {
       body,
     })
     expect(response.code).toBe(201)
-    expect(cluster.object('pods', 'web')?.spec).not.toHaveProperty('hostnameOverride')
+    expect(cluster.get('pods', 'web')?.spec).not.toHaveProperty('hostnameOverride')
     expect(listDropped(cluster)).toEqual([expect.stringContaining(HOSTNAME)])
   })
 
@@ -70,7 +70,7 @@ spec:
 ---
 { apiVersion: admissionregistration.k8s.io/v1, kind: MutatingAdmissionPolicyBinding, metadata: { name: gang }, spec: { policyName: gang } }`)
     cluster.apply(JSON.stringify(makePod('web')))
-    expect(cluster.object('pods', 'web')?.spec).not.toHaveProperty('schedulingGroup')
+    expect(cluster.get('pods', 'web')?.spec).not.toHaveProperty('schedulingGroup')
     expect(listDropped(cluster)).toEqual([
       'Pod/default/web spec.schedulingGroup: GenericWorkload is off by default in every supported release',
     ])
@@ -149,5 +149,5 @@ test('a StatefulSet needs no serviceName', () => {
     metadata: { name: 'db' },
     spec: { selector: { matchLabels: labels }, template },
   })
-  expect(cluster.object('statefulsets', 'db')?.spec.serviceName).toBe('')
+  expect(cluster.get('statefulsets', 'db')?.spec.serviceName).toBe('')
 })

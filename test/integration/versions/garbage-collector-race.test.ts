@@ -23,7 +23,7 @@ test.each([
       (t) => {
         const create = () => {
           t.apply({ apiVersion: 'example.com/v1', kind: 'App', metadata: { name: 'shop' } })
-          t.runUntil((c) => Object(c.object('apps', 'shop')).status?.ready === true)
+          t.runUntil((c) => Object(c.get('apps', 'shop')).status?.ready === true)
         }
         create()
         t.kubectl.delete('app/shop')

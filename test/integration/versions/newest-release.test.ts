@@ -74,7 +74,7 @@ describe.each([
     expect(sendPatch(client, `${path}/a`, { metadata: { labels: { a: 'b' } } }).code).toBe(200)
     expect(sendPatch(client, `${path}/a`, { spec: invalid }).code).toBe(422)
     expect(client.send({ method: 'DELETE', path: `${path}/a` }).code).toBe(200)
-    expect(client.cluster.object('apiservices', `v1.${group}`)).toBeDefined()
+    expect(client.cluster.get('apiservices', `v1.${group}`)).toBeDefined()
   })
 
   test('is validated', () => {
@@ -120,7 +120,7 @@ test('a signer completes a PodCertificateRequest once', () => {
 test('1.37 says that it rests on documentation, and drops its alpha fields', () => {
   const cluster = newest.fork()
   cluster.apply(podYaml(`${CONTAINERS}, volumes: [{name: v, emptyDir: {mode: 448}}]`))
-  expect(cluster.object('pods', 'a')?.spec.volumes?.[0]?.emptyDir).toEqual({})
+  expect(cluster.get('pods', 'a')?.spec.volumes?.[0]?.emptyDir).toEqual({})
   expect(cluster.assumptions).toMatchObject([
     { feature: 'newer-release', category: 'assumed' },
     { feature: 'dropped-field', field: 'spec.volumes[0].emptyDir.mode' },
@@ -138,10 +138,10 @@ test.each([
     `{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: a},
       spec: {maxReplicas: 2, scaleTargetRef: {apiVersion: apps/v1, kind: StatefulSet, name: a}}}`,
   )
-  const set = cluster.object('statefulsets', 'a')
+  const set = cluster.get('statefulsets', 'a')
   expect(set?.status?.readyReplicas).toBe(1)
   expect(set?.spec.updateStrategy?.rollingUpdate?.maxUnavailable).toBe(expected)
-  const status = cluster.object('hpa', 'a')?.status
+  const status = cluster.get('hpa', 'a')?.status
   expect([status?.observedGeneration, status?.conditions?.[0]?.observedGeneration]).toEqual([expected, expected])
 })
 
@@ -155,7 +155,7 @@ test.each([true, false])('bindings and token requests follow their gates (%s)', 
   sendPatch(client, `${namespace}/pods/a/status`, { status: { nominatedNodeName: 'node' } })
   expect(post('pods/a/binding', { metadata: { name: 'a' }, target: { name: 'node' } })).toBe(201)
   cluster.apply('{apiVersion: v1, kind: ServiceAccount, metadata: {name: a}}')
-  expect(cluster.object('pods', 'a')?.status?.nominatedNodeName).toBe(isOn ? undefined : 'node')
+  expect(cluster.get('pods', 'a')?.status?.nominatedNodeName).toBe(isOn ? undefined : 'node')
   expect(post('serviceaccounts/a/token', { metadata: { uid: 'other' }, spec: {} })).toBe(isOn ? 409 : 201)
 })
 

@@ -26,7 +26,7 @@ describe('options', () => {
       kubeletVersion: 'v1.34.3',
       kubeProxyVersion: '',
     })
-    const pod = cluster.object('pods', 'kube-apiserver-cp-1', 'kube-system')
+    const pod = cluster.get('pods', 'kube-apiserver-cp-1', { namespace: 'kube-system' })
     expect(pod?.spec?.containers[0]?.image).toBe('registry.k8s.io/kube-apiserver:v1.34.3')
     expect(cluster.assumptions).toEqual([])
   })
@@ -44,7 +44,7 @@ describe('gated fields', () => {
   ] as const)('%j drops a field and says where it exists', (options, detail) => {
     const cluster = createApi(options)
     cluster.apply(makePod('web', { spec: { hostUsers: false } }))
-    expect(cluster.object('pods', 'web')?.spec).not.toHaveProperty('hostUsers')
+    expect(cluster.get('pods', 'web')?.spec).not.toHaveProperty('hostUsers')
     expect(cluster.assumptions).toContainEqual(
       expect.objectContaining({ ...HOST_USERS, feature: 'dropped-field', detail }),
     )
@@ -56,7 +56,7 @@ describe('gated fields', () => {
     neutral.apply(makePod('web', { spec: { hostUsers: true } }))
     expect(neutral.assumptions).toEqual([])
     cluster.apply(makePod('web', { spec: { hostUsers: false } }))
-    expect(cluster.object('pods', 'web')?.spec?.hostUsers).toBe(false)
+    expect(cluster.get('pods', 'web')?.spec?.hostUsers).toBe(false)
     expect(cluster.assumptions).toMatchObject([{ ...HOST_USERS, feature: 'stored-feature' }])
   })
 

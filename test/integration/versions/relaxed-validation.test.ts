@@ -36,7 +36,7 @@ test('a comparison can be added to the tolerations of a pod', () => {
   const cluster = createCluster({ kubernetesVersion: '1.35', apiOnly: true, featureGates })
   cluster.apply(pod(''))
   const added = { key: 'a', operator: 'Lt', value: '5' }
-  const tolerations = [...(cluster.object('pods', 'a')?.spec.tolerations ?? []), added]
+  const tolerations = [...(cluster.get('pods', 'a')?.spec.tolerations ?? []), added]
   cluster.apply(pod(`tolerations: ${JSON.stringify(tolerations)}`))
-  expect(cluster.object('pods', 'a')?.spec.tolerations).toContainEqual(added)
+  expect(cluster.get('pods', 'a')?.spec.tolerations).toContainEqual(added)
 })

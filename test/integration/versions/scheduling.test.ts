@@ -20,7 +20,7 @@ describe.each([
   cluster.run('2s')
 
   test('has the message of that release', () => {
-    expect(cluster.object('pods', 'web')?.status?.conditions?.[0]?.message).toContain(schedulerText)
+    expect(cluster.get('pods', 'web')?.status?.conditions?.[0]?.message).toContain(schedulerText)
   })
 
   test('is explained with the name of the taint', () => {
@@ -109,10 +109,10 @@ describe('a rejected pod is tried again at once', () => {
         cluster.apply(manifest)
         cluster.run('15s')
       }
-      expect(cluster.object('pods', 'waiting')?.spec.nodeName).toBeUndefined()
+      expect(cluster.get('pods', 'waiting')?.spec.nodeName).toBeUndefined()
       cluster.kubectl(command)
       cluster.run('20s')
-      return cluster.object('pods', 'waiting')?.spec.nodeName
+      return cluster.get('pods', 'waiting')?.spec.nodeName
     }
     expect([getNodeAfterCommand(before), getNodeAfterCommand(since)]).toEqual([undefined, 'node-1'])
   })
@@ -124,7 +124,7 @@ test.each([
 ] as const)("in %s, a second pod with a sidecar's host port gets the node %s", (release, node) => {
   const spec = `initContainers: [{name: s, image: nginx, restartPolicy: Always, ports: [{containerPort: 80, hostPort: 80}]}], ${NGINX}`
   const cluster = deploy(release, podYaml(spec, 'a'), podYaml(spec, 'b'))
-  expect(cluster.object('pods', 'b')?.spec.nodeName).toBe(node)
+  expect(cluster.get('pods', 'b')?.spec.nodeName).toBe(node)
 })
 
 // The node's balance falls from 100 to 75 with a pod that requests half of its CPU and no memory.
@@ -135,7 +135,7 @@ test.each([
   ['1.36', 0.5, 62],
 ] as const)('in %s, a pod that requests %d of a node has the balance score %s', (kubernetesVersion, share, score) => {
   const cluster = createCluster({ kubernetesVersion, nodes: 2 })
-  const cpu = Number(cluster.object('nodes', 'node-1')?.status?.allocatable?.cpu) * share
+  const cpu = Number(cluster.get('nodes', 'node-1')?.status?.allocatable?.cpu) * share
   cluster.apply(podYaml(`containers: [{name: a, image: nginx, resources: {requests: {cpu: ${cpu}}}}]`))
   cluster.run('1s')
   expect(cluster.explain('pod/a').nodes[0]?.scores.NodeResourcesBalancedAllocation?.raw).toBe(score)

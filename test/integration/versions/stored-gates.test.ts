@@ -105,7 +105,7 @@ test.each([
 test('a release without the behaviour keeps the field and raises no assumption', () => {
   const cluster = createCluster({ kubernetesVersion: '1.36', apiOnly: true })
   cluster.apply(USES.SELinuxMount)
-  expect(cluster.object('pods', 'a')?.spec.securityContext?.seLinuxOptions).toEqual({ level: 's0' })
+  expect(cluster.get('pods', 'a')?.spec.securityContext?.seLinuxOptions).toEqual({ level: 's0' })
   expect(cluster.assumptions).toEqual([])
 })
 

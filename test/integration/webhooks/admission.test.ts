@@ -90,8 +90,11 @@ test('defaults, built-in plugins and allocation apply to what a webhook adds', (
   cluster.kubectl.scale('deployment/hook', 9)
   cluster.waitForReady()
   const proxy = { name: 'proxy', imagePullPolicy: 'Always', volumeMounts: [{ readOnly: true }] }
-  expect(cluster.get('pods', 'default').map(({ spec }) => spec.containers[1])).toMatchObject([proxy, proxy])
-  expect(cluster.object('services', 'hook')?.spec.ports?.[0]?.nodePort).toBeGreaterThanOrEqual(30_000)
+  expect(cluster.get('pods', { namespace: 'default' }).map(({ spec }) => spec.containers[1])).toMatchObject([
+    proxy,
+    proxy,
+  ])
+  expect(cluster.get('services', 'hook')?.spec.ports?.[0]?.nodePort).toBeGreaterThanOrEqual(30_000)
 })
 
 test('an update, a deletion and an eviction each call a webhook once', () => {

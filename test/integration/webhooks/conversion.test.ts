@@ -42,7 +42,7 @@ test('manifests in either version are stored in the storage version and watched 
   const before = countHandlers()
   const { received, close } = watch(cluster)
   cluster.apply(gear('v2', 'teeth: 4'))
-  expect(cluster.object(resource, 'a')).toMatchObject({ apiVersion: 'example.com/v1', spec: { count: 4 } })
+  expect(cluster.get(resource, 'a')).toMatchObject({ apiVersion: 'example.com/v1', spec: { count: 4 } })
   cluster.apply(gear('v1', 'count: 5'))
   cluster.run('1s')
   expect([received, countHandlers()]).toEqual([[3, 4, 5], before + 1])
@@ -66,18 +66,18 @@ test('without the webhook, only the storage version works, and the CRD can still
   cluster.faults.crash('kube-controller-manager/cp-1')
   cluster.kubectl.delete('deployment/hook')
   cluster.run('3m')
-  expect(cluster.get('replicasets', 'default')).toEqual([])
+  expect(cluster.get('replicasets', { namespace: 'default' })).toEqual([])
   cluster.kubectl.delete(`crd/${resource}`)
-  expect(cluster.object('customresourcedefinitions', resource)).toBeUndefined()
+  expect(cluster.get('customresourcedefinitions', resource)).toBeUndefined()
 })
 
 test('an empty patch migrates an object to a new storage version', () => {
   const cluster = base.fork()
   cluster.apply(JSON.stringify(buildGearCrd(SERVICE_CONFIG.clientConfig, 'v2')))
   expect(read(cluster, 'v2')).toEqual({ teeth: 3 })
-  expect(cluster.object(resource, 'a')?.apiVersion).toBe('example.com/v1')
+  expect(cluster.get(resource, 'a')?.apiVersion).toBe('example.com/v1')
   cluster.kubectl.patch('gear/a', {}, { type: 'merge' })
-  expect(cluster.object(resource, 'a')).toMatchObject({ metadata: { generation: 1 }, spec: { teeth: 3 } })
+  expect(cluster.get(resource, 'a')).toMatchObject({ metadata: { generation: 1 }, spec: { teeth: 3 } })
 })
 
 test('an apply reports an assumption only if another version owns fields', () => {
@@ -146,8 +146,8 @@ test('a stored object is pruned and defaulted by its own version before it is co
   setSpecFields(cluster, 0, { size: { type: 'integer', default: 7 } })
   expect([read(cluster, 'v1'), read(cluster, 'v2')]).toEqual([{ size: 7 }, {}])
   cluster.kubectl.patch('gears.v1.example.com/a', {}, { type: 'merge' })
-  expect(cluster.object<Gear>(resource, 'a')?.spec).toEqual({ size: 7 })
-  expect(cluster.object(resource, 'a')?.metadata.generation).toBe(1)
+  expect(cluster.get<Gear>(resource, 'a')?.spec).toEqual({ size: 7 })
+  expect(cluster.get(resource, 'a')?.metadata.generation).toBe(1)
 })
 
 test('an object in an old storage version does not get the defaults of the new one when it is read', () => {

@@ -44,7 +44,7 @@ test('an APIService follows its endpoints, and blocks namespace deletion while i
   const cluster = base.fork()
   const getReason = () => {
     cluster.run('70s')
-    return cluster.object<RegisteredApiService>('apiservices', 'v1.stats.example.com')?.status?.conditions?.[0]?.reason
+    return cluster.get<RegisteredApiService>('apiservices', 'v1.stats.example.com')?.status?.conditions?.[0]?.reason
   }
   cluster.apply(`
 apiVersion: apiregistration.k8s.io/v1
@@ -53,19 +53,19 @@ metadata: {name: v1.stats.example.com}
 spec: {group: stats.example.com, version: v1, groupPriorityMinimum: 1, versionPriority: 1, service: {namespace: default, name: hook}}
 ---
 {apiVersion: v1, kind: Namespace, metadata: {name: scratch}}`)
-  expect(cluster.object<RegisteredApiService>('apiservices', 'v1.stats.example.com')?.spec?.service?.port).toBe(443)
+  expect(cluster.get<RegisteredApiService>('apiservices', 'v1.stats.example.com')?.spec?.service?.port).toBe(443)
   expect(getReason()).toBe('Passed')
   cluster.kubectl.scale('deployment/hook', 0)
   cluster.kubectl.delete('namespace/scratch', { wait: false })
   expect(getReason()).toBe('MissingEndpoints')
-  expect(cluster.get('configmaps', 'scratch')).toEqual([])
-  expect(cluster.object('namespaces', 'scratch')?.status?.conditions?.[0]).toMatchObject({
+  expect(cluster.get('configmaps', { namespace: 'scratch' })).toEqual([])
+  expect(cluster.get('namespaces', 'scratch')?.status?.conditions?.[0]).toMatchObject({
     type: 'NamespaceDeletionDiscoveryFailure',
     message: expect.stringContaining('stale GroupVersion discovery: stats.example.com/v1'),
   })
   cluster.kubectl.scale('deployment/hook', 1)
   expect(getReason()).toBe('Passed')
-  expect(cluster.object('namespaces', 'scratch')).toBeUndefined()
+  expect(cluster.get('namespaces', 'scratch')).toBeUndefined()
   cluster.kubectl.patch('service/hook', { spec: { ports: [{ port: 80 }] } }, { type: 'merge' })
   expect(getReason()).toBe('ServicePortError')
   cluster.kubectl.delete('service/hook')
@@ -77,7 +77,7 @@ test('a pod on the host network serves a webhook', () => {
   cluster.kubectl.patch('deployment/hook', { spec: { template: { spec: { hostNetwork: true } } } })
   cluster.run('1m')
   register(cluster, 'Validating', { guard: SERVICE_CONFIG })
-  expect(cluster.get('pods', 'default')).toMatchObject([{ spec: { hostNetwork: true } }])
+  expect(cluster.get('pods', { namespace: 'default' })).toMatchObject([{ spec: { hostNetwork: true } }])
   expect(createConfigMap(cluster, 'a').code).toBe(201)
 })
 

@@ -182,7 +182,7 @@ export class CloudReplay {
       leaseDurationSeconds: 40,
       renewTime: formatRfc3339Micro(this.cluster.system.clock('cp-1')),
     }
-    const lease = this.cluster.object(target.resource, name, target.namespace)
+    const lease = this.cluster.get(target.resource, name, { namespace: target.namespace })
     const body = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name }, ...lease, spec }
     this.send((lease === undefined ? buildCreateRequest : buildUpdateRequest)(ADMIN_USER, target, body))
     this.tasks.push({ at: this.cluster.now + HEARTBEAT_INTERVAL_MS, node: name, run: () => this.renewLease(name) })

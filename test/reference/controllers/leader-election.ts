@@ -103,7 +103,7 @@ function replaySteps(records: readonly ElectionRecord[], seed: number): readonly
       faults.stop(getAddress(process))
       running.delete(process)
     }
-    for (const { reason, metadata, involvedObject } of cluster.get('events', 'kube-system')) {
+    for (const { reason, metadata, involvedObject } of cluster.get('events', { namespace: 'kube-system' })) {
       if (reason === 'LeaderElection' && !seenEvents.has(metadata.name))
         observed.push({ k: 'event', t, object: `Lease/${involvedObject.name}` })
       seenEvents.add(metadata.name)
@@ -114,7 +114,7 @@ function replaySteps(records: readonly ElectionRecord[], seed: number): readonly
 }
 
 const readLeases = (cluster: Cluster, t: number): readonly ElectionRecord[] =>
-  (cluster.get('leases', 'kube-system') as readonly Lease[]).map(({ metadata: { name }, spec }) => ({
+  (cluster.get('leases', { namespace: 'kube-system' }) as readonly Lease[]).map(({ metadata: { name }, spec }) => ({
     k: 'lease',
     t,
     name,

@@ -27,7 +27,7 @@ function prepareCluster(experiment: Experiment, seed: number): Cluster {
   const cluster = createCluster({ nodes: 3, controlPlanes, kubernetesVersion: '1.34', seed })
   cluster.apply(buildWorkloads(experiment))
   cluster.runUntil(() => {
-    const pods = cluster.get('pods', 'default')
+    const pods = cluster.get('pods', { namespace: 'default' })
     return pods.length >= MIN_POD_COUNT && pods.every(isPodReady)
   })
   cluster.run(age * 1_000 + ((getTimeToCollectionMs(cluster) + seed * PHASE_STEP_MS) % PHASE_PERIOD_MS))
@@ -48,7 +48,7 @@ function forkPreparedCluster(experiment: Experiment, seed: number): Cluster {
 }
 
 function resolvePodName(cluster: Cluster, placement: string): string {
-  const pod = cluster.get('pods', 'default').find((each) => formatPlacement(each) === placement)
+  const pod = cluster.get('pods', { namespace: 'default' }).find((each) => formatPlacement(each) === placement)
   if (pod === undefined) throw new Error(`The experiment names the pod ${placement}, which does not exist.`)
   return pod.metadata.name
 }

@@ -55,10 +55,10 @@ export class Timeline {
     cluster.watch$('nodes').subscribe(({ type, object }) => {
       this.record(object.metadata.name, summarizeNode(object, type === 'DELETED'))
     })
-    cluster.watch$('pods', 'default').subscribe(({ type, object }) => {
+    cluster.watch$('pods', { namespace: 'default' }).subscribe(({ type, object }) => {
       this.record(this.namePod(object), summarizePod(object, type === 'DELETED'))
     })
-    cluster.watch$('endpointslices', 'default').subscribe(({ object: { metadata, endpoints } }) => {
+    cluster.watch$('endpointslices', { namespace: 'default' }).subscribe(({ object: { metadata, endpoints } }) => {
       if (metadata.name === 'kubernetes') return
       const ready = (endpoints ?? []).filter(({ conditions }) => conditions?.ready)
       this.record(`service/${metadata.labels?.['kubernetes.io/service-name']}`, { endpoints: ready.length })
@@ -69,7 +69,7 @@ export class Timeline {
 
   private watchWorkloads(): void {
     const { cluster } = this
-    cluster.watch$('deployments', 'default').subscribe(({ object: { metadata, status } }) => {
+    cluster.watch$('deployments', { namespace: 'default' }).subscribe(({ object: { metadata, status } }) => {
       this.record(`deployment/${metadata.name}`, {
         available: status?.availableReplicas ?? 0,
         updated: status?.updatedReplicas ?? 0,
@@ -77,17 +77,17 @@ export class Timeline {
         progress: findStatusCondition(status, 'Progressing')?.reason,
       })
     })
-    cluster.watch$('statefulsets', 'default').subscribe(({ object: { metadata, status } }) => {
+    cluster.watch$('statefulsets', { namespace: 'default' }).subscribe(({ object: { metadata, status } }) => {
       this.record(`statefulset/${metadata.name}`, { ready: status?.readyReplicas ?? 0 })
     })
-    cluster.watch$('daemonsets', 'default').subscribe(({ object: { metadata, status } }) => {
+    cluster.watch$('daemonsets', { namespace: 'default' }).subscribe(({ object: { metadata, status } }) => {
       this.record(`daemonset/${metadata.name}`, { ready: status?.numberReady, desired: status?.desiredNumberScheduled })
     })
-    cluster.watch$('jobs', 'default').subscribe(({ object: { metadata, status } }) => {
+    cluster.watch$('jobs', { namespace: 'default' }).subscribe(({ object: { metadata, status } }) => {
       const result = ['Complete', 'Failed'].find((type) => findStatusCondition(status, type)) ?? 'none'
       this.record(`job/${metadata.name}`, { active: status?.active ?? 0, failed: status?.failed ?? 0, result })
     })
-    cluster.watch$('poddisruptionbudgets', 'default').subscribe(({ object: { metadata, status } }) => {
+    cluster.watch$('poddisruptionbudgets', { namespace: 'default' }).subscribe(({ object: { metadata, status } }) => {
       this.record(`pdb/${metadata.name}`, { allowed: status?.disruptionsAllowed })
     })
   }

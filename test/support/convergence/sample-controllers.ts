@@ -108,9 +108,9 @@ export const makeConvergenceTest = (
   userActions: [
     createObjectAction('namespaces', makeObject('v1', 'Namespace', 'shop')),
     deleteObjectAction({ resource: 'configmaps', namespace: 'shop', name: 'kept' }, (cluster) =>
-      cluster.get('configmaps', 'shop').some(({ metadata }) => metadata.name === 'kept'),
+      cluster.get('configmaps', { namespace: 'shop' }).some(({ metadata }) => metadata.name === 'kept'),
     ),
   ],
   expectedState: 'namespace shop has one ConfigMap',
-  isConverged: isConverged ?? ((cluster) => cluster.get('configmaps', 'shop').length === 1),
+  isConverged: isConverged ?? ((cluster) => cluster.get('configmaps', { namespace: 'shop' }).length === 1),
 })

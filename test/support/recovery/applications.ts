@@ -151,7 +151,7 @@ export const balancedApplication = defineApplication('load-balancers', { cloud: 
   kubectl.scale('deployment/web', 1)
   run('45s')
   const hasAddress = (cluster: Cluster) =>
-    cluster.object('services', 'public')?.status?.loadBalancer?.ingress !== undefined
+    cluster.get('services', 'public')?.status?.loadBalancer?.ingress !== undefined
   eventually('web has an external address', (cluster) => hasWebPods(cluster, 1) && hasAddress(cluster))
   expectAnswers(context, 'http://public', 'outside')
   expectAnswers(context, 'http://shop.example.com', 'outside')

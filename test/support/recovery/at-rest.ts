@@ -100,7 +100,7 @@ function* checkObjects(cluster: Cluster): Iterable<string> {
 
 function listReadyEndpoints(cluster: Cluster, { metadata }: Service): { ip: string; port: number | undefined }[] {
   return cluster
-    .get('endpointslices', metadata.namespace)
+    .get('endpointslices', { namespace: metadata.namespace })
     .filter((slice) => slice.metadata.labels?.['kubernetes.io/service-name'] === metadata.name)
     .flatMap(({ endpoints, ports }) =>
       (endpoints ?? [])
@@ -121,10 +121,10 @@ function* checkEndpoints(cluster: Cluster): Iterable<string> {
     const selector = Object.entries(service.spec.selector ?? {})
     if (selector.length === 0) continue
     const podIps = cluster
-      .get('pods', namespace)
+      .get('pods', { namespace })
       .filter((pod) => isReady(pod) && selector.every(([key, value]) => pod.metadata.labels?.[key] === value))
       .map(({ status }) => status?.podIP)
-    const subsets = cluster.object('endpoints', name, namespace)?.subsets ?? []
+    const subsets = cluster.get('endpoints', name, { namespace })?.subsets ?? []
     const subsetIps = subsets.flatMap(({ addresses = [] }) => addresses.map(({ ip }) => ip))
     yield* compare(`the Endpoints of ${objectKey(service)}`, subsetIps, podIps)
     yield* compare(`the EndpointSlices of ${objectKey(service)}`, listEndpointIps(cluster, service), podIps)
@@ -219,7 +219,7 @@ function* checkActors(cluster: Cluster): Iterable<string> {
     const [, host = '', namespace = '', name] = address.split('/')
     if (name === undefined || !namespaces.includes(namespace)) continue
     const isOnWorker = host.startsWith('node-')
-    const hasMoved = isOnWorker && cluster.object('pods', name, namespace)?.spec.nodeName !== host
+    const hasMoved = isOnWorker && cluster.get('pods', name, { namespace })?.spec.nodeName !== host
     if (hasMoved || !keys.has(`${namespace}/${name}`)) yield `the actor ${address} has outlived its object`
   }
 }

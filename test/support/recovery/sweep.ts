@@ -197,12 +197,12 @@ function* checkApplication(cluster: Cluster): Iterable<string> {
   if (!answers('http://db-0.db', 'deployment/web')) yield 'web does not reach the database'
   const enforcesPolicies = cluster.options.cni !== 'flannel'
   if (enforcesPolicies && answers('http://db-0.db', 'daemonset/agent')) yield 'the NetworkPolicy is not enforced'
-  const mode = cluster.object('configmaps', 'settings')?.data?.['mode']
+  const mode = cluster.get('configmaps', 'settings')?.data?.['mode']
   if (cluster.exec('deployment/web', 'cat /etc/web/mode').stdout !== mode) yield 'the mounted settings are stale'
 }
 
 function* checkNothingIsLeft(cluster: Cluster): Iterable<string> {
   for (const resource of ['pods', 'replicasets', 'controllerrevisions', 'pvc', 'endpoints', 'endpointslices'])
-    for (const { kind, metadata } of cluster.get(resource, 'default'))
+    for (const { kind, metadata } of cluster.get(resource, { namespace: 'default' }))
       if (metadata.name !== 'kubernetes') yield `${kind} ${metadata.name} is left`
 }

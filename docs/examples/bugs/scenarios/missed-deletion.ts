@@ -12,5 +12,5 @@ export default scenario('pods leave nothing behind', options, ({ kubectl, run, r
     run('15s')
     kubectl.delete(`pod/${name}`)
   }
-  eventually('no claim is left', (c) => c.get('persistentvolumeclaims', 'default').length === 0)
+  eventually('no claim is left', (c) => c.get('persistentvolumeclaims', { namespace: 'default' }).length === 0)
 })

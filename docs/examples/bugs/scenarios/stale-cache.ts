@@ -10,5 +10,8 @@ export default scenario('Databases get passwords', options, ({ apply, run, event
     apply({ apiVersion: 'example.com/v1', kind: 'Database', metadata: { name } })
     run('15s')
   }
-  eventually('there is one password for each Database', (c) => c.get('secrets', 'default').length === names.length)
+  eventually(
+    'there is one password for each Database',
+    (c) => c.get('secrets', { namespace: 'default' }).length === names.length,
+  )
 })

@@ -11,7 +11,7 @@ export default scenario('a former leader overwrites nothing', options, ({ apply,
   apply(manifests)
   let newestTerm = 0
   const order = always('the term of the report never decreases', (c) => {
-    const term = Number(c.object('configmaps', 'report')?.data?.['term'])
+    const term = Number(c.get('configmaps', 'report')?.data?.['term'])
     newestTerm = Math.max(newestTerm, term)
     return term === newestTerm
   })

@@ -11,7 +11,8 @@ async function pauseLeader(file: string) {
   return runScenario(
     scenario('a former leader overwrites nothing', options, ({ cluster, apply, runUntil, always, run }) => {
       const readReport = () =>
-        cluster.get('configmaps', 'default').find(({ metadata }) => metadata.name === 'report')?.data ?? {}
+        cluster.get('configmaps', { namespace: 'default' }).find(({ metadata }) => metadata.name === 'report')?.data ??
+        {}
       apply(readFileSync(locate('app.yaml'), 'utf8'))
       runUntil(() => readReport()['term'] === '1')
       const leader = `pod/${readReport()['writer']}`

@@ -77,7 +77,7 @@ function competesForPlacement({ cluster }: DeployedApplication, workload: Worklo
   return (
     [podAffinity, podAntiAffinity].some((each) => each?.requiredDuringSchedulingIgnoredDuringExecution?.length) ||
     listContainers(spec).some(({ ports }) => ports?.some(({ hostPort }) => hostPort)) ||
-    cluster.get('resourcequotas', workload.object.metadata.namespace).length > 0
+    cluster.get('resourcequotas', { namespace: workload.object.metadata.namespace }).length > 0
   )
 }
 

@@ -253,7 +253,7 @@ function observeOverlappingJobs(
 ): void {
   const { cluster } = run
   const { name, namespace } = cronJob.metadata
-  const countRuns = () => cluster.object('cronjobs', name, namespace)?.status?.active?.length ?? 0
+  const countRuns = () => cluster.get('cronjobs', name, { namespace })?.status?.active?.length ?? 0
   runEveryMinute(run, cronJob, () => countRuns() >= 2)
   const scheduled = countRuns()
   if (scheduled < 2) throw new CannotActError('the CronJob started no second Job while the first was running')
@@ -293,7 +293,7 @@ function observeReplacement(run: ExperimentRun, cronJob: CronJob, timing: string
   const { cluster } = run
   const { name, namespace } = cronJob.metadata
   const findDeletion = () =>
-    cluster.events(`cronjob/${name}`, namespace).find(({ reason }) => reason === 'SuccessfulDelete')
+    cluster.events(`cronjob/${name}`, { namespace }).find(({ reason }) => reason === 'SuccessfulDelete')
   runEveryMinute(run, cronJob, () => findDeletion() !== undefined)
   if (findDeletion() === undefined) throw new CannotActError('the CronJob started no second Job')
   run.facts.push({ type: 'concurrent-runs', cronJob, timing, isWhatIf: false, count: 1 })

@@ -361,7 +361,7 @@ function findOrderedStatefulSets(deployed: DeployedApplication): WhatIfCandidate
     const hasOrderedMembers =
       spec.podManagementPolicy === 'OrderedReady' && replicas > 1 && spec.volumeClaimTemplates?.length
     if (container === undefined || !hasOrderedMembers) return []
-    const service = deployed.cluster.object('services', spec.serviceName ?? '', metadata.namespace)
+    const service = deployed.cluster.get('services', spec.serviceName ?? '', { namespace: metadata.namespace })
     if (!service?.spec.publishNotReadyAddresses) return []
     const lastPeer = `${metadata.name}-${replicas - 1}.${spec.serviceName}`
     return { object: workload.object, act: (run) => restartWaitingFor(run, container, lastPeer) }

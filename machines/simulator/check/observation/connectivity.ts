@@ -169,7 +169,7 @@ export class Connectivity {
   /** Returns the `host:port` to connect to. For a headless Service, that is its DNS name and the target port. */
   private getAddress({ metadata, spec }: Service, { name, port }: core.ServicePort): string {
     if (spec.clusterIP !== 'None') return `${spec.clusterIP}:${port}`
-    const [subset] = this.cluster.object('endpoints', metadata.name, metadata.namespace)?.subsets ?? []
+    const [subset] = this.cluster.get('endpoints', metadata.name, { namespace: metadata.namespace })?.subsets ?? []
     const targetPort = subset?.ports?.find((each) => each.name === name)?.port ?? port
     return `${metadata.name}.${metadata.namespace}.svc.cluster.local:${targetPort}`
   }

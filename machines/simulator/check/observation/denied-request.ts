@@ -25,7 +25,8 @@ function findDenial(cluster: Cluster, pod: Pod): FailedConnection | undefined {
 
 /** A container that has just restarted has not connected yet, so this watches its next attempt. */
 function awaitDenial(cluster: Cluster, pod: Pod): FailedConnection | undefined {
-  const find = () => findDenial(cluster, cluster.object('pods', pod.metadata.name, pod.metadata.namespace) ?? pod)
+  const find = () =>
+    findDenial(cluster, cluster.get('pods', pod.metadata.name, { namespace: pod.metadata.namespace }) ?? pod)
   const endMs = cluster.now + RESTART_TIMEOUT_MS
   if (countRestarts(pod) > 0)
     cluster.clock.advance(() => find() !== undefined || cluster.now >= endMs, { every: POLL_INTERVAL_MS })

@@ -354,7 +354,9 @@ export class Monitor {
 
   /** Returns the pod's `ip:port` if the Service selects it. Rereads the Service, which an upgrade may have changed. */
   private findEndpoint({ service: id, port }: TestRequest, pod: Pod): string | undefined {
-    const service = this.cluster.get('services', pod.metadata.namespace).find((each) => getId(each) === id)
+    const service = this.cluster
+      .get('services', { namespace: pod.metadata.namespace })
+      .find((each) => getId(each) === id)
     const servicePort = service?.spec.ports?.find((each) => each.port === port && each.protocol === 'TCP')
     return service && servicePort && selectsPod(service, pod) ? getEndpoint(pod, getTargetPort(servicePort)) : undefined
   }

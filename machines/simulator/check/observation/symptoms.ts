@@ -62,7 +62,7 @@ const listStartingPods = ({ pods }: Workload): Pod[] =>
 
 function isAttachedElsewhere(cluster: ClusterView, pod: Pod): boolean {
   const volumes = getMountedClaims(pod)
-    .map(({ name }) => cluster.object('persistentvolumeclaims', name, pod.metadata.namespace))
+    .map(({ name }) => cluster.get('persistentvolumeclaims', name, { namespace: pod.metadata.namespace }))
     .filter((claim) => claim?.status?.accessModes?.every((mode) => EXCLUSIVE_ACCESS_MODES.includes(mode)))
     .map((claim) => claim?.spec?.volumeName)
   return cluster
@@ -79,7 +79,7 @@ function listShortages(cluster: ClusterView, pod: Pod): Shortage[] {
   if (blocker?.reason !== 'Unschedulable') return []
   const { preFilter, nodes } = cluster.explain(`${namespace}/pod/${name}`)
   const hasUnboundClaim = getPodClaims(pod).some(
-    (claim) => cluster.object('persistentvolumeclaims', claim.name, namespace)?.status?.phase !== 'Bound',
+    (claim) => cluster.get('persistentvolumeclaims', claim.name, { namespace })?.status?.phase !== 'Bound',
   )
   return [preFilter, ...nodes.map(({ filter }) => filter)].map((results) => {
     const plugin = Object.keys(results).find((each) => typeof results[each] === 'object') ?? ''
@@ -97,7 +97,7 @@ export function findShortage(cluster: ClusterView, workload: Workload): Shortage
 function listWarnings(cluster: ClusterView, { members, object }: Workload, afterRevision: number): Event[] {
   const uids = new Set(members.map(({ metadata }) => metadata.uid))
   return cluster
-    .events(undefined, object.metadata.namespace)
+    .events({ namespace: object.metadata.namespace })
     .filter(
       ({ type, involvedObject, metadata }) =>
         type === 'Warning' && uids.has(involvedObject.uid) && Number(metadata.resourceVersion) > afterRevision,

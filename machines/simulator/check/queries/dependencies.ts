@@ -36,7 +36,7 @@ export function findUnpublishedPeerService(
   pod: Pod,
   texts: readonly string[],
 ): Service | undefined {
-  return cluster.get('services', pod.metadata.namespace).find((service) => {
+  return cluster.get('services', { namespace: pod.metadata.namespace }).find((service) => {
     const { name, namespace } = service.metadata
     const { clusterIP, publishNotReadyAddresses } = service.spec
     if (clusterIP !== 'None' || publishNotReadyAddresses || !selectsPod(service, pod)) return false

@@ -81,13 +81,13 @@ export const findDenyingPolicy = (cluster: ClusterView, { policies }: RequestFai
   cluster.get('netpol').find((policy) => policies?.includes(objectKey(policy)))
 
 export const listDisruptionBudgets = (cluster: ClusterView, pod: Pod): PodDisruptionBudget[] =>
-  cluster.get('pdb', pod.metadata.namespace).filter((budget) => selectsPod(budget, pod))
+  cluster.get('pdb', { namespace: pod.metadata.namespace }).filter((budget) => selectsPod(budget, pod))
 
 export const formatRoundedSeconds = (ms: number): string =>
   ms < 10_000 ? formatSeconds(ms, 1) : formatSeconds(Math.round(ms / 1_000) * 1_000, 0)
 
 export const listAutoscalers = (cluster: ClusterView, { object }: Workload) =>
-  cluster.get('hpa', object.metadata.namespace).filter((autoscaler) => isScaleTarget(autoscaler, object))
+  cluster.get('hpa', { namespace: object.metadata.namespace }).filter((autoscaler) => isScaleTarget(autoscaler, object))
 
 /** The number of replicas that remain when the workload is idle. */
 export const getFewestReplicas = (cluster: ClusterView, workload: Workload): number =>
@@ -111,7 +111,7 @@ export function findUnprobedServer({ containers }: core.PodSpec, port: number | 
 }
 
 export const getZone = (cluster: ClusterView, node = ''): string =>
-  cluster.object('nodes', node)?.metadata.labels?.['topology.kubernetes.io/zone'] ?? ''
+  cluster.get('nodes', node)?.metadata.labels?.['topology.kubernetes.io/zone'] ?? ''
 
 /** Lists the nodes that match the workload's node selector and required node affinity. */
 export function listSelectedNodes(cluster: ClusterView, workload: Workload): Node[] {

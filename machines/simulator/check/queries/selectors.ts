@@ -27,7 +27,7 @@ export function hasDependents(cluster: ClusterView, workload: Workload, workload
     return listSelectedWorkloads(service, [workload]).length > 0 && (ports.length === 0 || ports.some(isServed))
   }
   return (
-    cluster.get('services', workload.object.metadata.namespace).some(serves) ||
+    cluster.get('services', { namespace: workload.object.metadata.namespace }).some(serves) ||
     getPodSpec(workload).containers.some(({ ports }) => ports?.some(({ hostPort }) => hostPort)) ||
     workload.pods.some((pod) => listDisruptionBudgets(cluster, pod).length > 0)
   )

@@ -13,7 +13,8 @@ export const EXCLUSIVE_ACCESS_MODES = ['ReadWriteOnce', 'ReadWriteOncePod']
 export const listExclusiveVolumes = (cluster: ClusterView, workload: Workload): core.Volume[] =>
   listUsedVolumes(getPodSpec(workload)).filter(({ persistentVolumeClaim: source }) => {
     const claim =
-      source && cluster.object('persistentvolumeclaims', source.claimName, workload.object.metadata.namespace)
+      source &&
+      cluster.get('persistentvolumeclaims', source.claimName, { namespace: workload.object.metadata.namespace })
     return claim?.spec?.accessModes?.every((mode) => EXCLUSIVE_ACCESS_MODES.includes(mode))
   })
 
@@ -25,7 +26,7 @@ export function usesDefaultStorage(
   const input = new Map(objects.map((each) => [getId(each), each]))
   return pods.flatMap(getPodClaims).some(({ name }) => {
     const { namespace } = object.metadata
-    const { volumeName = '', storageClassName } = cluster.object('persistentvolumeclaims', name, namespace)?.spec ?? {}
+    const { volumeName = '', storageClassName } = cluster.get('persistentvolumeclaims', name, { namespace })?.spec ?? {}
     const volume = cluster.get('persistentvolumes').find(({ metadata }) => metadata.name === volumeName)
     const isChosen = input.has(`PersistentVolume/${volumeName}`) || input.has(`StorageClass/${storageClassName}`)
     return volume !== undefined && volume.spec?.csi === undefined && !isChosen

@@ -105,7 +105,8 @@ export const revokedToken = defineRule({
   detect: (observation) =>
     listWorkloadsWithOldPods(observation).flatMap((workload) => {
       const { serviceAccountName: name = 'default', volumes = [] } = workload.pods[0]?.spec ?? {}
-      const find = (cluster: ClusterView) => cluster.object('serviceaccounts', name, workload.object.metadata.namespace)
+      const find = (cluster: ClusterView) =>
+        cluster.get('serviceaccounts', name, { namespace: workload.object.metadata.namespace })
       const [before, after] = [find(observation.before.cluster), find(observation.after)]
       const hasToken = volumes.some(({ projected }) => projected?.sources?.some((each) => each.serviceAccountToken))
       if (!hasToken || before === undefined || before.metadata.uid === after?.metadata.uid) return []

@@ -56,14 +56,14 @@ const isInInput = ({ before }: Observation, kind: string, name: string, namespac
 const listDanglingAccounts = (observation: Observation): BoundAccount[] =>
   listBoundAccounts(observation.before.objects).filter(
     ({ name, namespace }) =>
-      !observation.after.exists('serviceaccounts', name, namespace) &&
+      !observation.after.exists('serviceaccounts', name, { namespace }) &&
       !isInInput(observation, 'ServiceAccount', name, namespace),
   )
 
 function hasRole(observation: Observation, { binding: { roleRef, metadata } }: BoundAccount): boolean {
   const namespace = roleRef.kind === 'Role' ? metadata.namespace : undefined
   return (
-    observation.after.exists(`${roleRef.kind.toLowerCase()}s`, roleRef.name, namespace) ||
+    observation.after.exists(`${roleRef.kind.toLowerCase()}s`, roleRef.name, { namespace }) ||
     isInInput(observation, roleRef.kind, roleRef.name, namespace)
   )
 }

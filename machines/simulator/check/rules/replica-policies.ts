@@ -198,7 +198,7 @@ function countPodsByDomain(cluster: ClusterView, workload: Workload, constraint:
   const { topologyKey, labelSelector } = constraint
   const nodes = listSelectedNodes(cluster, workload)
   const selected = cluster
-    .get('pods', workload.object.metadata.namespace)
+    .get('pods', { namespace: workload.object.metadata.namespace })
     .filter(({ metadata }) => labelSelector && matchesLabelSelector(labelSelector, metadata.labels))
   const pods = (selected.length > 0 ? selected : workload.pods).filter((pod) => isServing(cluster, pod))
   const counts = new Map<string, number>()

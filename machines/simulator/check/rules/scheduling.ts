@@ -107,7 +107,9 @@ export const unboundClaim = defineRule({
       const missing = listLivePods(harm.stuck)
         .flatMap(getPodClaims)
         .map(({ name }) => name)
-        .filter((name) => !cluster.exists('persistentvolumeclaims', name, workload.object.metadata.namespace))
+        .filter(
+          (name) => !cluster.exists('persistentvolumeclaims', name, { namespace: workload.object.metadata.namespace }),
+        )
       return missing.length === 0
         ? [{ harm }]
         : missing.map((name) => ({ harm, detail: `PersistentVolumeClaim ${name}` }))

@@ -82,7 +82,7 @@ const SHUTDOWN_SECONDS = 30
 /** A killed hook and a failed hook both cause a FailedPreStopHook Event, so only its time tells them apart. */
 function wasPreStopHookKilled(cluster: ClusterView, { metadata, spec }: Pod, { name }: core.Container): boolean {
   const events = cluster
-    .events(undefined, metadata.namespace)
+    .events({ namespace: metadata.namespace })
     .filter(({ involvedObject: { uid, fieldPath } }) => uid === metadata.uid && fieldPath?.endsWith(`{${name}}`))
   const [killing, failure] = ['Killing', 'FailedPreStopHook'].map((each) =>
     events.find(({ reason }) => reason === each),

@@ -117,7 +117,7 @@ export const imagePullFailure = defineRule({
 /** Whether the kubelet has killed a container with a liveness or startup probe, or still waits for a startup probe. */
 function failsLivenessOrStartup(pod: Pod, cluster: ClusterView): boolean {
   const wasKilled = cluster
-    .events(undefined, pod.metadata.namespace)
+    .events({ namespace: pod.metadata.namespace })
     .some(({ reason, involvedObject }) => reason === 'Killing' && involvedObject.uid === pod.metadata.uid)
   const isStarting = (name: string) =>
     getContainerStatuses(pod).some(
@@ -145,7 +145,7 @@ export const failingLivenessProbe = defineRule({
 function adviseOnServiceLink({ cluster, workload, lastLog }: StuckWorkload): string | undefined {
   if (getPodSpec(workload).enableServiceLinks === false) return undefined
   const link = cluster
-    .get('services', workload.object.metadata.namespace)
+    .get('services', { namespace: workload.object.metadata.namespace })
     .filter((service) => objectKey(service) !== API_SERVICE_KEY)
     .flatMap((service) => toServiceEnvVars(service).map((variable) => ({ ...variable, service })))
     .find(({ key, value }) => key.endsWith('_PORT') && value.includes('://') && lastLog?.line.includes(value))

@@ -131,12 +131,12 @@ export const recreatedObject = defineRule({
 function findRetentionPolicyCause({ before, after }: Observation, { metadata: { name, namespace } }: ApiObject) {
   const prefix = /^(.+)-\d+$/.exec(name)?.[1]
   const owner = before.cluster
-    .get('statefulsets.apps', namespace)
+    .get('statefulsets.apps', { namespace })
     .find(({ metadata, spec }) =>
       spec.volumeClaimTemplates?.some((template) => `${template.metadata?.name}-${metadata.name}` === prefix),
     )
   if (owner === undefined) return undefined
-  const current = after.object('statefulsets.apps', owner.metadata.name, namespace)
+  const current = after.get('statefulsets.apps', owner.metadata.name, { namespace })
   const isKept = current !== undefined && current.metadata.uid === owner.metadata.uid
   const field = isKept ? 'whenScaled' : 'whenDeleted'
   if ((isKept ? current : owner).spec.persistentVolumeClaimRetentionPolicy?.[field] !== 'Delete') return undefined
@@ -153,8 +153,8 @@ function findDeletedClaims(observation: Observation) {
   const { before, after } = observation
   return before.cluster.get('persistentvolumeclaims').flatMap((claim) => {
     const { name, namespace, uid } = claim.metadata
-    const current = after.object('persistentvolumeclaims', name, namespace)
-    const volume = before.cluster.object('persistentvolumes', claim.spec?.volumeName ?? '')
+    const current = after.get('persistentvolumeclaims', name, { namespace })
+    const volume = before.cluster.get('persistentvolumes', claim.spec?.volumeName ?? '')
     const isKept = current !== undefined && current.metadata.uid === uid && !isTerminating(current)
     // The claim of an ephemeral volume ends with its pod.
     const isEphemeral = claim.metadata.ownerReferences?.some(({ kind }) => kind === 'Pod')

@@ -15,7 +15,7 @@ const files = { 'widgets.yaml': toYaml(CRD, WIDGET) }
 const PROVISIONING = `import { scenario } from 'kube-orrery'
 export default scenario('provisioning', {}, ({ apply, runUntil }) => {
   apply(${JSON.stringify([CRD, WIDGET])})
-  runUntil((cluster) => cluster.object('widgets', 'a')?.status?.phase === 'Ready')
+  runUntil((cluster) => cluster.get('widgets', 'a')?.status?.phase === 'Ready')
 })`
 
 const withOperator =

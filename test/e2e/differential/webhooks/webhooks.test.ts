@@ -86,5 +86,5 @@ test('a patch keeps a 64-bit integer exact', async () => {
   register(cluster, 'Mutating', { large: { clientConfig, ...rule('controllerrevisions') } })
   const send = await serve(cluster)
   await send('POST', '/apis/apps/v1/namespaces/default/controllerrevisions', { metadata: { name: 'a' }, data: {} })
-  expect(cluster.object('controllerrevisions', 'a')).toHaveProperty('revision', toJsonInteger(1700000000123456789n))
+  expect(cluster.get('controllerrevisions', 'a')).toHaveProperty('revision', toJsonInteger(1700000000123456789n))
 })

@@ -10,15 +10,13 @@ test.each([
   cluster.kubectl('create configmap a --from-literal=size=1')
   const restarts = new ForcedRestarts(cluster, {
     read: (each, kinds) =>
-      kinds.map((kind) =>
-        JSON.stringify({ kind, metadata: { name: 'a' }, data: each.object('configmaps', 'a')?.data }),
-      ),
+      kinds.map((kind) => JSON.stringify({ kind, metadata: { name: 'a' }, data: each.get('configmaps', 'a')?.data })),
     mask: (state) => state,
   })
   restarts.beginRestart()
-  const unchanged = cluster.object('configmaps', 'a')
+  const unchanged = cluster.get('configmaps', 'a')
   cluster.kubectl.patch('configmap/a', { data: { size: '2' } })
-  const written = author === 'the operator' ? cluster.object('configmaps', 'a') : unchanged
+  const written = author === 'the operator' ? cluster.get('configmaps', 'a') : unchanged
   restarts.noteWrite({ name: 'configmaps', kind: 'ConfigMap' }, written)
   restarts.reset()
   expect(restarts.changes).toHaveLength(count)

@@ -33,7 +33,7 @@ const scenario = write(
   `import { scenario } from 'kube-orrery'
 
 export default scenario('a pod budget', { nodes: 1 }, ({ apply, always, run }) => {
-  always('at most two pods', (c) => c.get('pods', 'default').length <= 2)
+  always('at most two pods', (c) => c.get('pods', { namespace: 'default' }).length <= 2)
   apply('{ apiVersion: apps/v1, kind: Deployment, metadata: { name: web }, spec: { replicas: 3, selector: { matchLabels: { app: web } }, template: { metadata: { labels: { app: web } }, spec: { containers: [{ name: web, image: nginx }] } } } }')
   run('10s')
 })

@@ -114,7 +114,7 @@ test('a replay judges the present code', async () => {
       `owner-${owner}.ts`,
       `export default { name: 'owner', options: { nodes: 0 }, body: (s) => {
          s.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'c' }, data: { owner: '${owner}' } })
-         s.always('owner is a', (c) => c.object('cm', 'c').data.owner === 'a') } }`,
+         s.always('owner is a', (c) => c.get('cm', 'c').data.owner === 'a') } }`,
     )
   const record = async (owner: string) => JSON.parse((await orrery('run', writeOwner(owner), '--json')).out).token
   const [passed, failed] = [await record('a'), await record('b')]

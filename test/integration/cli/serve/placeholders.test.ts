@@ -14,7 +14,7 @@ test('a pending pod gets its Secret at the second check', () => {
     },
   })
   cluster.run('15s')
-  expect(cluster.object('secrets', 'db')).toBeUndefined()
+  expect(cluster.get('secrets', 'db')).toBeUndefined()
   timers[0]?.()
   cluster.run('30s')
   expect(cluster.pod('app').ready).toBe(true)

@@ -130,13 +130,13 @@ function createConfig({ bug }: FeatureOf<'config'>): Region {
   let deletions: number
   const write = (cluster: Cluster, value: string) =>
     cluster.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' }, data: { value } })
-  const read = (cluster: Cluster) => cluster.object('configmaps', 'settings')?.data?.['value']
+  const read = (cluster: Cluster) => cluster.get('configmaps', 'settings')?.data?.['value']
   return {
     chart: createToggle('original', 'edit', 'edited', 'revert'),
     setup(cluster) {
       deletions = 0
       write(cluster, 'original')
-      cluster.watch$('configmaps', 'default').subscribe(({ type }) => {
+      cluster.watch$('configmaps', { namespace: 'default' }).subscribe(({ type }) => {
         if (type === 'DELETED') deletions++
       })
     },

@@ -52,7 +52,9 @@ export const PROBE_CASES: readonly VerdictCase[] = [
       s.eventually(
         'one endpoint is ready',
         (c) => {
-          const slices = c.get('endpointslices', 'default').filter(({ metadata }) => metadata.name.startsWith('web'))
+          const slices = c
+            .get('endpointslices', { namespace: 'default' })
+            .filter(({ metadata }) => metadata.name.startsWith('web'))
           const endpoints = slices.flatMap((slice) => slice.endpoints ?? [])
           return endpoints.filter(({ conditions }) => conditions?.ready).length === 1
         },

@@ -25,7 +25,7 @@ export function runRevisionsScenario(cluster: Cluster): void {
     editStoredObject(cluster, `controllerrevisions/default/${metadata.name}`, { data: { spec } })
   kubectl.scale('sts/db', 1)
   // Only the APIs before apps/v1 accepted an empty selector.
-  const { metadata, spec: current } = cluster.object('deployments', 'web') as Deployment
+  const { metadata, spec: current } = cluster.get('deployments', 'web') as Deployment
   editStoredObject(cluster, 'deployments/default/web', {
     metadata: { ...metadata, generation: 9 },
     spec: { ...current, selector: {} },
@@ -54,7 +54,7 @@ export function runJobChangesScenario(cluster: Cluster): void {
 export function runDeletionsScenario(cluster: Cluster): void {
   const { kubectl } = cluster
   const createConfigMap = (name: string, owners: readonly string[] = [], finalizers: readonly string[] = []) => {
-    const ownerReferences = owners.map((owner) => toOwnerReference(cluster.object('configmaps', owner) as ApiObject))
+    const ownerReferences = owners.map((owner) => toOwnerReference(cluster.get('configmaps', owner) as ApiObject))
     cluster.apply(buildObject('v1', 'ConfigMap', name, {}, { ownerReferences, finalizers }))
   }
   createConfigMap('root')
@@ -114,7 +114,7 @@ export function runDisruptionScenario(cluster: Cluster): void {
   const { kubectl } = cluster
   const spec = { maxUnavailable: 0, selector: { matchLabels: { app: 'web' } } }
   cluster.apply([buildPod('web'), buildWorkload('Deployment', 'owner', { replicas: 0 })])
-  const owner = { ...toOwnerReference(cluster.object('deployments', 'owner') as ApiObject), controller: true }
+  const owner = { ...toOwnerReference(cluster.get('deployments', 'owner') as ApiObject), controller: true }
   kubectl.patch('pod/web', { metadata: { ownerReferences: [owner] } })
   cluster.apply(buildObject('policy/v1', 'PodDisruptionBudget', 'web', { spec }))
   cluster.run('5s')

@@ -24,7 +24,7 @@ export function runCloudRepairsScenario(cluster: Cluster): void {
   cluster.apply(buildService('web', { type: 'LoadBalancer' }))
   cluster.run('10s')
   editStoredObject(cluster, 'services/specs/default/web', {
-    metadata: { ...cluster.object('services', 'web')?.metadata, uid: 'recreated' },
+    metadata: { ...cluster.get('services', 'web')?.metadata, uid: 'recreated' },
   })
   kubectl('label node/node-1 topology.kubernetes.io/zone-')
   kubectl.patch('node/node-1', { status: { addresses: null } }, { subresource: 'status' })

@@ -27,6 +27,6 @@ export default scenario('Releases can be rolled back', options, ({ apply, run, e
       run('5s')
     }
   eventually('every rollback takes effect', (c) =>
-    names.every((name) => c.object('configmaps', name)?.data?.['version'] === 'v1'),
+    names.every((name) => c.get('configmaps', name)?.data?.['version'] === 'v1'),
   )
 })

@@ -20,7 +20,7 @@ const budget = (name: string, spec: object) => ({
   spec: { selector: { matchLabels: { app: name } }, ...spec },
 })
 const getBudgetStatus = (cluster: Cluster, name: string) =>
-  cluster.object<PodDisruptionBudget>('poddisruptionbudgets', name)?.status
+  cluster.get<PodDisruptionBudget>('poddisruptionbudgets', name)?.status
 const listPods = (cluster: Cluster, app: string): readonly Pod[] =>
   cluster.get<Pod>('pods').filter(({ metadata }) => metadata.labels?.['app'] === app)
 const allowsDisruptions = (name: string, count: number) => (cluster: Cluster) =>

@@ -19,9 +19,9 @@ describe('apply', () => {
     cluster.apply(POD)
     cluster.apply(configMap('a'))
     cluster.apply([configMap('b'), configMap('c')])
-    const names = cluster.get('cm', 'default').map(({ metadata }) => metadata.name)
+    const names = cluster.get('cm', { namespace: 'default' }).map(({ metadata }) => metadata.name)
     expect(names).toEqual(['a', 'b', 'c', 'kube-root-ca.crt'])
-    expect(cluster.object('pod', 'web')).toBeDefined()
+    expect(cluster.get('pod', 'web')).toBeDefined()
   })
 
   test('reports invalid manifests with source positions and applies nothing', () => {
@@ -30,7 +30,7 @@ describe('apply', () => {
       cluster.apply(`${POD}---\napiVersion: v1\nkind: Pod\nmetadata: {nme: b}\n`, { file: 'bad.yaml' })
     expect(applyInvalid).toThrow(InvalidManifestError)
     expect(applyInvalid).toThrow(/^bad\.yaml:8:12: metadata\.nme: unknown field; did you mean "name"\?/)
-    expect(cluster.object('pod', 'web')).toBeUndefined()
+    expect(cluster.get('pod', 'web')).toBeUndefined()
   })
 
   test('throws KubectlError when the API rejects an object', () => {
@@ -43,7 +43,7 @@ describe('queries', () => {
     for (const name of ['nodes', 'no', 'node', 'Node']) expect(forkCluster().get(name), name).toHaveLength(1)
     expect(forkCluster().node('node-1').ready).toBe(true)
     expect(forkCluster().node('node-7')).toMatchObject({ object: undefined, ready: false })
-    expect(forkCluster().object('ns', 'kube-system')).toMatchObject({ kind: 'Namespace' })
+    expect(forkCluster().get('ns', 'kube-system')).toMatchObject({ kind: 'Namespace' })
     expect(() => forkCluster().get('lamps')).toThrow(
       'unknown resource type "lamps"; use for example pods or deployments.apps',
     )
@@ -57,11 +57,11 @@ describe('queries', () => {
   test('object reflects the latest write', () => {
     const cluster = forkCluster()
     cluster.apply(configMap('a', { x: '1' }))
-    const before = cluster.object('cm', 'a')
+    const before = cluster.get('cm', 'a')
     cluster.apply(configMap('a', { x: '2' }))
-    expect([before, cluster.object('cm', 'a')]).toMatchObject([{ data: { x: '1' } }, { data: { x: '2' } }])
+    expect([before, cluster.get('cm', 'a')]).toMatchObject([{ data: { x: '1' } }, { data: { x: '2' } }])
     cluster.kubectl.delete('cm/a')
-    expect(cluster.object('cm', 'a')).toBeUndefined()
+    expect(cluster.get('cm', 'a')).toBeUndefined()
   })
 
   test('changeCount ignores heartbeats and counts other writes', () => {
@@ -119,8 +119,8 @@ describe('a fork', () => {
     const fork = original.fork()
     original.kubectl.delete('pod/web')
     fork.runUntil((c) => c.pod('web').ready, { within: '1m' })
-    expect(original.object('pod', 'web')).toBeUndefined()
-    expect(fork.object<Pod>('pod', 'web')?.status?.phase).toBe('Running')
+    expect(original.get('pod', 'web')).toBeUndefined()
+    expect(fork.get<Pod>('pod', 'web')?.status?.phase).toBe('Running')
   })
 
   test('produces an identical trace for the same operations', () => {

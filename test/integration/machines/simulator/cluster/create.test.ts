@@ -13,13 +13,13 @@ test('createCluster waits for Ready nodes unless ready is false', () => {
 
 test('a cluster without nodes is ready when its API is', () => {
   const cluster = createCluster({ nodes: 0 })
-  expect(cluster.object('ns', 'default')).toBeDefined()
+  expect(cluster.get('ns', 'default')).toBeDefined()
   expect(cluster.kubectl.attempt('get nodes').exitCode).toBe(0)
 })
 
 test('initial objects are applied once the cluster is ready', () => {
   const settings = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' } }
-  expect(createCluster({ nodes: 0, objects: [settings] }).object('cm', 'settings')).toBeDefined()
+  expect(createCluster({ nodes: 0, objects: [settings] }).get('cm', 'settings')).toBeDefined()
 })
 
 test('invalid options are rejected', () => {

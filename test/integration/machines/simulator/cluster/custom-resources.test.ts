@@ -47,7 +47,7 @@ const toRequestTarget = ({ metadata: { name, namespace = '' }, ...object }: ApiO
 })
 
 const getStored = (cluster: Cluster, object: ApiObject): ApiObject | undefined =>
-  cluster.object(resourceFor(object), object.metadata.name, object.metadata.namespace)
+  cluster.get(resourceFor(object), object.metadata.name, { namespace: object.metadata.namespace })
 const create = (cluster: Cluster, object: ApiObject): void => {
   cluster.kubectl.create(object)
 }
@@ -151,7 +151,7 @@ test('the garbage collector stops watching a resource after its CRD is deleted',
 
 describe('namespace deletion', () => {
   const teamWidget = (name: string, metadata: Metadata = {}) => widget(name, { namespace: 'team', ...metadata })
-  const getNamespace = (cluster: Cluster): Namespace | undefined => cluster.object<Namespace>('ns', 'team')
+  const getNamespace = (cluster: Cluster): Namespace | undefined => cluster.get<Namespace>('ns', 'team')
   const getConditionMessages = (cluster: Cluster) =>
     Object.fromEntries((getNamespace(cluster)?.status?.conditions ?? []).map(({ type, message }) => [type, message]))
 
@@ -189,7 +189,7 @@ describe('a CRD', () => {
   test('can be applied together with its custom resources', () => {
     const cluster = base.fork()
     cluster.apply(`${WIDGET_CRD}---\n${WIDGET_YAML}`)
-    expect(cluster.object('widgets', 'w')?.kind).toBe('Widget')
+    expect(cluster.get('widgets', 'w')?.kind).toBe('Widget')
     expect(cluster.get('widget')).toHaveLength(1)
   })
   test('is served by every API server, including a restarted one', () => {

@@ -18,7 +18,9 @@ const web = (replicas: number): string => `
       spec: { containers: [{ name: web, image: nginx }] }
 `
 const getLeaseHolders = (cluster: Cluster) =>
-  new Set(NODES.map((name) => cluster.object<Lease>('leases', name, 'kube-node-lease')?.spec?.holderIdentity))
+  new Set(
+    NODES.map((name) => cluster.get<Lease>('leases', name, { namespace: 'kube-node-lease' })?.spec?.holderIdentity),
+  )
 const allReady = (cluster: Cluster): boolean => NODES.every((name) => cluster.node(name).ready)
 
 test('fake nodes exist when createCluster returns and run no kubelet', () => {
@@ -43,9 +45,12 @@ test('pods on fake nodes start and terminate immediately', () => {
 
 test('fake nodes renew their Leases every ten seconds and their status every ten minutes', () => {
   const cluster = createKwokCluster()
-  const [lease, node] = [cluster.object('leases', 'kwok-node-0', 'kube-node-lease'), cluster.node('kwok-node-0').object]
+  const [lease, node] = [
+    cluster.get('leases', 'kwok-node-0', { namespace: 'kube-node-lease' }),
+    cluster.node('kwok-node-0').object,
+  ]
   cluster.run('11s')
-  expect(cluster.object('leases', 'kwok-node-0', 'kube-node-lease')).not.toEqual(lease)
+  expect(cluster.get('leases', 'kwok-node-0', { namespace: 'kube-node-lease' })).not.toEqual(lease)
   expect(cluster.node('kwok-node-0').object?.status).toEqual(node?.status)
   cluster.run('11m')
   expect(cluster.node('kwok-node-0').object?.status).not.toEqual(node?.status)

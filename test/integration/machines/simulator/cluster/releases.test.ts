@@ -30,7 +30,10 @@ test.each<[KubernetesVersion, string, string]>([
   for (const [kind, name] of Object.entries({ Deployment: 'web', StatefulSet: 'db', DaemonSet: 'agent' }))
     cluster.apply(JSON.stringify({ apiVersion: 'apps/v1', kind, metadata: { name }, spec }))
   cluster.run('5s')
-  const revisions = [...cluster.get('replicasets', 'default'), ...cluster.get('controllerrevisions', 'default')]
+  const revisions = [
+    ...cluster.get('replicasets', { namespace: 'default' }),
+    ...cluster.get('controllerrevisions', { namespace: 'default' }),
+  ]
   expect(revisions.map(({ metadata }) => metadata.name)).toEqual([
     `web-${templateHash}`,
     `agent-${templateHash}`,
@@ -56,7 +59,8 @@ describe.each<KubernetesVersion>(['1.34', '1.36'])('the controllers of %s', (kub
     cluster.apply(`{apiVersion: v1, kind: Namespace, metadata: {name: gpu}}
 ---
 {apiVersion: v1, kind: ConfigMap, metadata: {name: owner, namespace: gpu}}`)
-    const { uid } = cluster.get('configmaps', 'gpu').find(({ metadata }) => metadata.name === 'owner')?.metadata ?? {}
+    const { uid } =
+      cluster.get('configmaps', { namespace: 'gpu' }).find(({ metadata }) => metadata.name === 'owner')?.metadata ?? {}
     cluster.apply(`{apiVersion: resource.k8s.io/v1, kind: ResourceClaimTemplate, spec: {spec: {}}, metadata: {name: a,
       namespace: gpu, ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: owner, uid: "${uid}"}]}}`)
     return cluster
@@ -69,11 +73,11 @@ describe.each<KubernetesVersion>(['1.34', '1.36'])('the controllers of %s', (kub
       `{apiVersion: v1, kind: ResourceQuota, metadata: {name: q, namespace: gpu}, spec: {hard: {${key}: 5}}}`,
     )
     cluster.run('5s')
-    expect(cluster.get('quota', 'gpu')[0]?.status?.used).toEqual({ [key]: '1' })
+    expect(cluster.get('quota', { namespace: 'gpu' })[0]?.status?.used).toEqual({ [key]: '1' })
     cluster.kubectl.delete('configmap/owner', { namespace: 'gpu' })
     cluster.run('5s')
-    expect(cluster.get('resourceclaimtemplates', 'gpu')).toEqual([])
-    expect(cluster.get('quota', 'gpu')[0]?.status?.used).toEqual({ [key]: '0' })
+    expect(cluster.get('resourceclaimtemplates', { namespace: 'gpu' })).toEqual([])
+    expect(cluster.get('quota', { namespace: 'gpu' })[0]?.status?.used).toEqual({ [key]: '0' })
   })
 
   test('delete a newer kind with its namespace', () => {
@@ -83,7 +87,7 @@ describe.each<KubernetesVersion>(['1.34', '1.36'])('the controllers of %s', (kub
     )
     cluster.kubectl.delete('namespace/gpu')
     cluster.run('30s')
-    expect(cluster.get('resourceclaims', 'gpu')).toEqual([])
+    expect(cluster.get('resourceclaims', { namespace: 'gpu' })).toEqual([])
   })
 })
 

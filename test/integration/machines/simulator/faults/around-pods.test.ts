@@ -53,7 +53,7 @@ const FROM_WEB = { from: 'deployment/web' } as const
 const LINK = { pods: 'deployment/web', to: 'deployment/db' } as const
 const PARTITION = { kind: 'partition', ...LINK } as const
 const listPods = (cluster: Cluster, name: string) =>
-  cluster.get('pods', 'default').filter(({ metadata }) => metadata.labels?.app === name)
+  cluster.get('pods', { namespace: 'default' }).filter(({ metadata }) => metadata.labels?.app === name)
 const explain = (cluster: Cluster, reference: string, run: () => void): string =>
   explainObject(recordTrace(cluster, run), reference)
     .lines.map(({ text }) => text)
@@ -67,7 +67,7 @@ describe('a partition between pods', () => {
     const cluster = fork()
     const pods = listPods(cluster, 'db')
     expect(new Set(pods.map(({ spec }) => spec.nodeName)).size).toBe(2)
-    const nodePort = cluster.object('services', 'db')?.spec.ports?.[0]?.nodePort
+    const nodePort = cluster.get('services', 'db')?.spec.ports?.[0]?.nodePort
     const nodeIps = cluster.get('nodes').map(({ status }) => status?.addresses?.[0]?.address)
     const hosts = ['db', ...pods.map(({ status }) => status?.podIP), ...nodeIps.map((ip) => `${ip}:${nodePort}`)]
     const listFailures = () => hosts.map((host) => cluster.request(`http://${host}`, FROM_WEB).failure)

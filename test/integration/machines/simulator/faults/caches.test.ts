@@ -95,7 +95,7 @@ test('a trigger counts only the requests of its controller, and the last of them
     applyNamespace(cluster, 'a', name)
     cluster.run('1s')
     expect([crash.injected, other.injected]).toEqual([injected, 0])
-    expect(cluster.exists('serviceaccounts', 'default', name)).toBe(true)
+    expect(cluster.exists('serviceaccounts', 'default', { namespace: name })).toBe(true)
   }
 })
 

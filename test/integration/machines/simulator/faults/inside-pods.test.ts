@@ -138,7 +138,9 @@ describe('crash', () => {
     for (const pods of ['pod/api', 'sts/db', 'daemonset/agent', 'job/once', 'cronjob/often']) cluster.faults.crash(pods)
     runFaultCommand(cluster, { fault: 'crash', args: ['deploy/web', 'count=2', 'namespace=default'] })
     cluster.run('5s')
-    const restarts = cluster.get('pods', 'default').map(({ metadata }) => cluster.pod(metadata.name).restarts)
+    const restarts = cluster
+      .get('pods', { namespace: 'default' })
+      .map(({ metadata }) => cluster.pod(metadata.name).restarts)
     expect(restarts).toEqual([1, 1, 1, 1, 1, 1, 1])
   })
 })
@@ -438,7 +440,7 @@ describe('why leads to the fault', () => {
     const text = explain(cluster, 'deployment/web', { kind: 'consume-cpu', ...WEB, quantity: '2' }, '70s')
     expect(text).toMatch(/^fault: consume 2 of CPU in 1 pod of deployment\/web \(default\/web-/)
     expect(cluster.deployment('web').availableReplicas).toBe(3)
-    expect(JSON.stringify(cluster.object('hpa', 'web')?.status)).toContain('"averageValue":"134m"')
+    expect(JSON.stringify(cluster.get('hpa', 'web')?.status)).toContain('"averageValue":"134m"')
   })
 })
 
@@ -518,7 +520,7 @@ describe('random faults', () => {
       (fault) => cluster.faults.inject({ ...fault, start: undefined }, { owner: 'generated' }).pods ?? [],
     )
     expect(new Set(chosen)).toEqual(
-      new Set(cluster.get('pods', 'default').map(({ metadata }) => `default/${metadata.name}`)),
+      new Set(cluster.get('pods', { namespace: 'default' }).map(({ metadata }) => `default/${metadata.name}`)),
     )
   })
   test.each([
@@ -622,7 +624,7 @@ describe('a load', () => {
   test('is an error where it would have no effect', () => {
     const cluster = forkApp()
     expect(() => cluster.load('pod/api', { cpu: '1' })).toThrow('a Pod cannot have a load')
-    const replicaSet = `rs/${cluster.get('rs', 'default')[0]?.metadata.name}`
+    const replicaSet = `rs/${cluster.get('rs', { namespace: 'default' })[0]?.metadata.name}`
     expect(() => cluster.load(replicaSet, { cpu: '1' })).toThrow('Set the load of that Deployment')
   })
 })

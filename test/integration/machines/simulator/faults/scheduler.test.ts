@@ -50,7 +50,8 @@ function createClient(cluster: Cluster) {
       }),
     watch: () => send({ verb: 'watch', options }),
     list: (extra = {}) => send({ verb: 'list', options: { ...options, ...extra } }),
-    isStored: (name: string) => cluster.get(resource, 'shop').some(({ metadata }) => metadata.name === name),
+    isStored: (name: string) =>
+      cluster.get(resource, { namespace: 'shop' }).some(({ metadata }) => metadata.name === name),
   }
 }
 function start(fork = forkCluster) {
@@ -262,6 +263,11 @@ test("a fault for components reaches controllers, which retry, but not the admin
   const cluster = forkCluster()
   const fault = cluster.faults.inject({ kind: 'fail-request', verb: 'create', clients: 'components', times: 1 })
   cluster.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop' } })
-  cluster.runUntil(() => cluster.get('serviceaccounts', 'shop').length + cluster.get(resource, 'shop').length === 2)
+  cluster.runUntil(
+    () =>
+      cluster.get('serviceaccounts', { namespace: 'shop' }).length +
+        cluster.get(resource, { namespace: 'shop' }).length ===
+      2,
+  )
   expect(fault.injected).toBe(1)
 })

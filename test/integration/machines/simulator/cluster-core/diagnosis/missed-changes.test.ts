@@ -17,7 +17,7 @@ const BEHAVIOURS = {
   get: (client) => client.get('secrets', 'old'),
   missing: (client) => client.get('secrets', 'new'),
   list: (client) => client.list('secrets'),
-  select: (client) => client.list('secrets', { matchingLabels: { app: 'web' } }),
+  select: (client) => client.list('secrets', { labelSelector: 'app=web' }),
   create: (client) => client.get('secrets', 'new') ?? client.create(secret('new')),
   delete: (client) => client.get('secrets', 'old') && client.delete(secret('old')),
   once: (client, site) => site.metadata.generation === 1 && client.get('secrets', 'old'),
@@ -92,7 +92,7 @@ test('a stale cache is not taken for a missing watch', () => {
 test('a failure names the change once', () => {
   const failing = scenario('site', options, ({ cluster, runUntil }) => {
     act(cluster, 'missing', [CREATE])
-    runUntil((c) => c.object<CustomObject>('sites', 'missing')?.status !== undefined, { within: '1s' })
+    runUntil((c) => c.get<CustomObject>('sites', 'missing')?.status !== undefined, { within: '1s' })
   })
   expect(formatDiagnostics(runScenario(failing)).match(/Secret default.*/g)).toEqual([
     'Secret default/new has been created since the last reconcile of Site default/missing looked for it.',

@@ -3,7 +3,8 @@ import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { ObjectReader } from '#cluster-core/queries/object-reader'
 
-const listNames = (cluster: Cluster) => cluster.get('secrets', 'default').map(({ metadata }) => metadata.name)
+const listNames = (cluster: Cluster) =>
+  cluster.get('secrets', { namespace: 'default' }).map(({ metadata }) => metadata.name)
 
 test.each([1, 3] as const)(
   'lists stay current in a fork, after a compaction and after %i etcd members lose their data',

@@ -51,7 +51,7 @@ describe('a dump', () => {
   test('restores custom resources only together with their CRD', () => {
     const cluster = createCluster({ objects: [...DUMP, ...CRD_AND_WIDGET] })
     cluster.run('1m')
-    expect(cluster.object('widgets', 'w', 'shop')?.kind).toBe('Widget')
+    expect(cluster.get('widgets', 'w', { namespace: 'shop' })?.kind).toBe('Widget')
     expect(toEtcdRestoreEntries(CRD_AND_WIDGET.slice(1), v132, EPOCH_MS).map(({ key }) => key)).toEqual([
       '/registry/namespaces/shop',
     ])

@@ -166,7 +166,7 @@ test('a JSON patch whose response was lost removes one item', () => {
   cluster.kubectl.patch('cm/old', { metadata: { finalizers: ['example.com/a', 'example.com/b'] } })
   cluster.faults.inject(loseResponse('patch'), { owner: 'generated' })
   cluster.kubectl.patch('cm/old', [{ op: 'remove', path: '/metadata/finalizers/0' }], { type: 'json' })
-  expect(cluster.object('configmaps', 'old')?.metadata.finalizers).toEqual(['example.com/b'])
+  expect(cluster.get('configmaps', 'old')?.metadata.finalizers).toEqual(['example.com/b'])
 })
 
 test('a write that timed out, and is committed when etcd resumes, is not repeated', () => {

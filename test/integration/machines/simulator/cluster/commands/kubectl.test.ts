@@ -236,7 +236,7 @@ describe('a request without a namespace', () => {
     const cluster = base.fork()
     cluster.kubectl('config set-context --current --namespace=kube-public')
     cluster.kubectl.request({ verb: 'create', resource, body: settings() })
-    expect(cluster.exists(resource, 'a', 'kube-public')).toBe(true)
+    expect(cluster.exists(resource, 'a', { namespace: 'kube-public' })).toBe(true)
   })
 
   test.each([undefined, 'missing'])(
@@ -291,7 +291,7 @@ describe('the target of a request', () => {
       metadata: { name: 'web' },
       spec: { scaleTargetRef, maxReplicas: 3, targetCPUUtilizationPercentage },
     })
-    const readTarget = () => cluster.object('hpa', 'web')?.spec.metrics?.[0]?.resource?.target.averageUtilization
+    const readTarget = () => cluster.get('hpa', 'web')?.spec.metrics?.[0]?.resource?.target.averageUtilization
     cluster.kubectl.request({ verb: 'create', resource: 'hpa', body: autoscaler(40) })
     expect(readTarget()).toBe(40)
     cluster.kubectl.request({ verb: 'update', resource: 'hpa', body: autoscaler(50) })
@@ -310,7 +310,7 @@ describe('the target of a request', () => {
     const name = cluster.deployment('web').pods[0]?.metadata.name ?? ''
     const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } }
     cluster.kubectl.request({ verb: 'create', resource: 'po', subresource: 'eviction', apiVersion: 'policy/v1', body })
-    expect(cluster.object('pods', name)?.metadata.deletionTimestamp).toBeDefined()
+    expect(cluster.get('pods', name)?.metadata.deletionTimestamp).toBeDefined()
   })
 
   test('does not have the version of a subresource', () => {

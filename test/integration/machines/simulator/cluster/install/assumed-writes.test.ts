@@ -93,11 +93,11 @@ test('a fork and a rewind write the Secret as the original does, and a deleted S
   const cluster = start(createWriterJob())
   const fork = cluster.fork()
   cluster.run('30s')
-  const secret = cluster.object('secrets', 'tls')
+  const secret = cluster.get('secrets', 'tls')
   expect(secret).toBeDefined()
   for (const copy of [fork, cluster.rewind('-29s')]) {
     copy.run('30s')
-    expect(copy.object('secrets', 'tls')).toEqual(secret)
+    expect(copy.get('secrets', 'tls')).toEqual(secret)
   }
   cluster.kubectl('delete secret tls')
   cluster.run('30s')
@@ -298,7 +298,7 @@ test('a new key leaves the values that the test has set', () => {
   cluster.kubectl.apply([SECRET])
   cluster.apply([createWriterJob(), createGate(), withMetadata(createGate('tls', 'ca'), { name: 'second' })])
   cluster.run('5s')
-  expect(cluster.object('secrets', 'tls')?.data).toEqual({ crt: btoa('real'), ca: btoa('placeholder') })
+  expect(cluster.get('secrets', 'tls')?.data).toEqual({ crt: btoa('real'), ca: btoa('placeholder') })
 })
 
 test('orrery run warns of a writer that is no hook', async () => {

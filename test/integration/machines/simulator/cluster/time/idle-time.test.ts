@@ -82,7 +82,7 @@ describe('exec probes', () => {
   function startProbedPod(script: string): Cluster {
     const cluster = startIdleCluster()
     cluster.apply(makeSleepingPod({ readinessProbe: { exec: { command: ['sh', '-c', script] } } }))
-    cluster.runUntil((c) => isReady(c.object('pods', 'app')))
+    cluster.runUntil((c) => isReady(c.get('pods', 'app')))
     return cluster
   }
 
@@ -95,7 +95,7 @@ describe('exec probes', () => {
     ['writes a file', 'echo >> /tmp/count; test $(wc -l < /tmp/count) -lt 30'],
   ] as const)('one that %s fails on time', ([, script]) => {
     const cluster = startProbedPod(script)
-    expect(measureSecondsUntil(cluster, () => !isReady(cluster.object('pods', 'app')))).toBeCloseTo(310, -2)
+    expect(measureSecondsUntil(cluster, () => !isReady(cluster.get('pods', 'app')))).toBeCloseTo(310, -2)
   })
 })
 
@@ -104,11 +104,11 @@ describe('who needs every tick', () => {
     void cluster.clock.advance(() => read() === 'never', { withinMs: 5 * MINUTE_MS })
 
   test.for<readonly [string, (cluster: Cluster) => unknown, boolean]>([
-    ['a Node', (c) => c.object('nodes', 'node-1'), true],
+    ['a Node', (c) => c.get('nodes', 'node-1'), true],
     ['the view of a Deployment', (c) => c.deployment('web').available, true],
     ['the time', (c) => c.now, false],
     ['the revision', (c) => c.revision, false],
-    ['a Lease', (c) => c.object('leases', 'node-1', 'kube-node-lease'), false],
+    ['a Lease', (c) => c.get('leases', 'node-1', { namespace: 'kube-node-lease' }), false],
     ['all Leases', (c) => c.get('leases'), false],
   ])('a condition that reads %s', ([, read, skips]) => {
     const cluster = startIdleCluster()
@@ -203,7 +203,7 @@ describe('the same run', () => {
     const command = cluster.recording.operations.find(({ at, operation }) => at > startMs && operation.op !== 'skip')
     expect(command?.at).toBeCloseTo(startMs + 600_000)
     expect(cluster.now).toBeCloseTo(startMs + 1_200_000)
-    expect(cluster.get('pods', 'default')).toMatchObject([{ status: { phase: 'Running' } }])
+    expect(cluster.get('pods', { namespace: 'default' })).toMatchObject([{ status: { phase: 'Running' } }])
     const replay = cluster.history.rewindToStart()
     replayRecording(replay.system, cluster.recording)
     expect(summarize(replay)).toEqual(summarize(cluster))
@@ -230,7 +230,7 @@ describe('the same run', () => {
     const past = cluster.rewind('30m')
     expect(past.now).toBe(30 * MINUTE_MS)
     past.faults.powerOff('node-1')
-    const seconds = measureSecondsUntil(past, () => !isReady(past.object('nodes', 'node-1')))
+    const seconds = measureSecondsUntil(past, () => !isReady(past.get('nodes', 'node-1')))
     expect(seconds).toBeGreaterThan(39)
     expect(seconds).toBeLessThan(56)
   })

@@ -88,8 +88,8 @@ describe.each([...WAITS_WITH_WINDOW, RUN_UNTIL])('the limit of %s', (_, check) =
 
 test('runUntil does not report a late result for a condition that is true only while it is explained', () => {
   const cluster = booted.fork()
-  const earlier = cluster.object('namespace', 'default')
-  const wait = () => cluster.runUntil((c) => c.object('namespace', 'default') !== earlier, { within: '1s' })
+  const earlier = cluster.get('namespace', 'default')
+  const wait = () => cluster.runUntil((c) => c.get('namespace', 'default') !== earlier, { within: '1s' })
   expect(wait).toThrow(/^not within 1s(?!.*returned true)/s)
 })
 

@@ -125,13 +125,16 @@ test('a condition sees each renewal of a Lease that it reads', () => {
   const [seen, watched] = [new Set<unknown>(), new Set<unknown>()]
   judge(({ run, always }) => {
     run('5s')
-    const check = always('looks', (c) => seen.add(c.object('leases', 'kube-scheduler', 'kube-system')?.spec).size > 0)
+    const check = always(
+      'looks',
+      (c) => seen.add(c.get('leases', 'kube-scheduler', { namespace: 'kube-system' })?.spec).size > 0,
+    )
     run('15s')
     check.end()
   })
   const cluster = createCluster({ nodes: 1 })
   cluster.run('5s')
-  cluster.watch$('leases', 'kube-system').subscribe(({ object }) => {
+  cluster.watch$('leases', { namespace: 'kube-system' }).subscribe(({ object }) => {
     if (object.metadata.name === 'kube-scheduler') watched.add(object.spec)
   })
   cluster.run('15s')

@@ -120,7 +120,7 @@ describe('always', () => {
     runBody(
       (s) => {
         s.faults.inject({ kind: 'slow-disk', host: 'cp-1', latency: '200ms' })
-        s.always('x', (c) => counts.add(c.get('configmaps', 'default').length).size > 0)
+        s.always('x', (c) => counts.add(c.get('configmaps', { namespace: 'default' }).length).size > 0)
         for (const name of 'abcdef') s.kubectl.runner.start({ command: 'apply', objects: s.read(configMap(name)) })
         s.run('3s')
       },
@@ -527,7 +527,7 @@ test.each<[string, (c: Cluster) => boolean, object]>([
       inconclusive: [{ message: expect.stringMatching(/no controller manager is leading.*with get\('pods'\)/) }],
     },
   ],
-  ['pods is decided', (c) => c.get('pods', 'default').length > 0, { status: 'passed' }],
+  ['pods is decided', (c) => c.get('pods', { namespace: 'default' }).length > 0, { status: 'passed' }],
 ])('without a controller manager, a condition on %s', (_, condition, verdict) => {
   const actual = runBody((s) => {
     s.faults.stop('kube-controller-manager/cp-1')

@@ -71,7 +71,7 @@ test.each<[string, ScenarioBody, string[]]>([
 test('the context has the methods of the cluster, with all their arguments', () => {
   const { status } = runBody(({ apply, exists, addNode }) => {
     apply(configMap('a'), { namespace: 'shop' })
-    expect([exists('cm', 'a', 'shop'), addNode()]).toEqual([true, 'node-2'])
+    expect([exists('cm', 'a', { namespace: 'shop' }), addNode()]).toEqual([true, 'node-2'])
   })
   expect(status).toBe('passed')
 })

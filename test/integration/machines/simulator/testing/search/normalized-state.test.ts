@@ -30,7 +30,7 @@ describe('the normalized cluster state', () => {
   test('replaces owner UIDs with kind and name', () => {
     const cluster = base.fork()
     cluster.apply(A)
-    const uid = cluster.object('cm', 'a')?.metadata.uid
+    const uid = cluster.get('cm', 'a')?.metadata.uid
     const owner = { apiVersion: 'v1', kind: 'ConfigMap', name: 'a', uid }
     cluster.apply(makeConfigMap({ name: 'b', ownerReferences: [owner] } as never))
     expect(normalizeClusterState(cluster).join()).toContain('"uid":"<UID of ConfigMap/default/a>"')

@@ -32,7 +32,7 @@ test('progress names each run, and each attempt to shrink', () => {
 test('a name or a sometimes needs to match in one run only', () => {
   const body: ScenarioBody = (s) => {
     if (s.cluster.system.seed === 2) s.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } })
-    s.sometimes('a exists', (c) => c.object('cm', 'a') !== undefined)
+    s.sometimes('a exists', (c) => c.get('cm', 'a') !== undefined)
   }
   expect(check(body, { seeds: 2, faults: 'none' }).status).toBe('passed')
   expect(check(body, { seeds: 1, faults: 'none' })).toMatchObject({ failures: [{ kind: 'sometimes', faults: [] }] })

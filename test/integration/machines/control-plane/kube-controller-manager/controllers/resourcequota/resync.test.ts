@@ -4,7 +4,7 @@ import { createCluster } from '#cluster/create'
 test('quotas are resynced every five minutes from the start of the controller, whatever their age', () => {
   const cluster = createCluster({ nodes: 0 })
   const expectUsed = (secrets: string) =>
-    expect(cluster.get('resourcequotas', 'default')).toMatchObject([{ status: { used: { secrets } } }])
+    expect(cluster.get('resourcequotas', { namespace: 'default' })).toMatchObject([{ status: { used: { secrets } } }])
   cluster.run('3m')
   cluster.kubectl('create quota q --hard=secrets=5')
   cluster.run('2s')

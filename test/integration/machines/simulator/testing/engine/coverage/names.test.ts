@@ -13,9 +13,9 @@ const runQuery = (query: (cluster: Cluster) => unknown) =>
 
 test.each<[string, (cluster: Cluster, name: string) => unknown, string, string]>([
   ['Deployment/default/web', (c, name) => c.deployment(name).pods, 'web', 'wbe'],
-  ['Deployment/default/web', (c, name) => c.object('deploy', 'web', name), 'default', 'defualt'],
+  ['Deployment/default/web', (c, name) => c.get('deploy', 'web', { namespace: name }), 'default', 'defualt'],
   ['Node/node-1', (c, name) => c.node(name), 'node-1', 'node1'],
-  ['Namespace/kube-system', (c, name) => c.get('pods', name), 'kube-system', 'kube-sytem'],
+  ['Namespace/kube-system', (c, name) => c.get('pods', { namespace: name }), 'kube-system', 'kube-sytem'],
   ['Deployment/web', (c, name) => c.events(`deploy/${name}`), 'web', 'wbe'],
   ['Namespace/default', (c, name) => c.events(`ns/${name}`), 'default', 'defualt'],
   ['kubelet/node-1', (c, name) => c.state(name), 'kubelet/node-1', 'kublet/node-1'],
@@ -34,7 +34,7 @@ test('a misspelled name counts beside a correct one, in a wait and in the body',
   expect(runQuickly((s) => s.runUntil((c) => !c.job('j').active)).inconclusive[0]?.message).toContain(
     'Nothing of this kind existed',
   )
-  expect(runQuickly((s) => expect(s.object('cm', 'a')).toBeUndefined()).status).toBe('inconclusive')
+  expect(runQuickly((s) => expect(s.get('cm', 'a')).toBeUndefined()).status).toBe('inconclusive')
 })
 
 test('an unknown host is an error', () => {
@@ -77,7 +77,7 @@ test('a name matches if its object existed at any time, even before a compaction
     s.kubectl.delete('cm/a')
     // Each wait ends with one compaction, and the second one removes what the first has seen.
     for (let i = 0; i < 3; i++) s.run('6m')
-    s.runUntil((c) => c.object('cm', 'a') === undefined)
+    s.runUntil((c) => c.get('cm', 'a') === undefined)
   })
   expect(cluster.reader.store?.keys.has('/registry/configmaps/default/a')).toBe(false)
   expect(status).toBe('passed')
@@ -95,7 +95,7 @@ test('a process that has stopped matches, even if it still runs on a fork', () =
 test('forks supply names and use them', () => {
   const supplied = runQuickly((s) => {
     s.fork().apply(configMap('a'))
-    s.runUntil((c) => c.object('cm', 'a') === undefined)
+    s.runUntil((c) => c.get('cm', 'a') === undefined)
   })
   expect(supplied.status).toBe('passed')
   expect(runQuickly((s) => expect(s.fork().pod('a').ready).toBe(false)).status).toBe('inconclusive')

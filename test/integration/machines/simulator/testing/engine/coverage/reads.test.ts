@@ -74,7 +74,7 @@ describe('a condition that reads nothing present', () => {
   })
 
   test.each<[string, (s: ScenarioContext) => unknown]>([
-    ['an object', (s) => s.object('deploy', 'web')],
+    ['an object', (s) => s.get('deploy', 'web')],
     ['a list', (s) => s.get('pods')],
     ['a field of a view', (s) => s.deployment('web').available],
     ["an actor's snapshot", (s) => s.actor('kubelet/node-1').getSnapshot()],

@@ -27,7 +27,7 @@ const wait: ScenarioBody = (s) => s.waitForReady()
 
 test.each<[Id, string, ...ScenarioBody[]]>([
   [KEDA, 'the replicas', wait, (s) => s.eventually('it scales', (c) => c.deployment('web').replicas === 2)],
-  [KEDA, 'a list of pods', (s) => s.assert.equal(s.get('pods', 'default').length, 2)],
+  [KEDA, 'a list of pods', (s) => s.assert.equal(s.get('pods', { namespace: 'default' }).length, 2)],
   [KEDA, 'its autoscaler', (s) => void s.kubectl('get hpa keda-hpa-web')],
   [ROLLOUT, 'a request', (s) => s.assert.equal(s.request('http://shop').status, 200)],
   [ROLLOUT, 'all workloads', (s) => s.eventually('ready', (c) => c.workloads().ready)],

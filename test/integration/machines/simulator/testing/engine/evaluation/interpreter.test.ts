@@ -16,7 +16,7 @@ const external = { machine, events: {}, setup: () => ({ object: booted.object.bi
 const runScript = (script: (run: TestRun) => void) => judge([runTest(booted.fork(), script, options).result])
 
 type Reader = Pick<Cluster, 'object'>
-const readData = (c: Reader) => c.object('configmaps', 'settings')?.data ?? {}
+const readData = (c: Reader) => c.get('configmaps', 'settings')?.data ?? {}
 const states = { on: (c: Reader) => 'colour' in readData(c) }
 
 describe.each<[string, (on: (c: Reader) => boolean | undefined) => Promise<Verdict>]>([

@@ -53,7 +53,7 @@ describe('a scenario with a late problem', () => {
     const body: ScenarioBody = ({ apply, always }) => {
       const large = webDeployment('resources: {requests: {cpu: 100}}').replaceAll('web', 'big')
       apply(large.replace('replicas: 1', 'progressDeadlineSeconds: 3600'))
-      always('it progresses', (c) => !JSON.stringify(c.object('deploy', 'big')).includes('DeadlineExceeded'))
+      always('it progresses', (c) => !JSON.stringify(c.get('deploy', 'big')).includes('DeadlineExceeded'))
     }
     expect(runBesideWeb(body)).toBe('failed')
   })

@@ -197,7 +197,7 @@ describe('an exception in a subscriber', () => {
     while (observed.now < untilMs) ignoreErrors(() => observed.system.run(untilMs))
     expect(crashes).not.toHaveBeenCalled()
     expect(observed.system.counts).toEqual(plain.system.counts)
-    expect(observed.object('configmaps', 'a')).toEqual(plain.object('configmaps', 'a'))
+    expect(observed.get('configmaps', 'a')).toEqual(plain.get('configmaps', 'a'))
   })
 })
 
@@ -249,7 +249,7 @@ describe('a controller that retriggers itself', () => {
       message: 'the thing controller retriggered itself 100 times in a row on Thing/default/one',
     },
   ]
-  const readCount = ({ cluster }: { cluster: Cluster }) => cluster.object<Thing>('things', 'one')?.status?.count
+  const readCount = ({ cluster }: { cluster: Cluster }) => cluster.get<Thing>('things', 'one')?.status?.count
 
   test('passes after 99 times and fails after 100', () => {
     const verdict = runController(countTo(99))

@@ -40,8 +40,8 @@ describe('a failed assertion', () => {
   test.each<[string, Body]>([
     ['a view', (t) => expect(t.deployment('web').rolledOut).toBe(true)],
     ['a whole view', (t) => expect(t.deployment('web')).toMatchObject({ rolledOut: true })],
-    ['an object', (t) => equal(t.object('deploy', 'web')?.status?.replicas, 1)],
-    ['a list', (t) => t.assert(t.get('pods', 'default').every((pod) => pod.spec.nodeName))],
+    ['an object', (t) => equal(t.get('deploy', 'web')?.status?.replicas, 1)],
+    ['a list', (t) => t.assert(t.get('pods', { namespace: 'default' }).every((pod) => pod.spec.nodeName))],
     ['a list from kubectl', (t) => expect(t.kubectl('get pods')).not.toContain('Pending')],
     ['an object from kubectl', (t) => expect(t.kubectl('get deploy web -o jsonpath={.status.replicas}')).toBe('1')],
     ['an exit code', (t) => expect(t.kubectl.attempt('rollout status deploy/web --timeout=2s').exitCode).toBe(0)],
@@ -71,7 +71,7 @@ describe('a failed assertion', () => {
       (t) => {
         t.apply(configMap('a'))
         t.kubectl('label cm a b=c')
-        expect(t.object('cm', 'a')?.metadata.labels).toBeUndefined()
+        expect(t.get('cm', 'a')?.metadata.labels).toBeUndefined()
       },
       /kubectl label/,
     ],
@@ -123,8 +123,8 @@ describe('a failed assertion', () => {
 
 test('the script receives the stored objects themselves', () => {
   const body: Body = (t) => {
-    expect(t.deployment('web').object).toBe(healthy.object('deploy', 'web'))
-    expect(structuredClone(t.deployment('web').pods)).toStrictEqual(t.get('pods', 'default'))
+    expect(t.deployment('web').object).toBe(healthy.get('deploy', 'web'))
+    expect(structuredClone(t.deployment('web').pods)).toStrictEqual(t.get('pods', { namespace: 'default' }))
     expect(t.deployment('web')).toEqual(healthy.deployment('web'))
   }
   expect(report(body)).toBe('')
@@ -158,7 +158,7 @@ describe('the warning of an early assertion', () => {
       '"items.length" of the whole list of pods in default was still 1',
       (t) => {
         scale(t, 2)
-        expect(t.get('pods', 'default')).toHaveLength(1)
+        expect(t.get('pods', { namespace: 'default' })).toHaveLength(1)
       },
     ],
   ])('says that %s', (text, body) => {
@@ -194,7 +194,7 @@ describe('the warning of an early assertion', () => {
       (t) => {
         const name = t.deployment('web').pods[0]?.metadata.name ?? ''
         t.kubectl.delete(`pod/${name}`, { wait: false })
-        expect(t.object('pods', name)?.metadata.deletionTimestamp).toBeDefined()
+        expect(t.get('pods', name)?.metadata.deletionTimestamp).toBeDefined()
       },
     ],
     [
@@ -262,7 +262,7 @@ describe('always', () => {
   test('a wait for an empty list in the wrong namespace gets the warning of an always', () => {
     const body: Body = (t) => {
       t.kubectl('create namespace shop')
-      t.eventually('gone', (c) => c.get('pods', 'shop').length === 0)
+      t.eventually('gone', (c) => c.get('pods', { namespace: 'shop' }).length === 0)
     }
     expect(report(body)).toContain('[wrong-namespace:gone]')
   })
@@ -282,7 +282,7 @@ describe('always', () => {
       t.kubectl('create namespace shop')
       t.run('1s')
       prepare(t)
-      t.always('named', (c) => c.get(resource, 'shop').every(({ metadata }) => metadata.name !== ''))
+      t.always('named', (c) => c.get(resource, { namespace: 'shop' }).every(({ metadata }) => metadata.name !== ''))
     }
     expect(report(body, healthy, { stableFor: '1s' })).toMatch(expected)
   })

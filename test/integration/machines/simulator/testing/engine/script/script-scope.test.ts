@@ -145,7 +145,7 @@ test('the pipes of a plain test follow their own fork, and other timers the real
   const left = createCluster(OPTIONS)
   const seen: string[] = []
   for (const [name, cluster] of Object.entries({ left, right: left.fork() })) {
-    const secrets$ = cluster.watch$('secrets', 'default')
+    const secrets$ = cluster.watch$('secrets', { namespace: 'default' })
     secrets$.pipe(delay(2_000)).subscribe(() => seen.push(`${name} delay`))
     secrets$.pipe(bufferTime(3_000)).subscribe(() => seen.push(`${name} buffer`))
     cluster.trace$.pipe(bufferTime(4_000)).subscribe(() => seen.push(`${name} trace`))

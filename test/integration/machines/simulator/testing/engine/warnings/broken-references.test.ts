@@ -165,7 +165,7 @@ test.each([
     states: {
       routed: (c: Cluster) => c.exists('ingress', 'shop'),
       removed: (c: Cluster) => !c.exists('ingress', 'shop'),
-      exposed: (c: Cluster) => c.get('services', 'default').length === 2,
+      exposed: (c: Cluster) => c.get('services', { namespace: 'default' }).length === 2,
     },
     stableFor: 1_000,
     lookAhead: 0,

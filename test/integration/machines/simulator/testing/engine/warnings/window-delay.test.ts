@@ -34,7 +34,7 @@ describe('a workload that changes while an action waits', () => {
   test('is found in a list, and is reported once', () => {
     const verdict = runBody((s) => {
       s.kubectl('rollout restart deployment/web')
-      s.eventually('the rollout has begun', (c) => c.get('replicasets', 'default').length === 2)
+      s.eventually('the rollout has begun', (c) => c.get('replicasets', { namespace: 'default' }).length === 2)
       s.kubectl('cordon node-1')
     })
     expect(listGaps(verdict)).toMatchObject([{ object: expect.stringMatching(/^ReplicaSet\//) }])
@@ -81,7 +81,7 @@ describe('a workload that changes while an action waits', () => {
   })
 
   test('is the pod in a list that has ended the wait', () => {
-    const wait: ScenarioBody = (s) => s.eventually('x', (c) => c.get('pods', 'default').length === 2)
+    const wait: ScenarioBody = (s) => s.eventually('x', (c) => c.get('pods', { namespace: 'default' }).length === 2)
     expect(listGaps(runBody(interruptJob(45, wait)))).toMatchObject([
       { object: expect.stringMatching(/^Pod.*migrate/) },
     ])
@@ -90,7 +90,10 @@ describe('a workload that changes while an action waits', () => {
   const waitForOtherPod: ScenarioBody = (s) => {
     s.run('10s')
     s.kubectl.scale('deployment/web', 2)
-    s.eventually('x', (c) => c.get('pods', 'default').filter(({ metadata }) => metadata.labels?.app).length === 2)
+    s.eventually(
+      'x',
+      (c) => c.get('pods', { namespace: 'default' }).filter(({ metadata }) => metadata.labels?.app).length === 2,
+    )
   }
   const outliveJob: ScenarioBody = (s) => {
     s.kubectl(['patch', 'job', 'migrate', '-p', '{"spec":{"ttlSecondsAfterFinished":20}}'])
@@ -110,7 +113,11 @@ describe('a workload that changes while an action waits', () => {
     ['only a fork has waited for it', 45, waitInFork],
     ['the window has begun again', 45, (s) => s.eventually('x', lapses)],
     ['the condition has read another workload', 45, (s) => s.eventually('x', (c) => c.deployment('web').available)],
-    ['a list of pods was enough at once', 45, (s) => s.eventually('x', (c) => c.get('pods', 'default').length > 0)],
+    [
+      'a list of pods was enough at once',
+      45,
+      (s) => s.eventually('x', (c) => c.get('pods', { namespace: 'default' }).length > 0),
+    ],
     ['another pod in a list has ended the wait', 45, waitForOtherPod],
   ])('is not reported if %s', (_, seconds, wait) => {
     const verdict = runBody(interruptJob(seconds, wait))

@@ -61,7 +61,7 @@ describe('checkConvergence', () => {
     expect(failures).toMatchObject([{ seed: 7, object: 'ConfigMap/shop/kept', atMs: failure.atMs }])
     const replayed = cluster.history.rewindToStart()
     replayRecording(replayed.system, failure.recording)
-    expect(replayed.get('configmaps', 'shop')).toEqual(cluster.get('configmaps', 'shop'))
+    expect(replayed.get('configmaps', { namespace: 'shop' })).toEqual(cluster.get('configmaps', { namespace: 'shop' }))
     const fixed = replayConvergence({ ...unsafe, controller: correctController }, failure)
     expect(fixed.status).toBe('passed')
     expect(JSON.stringify(traceCluster(fixed.cluster))).toContain('good-controller/manager')

@@ -21,7 +21,7 @@ const controller = defineController({
 const task = scenario('task', { nodes: 1, controllers: [controller] }, ({ apply, eventually, sometimes }) => {
   sometimes('it retries', (c) => c.exists('configmaps', 'second'))
   apply({ apiVersion: 'example.com/v1', kind: 'Task', metadata: { name: 't' } })
-  eventually('it finishes', (c) => c.object('secrets', 'result') !== undefined, { within: '20s' })
+  eventually('it finishes', (c) => c.get('secrets', 'result') !== undefined, { within: '20s' })
 })
 const options = { faults: ['lose-response'], compareFinalState: false, stableFor: 0 } as const
 
@@ -60,8 +60,8 @@ describe('a bug that needs a second fault during recovery', () => {
   test('replays from its recording', () => {
     const cluster = createCluster({ ...task.options, seed: 1 })
     for (const { recording } of report.failures) replayRecording(cluster.system, recording)
-    expect(cluster.object('configmaps', 'second')).toBeDefined()
-    expect(cluster.object('secrets', 'result')).toBeUndefined()
+    expect(cluster.get('configmaps', 'second')).toBeDefined()
+    expect(cluster.get('secrets', 'result')).toBeUndefined()
   })
 
   test('gives the same report when another instance runs the serialized jobs in reverse', () => {
@@ -116,7 +116,7 @@ describe('a fault that fires after an eventually has completed its window', () =
     })
     return exploreFaults(systemUnderTest, { ...options, depth: 1, within: '20s' })
   }
-  const isRotated = (c: Cluster): boolean => c.object('secrets', 'key')?.metadata.labels !== undefined
+  const isRotated = (c: Cluster): boolean => c.get('secrets', 'key')?.metadata.labels !== undefined
 
   test('fails if the condition stays false', () => {
     expect(search(false).failures).toMatchObject([

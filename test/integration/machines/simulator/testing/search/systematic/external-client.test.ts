@@ -57,7 +57,7 @@ function startOperator(cluster: Cluster, log: string[]): void {
     })
   }
   observeClientCrashes(cluster.system, (name) => {
-    log.push(`${name} killed with ${cluster.get('secrets', 'default').length} secrets`)
+    log.push(`${name} killed with ${cluster.get('secrets', { namespace: 'default' }).length} secrets`)
     gateway.closeChannel(stream)
     watch()
   })
@@ -258,7 +258,7 @@ describe('a controller that differs from run to run', () => {
         apply(task)
         runUntil((c) => c.exists('configmaps', 'done'))
         kubectl.patch('task/t', { metadata: { labels: { step: 'second' } } }, { type: 'merge' })
-        runUntil((c) => c.get('secrets', 'default').length === 2)
+        runUntil((c) => c.get('secrets', { namespace: 'default' }).length === 2)
         kubectl.delete('task/t')
       },
       { faults: ['concurrent-write'] },

@@ -37,7 +37,7 @@ describe('harm that heals', () => {
     })
     return scenario('pool', { nodes: 1, controllers: [controller] }, (context) => {
       context.apply(pool(1))
-      context.runUntil((c) => c.get('secrets', 'default').length > 0)
+      context.runUntil((c) => c.get('secrets', { namespace: 'default' }).length > 0)
       return rest(context)
     })
   }
@@ -70,7 +70,7 @@ describe('harm that heals', () => {
     })
     const systemUnderTest = scenario('staged', { nodes: 0, controllers: [controller] }, ({ apply, runUntil }) => {
       apply(pool(2))
-      runUntil((c) => c.get('secrets', 'default').length >= 2)
+      runUntil((c) => c.get('secrets', { namespace: 'default' }).length >= 2)
     })
     const verdict = search(systemUnderTest, ['stale-cache'], { faultDuration: '3s' })
     expect(verdict.coverage.skipped).toEqual([])
@@ -94,7 +94,7 @@ describe('harm that heals', () => {
       { nodes: 0, controllers: [controller] },
       ({ apply, kubectl, run, runUntil }) => {
         apply(pool(1))
-        runUntil((c) => c.get('secrets', 'default').length > 0)
+        runUntil((c) => c.get('secrets', { namespace: 'default' }).length > 0)
         run('110s')
         if (isDeleted) kubectl.delete('pool/a')
       },
@@ -135,7 +135,7 @@ describe('the race between the garbage collector and an adoption (kubernetes#114
       const map = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } })
       const ownedBy = (name: string) => ({
         ownerReferences: [
-          { apiVersion: 'v1', kind: 'ConfigMap', name, uid: cluster.object('configmaps', name)?.metadata.uid ?? '' },
+          { apiVersion: 'v1', kind: 'ConfigMap', name, uid: cluster.get('configmaps', name)?.metadata.uid ?? '' },
         ],
       })
       apply([map('v1'), map('v2')])
@@ -226,7 +226,7 @@ describe('a concurrent write', () => {
       'resize',
       { nodes: 1, controllers: [controller] },
       ({ apply, runUntil, always, kubectl, cluster }) => {
-        const hasSeen = (size: number) => cluster.object<Pool>('pools', 'a')?.status?.seen === size
+        const hasSeen = (size: number) => cluster.get<Pool>('pools', 'a')?.status?.seen === size
         apply(pool(1))
         runUntil(() => hasSeen(1))
         // This holds only because the script has waited.

@@ -9,7 +9,7 @@ import { createObjectAction, makeObject, makePodWithIp } from '#test/support/obj
 const convergenceTest = makeConvergenceTest(correctController)
 const names = (script: ConvergenceScript): string =>
   script.cluster
-    .get('configmaps', 'shop')
+    .get('configmaps', { namespace: 'shop' })
     .map(({ metadata }) => metadata.name)
     .join()
 
@@ -57,10 +57,10 @@ describe('the script of a convergence test', () => {
     ]
     const script = ConvergenceScript.create({ ...convergenceTest, initialObjects: [owned], reactors: [reactor] })
     expect(script.cluster.pod('a').ready).toBe(true)
-    const [owner] = script.cluster.object('pods', 'a')?.metadata.ownerReferences ?? []
-    expect(owner?.uid).toBe(script.cluster.object('namespaces', 'default')?.metadata.uid)
+    const [owner] = script.cluster.get('pods', 'a')?.metadata.ownerReferences ?? []
+    expect(owner?.uid).toBe(script.cluster.get('namespaces', 'default')?.metadata.uid)
     script.startController().cluster.run(2_000)
-    expect(script.cluster.object('pods', 'a')?.metadata.labels).toEqual({ lastRevision: 'yes' })
+    expect(script.cluster.get('pods', 'a')?.metadata.labels).toEqual({ lastRevision: 'yes' })
   })
 
   test('rejects an invalid test', () => {
