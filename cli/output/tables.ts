@@ -23,7 +23,7 @@ export function formatResourceTables(cluster: Cluster, resources: readonly strin
 /** Formats a resource as `kubectl get` does. Returns undefined if it has no objects. */
 function formatResourceTable(cluster: Cluster, resource: string, namespace?: string): string | undefined {
   const resourceInfo = findResourceByAlias(cluster.profile, resource)
-  const objects = cluster.get(resource, { namespace: resourceInfo?.namespaced ? namespace : undefined })
+  const objects = cluster.get(resource, { namespace })
   if (resourceInfo === undefined || objects.length === 0) return undefined
   const now = readControlPlaneClock(cluster.system, cluster.options)
   const columns = getTableColumns(resourceInfo)

@@ -54,7 +54,7 @@ export const brokenReplica = recipe('a broken replica leaves the Service', ({ cl
 
 export const memoryLeak = recipe('a memory leak stays in its container', ({ faults, always }) => {
   faults.inject({ kind: 'consume-memory', pods: 'deployment/web', quantity: '16Gi', duration: '1m' })
-  always('no node runs out of memory', (c) => !c.get('events').some(({ reason }) => reason === 'SystemOOM'))
+  always('no node runs out of memory', (c) => !c.exists('events', { fieldSelector: 'reason=SystemOOM' }))
 })
 
 export const cpuSpike = recipe('the autoscaler reacts to CPU load', ({ faults, eventually }) => {

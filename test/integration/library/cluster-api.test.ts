@@ -92,7 +92,7 @@ test('exec, logs, events, watch$, trace$ and rewind', () => {
 test('TypeScript checks manifests and durations', () => {
   const cluster = base.fork()
   const metadata = { name: 'a' }
-  expectTypeOf(cluster.get('pods')).toEqualTypeOf<Pod[]>()
+  expectTypeOf(cluster.get('pods')).toEqualTypeOf<(Pod & Required<Pick<Pod, 'spec' | 'status'>>)[]>()
   cluster.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { a: 'b' } })
   for (const duration of ['5ms', '1.5s', '0h0m1s'] as const) cluster.run(duration)
   // @ts-expect-error Unknown field.

@@ -106,10 +106,31 @@ test.each<[keyof ControllerClient, unknown[], string]>([
   ['evict', [replicaSet], 'only a Pod has the eviction subresource'],
   ['create', [free, { dryRun: true }], 'client.create: unexpected argument {"dryRun":true}'],
   ['patch', [free, {}, { type: 'json' }], 'client.patch: unexpected argument'],
-  ['get', ['pods', 'free', { namespace: 'default' }], 'the namespace must be a string'],
+  ['get', ['pods', 'free', 'default'], "Write { namespace: 'default' }"],
+  ['get', ['pods', undefined], "write client.list('pods')"],
+  ['get', ['pods', 'replicaset/web'], 'does not have the kind pods'],
+  ['list', ['pods', 'default'], "Write { namespace: 'default' }"],
+  ['list', ['pods', { fieldSelector: 'spec.colour=red' }], 'field label not supported: spec.colour'],
   ['updateScale', [replicaSet, { replicas: 2 }], 'client.updateScale: spec'],
 ])('%s rejects invalid arguments (%#)', (method, args, message) => {
   expect(() => run((client) => Reflect.apply(client[method], client, args))).toThrow(message)
+})
+
+test('reads by every form of a name, and lists by selectors', () => {
+  let found: unknown[] = []
+  let listed: string[][] = []
+  run((client) => {
+    const pods = [client.get('pod', 'free'), client.get('po/free'), client.get('default/pod/free'), client.get(free)]
+    found = [...pods, client.get('pod', 'free', { namespace: 'kube-system' })].map((pod) => pod?.metadata.name)
+    const selections = [
+      { labelSelector: 'app=web' },
+      { labelSelector: '!app', fieldSelector: 'spec.nodeName=' },
+      { labelSelector: 'app=web', namespace: 'kube-public' },
+    ]
+    listed = selections.map((options) => client.list('pods', options).map(({ metadata }) => metadata.name))
+  })
+  expect(found).toEqual(['free', 'free', 'free', 'free', undefined])
+  expect(listed).toEqual([[web.metadata.name], [unbound.metadata.name], []])
 })
 
 test('resizes', () => {

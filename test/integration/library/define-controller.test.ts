@@ -175,8 +175,8 @@ test('a timeout shows an error for the dependents of its object, and for no othe
 })
 
 test('rejects list options and watch keys that would be ignored', () => {
-  expect(() => start((_, { client }) => void client.list('cm', { labelSelector: 'a=b' } as never))).toThrow(
-    'matchingLabels',
+  expect(() => start((_, { client }) => void client.list('cm', { matchingLabels: { a: 'b' } } as never))).toThrow(
+    'write labelSelector',
   )
   const controller = defineController({
     for: 'configmaps',

@@ -90,7 +90,9 @@ async function open(exported: string) {
 
 describe('the live inspector', () => {
   test('takes events, goes back, and takes another', async () => {
-    const { send } = await open("{ ...web, always: { few: (c) => c.get('pods', 'default').length < 2 } }")
+    const { send } = await open(
+      "{ ...web, always: { few: (c) => c.get('pods', { namespace: 'default' }).length < 2 } }",
+    )
     const first = await send(take('start'))
     expect(first.tracedPath).toBeUndefined()
     const { trace, statechart, ...summary } = await send(take('stop'))

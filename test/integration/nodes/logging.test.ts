@@ -38,6 +38,14 @@ test('lines are lost if their pod is deleted while the agent is down', () => {
   expect(query(cluster)).not.toContain('19')
 })
 
+test('a query takes every form of the names of a pod and a node', () => {
+  const pods = ['counter', 'pod/count*', 'default/pod/counter', base.get('pod/counter')]
+  for (const pod of pods) expect(query(base, { pod, node: 'node/node-1' })).toContain('0')
+  expect(query(base, { pod: 'kube-system/pod/counter' })).toEqual([])
+  expect(() => query(base, { pod: 'deployment/counter' })).toThrow('takes only: Pod')
+  expect(() => query(base, { labelSelector: 'app=web' })).toThrow("select by name: pod: 'web-*'")
+})
+
 test('queries select whole lines', () => {
   const cluster = base.fork()
   cluster.run('1m')
@@ -47,6 +55,6 @@ test('queries select whole lines', () => {
   expect(query(cluster, { pod: 'count*', tail: 1 })).toEqual(['19'])
   expect(query(cluster, { contains: '7' })).toEqual(['7', '17'])
   expect(query(cluster, { namespace: 'other' })).toEqual([])
-  expect(() => query(cluster, { name: 'x' })).toThrow('choose from namespace, pod')
+  expect(() => query(cluster, { name: 'x' })).toThrow('Choose from namespace, pod')
   expect(() => createCluster({ ready: false }).searchLogs()).toThrow('--logging')
 })

@@ -191,7 +191,7 @@ function formatQuery(query: Query): { readonly test: string; readonly target?: s
     case 'exists':
       return { test: `c.exists('configmap', '${query.name}')` }
     case 'data': {
-      const target = `c.object('configmap', '${query.name}')`
+      const target = `c.get('configmap', '${query.name}')`
       return { test: `${target}?.data.value === '${query.value}'`, target }
     }
     case 'nodeReady':
@@ -201,7 +201,7 @@ function formatQuery(query: Query): { readonly test: string; readonly target?: s
       return { test: `${view}.availableReplicas >= ${query.atLeast}`, target: `${view}.object` }
     }
     case 'pods':
-      return { test: `c.get('pods', '${query.namespace}').length >= ${query.atLeast}` }
+      return { test: `c.get('pods', { namespace: '${query.namespace}' }).length >= ${query.atLeast}` }
     case 'power':
       return { test: `c.system.isUp('${query.host}')` }
     case 'time':

@@ -232,6 +232,15 @@ describe('always', () => {
   })
 })
 
+test('a label selector must match on a real cluster too', () => {
+  const playWith = (labelSelector: string) =>
+    play((s) => s.always('few', (c) => c.get('configmaps', { labelSelector }).length < 2), { stableFor: 0 })
+  server.write({ ...flag('on'), metadata: { ...named('flag'), labels: { app: 'web' } } })
+  cluster.run('1s')
+  expect(playWith('app=web')).toMatch(/^passed/)
+  expect(playWith('app=wbe')).toMatch(/^inconclusive.*never matched any ConfigMap/s)
+})
+
 function requireLifecycle({ conformsTo }: ScenarioContext): void {
   const machine = createMachine({ initial: 'on', states: { on: { on: { turn: 'off' } }, off: {} } })
   conformsTo('configmaps', machine, { state: ({ data }) => data?.['value'] ?? '' })

@@ -10,6 +10,7 @@ import { describe, expect, test } from 'vitest'
 import { loadScenarios } from '#cli/test-files/load'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
+import type { ListOptions } from '#cluster-core/names/selection'
 import { sampleRows } from '#test/support/soak'
 import type { ClusterPredicate } from '#testing/engine/evaluation/condition'
 import { executeScenario, type Scenario } from '#testing/scenario/scenario'
@@ -53,15 +54,19 @@ const negate =
     return result === undefined ? undefined : !result
   }
 
-/** Both `object` and the views, such as `deployment`, read through `queries.find`. */
+/** Both `get` of one object and the views, such as `deployment`, read through `queries.find`. */
 function misspellQueries(cluster: Cluster, selects: Selector): void {
   const spell = (kind: string, name: string): string => (selects(`${kind} ${name}`, kind) ? `${name}x` : name)
   const find = cluster.queries.find.bind(cluster.queries)
-  const get = cluster.get.bind(cluster)
+  const get = cluster.queries.get.bind(cluster.queries)
   const state = cluster.state.bind(cluster)
   cluster.queries.find = (resource, name, namespace) => find(resource, spell(resource, name), namespace)
+  cluster.queries.get = (args) => {
+    const [kind, options] = args as [string, ListOptions | undefined]
+    if (options?.namespace === undefined) return get(args)
+    return get([kind, { ...options, namespace: spell('namespace', options.namespace) }])
+  }
   Object.assign(cluster, {
-    get: (resource: string, namespace?: string) => get(resource, namespace && spell('namespace', namespace)),
     state: (address: string) => state(spell('actor', address)),
   })
 }

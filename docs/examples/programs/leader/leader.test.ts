@@ -10,9 +10,7 @@ async function pauseLeader(file: string) {
   const options = { nodes: 2, images: [{ image: 'shop/reporter', program: await loadProgram(locate(file)) }] }
   return runScenario(
     scenario('a former leader overwrites nothing', options, ({ cluster, apply, runUntil, always, run }) => {
-      const readReport = () =>
-        cluster.get('configmaps', { namespace: 'default' }).find(({ metadata }) => metadata.name === 'report')?.data ??
-        {}
+      const readReport = () => cluster.get('configmap/report')?.data ?? {}
       apply(readFileSync(locate('app.yaml'), 'utf8'))
       runUntil(() => readReport()['term'] === '1')
       const leader = `pod/${readReport()['writer']}`

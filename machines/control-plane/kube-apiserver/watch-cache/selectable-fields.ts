@@ -58,13 +58,16 @@ const SELECTABLE_FIELDS: Readonly<Record<ResourceName, readonly string[]>> = {
   'podcertificaterequests.certificates.k8s.io': ['spec.signerName', 'spec.podName', 'spec.nodeName'],
 }
 
+/** What decides the fields by which a resource can be selected. */
+export type SelectableResource = Pick<ResourceInfo, 'name' | 'kind' | 'custom' | 'selectableFields'>
+
 /**
  * Returns the error message for an unsupported field label, or undefined if it is supported.
  *
  * @param apiVersion The requested version, if it differs from the storage version.
  */
 export function validateFieldLabel(
-  { name: resource, kind, custom, selectableFields = [] }: ResourceInfo,
+  { name: resource, kind, custom, selectableFields = [] }: SelectableResource,
   field: string,
   apiVersion?: string,
 ): string | undefined {

@@ -1,6 +1,5 @@
 /** The namespace, label and field filters of a list or watch, as plain data. */
 import { toCoreEventFieldPath } from '#api/conversion/events'
-import type { ResourceInfo } from '#api/schema/schema'
 import {
   type FieldSelectorTerm,
   type LabelRequirement,
@@ -11,7 +10,12 @@ import {
 import type { ApiRequest, Status } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
 import { newBadRequest } from '../statuses.ts'
-import { EVENTS_API_VERSION, getSelectableField, validateFieldLabel } from './selectable-fields.ts'
+import {
+  EVENTS_API_VERSION,
+  getSelectableField,
+  type SelectableResource,
+  validateFieldLabel,
+} from './selectable-fields.ts'
 
 export interface SelectionPredicate {
   readonly namespace: string | undefined
@@ -37,8 +41,8 @@ export const hasNoSelectors = ({ labels, fields }: SelectionPredicate): boolean 
 
 /** Returns the request's predicate, or a BadRequest Status if a selector is invalid. */
 export function parseSelectionPredicate(
-  { namespace, options, apiVersion }: Pick<ApiRequest, 'namespace' | 'options' | 'apiVersion'>,
-  resourceInfo: ResourceInfo,
+  { namespace, options, apiVersion }: Partial<ApiRequest>,
+  resourceInfo: SelectableResource,
 ): SelectionPredicate | Status {
   if (options?.labelSelector === undefined && options?.fieldSelector === undefined) {
     return namespace === undefined ? MATCH_ALL_PREDICATE : { ...MATCH_ALL_PREDICATE, namespace }

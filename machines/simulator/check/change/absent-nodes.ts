@@ -6,14 +6,14 @@
 import { getId } from '#cluster-core/queries/pod-templates'
 import type { LocatedManifest } from '#manifests/problems'
 import { getManifestId } from '#manifests/source-position'
-import type { ClusterView } from '../queries/objects.ts'
+import { type ClusterView, findReferencedObject } from '../queries/objects.ts'
 import type { Measurement, PlannedChange } from '../types.ts'
 import { listChangedObjects } from './affected-workloads.ts'
 
 const ABSENT_NODE_REASON = 'the simulated cluster has no node with this name, so the Node was not applied'
 
 export const isAbsentNode = (cluster: ClusterView, { object }: LocatedManifest): boolean =>
-  object.apiVersion === 'v1' && object.kind === 'Node' && !cluster.exists('nodes', object.metadata.name)
+  object.apiVersion === 'v1' && object.kind === 'Node' && !findReferencedObject(cluster, 'nodes', object.metadata.name)
 
 /** What the report says about the Nodes that were left out. */
 export interface AbsentNodes {

@@ -20,7 +20,14 @@ import { findRefusingBackends } from '../observation/connectivity.ts'
 import { isInformational } from '../observation/facts.ts'
 import { isDown } from '../observation/monitor.ts'
 import { findUnpublishedPeerService } from '../queries/dependencies.ts'
-import { findUnprobedServer, getDesiredReplicas, isServing, supportsRollouts, toReference } from '../queries/objects.ts'
+import {
+  findReferencedObject,
+  findUnprobedServer,
+  getDesiredReplicas,
+  isServing,
+  supportsRollouts,
+  toReference,
+} from '../queries/objects.ts'
 import { hasBuiltInStartupTime, hasUnknownStartupTime, isAssumed } from '../queries/programs.ts'
 import { listExclusiveVolumes, usesDefaultStorage } from '../queries/volumes.ts'
 import type { WhatIf } from '../resolve.ts'
@@ -361,7 +368,7 @@ function findOrderedStatefulSets(deployed: DeployedApplication): WhatIfCandidate
     const hasOrderedMembers =
       spec.podManagementPolicy === 'OrderedReady' && replicas > 1 && spec.volumeClaimTemplates?.length
     if (container === undefined || !hasOrderedMembers) return []
-    const service = deployed.cluster.get('services', spec.serviceName ?? '', { namespace: metadata.namespace })
+    const service = findReferencedObject(deployed.cluster, 'services', spec.serviceName, metadata.namespace)
     if (!service?.spec.publishNotReadyAddresses) return []
     const lastPeer = `${metadata.name}-${replicas - 1}.${spec.serviceName}`
     return { object: workload.object, act: (run) => restartWaitingFor(run, container, lastPeer) }

@@ -12,7 +12,7 @@ import { getObjectCondition } from '#cluster-core/queries/views'
 import { findPodProblem, getContainerStatuses, type Workload } from '#cluster-core/queries/workloads'
 import type { FailedConnection } from '#node/workload/network/types'
 import { type Event, isTerminating, type Pod } from '#protocol/objects'
-import { type ClusterView, countRestarts } from '../queries/objects.ts'
+import { type ClusterView, countRestarts, findReferencedObject } from '../queries/objects.ts'
 import { EXCLUSIVE_ACCESS_MODES } from '../queries/volumes.ts'
 import { findDeniedRequest, findFailedCall } from './denied-request.ts'
 
@@ -62,7 +62,7 @@ const listStartingPods = ({ pods }: Workload): Pod[] =>
 
 function isAttachedElsewhere(cluster: ClusterView, pod: Pod): boolean {
   const volumes = getMountedClaims(pod)
-    .map(({ name }) => cluster.get('persistentvolumeclaims', name, { namespace: pod.metadata.namespace }))
+    .map(({ name }) => findReferencedObject(cluster, 'pvc', name, pod.metadata.namespace))
     .filter((claim) => claim?.status?.accessModes?.every((mode) => EXCLUSIVE_ACCESS_MODES.includes(mode)))
     .map((claim) => claim?.spec?.volumeName)
   return cluster
@@ -79,7 +79,7 @@ function listShortages(cluster: ClusterView, pod: Pod): Shortage[] {
   if (blocker?.reason !== 'Unschedulable') return []
   const { preFilter, nodes } = cluster.explain(`${namespace}/pod/${name}`)
   const hasUnboundClaim = getPodClaims(pod).some(
-    (claim) => cluster.get('persistentvolumeclaims', claim.name, { namespace })?.status?.phase !== 'Bound',
+    (claim) => findReferencedObject(cluster, 'pvc', claim.name, namespace)?.status?.phase !== 'Bound',
   )
   return [preFilter, ...nodes.map(({ filter }) => filter)].map((results) => {
     const plugin = Object.keys(results).find((each) => typeof results[each] === 'object') ?? ''

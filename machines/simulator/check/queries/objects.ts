@@ -6,6 +6,7 @@ import type { Cluster } from '#cluster/cluster'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
 import { getArguments, getPodSpec, listContainers, selectsPod } from '#cluster-core/queries/pod-templates'
 import { declaresPort } from '#cluster-core/queries/ports'
+import type { ResourceTypes } from '#cluster-core/queries/resource-types'
 import { isReady } from '#cluster-core/queries/views'
 import { countReplicas, getContainerStatuses, getController, type Workload } from '#cluster-core/queries/workloads'
 import { isScaleTarget } from '#cluster-core/references/autoscalers'
@@ -33,7 +34,6 @@ export type ClusterView = Pick<
   | 'get'
   | 'node'
   | 'now'
-  | 'object'
   | 'options'
   | 'profile'
   | 'revision'
@@ -110,8 +110,19 @@ export function findUnprobedServer({ containers }: core.PodSpec, port: number | 
     : candidates[0]
 }
 
-export const getZone = (cluster: ClusterView, node = ''): string =>
-  cluster.get('nodes', node)?.metadata.labels?.['topology.kubernetes.io/zone'] ?? ''
+/** Finds an object by a name from a manifest. That name may be empty or malformed, which `cluster.get` refuses. */
+export function findReferencedObject<R extends keyof ResourceTypes>(
+  { reader }: ClusterView,
+  resource: R,
+  name: string | undefined,
+  namespace?: string,
+): ResourceTypes[R] | undefined {
+  if (name === undefined) return undefined
+  return reader.find(resource, name, namespace) as ResourceTypes[R] | undefined
+}
+
+export const getZone = (cluster: ClusterView, node?: string): string =>
+  findReferencedObject(cluster, 'nodes', node)?.metadata.labels?.['topology.kubernetes.io/zone'] ?? ''
 
 /** Lists the nodes that match the workload's node selector and required node affinity. */
 export function listSelectedNodes(cluster: ClusterView, workload: Workload): Node[] {

@@ -5,16 +5,14 @@ import { listUsedVolumes } from '#api/storage/used-volumes'
 import { getId, getPodSpec } from '#cluster-core/queries/pod-templates'
 import type { Workload } from '#cluster-core/queries/workloads'
 import type { ApiObject, core } from '#protocol/objects'
-import type { ClusterView } from './objects.ts'
+import { type ClusterView, findReferencedObject } from './objects.ts'
 
 export const EXCLUSIVE_ACCESS_MODES = ['ReadWriteOnce', 'ReadWriteOncePod']
 
 /** The mounted volumes of the pod template whose claim all replicas share, although only one node can use it. */
 export const listExclusiveVolumes = (cluster: ClusterView, workload: Workload): core.Volume[] =>
   listUsedVolumes(getPodSpec(workload)).filter(({ persistentVolumeClaim: source }) => {
-    const claim =
-      source &&
-      cluster.get('persistentvolumeclaims', source.claimName, { namespace: workload.object.metadata.namespace })
+    const claim = findReferencedObject(cluster, 'pvc', source?.claimName, workload.object.metadata.namespace)
     return claim?.spec?.accessModes?.every((mode) => EXCLUSIVE_ACCESS_MODES.includes(mode))
   })
 
@@ -26,7 +24,7 @@ export function usesDefaultStorage(
   const input = new Map(objects.map((each) => [getId(each), each]))
   return pods.flatMap(getPodClaims).some(({ name }) => {
     const { namespace } = object.metadata
-    const { volumeName = '', storageClassName } = cluster.get('persistentvolumeclaims', name, { namespace })?.spec ?? {}
+    const { volumeName = '', storageClassName } = findReferencedObject(cluster, 'pvc', name, namespace)?.spec ?? {}
     const volume = cluster.get('persistentvolumes').find(({ metadata }) => metadata.name === volumeName)
     const isChosen = input.has(`PersistentVolume/${volumeName}`) || input.has(`StorageClass/${storageClassName}`)
     return volume !== undefined && volume.spec?.csi === undefined && !isChosen

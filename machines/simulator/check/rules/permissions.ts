@@ -5,7 +5,7 @@ import type { ApiObject, rbac } from '#protocol/objects'
 import { groupBy } from '#runtime/base/collections'
 import type { Observation } from '../observation/observation.ts'
 import type { SuggestedPatch } from '../observation/types.ts'
-import { getTrialJobId } from '../queries/objects.ts'
+import { findReferencedObject, getTrialJobId } from '../queries/objects.ts'
 import { defineRule, type ObservationWithHarms } from './rule.ts'
 
 type Binding = ApiObject & Pick<rbac.RoleBinding, 'subjects' | 'roleRef'>
@@ -56,14 +56,15 @@ const isInInput = ({ before }: Observation, kind: string, name: string, namespac
 const listDanglingAccounts = (observation: Observation): BoundAccount[] =>
   listBoundAccounts(observation.before.objects).filter(
     ({ name, namespace }) =>
-      !observation.after.exists('serviceaccounts', name, { namespace }) &&
+      !findReferencedObject(observation.after, 'serviceaccounts', name, namespace) &&
       !isInInput(observation, 'ServiceAccount', name, namespace),
   )
 
 function hasRole(observation: Observation, { binding: { roleRef, metadata } }: BoundAccount): boolean {
+  const resource = roleRef.kind === 'Role' ? 'roles' : 'clusterroles'
   const namespace = roleRef.kind === 'Role' ? metadata.namespace : undefined
   return (
-    observation.after.exists(`${roleRef.kind.toLowerCase()}s`, roleRef.name, { namespace }) ||
+    findReferencedObject(observation.after, resource, roleRef.name, namespace) !== undefined ||
     isInInput(observation, roleRef.kind, roleRef.name, namespace)
   )
 }

@@ -7,6 +7,7 @@ import type { StuckWorkload } from '../observation/facts.ts'
 import { isInitialDeployment } from '../observation/observation.ts'
 import type { Shortage } from '../observation/symptoms.ts'
 import {
+  findReferencedObject,
   getDesiredReplicas,
   getZone,
   hasDescribedNodes,
@@ -107,9 +108,7 @@ export const unboundClaim = defineRule({
       const missing = listLivePods(harm.stuck)
         .flatMap(getPodClaims)
         .map(({ name }) => name)
-        .filter(
-          (name) => !cluster.exists('persistentvolumeclaims', name, { namespace: workload.object.metadata.namespace }),
-        )
+        .filter((name) => !findReferencedObject(cluster, 'pvc', name, workload.object.metadata.namespace))
       return missing.length === 0
         ? [{ harm }]
         : missing.map((name) => ({ harm, detail: `PersistentVolumeClaim ${name}` }))

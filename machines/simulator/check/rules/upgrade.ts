@@ -11,7 +11,7 @@ import { describeFailure, type FactOf, listFacts } from '../observation/facts.ts
 import type { Harm } from '../observation/harm.ts'
 import { formatChanges, isDown } from '../observation/monitor.ts'
 import { getInput, type Observation } from '../observation/observation.ts'
-import { findStored, getDesiredReplicas } from '../queries/objects.ts'
+import { findReferencedObject, findStored, getDesiredReplicas } from '../queries/objects.ts'
 import { type Detection, defineRule, findBadReferences, type ObservationWithHarms } from './rule.ts'
 import { listStuckInStage } from './stuck.ts'
 
@@ -154,7 +154,7 @@ function findDeletedClaims(observation: Observation) {
   return before.cluster.get('persistentvolumeclaims').flatMap((claim) => {
     const { name, namespace, uid } = claim.metadata
     const current = after.get('persistentvolumeclaims', name, { namespace })
-    const volume = before.cluster.get('persistentvolumes', claim.spec?.volumeName ?? '')
+    const volume = findReferencedObject(before.cluster, 'persistentvolumes', claim.spec?.volumeName)
     const isKept = current !== undefined && current.metadata.uid === uid && !isTerminating(current)
     // The claim of an ephemeral volume ends with its pod.
     const isEphemeral = claim.metadata.ownerReferences?.some(({ kind }) => kind === 'Pod')

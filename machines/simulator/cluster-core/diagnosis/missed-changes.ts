@@ -7,14 +7,14 @@ import { getControllerOf } from '#client/controller/owner-references'
 import type { ObjectReconcilerInput } from '#protocol/cache'
 import { type ApiObject, objectKey, type ResourceName } from '#protocol/objects'
 import { groupBy, uniqueBy } from '#runtime/base/collections'
+import { type ObjectSelector, parseSelector, type SelectorOptions } from '../names/selection.ts'
 import type { ReadableCluster } from '../queries/object-reader.ts'
 
 /** The objects that a `get` or a `list` asks for. */
-export interface ObjectQuery {
+export interface ObjectQuery extends SelectorOptions {
   readonly resource: ResourceName
   readonly namespace?: string | undefined
   readonly name?: string
-  readonly matchingLabels?: Readonly<Record<string, string>>
   readonly controllerUid?: string | undefined
 }
 
@@ -51,12 +51,13 @@ const MAX_CHANGES_PER_RESOURCE = 3
 const MAX_LISTED_FIELDS = 4
 const BOOKKEEPING_FIELDS = /^(apiVersion|metadata\.(resourceVersion|generation|managedFields))|\.lastHeartbeatTime$/
 
-export function matchesQuery(query: ObjectQuery, object: ApiObject): boolean {
+/** @param selector The parsed selectors of `query`, which holds only text because it is part of an actor's context. */
+export function matchesQuery(query: ObjectQuery, selector: ObjectSelector | undefined, object: ApiObject): boolean {
   const { metadata } = object
   if (query.name !== undefined && metadata.name !== query.name) return false
   if (query.namespace && metadata.namespace && metadata.namespace !== query.namespace) return false
   if (query.controllerUid !== undefined && getControllerOf(object)?.uid !== query.controllerUid) return false
-  return Object.entries(query.matchingLabels ?? {}).every(([key, value]) => metadata.labels?.[key] === value)
+  return selector === undefined || selector.matches(object)
 }
 
 /** Returns a few changes for each controller and resource, and then a line that says why they have triggered nothing. */
@@ -95,14 +96,16 @@ function listChanges(
   read: RecordedRead,
 ): Change[] {
   const { resource } = read
-  if (findResourceByName(reader.profile, resource) === undefined) return []
+  const resourceInfo = findResourceByName(reader.profile, resource)
+  if (resourceInfo === undefined) return []
+  const selector = parseSelector('client.list', resourceInfo, read)
   // A watched resource is compared with the cache, because a change that is still on its way has not been missed.
   const cached = view[resource]?.objects.values()
   const present = indexByKey(cached ?? reader.list(resource))
   const found = indexByKey(read.objects)
   const writes = log.writes.filter((write) => write.resource === resource)
   const candidates = [...read.objects, ...writes.flatMap(({ object }) => object ?? []), ...present.values()]
-  const selected = indexByKey(candidates.filter((object) => matchesQuery(read, object)))
+  const selected = indexByKey(candidates.filter((object) => matchesQuery(read, selector, object)))
   const allRead = log.reads.filter((each) => each.resource === resource).flatMap(({ objects }) => objects)
   const seenVersions = new Set(allRead.map(getVersion))
 
@@ -127,7 +130,7 @@ const getVersion = (object: ApiObject | undefined): string | undefined => object
 /** Returns undefined if only bookkeeping has changed, as with the heartbeat of a node. */
 function describeDifference(query: ObjectQuery, known?: ApiObject, current?: ApiObject): string | undefined {
   if (current === undefined) return 'been deleted'
-  const hasFilter = query.controllerUid !== undefined || Object.keys(query.matchingLabels ?? {}).length > 0
+  const hasFilter = query.controllerUid !== undefined || Boolean(query.labelSelector || query.fieldSelector)
   if (known === undefined) return hasFilter ? 'begun to match' : 'been created'
   if (known.metadata.uid !== current.metadata.uid) return 'been replaced'
   const paths = listFieldChanges(known, current).map(({ path }) => path)

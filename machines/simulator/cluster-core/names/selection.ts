@@ -3,6 +3,7 @@ import * as v from 'valibot'
 import type { ResourceInfo } from '#api/schema/schema'
 import { matchesLabelRequirements } from '#api/selectors/selector'
 import { memoize } from '#base/collections/memoize'
+import type { SelectableResource } from '#control-plane/kube-apiserver/watch-cache/selectable-fields'
 import {
   isSelectionPredicate,
   matchesSelectionPredicate,
@@ -86,15 +87,19 @@ const SELECT_ALL: Selection = { namespace: undefined, selector: undefined }
  */
 export function parseSelection(call: string, resource: ResourceInfo, options: unknown): Selection {
   if (options === undefined) return SELECT_ALL
-  if (typeof options === 'string') {
-    const key = /[=!(]/.test(options) ? 'labelSelector' : 'namespace'
-    throw new UsageError(`${call}: expected options, but got the text "${options}". Write { ${key}: '${options}' }.`)
-  }
+  rejectTextAsOptions(call, options)
   const parsed = parseOptions(listOptionsSchema, options, call)
   return {
     namespace: resource.namespaced ? parsed.namespace : undefined,
     selector: parseSelector(call, resource, parsed),
   }
+}
+
+/** @throws {UsageError} When a namespace or a selector is given as a positional argument. */
+export function rejectTextAsOptions(call: string, options: unknown): void {
+  if (typeof options !== 'string') return
+  const key = /[=!(]/.test(options) ? 'labelSelector' : 'namespace'
+  throw new UsageError(`${call}: expected options, but got the text "${options}". Write { ${key}: '${options}' }.`)
 }
 
 /**
@@ -104,7 +109,7 @@ export function parseSelection(call: string, resource: ResourceInfo, options: un
  */
 export function parseSelector(
   call: string,
-  resource: ResourceInfo,
+  resource: SelectableResource,
   { labelSelector = '', fieldSelector = '' }: SelectorOptions,
 ): ObjectSelector | undefined {
   if (labelSelector === '' && fieldSelector === '') return undefined
@@ -123,9 +128,9 @@ export function filterBySelector<T extends ApiObject>(objects: T[], selector: Ob
 type Compiler = (labelSelector: string) => (fieldSelector: string) => ObjectSelector | string
 
 /** A condition repeats its queries after every write, so each selector is parsed only once. */
-const compilers = new WeakMap<ResourceInfo, Compiler>()
+const compilers = new WeakMap<SelectableResource, Compiler>()
 
-function getCompiler(resource: ResourceInfo): Compiler {
+function getCompiler(resource: SelectableResource): Compiler {
   const known = compilers.get(resource)
   if (known !== undefined) return known
   const compiler: Compiler = memoize((labelSelector: string) =>
@@ -137,7 +142,7 @@ function getCompiler(resource: ResourceInfo): Compiler {
 
 /** Returns the API server's message if a selector is invalid. */
 function compileSelector(
-  resource: ResourceInfo,
+  resource: SelectableResource,
   labelSelector: string,
   fieldSelector: string,
 ): ObjectSelector | string {

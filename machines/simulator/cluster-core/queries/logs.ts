@@ -1,27 +1,35 @@
 /** Queries the log store. */
 
+import * as v from 'valibot'
 import { matchesWildcard } from '#base/wildcard'
 import { LOG_STORE_ADDRESS, type LogRecord, type LogSource } from '#protocol/logging'
 import { getAddressHost } from '#runtime/actor/contract'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import { rejectExtraArguments } from '#runtime/base/options/arguments'
 import { type Duration, toMilliseconds } from '#runtime/base/options/duration'
+import { durationSchema, parseOptions } from '#runtime/base/options/parse'
+import { closedObject, stringSchema, wholeNumber } from '#runtime/base/options/schema'
 import { UsageError } from '#runtime/base/options/usage-error'
+import { type ObjectName, type ObjectReference, parseObjectName } from '../names/object-name.ts'
+import { namespaceSchema } from '../names/selection.ts'
 import { PreconditionError } from '../precondition.ts'
 import { readContext } from './actor-context.ts'
+import type { ObjectReader } from './object-reader.ts'
 
 /** Selects log lines. All given fields must match. Names may contain `*` and `?`. */
 export interface LogQuery {
   /** Default: all namespaces. */
-  readonly namespace?: string
-  readonly pod?: string
-  readonly container?: string
-  readonly node?: string
+  readonly namespace?: string | undefined
+  /** A pod in any form, such as `'web-*'`, `'shop/pod/web-0'` or a summary. */
+  readonly pod?: ObjectReference | undefined
+  readonly container?: string | undefined
+  readonly node?: ObjectReference | undefined
   /** Text that the line must contain. */
-  readonly contains?: string
+  readonly contains?: string | undefined
   /** The maximum age in virtual time: milliseconds, or text such as `'90s'`. */
-  readonly since?: Duration
+  readonly since?: Duration | undefined
   /** Keeps only this many of the newest matches. */
-  readonly tail?: number
+  readonly tail?: number | undefined
 }
 /** One line that a container wrote. */
 export interface LogEntry extends LogSource {
@@ -33,12 +41,44 @@ export interface LogEntry extends LogSource {
 }
 
 const NAME_FIELDS = ['namespace', 'pod', 'container', 'node'] as const
-const QUERY_FIELDS: readonly string[] = [...NAME_FIELDS, 'contains', 'since', 'tail']
 
-export function queryLogs(system: ActorSystem, query: LogQuery): readonly LogEntry[] {
-  const unknown = Object.keys(query).find((field) => !QUERY_FIELDS.includes(field))
-  if (unknown !== undefined)
-    throw new UsageError(`logs: unknown field "${unknown}"; choose from ${QUERY_FIELDS.join(', ')}`)
+/** A `LogQuery` whose names are plain patterns. */
+type ParsedLogQuery = Pick<LogQuery, 'contains' | 'since' | 'tail'> & {
+  readonly [Field in (typeof NAME_FIELDS)[number]]?: string | undefined
+}
+
+const NO_LABELS_CURE = "the log store has no labels or fields, so select by name: pod: 'web-*'"
+const logQuerySchema = closedObject(
+  {
+    namespace: v.optional(namespaceSchema),
+    pod: v.optional(v.unknown()),
+    container: v.optional(stringSchema),
+    node: v.optional(v.unknown()),
+    contains: v.optional(stringSchema),
+    since: v.optional(durationSchema),
+    tail: v.optional(wholeNumber(0)),
+  },
+  { labelSelector: NO_LABELS_CURE, fieldSelector: NO_LABELS_CURE, labels: NO_LABELS_CURE },
+)
+
+/** @param args The arguments of `cluster.searchLogs`. */
+export function parseLogQuery(args: readonly unknown[], reader: ObjectReader): ParsedLogQuery {
+  const call = 'cluster.searchLogs'
+  rejectExtraArguments(`${call}(query)`, args)
+  const [input = {}] = args
+  const query = parseOptions(logQuerySchema, input, call)
+  const parseName = (reference: unknown, kind: string): ObjectName | undefined => {
+    if (reference === undefined) return undefined
+    const resource = reader.resolve(kind)
+    const context = { call, profile: reader.profile, namespace: query.namespace }
+    return parseObjectName(reference, { ...context, defaultResource: resource, allowedResources: [resource] })
+  }
+  const pod = parseName(query.pod, 'pods')
+  const node = parseName(query.node, 'nodes')
+  return { ...query, namespace: pod?.namespace ?? query.namespace, pod: pod?.name, node: node?.name }
+}
+
+export function queryLogs(system: ActorSystem, query: ParsedLogQuery): readonly LogEntry[] {
   const host = getAddressHost(LOG_STORE_ADDRESS)
   if (!system.hosts.includes(host))
     throw new UsageError('logs: the cluster has no log store; set the option `logging` or pass --logging')

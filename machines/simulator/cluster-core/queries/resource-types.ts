@@ -14,6 +14,7 @@ export type ResourceTypes = api.ObjectTypeByResource &
   Named<'serviceaccounts' | 'serviceaccount' | 'sa', api.ServiceAccount> &
   Named<'configmaps' | 'configmap' | 'cm', api.ConfigMap> &
   Named<'secrets' | 'secret', api.Secret> &
+  Named<'ep', api.Endpoints> &
   Named<'events' | 'event' | 'ev', api.Event> &
   Named<'deployments' | 'deployment' | 'deploy', api.Deployment> &
   Named<'replicasets' | 'replicaset' | 'rs', api.ReplicaSet> &
@@ -71,6 +72,25 @@ export type ResourceTypes = api.ObjectTypeByResource &
     'validatingwebhookconfigurations' | 'validatingwebhookconfiguration',
     Stored<api.admission.ValidatingWebhookConfiguration>
   >
+
+/** The API server stores a `spec` and a `status` for each kind that has them, even if they are empty. */
+type WithSpecAndStatus<T> = T & Required<Pick<T, keyof T & ('spec' | 'status')>>
+
+/** A stored object of a kind such as `'pvc'`. */
+export type ObjectOfKind<Kind extends keyof ResourceTypes> = WithSpecAndStatus<ResourceTypes[Kind]>
+
+/** The name of an object with its kind, such as `'pvc/data'` or `'shop/pvc/data'`. */
+export type NameWithKind = `${string}/${string}`
+
+type KindOfName<Name> = Name extends `${string}/${infer Kind}/${string}`
+  ? Kind
+  : Name extends `${infer Kind}/${string}`
+    ? Kind
+    : never
+
+/** The stored object that has a name such as `'pvc/data'`. */
+export type ObjectOfName<Name extends string> =
+  KindOfName<Name> extends keyof ResourceTypes ? ObjectOfKind<KindOfName<Name>> : api.ApiObject
 
 type TimeField = `${string}${'Time' | 'Timestamp' | 'At'}` | 'time' | 'timeAdded'
 

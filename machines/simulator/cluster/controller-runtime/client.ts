@@ -1,9 +1,10 @@
 /** The client that a `reconcile` function receives. */
 import * as v from 'valibot'
 import { type ApiProfile, findResourceByName } from '#api/schema/schema'
-import { closedObject, mapOf, oneOf, openObject, stringSchema } from '#base/schema'
+import { closedObject, oneOf, openObject, stringSchema } from '#base/schema'
 import { type AccessLog, matchesQuery } from '#cluster-core/diagnosis/missed-changes'
 import { isPlainObject } from '#cluster-core/external-systems/copy-data'
+import { parseSelector, rejectTextAsOptions, SELECTOR_CURES, selectorEntries } from '#cluster-core/names/selection'
 import { newFailureStatus } from '#control-plane/kube-apiserver/statuses'
 import { toApiObject } from '#manifests/typed-objects'
 import type { ApiRequest, ApiResponse, RequestOptions } from '#protocol/api'
@@ -11,8 +12,8 @@ import type { InformerCaches } from '#protocol/cache'
 import { type ApiObject, objectKey, toNamespacedKey } from '#protocol/objects'
 import { gracePeriodSchema, parseOptions, toGracePeriodSeconds } from '#runtime/base/options/parse'
 import { UsageError } from '#runtime/base/options/usage-error'
-import { resolveObjectResource, resolveResourceName } from './resource-mapper.ts'
-import { ApiError, type ControllerClient, type DeleteOptions, type ListOptions, type Scale } from './types.ts'
+import { parseGetArguments, resolveObjectResource, resolveResourceName } from './resource-mapper.ts'
+import { ApiError, type ClientListOptions, type ControllerClient, type DeleteOptions, type Scale } from './types.ts'
 
 export type ClientRequest = Omit<ApiRequest, 'type' | 'user'>
 
@@ -45,7 +46,7 @@ const toScope = (profile: ApiProfile, resource: string, namespace: string | unde
 function toObjectScope(profile: ApiProfile, resource: string, name: string, namespace: string | undefined): Scope {
   if (!namespace && findResourceByName(profile, resource)?.namespaced)
     throw new UsageError(
-      `client: ${resource} "${name}" needs a namespace; set metadata.namespace, or the third argument of get`,
+      `client: ${resource} "${name}" needs a namespace; set metadata.namespace, or pass { namespace } to get`,
     )
   return toScope(profile, resource, namespace)
 }
@@ -56,10 +57,9 @@ function createReader(
   request: ClientOptions['send'],
 ): Pick<ControllerClient, 'get' | 'list'> {
   return {
-    get(resource: string, name: string, namespace?: string) {
-      if (typeof (namespace ?? '') !== 'string')
-        throw new UsageError("client.get: the namespace must be a string, as in get('pods', 'web', 'shop')")
-      const scope = toObjectScope(profile, resolveResourceName(profile, resource), name, namespace ?? defaultNamespace)
+    get(first: unknown, second?: unknown, third?: unknown) {
+      const { resource, namespace, name } = parseGetArguments(profile, Object.keys(caches), [first, second, third])
+      const scope = toObjectScope(profile, resource, name, namespace ?? defaultNamespace)
       const cached = caches[scope.resource]?.objects
       const object =
         cached === undefined
@@ -68,12 +68,17 @@ function createReader(
       accessLog?.reads.push({ ...scope, name, objects: object === undefined ? [] : [object] })
       return copyJson(object)
     },
-    list(resource: string, options?: ListOptions) {
-      const { namespace, matchingLabels, controlledBy } = parseOptions(listOptionsSchema, options ?? {}, 'client.list')
+    list(resource: string, options?: ClientListOptions) {
+      rejectTextAsOptions('client.list', options)
+      const { namespace, controlledBy, ...selectors } = parseOptions(listOptionsSchema, options ?? {}, 'client.list')
       const scope = toScope(profile, resolveResourceName(profile, resource), namespace ?? defaultNamespace)
       const all = (caches[scope.resource] ?? request({ ...scope, verb: 'list' }).list)?.objects.values() ?? []
-      const query = { ...scope, matchingLabels, controllerUid: controlledBy && (controlledBy.metadata.uid ?? '') }
-      const objects = all.filter((object) => matchesQuery(query, object))
+      // In `fromClient`, the profile has a custom resource, and so its selectable fields, only after the first request.
+      const unknownResource = { name: scope.resource, kind: scope.resource, custom: true } as const
+      const resourceInfo = findResourceByName(profile, scope.resource) ?? unknownResource
+      const selector = parseSelector('client.list', resourceInfo, selectors)
+      const query = { ...scope, ...selectors, controllerUid: controlledBy && (controlledBy.metadata.uid ?? '') }
+      const objects = all.filter((object) => matchesQuery(query, selector, object))
       accessLog?.reads.push({ ...query, objects })
       return objects.map(copyJson)
     },
@@ -158,11 +163,14 @@ function logWrite({ writes }: AccessLog, request: ClientRequest, result: ApiObje
   else if (result !== undefined) writes.push({ resource, key: objectKey(result), object: result })
 }
 
-const listOptionsSchema = closedObject({
-  namespace: v.optional(stringSchema),
-  matchingLabels: v.optional(mapOf(stringSchema), {}),
-  controlledBy: v.optional(openObject<ApiObject>({ metadata: openObject() })),
-})
+const listOptionsSchema = closedObject(
+  {
+    namespace: v.optional(stringSchema),
+    ...selectorEntries,
+    controlledBy: v.optional(openObject<ApiObject>({ metadata: openObject() })),
+  },
+  SELECTOR_CURES,
+)
 const deleteOptionsSchema = closedObject(
   {
     preconditions: v.optional(

@@ -1,6 +1,8 @@
 /** Maps the names and kinds in a controller's code to resources, like a RESTMapper. */
 import { guessPlural } from '#api/meta/plural'
 import { type ApiProfile, findResourceByAlias, findResourceByKind, findResourceByName } from '#api/schema/schema'
+import { FULL_NAME, splitObjectName } from '#cluster-core/names/object-name'
+import { isNameWithKind, isObjectReference, parseNameOptions } from '#cluster-core/names/query-arguments'
 import type { ApiObject, ResourceName } from '#protocol/objects'
 import { UsageError } from '#runtime/base/options/usage-error'
 
@@ -27,4 +29,33 @@ export function resolveObjectResource(
   const group = apiVersion.split('/')[0]
   const irregular = [`${kind.toLowerCase()}.${group}`, `${kind.toLowerCase()}s.${group}`]
   return irregular.find((name) => watched.includes(name)) ?? `${guessPlural(kind)}.${group}`
+}
+
+/**
+ * Parses `(kind, name, options?)` or `(name, options?)`.
+ *
+ * @throws {UsageError} When the name is missing, or an argument is invalid.
+ */
+export function parseGetArguments(
+  profile: ApiProfile,
+  watched: readonly ResourceName[],
+  [first, second, third]: readonly unknown[],
+): { readonly resource: ResourceName; readonly namespace: string | undefined; readonly name: string } {
+  const call = 'client.get'
+  const hasKind = !isNameWithKind(first)
+  if (hasKind && !isObjectReference(second))
+    throw new UsageError(`${call}: the name after '${first}' is missing. For a list, write client.list('${first}').`)
+  if (!hasKind && third !== undefined) throw new UsageError(`${call}: got 3 arguments. Write ${call}(name, options).`)
+
+  // `parseObjectName` would refuse a CRD that the test applies, which the profile of a controller lacks.
+  const reference = hasKind ? second : first
+  const context = { call, profile, namespace: parseNameOptions(call, hasKind ? third : second) }
+  const { text, namespace, kind, name } = splitObjectName(reference, context)
+  const isObject = typeof reference === 'object' && !(FULL_NAME in (reference as object))
+  const resource = isObject
+    ? resolveObjectResource(profile, watched, reference as ApiObject)
+    : resolveResourceName(profile, kind ?? (first as string))
+  if (hasKind && resource !== resolveResourceName(profile, first as string))
+    throw new UsageError(`${call}: "${text}" does not have the kind ${first}. Write ${call}('${text}').`)
+  return { resource, namespace, name }
 }

@@ -2,7 +2,15 @@
 
 import type { CustomResourceOptions } from '#api/schema/custom-resource'
 import type { ExternalClient, ExternalSystem } from '#cluster-core/external-systems/types'
-import type { Manifest, ResourceTypes, VersionedManifest } from '#cluster-core/queries/resource-types'
+import type { NamespaceOptions } from '#cluster-core/names/object-name'
+import type { SelectorOptions } from '#cluster-core/names/selection'
+import type {
+  Manifest,
+  NameWithKind,
+  ObjectOfName,
+  ResourceTypes,
+  VersionedManifest,
+} from '#cluster-core/queries/resource-types'
 import type { Status } from '#protocol/api'
 import type { ApiObject, Pod } from '#protocol/objects'
 import type { Duration, DurationText } from '#runtime/base/options/duration'
@@ -15,10 +23,9 @@ export interface CustomObject<Spec = Record<string, unknown>, ObjectStatus = Rec
 }
 
 /** Filters of {@link ControllerClient.list}. */
-export interface ListOptions {
+export interface ClientListOptions extends SelectorOptions {
   /** Default: the namespace of the reconciled object. Use `''` for all namespaces. */
   readonly namespace?: string
-  readonly matchingLabels?: Readonly<Record<string, string>>
   /** Only objects whose controller reference points to this object. */
   readonly controlledBy?: ApiObject
 }
@@ -47,11 +54,18 @@ export interface Scale extends ApiObject {
  * `UsageError`, and so does a missing namespace if the reconciled object has none.
  */
 export interface ControllerClient {
-  /** Returns undefined if the object does not exist. */
-  get<R extends keyof ResourceTypes>(resource: R, name: string, namespace?: string): ResourceTypes[R] | undefined
-  get<T extends ApiObject = CustomObject>(resource: string, name: string, namespace?: string): T | undefined
-  list<R extends keyof ResourceTypes>(resource: R, options?: ListOptions): ResourceTypes[R][]
-  list<T extends ApiObject = CustomObject>(resource: string, options?: ListOptions): T[]
+  /** Returns undefined if the object does not exist. It takes the same names as `cluster.get`. */
+  get<R extends keyof ResourceTypes>(
+    resource: R,
+    name: string,
+    options?: NamespaceOptions,
+  ): ResourceTypes[R] | undefined
+  get<T extends ApiObject = CustomObject>(resource: string, name: string, options?: NamespaceOptions): T | undefined
+  get<Name extends NameWithKind>(name: Name, options?: NamespaceOptions): ObjectOfName<Name> | undefined
+  get<T extends ApiObject = CustomObject>(object: T | NameWithKind, options?: NamespaceOptions): T | undefined
+  /** A custom resource whose definition the controller does not have can be selected only by labels and `metadata`. */
+  list<R extends keyof ResourceTypes>(resource: R, options?: ClientListOptions): ResourceTypes[R][]
+  list<T extends ApiObject = CustomObject>(resource: string, options?: ClientListOptions): T[]
   create(object: VersionedManifest): ApiObject
   /** Server-side apply with forced ownership. The field manager is the controller's name. */
   apply(object: VersionedManifest): ApiObject

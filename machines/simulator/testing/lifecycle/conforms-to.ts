@@ -1,33 +1,34 @@
 /** The scenario condition `conformsTo`. */
 import type { AnyStateMachine } from 'xstate'
+import type { ObjectQuery } from '#cluster-core/names/query-arguments'
 import { StateTracker } from '#inspection/lifecycle/history'
 import { findKindMismatch } from '#inspection/lifecycle/machines'
+import { rejectExtraArguments } from '#runtime/base/options/arguments'
 import { formatVirtualTime } from '#runtime/base/options/duration'
-import { parseOptions } from '#runtime/base/options/parse'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { reportRead } from '#runtime/handles/reads'
 import { RunEndedError } from '../engine/errors.ts'
 import type { TestRun } from '../engine/run.ts'
 import { ConformanceChecker } from './conformance.ts'
-import { lifecycleOptionsSchema } from './observe.ts'
+import { parseLifecycleQuery } from './observe.ts'
 import { watchVersions } from './watch-cluster.ts'
 
 /** Creates the `conformsTo` function of a run, which checks every stored revision as an `always` condition. */
 export function createConformsTo(run: TestRun) {
   let calls = 0
-  return (resource: string, machine: AnyStateMachine, options: unknown = {}): void => {
+  return function conformsTo(resource: unknown, machine: AnyStateMachine, options?: unknown): void {
+    rejectExtraArguments('conformsTo(resource, machine, options)', arguments)
     const { cluster } = run
-    const { state, namespace } = parseOptions(lifecycleOptionsSchema, options, 'conformsTo')
-    const resourceInfo = cluster.reader.resolve(resource)
+    const { state, query } = parseLifecycleQuery('conformsTo', cluster, resource, options)
+    const resourceInfo = query.resource
     const mismatch = state === undefined ? findKindMismatch(machine, resourceInfo.kind) : undefined
     if (mismatch !== undefined) throw new UsageError(`conformsTo: ${mismatch}; name another machine or resource`)
     const checker = new ConformanceChecker(machine, formatVirtualTime)
     const { property, warning } = checker
     const tracker = new StateTracker(state)
-    const watch = watchVersions(cluster, resourceInfo, namespace)
+    const watch = watchVersions(cluster, query)
     const id = `${property} #${++calls}`
-    const scope = namespace === undefined ? '' : ` in namespace ${namespace}`
-    const message = `${property}: no ${resourceInfo.kind}${scope} appeared or changed its state, so nothing was checked`
+    const message = `${property}: no ${describeObjects(query)} appeared or changed its state, so nothing was checked`
     if (warning !== undefined) run.warn(warning)
     run.onFinish(() => {
       watch.stop()
@@ -42,4 +43,12 @@ export function createConformsTo(run: TestRun) {
       return true
     })
   }
+}
+
+function describeObjects({ resource, namespace, name, selector }: ObjectQuery): string {
+  const words = [resource.kind]
+  if (name !== undefined) words.push(`named ${name}`)
+  if (selector !== undefined) words.push(`that matches ${selector.text}`)
+  if (namespace !== undefined) words.push(`in namespace ${namespace}`)
+  return words.join(' ')
 }

@@ -1,31 +1,47 @@
 /** Derives a statechart from the changes of state that objects went through. */
 import * as v from 'valibot'
 import { type AnyStateMachine, createMachine } from 'xstate'
-import { closedObject, functionSchema, stringOf } from '#base/schema'
+import { closedObject, functionSchema } from '#base/schema'
 import type { Cluster } from '#cluster/cluster'
+import type { ObjectReference } from '#cluster-core/names/object-name'
+import { parseObjectQuery } from '#cluster-core/names/query-arguments'
+import {
+  type ListOptions,
+  namespaceSchema,
+  rejectTextAsOptions,
+  SELECTOR_CURES,
+  selectorEntries,
+} from '#cluster-core/names/selection'
 import type { ResourceTypes } from '#cluster-core/queries/resource-types'
 import { type StateChange, StateTracker } from '#inspection/lifecycle/history'
 import { ABSENT, DELETED, type StateFunction } from '#inspection/lifecycle/states'
 import { omitSecretValues } from '#inspection/redaction/redact'
 import type { ApiObject } from '#protocol/objects'
+import { rejectExtraArguments } from '#runtime/base/options/arguments'
 import { formatRoundedDuration } from '#runtime/base/options/duration'
 import { parseOptions } from '#runtime/base/options/parse'
 import { watchVersions } from './watch-cluster.ts'
 
-export interface LifecycleOptions<T = ApiObject> {
+/** With a selector, a change of state counts only if the object matches after that change. */
+export interface LifecycleOptions<T = ApiObject> extends ListOptions {
   /**
    * Returns an object's state name. Default for a custom resource: its phase or conditions. For other kinds, see
    * docs/guides/lifecycles.md.
    */
   readonly state?: StateFunction<T> | undefined
-  /** The namespace to observe. Default: all namespaces. */
-  readonly namespace?: string | undefined
 }
 
-export const lifecycleOptionsSchema = closedObject({
-  state: v.optional(functionSchema<StateFunction>()),
-  namespace: v.optional(stringOf('the name of a namespace')),
-})
+const lifecycleOptionsSchema = closedObject(
+  { state: v.optional(functionSchema<StateFunction>()), namespace: v.optional(namespaceSchema), ...selectorEntries },
+  SELECTOR_CURES,
+)
+
+/** Parses a kind or the name of one object, and `LifecycleOptions`. */
+export function parseLifecycleQuery(call: string, cluster: Cluster, kindOrName: unknown, options: unknown = {}) {
+  rejectTextAsOptions(call, options)
+  const { state, ...listOptions } = parseOptions(lifecycleOptionsSchema, options, call)
+  return { state, query: parseObjectQuery(call, [kindOrName, listOptions], cluster) }
+}
 
 /** The changes from one state to another that one writer made. */
 export interface ObservedTransition {
@@ -159,7 +175,7 @@ function listReachableStates(start: string, edges: readonly Edge[]): Set<string>
  * Observes the states that the objects of a resource go through from now on. It sees every stored revision, and does
  * not affect the run. Forks of the cluster are not observed. `state` gets a Secret with its values redacted.
  *
- * @param resource Any name that kubectl accepts, such as `pods` or `pvc`.
+ * @param resource Any name that kubectl accepts, such as `pods` or `pvc`, or one object, such as `pod/web-0`.
  * @throws {UsageError} When the API does not serve the resource, or an option is invalid.
  * @example
  * const lifecycle = observeLifecycle(cluster, 'pods')
@@ -174,15 +190,15 @@ export function observeLifecycle<R extends keyof ResourceTypes>(
 ): Lifecycle
 export function observeLifecycle<T extends ApiObject = ApiObject>(
   cluster: Cluster,
-  resource: string,
+  resource: ObjectReference,
   options?: LifecycleOptions<T>,
 ): Lifecycle
-export function observeLifecycle(cluster: Cluster, resource: string, options: unknown = {}): Lifecycle {
-  const { state, namespace } = parseOptions(lifecycleOptionsSchema, options, 'observeLifecycle')
-  const resourceInfo = cluster.reader.resolve(resource)
-  const watch = watchVersions(cluster, resourceInfo, namespace)
+export function observeLifecycle(cluster: Cluster, resource: unknown, options?: unknown): Lifecycle {
+  rejectExtraArguments('observeLifecycle(cluster, resource, options)', arguments)
+  const { state, query } = parseLifecycleQuery('observeLifecycle', cluster, resource, options)
+  const watch = watchVersions(cluster, query)
   const tracker = new StateTracker(state)
-  const lifecycle = new ObservedLifecycle(resourceInfo.kind)
+  const lifecycle = new ObservedLifecycle(query.resource.kind)
   const update = (): void => {
     const versions = watch.take().map((version) => ({ ...version, object: omitSecretValues(version.object) }))
     for (const change of versions.flatMap((version) => tracker.add(version))) lifecycle.add(change)

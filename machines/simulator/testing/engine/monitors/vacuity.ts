@@ -25,7 +25,7 @@ export function reportVacuousConditions(
 }
 
 /**
- * Requires each `always` and `sometimes` to have been true. Otherwise `always('paused', (c) => c.object('deploy',
+ * Requires each `always` and `sometimes` to have been true. Otherwise `always('paused', (c) => c.get('deploy',
  * 'web')?.spec.paused)` would pass by staying undefined.
  */
 function requireEachToBeTrueOnce({ diagnostics }: RunContext, conditions: readonly Condition[]): void {

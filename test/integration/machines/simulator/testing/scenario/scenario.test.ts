@@ -25,8 +25,8 @@ test.each<[string, (context: ScenarioContext) => unknown]>([
       yield 1
     },
   ],
-  ['namespace must be a string', (s) => s.get('pods', { namespace: 'a' } as never)],
-  ['namespace must be a string', (s) => s.exists('pods', 'a', { namespace: 'a' } as never)],
+  ['expected the name of a namespace', (s) => s.get('pods', { namespace: 1 } as never)],
+  ["Write { namespace: 'a' }", (s) => s.exists('pods', 'a', 'a' as never)],
   ['returned false', () => false],
   ['must return a boolean, got number', (s) => s.always('x', () => 0 as never)],
   ['takes a name and a function', (s) => s.always('x', false as never)],

@@ -12,10 +12,10 @@ booted.kubectl('create configmap settings --from-literal=colour=red')
 const options = { within: '2s', stableFor: '1s', lookAhead: 0 } as const
 const machine = createMachine({ initial: 'on', states: { on: {} } })
 const simulated = { machine, events: {}, setup: () => booted.fork(), ...options }
-const external = { machine, events: {}, setup: () => ({ object: booted.object.bind(booted) }) }
+const external = { machine, events: {}, setup: () => ({ get: booted.get.bind(booted) }) }
 const runScript = (script: (run: TestRun) => void) => judge([runTest(booted.fork(), script, options).result])
 
-type Reader = Pick<Cluster, 'object'>
+type Reader = Pick<Cluster, 'get'>
 const readData = (c: Reader) => c.get('configmaps', 'settings')?.data ?? {}
 const states = { on: (c: Reader) => 'colour' in readData(c) }
 
