@@ -2,6 +2,7 @@
 
 let listener: ((path: string) => void) | undefined
 let reloadsModules = false
+let collector: typeof listener
 
 export function setInputFileListener(next: typeof listener, options = { reloadsModules: false }): void {
   listener = next
@@ -10,9 +11,23 @@ export function setInputFileListener(next: typeof listener, options = { reloadsM
 
 export const areModulesReloaded = (): boolean => reloadsModules
 
-export const areInputFilesWatched = (): boolean => listener !== undefined
+export const areInputFilesWatched = (): boolean => listener !== undefined || collector !== undefined
 
 /** Announces files or folders before they are read. They need not exist. */
 export function noteInputFiles(...paths: readonly string[]): void {
-  for (const path of paths) listener?.(path)
+  for (const path of paths) {
+    listener?.(path)
+    collector?.(path)
+  }
+}
+
+/** Calls `read`, and passes each path that it announces to `onPath` as well as to the listener. */
+export function collectInputFiles<T>(onPath: (path: string) => void, read: () => T): T {
+  const previous = collector
+  collector = onPath
+  try {
+    return read()
+  } finally {
+    collector = previous
+  }
 }

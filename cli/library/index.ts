@@ -1,4 +1,4 @@
-/** `kube-orrery` in Node.js, where kubectl command lines can read files. */
+/** `kube-orrery` in Node.js, where `apply` and kubectl command lines can read files. */
 import { enableHelm } from '../helm/program.ts'
 import { enableKubectlFiles } from '../input/kubectl-files.ts'
 import { enableSimulationNotice } from '../real-cluster/simulation-notice.ts'

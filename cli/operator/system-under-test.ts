@@ -4,7 +4,7 @@ import { toServiceAccountUser } from '#api/authentication/service-account-token'
 import { CRD_RESOURCE } from '#api/crd/crd'
 import { findNearestName } from '#base/collections/nearest'
 import type { Cluster } from '#cluster/cluster'
-import { createCluster } from '#cluster/create'
+import { bootCluster } from '#cluster/create'
 import { mergeWarningLevels } from '#cluster/options/warnings'
 import { OPERATOR_CONTROLLER } from '#faults/senders'
 import type { UserInfo } from '#protocol/api'
@@ -278,7 +278,7 @@ function requireServiceAccount({ reader }: Cluster, { namespace, name }: Service
 const createScenarioFactory =
   (scenario: Scenario, seed: number, needsRoles: boolean): SystemUnderTestFactory =>
   (prepare, ignoredFields) => {
-    const booted = createCluster({ ...scenario.options, seed })
+    const booted = bootCluster({ ...scenario.options, seed })
     prepare(booted)
     const manifests = findPrerequisites(scenario, booted, needsRoles)
     if (manifests.length > 0) {

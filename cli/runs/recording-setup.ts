@@ -7,10 +7,10 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Severity } from '#check/rules/rule'
 import type { ExperimentJob } from '#check/types'
 import type { Cluster } from '#cluster/cluster'
-import { buildMachineRegistry, createCluster } from '#cluster/create'
+import { bootCluster, buildMachineRegistry } from '#cluster/create'
 import type { CheckSettings } from '#cluster/options/check-settings'
 import type { WarningLevels } from '#cluster/options/warnings'
-import type { ClusterOptions, ResolvedClusterOptions } from '#cluster-core/options/options'
+import { type ClusterOptions, omitSetupOptions, type ResolvedClusterOptions } from '#cluster-core/options/options'
 import { findProgram } from '#protocol/program-registry'
 import type { Recording } from '#runtime/actor-system/replay/record'
 import { getErrorMessage } from '#runtime/base/error-message'
@@ -177,7 +177,7 @@ export function toRecordedClusterSetup(
   }
   const reference = { scenario, options, ...recordPrograms(recording) }
   if (hasSpawnedMachines(recording)) return { ...reference, spawnsMachines: initialManifests ?? { manifests: [] } }
-  const ownOptions = toProgramReferences(scenarioOptions)
+  const ownOptions = toProgramReferences(omitSetupOptions(scenarioOptions))
   return isPlainData(ownOptions) ? overrideOptions(ownOptions, options) : reference
 }
 
@@ -241,21 +241,21 @@ export async function createClusterForReplay(
       // Loading a scenario registers the programs in its options.
       if (lacksProgram && typeof file === 'string') await loadScenarios(file)
       requireRecordedPrograms(programs)
-      return createCluster(restoreConfigCode(setting, config))
+      return bootCluster(restoreConfigCode(setting, config))
     }
     if (setting.model !== undefined && typeof file === 'string') {
       const { model } = setting
       keepStdoutForCommand()
       const { options, system } = (await replayModelPath(model, file, { isSilent: true })).cluster
       requireRecordedPrograms(programs)
-      const cluster = createCluster(options)
+      const cluster = bootCluster(options)
       cluster.system.copyMachinesFrom(system)
       return cluster
     }
     const scenario = typeof file === 'object' ? file : await findScenario(setting.scenario, file)
     requireRecordedPrograms(programs)
     const options = overrideOptions(scenario.options, restoreConfigCode(setting.options, config))
-    const cluster = createCluster(options)
+    const cluster = bootCluster(options)
     const manifests = setting.spawnsMachines
     if (manifests !== undefined) {
       const setup = (target: Cluster) => applyManifestInput(target, manifests)

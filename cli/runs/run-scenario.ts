@@ -3,7 +3,7 @@
 import { relative, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { mergeWarningLevels } from '#cluster/options/warnings'
-import type { ResolvedClusterOptions } from '#cluster-core/options/options'
+import { omitSetupOptions, type ResolvedClusterOptions } from '#cluster-core/options/options'
 import { MachineCrashedError } from '#runtime/actor-system/actor-system'
 import { getErrorMessage } from '#runtime/base/error-message'
 import { RunEndedError } from '#testing/engine/errors'
@@ -60,7 +60,10 @@ export class ScenarioRunner {
     this.setup = setup
     this.scenario = {
       ...loaded,
-      options: overrideOptions({ ...restoreConfigCode(defaults, loaded.config), ...loaded.options }, overrides),
+      options: overrideOptions(
+        { ...restoreConfigCode(defaults, loaded.config), ...loaded.options },
+        omitSetupOptions(overrides),
+      ),
       warnings: mergeWarningLevels(setup.warnings, loaded.warnings),
       body: requireSynchronous(body),
       setup: (cluster) => initialManifests && applyManifestInput(cluster, initialManifests),

@@ -40,7 +40,11 @@ export interface PathScenario extends Scenario {
 }
 
 export const isModel = (value: unknown): value is ModelTest<AnyStateMachine, unknown> =>
-  typeof value === 'object' && value !== null && 'machine' in value && 'setup' in value && 'events' in value
+  typeof value === 'object' &&
+  value !== null &&
+  'machine' in value &&
+  'events' in value &&
+  ('setup' in value || 'cluster' in value)
 
 /** @throws {UsageError} When the model is invalid, leaves states unreached, or has no simulated cluster. */
 export function listPathScenarios<M extends AnyStateMachine, S>(model: ModelTest<M, S>): PathScenario[] {

@@ -179,7 +179,8 @@ export const FLAGS = {
   namespace: {
     type: 'string',
     short: 'n',
-    description: "The namespace. Default: that of `config set-context`, else `default`, or in a container the pod's.",
+    description:
+      "The namespace. Default: that of `config set-context`, else the cluster option `namespace`, else `default`. In a container, it is the pod's.",
   },
   nodePort: { type: 'integer', description: 'The port on each node. Default: a free one.' },
   noHeaders: { type: 'boolean', description: 'Leaves out the header of a table.' },

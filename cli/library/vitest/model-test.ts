@@ -1,6 +1,7 @@
 /** Models as vitest cases. It does not import vitest, because `kube-orrery/testing` uses it in Node.js too. */
 import type { TestContext } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
+import type { Cluster } from '#cluster/cluster'
 import { SecretRedactor } from '#inspection/redaction/redact'
 import { ModelRunner } from '#testing/model/run-model'
 import {
@@ -19,7 +20,7 @@ import { filterTestErrors } from './filter.ts'
 import type { AssertModelVerdict } from './model-report.ts'
 
 /** See `testModel` in `kube-orrery/testing`. */
-export function testModelWithReports<M extends AnyStateMachine, S>(options: TestModelOptions<M, S>): void {
+export function testModelWithReports<M extends AnyStateMachine, S = Cluster>(options: TestModelOptions<M, S>): void {
   let assertModelVerdict: AssertModelVerdict | undefined
   // The paths of a model share their runs, so they count as one test.
   const redactor = new SecretRedactor()

@@ -1,20 +1,17 @@
-import { loadManifests } from 'kube-orrery/node'
 import { scenarioTest } from 'kube-orrery/vitest'
 import { expect } from 'vitest'
 
-const manifests = await loadManifests(`${import.meta.dirname}/k8s/web.yaml`)
+const manifests = `${import.meta.dirname}/k8s/web.yaml`
 
-scenarioTest('the application starts', { nodes: 3 }, ({ apply, waitForReady, deployment }) => {
-  apply(manifests)
+scenarioTest('the application starts', { nodes: 3, manifests }, ({ waitForReady, deployment }) => {
   waitForReady()
   expect(deployment('web').availableReplicas).toBe(3)
 })
 
 scenarioTest(
   'a rollout keeps two replicas available',
-  { nodes: 3 },
-  ({ apply, waitForReady, kubectl, always, eventually }) => {
-    apply(manifests)
+  { nodes: 3, manifests },
+  ({ waitForReady, kubectl, always, eventually }) => {
     waitForReady()
     always('two replicas are available', (c) => c.deployment('web').availableReplicas >= 2)
     kubectl.setImage('deployment/web', { web: 'nginx:1.27' })

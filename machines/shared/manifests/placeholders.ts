@@ -104,13 +104,16 @@ export const withPlaceholderClass = (manifests: readonly LocatedManifest[]): rea
 export const getPlaceholderReason = (object: ApiObject | undefined): string | undefined =>
   object?.metadata.annotations?.[PLACEHOLDER_ANNOTATION]
 
+/** Returns the placeholder for a namespace that the user has asked for, or nothing if every cluster has that namespace. */
+export const listNamespacePlaceholders = (name: string): readonly ManifestObject[] =>
+  SYSTEM_NAMESPACES.includes(name) ? [] : [createPlaceholder({ kind: 'Namespace', name, keys: [] }, '', 'requested')]
+
 /** Adds the target namespace unless the manifests define it, as `helm install --create-namespace` does. */
-export const withTargetNamespace = (manifests: readonly LocatedManifest[], name: string): readonly LocatedManifest[] =>
-  manifests.length === 0 ||
-  SYSTEM_NAMESPACES.includes(name) ||
-  manifests.some((manifest) => getManifestId(manifest) === `Namespace/${name}`)
-    ? manifests
-    : [createPlaceholder({ kind: 'Namespace', name, keys: [] }, '', 'requested'), ...manifests]
+export function withTargetNamespace(manifests: readonly LocatedManifest[], name: string): readonly LocatedManifest[] {
+  const isDefined = manifests.some((manifest) => getManifestId(manifest) === `Namespace/${name}`)
+  if (manifests.length === 0 || isDefined) return manifests
+  return [...listNamespacePlaceholders(name), ...manifests]
+}
 
 /** Builds the Secrets that ExternalSecrets, SealedSecrets and Certificates name, unless the manifests define them. */
 export function listGeneratedSecrets(manifests: readonly LocatedManifest[]): readonly ManifestObject[] {

@@ -47,7 +47,7 @@ function startHttpClient(cluster: Cluster): void {
 
 /** Adds a namespace with a ResourceQuota. */
 function addGuestNamespace(cluster: Cluster): void {
-  cluster.kubectl.create(GUEST_NAMESPACE_MANIFEST)
+  cluster.kubectl('create -f -', { stdin: GUEST_NAMESPACE_MANIFEST })
   cluster.run('2s')
   cluster.apply(GUEST_RESOURCE_MANIFESTS)
   cluster.run('10s')

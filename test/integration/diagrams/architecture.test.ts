@@ -26,11 +26,13 @@ test("a user's controller has a box and its watch, even while it is idle", () =>
 test("kindnet's policy agent has its own name, although the router runs it", () => {
   const cluster = createCluster({ nodes: 1 })
   const trace = recordTrace(cluster, () => {
-    cluster.kubectl.apply({
-      apiVersion: 'networking.k8s.io/v1',
-      kind: 'NetworkPolicy',
-      metadata: { name: 'deny' },
-      spec: { podSelector: {} },
+    cluster.kubectl('apply -f -', {
+      stdin: {
+        apiVersion: 'networking.k8s.io/v1',
+        kind: 'NetworkPolicy',
+        metadata: { name: 'deny' },
+        spec: { podSelector: {} },
+      },
     })
     cluster.run('1s')
   })

@@ -144,7 +144,7 @@ function runShopScenario(cluster: Cluster): void {
 
 /** Adds a namespace with a ResourceQuota. */
 function addGuestNamespace(cluster: Cluster): void {
-  cluster.kubectl.create(GUEST_NAMESPACE_MANIFEST)
+  cluster.kubectl('create -f -', { stdin: GUEST_NAMESPACE_MANIFEST })
   cluster.run('2s')
   cluster.apply(GUEST_RESOURCE_MANIFESTS)
   cluster.run('5s')

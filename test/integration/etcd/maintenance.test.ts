@@ -29,7 +29,7 @@ function deploy(cluster: Cluster, name = 'web'): void {
 function fill(cluster: Cluster): void {
   expect(() => {
     for (let i = 0; i < 50; i++)
-      cluster.kubectl.apply(configMap('large', String(i).padEnd(400_000)), { serverSide: true })
+      cluster.kubectl('apply -f - --server-side', { stdin: configMap('large', String(i).padEnd(400_000)) })
   }).toThrow('database space exceeded')
   cluster.run('1s')
 }

@@ -14,7 +14,7 @@ type Kubectl = Cluster['kubectl']
 
 function deployBroken(kubectl: Kubectl): void {
   kubectl('create namespace shop')
-  kubectl.apply(createService('web', { container: { command: ['make all'] } }), { namespace: 'shop' })
+  kubectl('apply -f - --namespace=shop', { stdin: createService('web', { container: { command: ['make all'] } }) })
   kubectl('-n shop wait deployment/web --for=jsonpath={.status.replicas}=1')
 }
 

@@ -119,7 +119,7 @@ test.each([`*${VALUE}`, `|${VALUE}`, `>${VALUE}`, `!a!${VALUE}`, `"\\U${VALUE}"`
   (value) => {
     const text = `${HEAD}stringData:\n  a: ${value}\n`
     expectRejection(() => cluster.apply(text), 'manifest:5:')
-    expectRejection(() => kubectl.apply(text), 'STDIN:5:')
+    expectRejection(() => kubectl('apply -f -', { stdin: text }), 'STDIN:5:')
     expectRejection(() => kubectl(['patch', 'secret/old', '-p', text]), 'line 5, column')
   },
 )
@@ -139,7 +139,7 @@ test('the typed methods do not quote their arguments', () => {
   expectRejection(() => kubectl('apply -f -', text as never), 'options must be an object')
   expectRejection(() => kubectl.delete(body as never), 'not an object')
   expectRejection(() => kubectl.request({ ...request, body }), 'base64')
-  expectRejection(() => kubectl.apply(text), 'The request is invalid: patch')
+  expectRejection(() => kubectl('apply -f -', { stdin: text }), 'The request is invalid: patch')
   expectRejection(() => cluster.apply(text), 'base64')
 })
 

@@ -207,7 +207,7 @@ function findSharedClaims(deployed: DeployedApplication): WhatIfCandidate[] {
     if (!rolls || exclusive.length === 0 || !usesDefaultStorage(deployed, workload)) return []
     const act = (run: ExperimentRun) => {
       const { cluster } = run
-      cluster.kubectl.create(buildTestVolumeManifests(getNamespace(object).namespace) as ApiObject[])
+      cluster.kubectl('create -f -', { stdin: buildTestVolumeManifests(getNamespace(object).namespace) as ApiObject[] })
       // The first claim becomes the test disk. The others become emptyDirs, so that they do not pin the pod to its
       // node.
       const volumes = exclusive.map(({ name }, i) =>
@@ -256,7 +256,7 @@ function startJob({ cluster }: ExperimentRun, object: ApiObject, annotations: ob
     metadata: { name: 'orrery-check', ...getNamespace(object) },
     spec: { template: { ...spec?.template, metadata } },
   }
-  cluster.kubectl.create(job)
+  cluster.kubectl('create -f -', { stdin: job })
   const hasStarted = () =>
     listWorkloads(cluster, getId(job)).some(({ pods }) =>
       pods.some((pod) => isServing(cluster, pod) || pod.status?.phase === 'Succeeded'),

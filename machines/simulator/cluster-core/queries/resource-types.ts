@@ -190,6 +190,15 @@ interface Construct {
 /** YAML or JSON text with any number of documents, one object, a list of objects, or a cdk8s chart. */
 export type Manifests = string | VersionedManifest | Construct | readonly (VersionedManifest | Construct)[]
 
+/**
+ * A file, a folder, a Helm chart or a kustomization, relative to the working directory. Text counts as a path unless it
+ * has a line break or `: `, or starts with `{`. Only Node.js can read a path.
+ */
+export type ManifestPath = string | URL
+
+/** What `cluster.apply` and the cluster option `manifests` take: one path or several, YAML or JSON text, or objects. */
+export type ManifestsOrPaths = Manifests | ManifestPath | readonly ManifestPath[]
+
 /** An object whose `apiVersion` has the type `string`, as after a spread, so that TypeScript cannot tell its kind. */
 export type UntypedManifest<Version extends string> = { readonly apiVersion: Version } & (string extends Version
   ? KubernetesObject & Readonly<Record<string, unknown>>

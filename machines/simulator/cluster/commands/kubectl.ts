@@ -1,12 +1,12 @@
 /** The kubectl API, `cluster.kubectl`. Its methods build command lines, so both go through the same table of verbs. */
 
 import { isRecord } from '#base/collections/records'
-import type { Manifests } from '#cluster-core/queries/resource-types'
 import { CommandLineError, takesNextArgument } from '#machines/kubectl/command-line'
 import { type Flags, formatFlagName } from '#machines/kubectl/flags'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { Duration, DurationText } from '#runtime/base/options/duration'
 import { gracePeriodSchema, parseOptions, toGracePeriodSeconds } from '#runtime/base/options/parse'
+import { refuseRemovedMethods } from '#runtime/base/options/removed-members'
 import type { LimitOptions } from '../waits/waiting.ts'
 import { type CommandLine, createCommandLine, type Stdin } from './kubectl-line.ts'
 import type { KubectlResult } from './kubectl-result.ts'
@@ -57,10 +57,6 @@ export interface Kubectl {
   (line: CommandLine, options?: CommandLineOptions): string
   /** Runs a command line, and returns its result whatever the exit code. Use it when a failure is expected. */
   attempt(line: CommandLine, options?: CommandLineOptions): KubectlResult
-  /** Runs `kubectl apply -f` on YAML text or objects. `Cluster.apply` also orders them, and runs Helm hooks. */
-  apply(manifests: Manifests, options?: FlagOptions<'serverSide' | 'forceConflicts' | 'dryRun'>): KubectlResult
-  /** Runs `kubectl create -f` on YAML text or objects. */
-  create(manifests: Manifests, options?: FlagOptions<'dryRun'>): KubectlResult
   /** Runs `kubectl delete`. Unless `wait` is false, it waits until the object is gone or replaced by one of its name. */
   delete(
     object: string,
@@ -110,8 +106,8 @@ export interface Kubectl {
    * Sends one API request and waits for its response. `resource` is any name that a query takes, such as `deploy` or
    * `deployments.apps`. A missing `apiVersion` or `name` is that of the body, and the response has that version.
    *
-   * A missing `namespace` is that of the body, else that of `config set-context`, else `default`, but a `list` without
-   * one spans all namespaces. A cluster-scoped resource ignores it.
+   * A missing `namespace` is that of the body, else that of `config set-context` or of the cluster, but a `list`
+   * without one spans all namespaces. A cluster-scoped resource ignores it.
    *
    * @throws {UsageError} For a resource or `apiVersion` that is not served, for the verb `watch`, and for a `create`,
    *   `update` or `patch` without a `body`.
@@ -127,12 +123,12 @@ export function createKubectl(runner: KubectlRunner): Kubectl {
     const { stdin, ...limit } = requireOptions(options)
     return runner[method](runner.withContext(createCommandLine(line, stdin)), limit)
   }
-  const runMethod = (argv: readonly string[], options: LimitOptions = {}, stdin?: Stdin): KubectlResult => {
+  const runMethod = (argv: readonly string[], options: LimitOptions = {}): KubectlResult => {
     const { within, ...flags } = requireOptions(options)
     const isImplied = (name: string, value: unknown) =>
-      name === 'namespace' && value === 'default' && runner.namespace === undefined
+      name === 'namespace' && value === 'default' && runner.namespace === 'default'
     const given = Object.entries(flags).filter(([name, value]) => !isImplied(name, value))
-    return runLine('run', [...argv, ...given.flatMap(formatOption)], { within, stdin })
+    return runLine('run', [...argv, ...given.flatMap(formatOption)], { within })
   }
   const runOnObject = (
     verb: string,
@@ -147,8 +143,6 @@ export function createKubectl(runner: KubectlRunner): Kubectl {
   const methods: Pick<Kubectl, keyof Kubectl> = {
     runner,
     attempt: (line, options) => runLine('attempt', line, options),
-    apply: (manifests, options) => runMethod(['apply', '-f', '-'], options, manifests),
-    create: (manifests, options) => runMethod(['create', '-f', '-'], options, manifests),
     delete: (object, options) => runOnObject('delete', object, [], options),
     scale: (object, replicas, options) => runOnObject('scale', object, [`--replicas=${replicas}`], options),
     setImage: (object, images, options) => runOnObject('set image', object, formatPairs(images), options),
@@ -164,7 +158,10 @@ export function createKubectl(runner: KubectlRunner): Kubectl {
     request: (request, limit) => runner.requestForScript(request, limit),
   }
   const kubectl = (line: CommandLine, options?: CommandLineOptions) => runLine('run', line, options).stdout
-  return Object.assign(kubectl, methods)
+  return refuseRemovedMethods(Object.assign(kubectl, methods), 'kubectl', {
+    apply: "Write cluster.apply(manifests), or kubectl('apply -f -', { stdin: manifests }).",
+    create: "Write kubectl('create -f -', { stdin: manifests }).",
+  })
 }
 
 /** Quotes only what is too simple to be a manifest, a patch or a flag, any of which may hold a Secret. */

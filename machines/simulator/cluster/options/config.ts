@@ -1,6 +1,11 @@
 import * as v from 'valibot'
 import { closedObject, stringSchema } from '#base/schema'
-import { type ClusterOptions, type ResolvedClusterOptions, resolveClusterOptions } from '#cluster-core/options/options'
+import {
+  type ClusterOptions,
+  type ResolvedClusterOptions,
+  resolveClusterOptions,
+  type SetupOptions,
+} from '#cluster-core/options/options'
 import { CLUSTER_OPTION_CURES, clusterOptionsSchema } from '#cluster-core/options/schema'
 import { parseOptions } from '#runtime/base/options/parse'
 import { type CheckSettings, checkSettingsSchema, getCheckSettingsSchema } from './check-settings.ts'
@@ -17,10 +22,18 @@ const fileSchema = closedObject({
   $schema: v.exactOptional(stringSchema),
 })
 
-export const configSchema = closedObject({ ...clusterOptionsSchema.entries, ...fileSchema.entries })
+const { namespace: _namespace, manifests: _manifests, ...bootEntries } = clusterOptionsSchema.entries
+
+const SETUP_OPTION_CURES: Readonly<Record<keyof SetupOptions, string>> = {
+  namespace: "a config file cannot set it. Pass --namespace, or give a test the cluster option namespace: 'shop'",
+  manifests:
+    "a config file cannot set it. Name the paths on the command line, or give a test the cluster option manifests: 'k8s/'",
+}
+
+export const configSchema = closedObject({ ...bootEntries, ...fileSchema.entries })
 
 /** The contents of `orrery.config.ts` or `orrery.config.yaml`. A scenario's options and CLI flags take precedence. */
-export type OrreryConfig = ClusterOptions & Readonly<v.InferInput<typeof fileSchema>>
+export type OrreryConfig = Omit<ClusterOptions, keyof SetupOptions> & Readonly<v.InferInput<typeof fileSchema>>
 
 /** The options that a config file sets. */
 export type ParsedConfig = Partial<ResolvedClusterOptions> & {
@@ -39,7 +52,7 @@ export function parseConfig(input: unknown): ParsedConfig {
       ...configSchema.entries,
       check: v.exactOptional(getCheckSettingsSchema(Object(input).check)),
     },
-    CLUSTER_OPTION_CURES,
+    { ...CLUSTER_OPTION_CURES, ...SETUP_OPTION_CURES },
   )
   const { check, warnings, $schema, ...options } = parseOptions(schema, input)
   const config = input as OrreryConfig

@@ -78,6 +78,7 @@ export function listIgnoredOptions(options: ClusterOptions): string[] {
   // `false` and 0 turn an option off.
   const refused = given.find((name) => OPTION_SUPPORT[name] === 'refused' && Boolean(options[name]))
   if (refused !== undefined) throw createRefusal(`the option ${refused}`)
+  if (options.namespace !== undefined && options.namespace !== 'default') throw createRefusal('the option namespace')
   for (const { image, program } of options.images ?? [])
     if (program !== undefined) throw createRefusal(`the program for the image ${image}`)
   return given.filter((name) => OPTION_SUPPORT[name] === 'ignored')

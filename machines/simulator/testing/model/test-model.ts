@@ -1,6 +1,7 @@
 /** Registers the paths of a model as test cases. */
 
 import type { AnyStateMachine } from 'xstate'
+import type { Cluster } from '#cluster/cluster'
 import { getErrorMessage } from '#runtime/base/error-message'
 import { type Duration, toMilliseconds } from '#runtime/base/options/duration'
 import { UsageError } from '#runtime/base/options/usage-error'
@@ -17,7 +18,7 @@ import { type ModelPlan, planModelTest } from './test-plan.ts'
 export type RegisterTest = (name: string, body: () => Promise<void>, timeoutMs: number) => unknown
 
 /** The options of `testModel`. */
-export interface TestModelOptions<M extends AnyStateMachine, S> extends ModelTest<M, S> {
+export interface TestModelOptions<M extends AnyStateMachine, S = Cluster> extends ModelTest<M, S> {
   /** The `test` function of vitest. It can be omitted with `kube-orrery/vitest`, or if globals are enabled. */
   readonly test?: RegisterTest
   /**
@@ -53,9 +54,9 @@ export type ModelReporter = (judge: () => Promise<JudgedCase>, context: CaseCont
  * has neither a condition nor an assertion, or the model is unbounded.
  *
  * @example
- * testModel({ test, machine, setup, events, states })
+ * testModel({ test, machine, cluster: { manifests: 'k8s/' }, events, states })
  */
-export function testModel<M extends AnyStateMachine, S>(options: TestModelOptions<M, S>): void {
+export function testModel<M extends AnyStateMachine, S = Cluster>(options: TestModelOptions<M, S>): void {
   registerModelCases(options, async (judge) => {
     const judged = await judge()
     if ('repeated' in judged) {

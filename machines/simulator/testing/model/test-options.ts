@@ -13,7 +13,11 @@ import {
   stringSchema,
   wholeNumber,
 } from '#base/schema'
+import type { Cluster } from '#cluster/cluster'
+import { createCluster } from '#cluster/create'
 import { type WaitOptions, waitEntries } from '#cluster/waits/waiting'
+import type { ClusterOptions } from '#cluster-core/options/options'
+import { clusterOptionsSchema } from '#cluster-core/options/schema'
 import { millisecondsSchema, parseOptions, REAL_TIMEOUT_CURES } from '#runtime/base/options/parse'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { isEventList, type MachineModelOptions, type ModelPath, type SampleEvent } from '../graph/machine-model.ts'
@@ -67,7 +71,7 @@ export const SYSTEMATIC_OPTIONS = [
  * `within` and `stableFor` apply to the conditions. The options for faults apply to each path. See
  * docs/guides/model-based-testing.md.
  */
-export interface ModelTest<M extends AnyStateMachine, S>
+export interface ModelTest<M extends AnyStateMachine, S = Cluster>
   extends WaitOptions,
     Pick<CheckScenarioOptions, 'every' | 'lookAhead' | 'warnings'>,
     Pick<ExploreFaultsOptions, (typeof SYSTEMATIC_OPTIONS)[number]> {
@@ -78,11 +82,16 @@ export interface ModelTest<M extends AnyStateMachine, S>
    */
   readonly fromState?: SnapshotFrom<M>
   /**
+   * The options of the cluster that is created for every run, such as `{ nodes: 2, manifests: 'k8s/' }`. That cluster is
+   * the system under test. Give either this option or `setup`.
+   */
+  readonly cluster?: ClusterOptions
+  /**
    * Creates a new system under test in the start state. It is called for every run: each path, each attempt at shrinking,
    * and each run with faults. If it is slow, prepare a cluster once, and return `base.fork()`. The conditions and
-   * assertions of the start state are checked before the first event.
+   * assertions of the start state are checked before the first event. Give either this function or `cluster`.
    */
-  readonly setup: () => S | PromiseLike<S>
+  readonly setup?: () => S | PromiseLike<S>
   /** Releases the system at the end of every run, also of one that has failed. */
   readonly teardown?: (system: S) => unknown
   /**
@@ -110,9 +119,9 @@ export interface ModelTest<M extends AnyStateMachine, S>
   readonly assertions?: Readonly<Record<string, (system: S, snapshot: SnapshotFrom<M>) => unknown>>
   /**
    * Named conditions that must hold from the end of `setup` until the run ends, including the settle period and the
-   * look-ahead, like a scenario's `always`. A condition may return undefined until it is first true. Without a
-   * simulated cluster, the conditions are evaluated only before and after each action, and whenever `states` are
-   * evaluated.
+   * look-ahead, like a scenario's `always`. With the option `cluster`, they start once the conditions of the initial
+   * state hold. A condition may return undefined until it is first true. Without a simulated cluster, the conditions
+   * are evaluated only before and after each action, and whenever `states` are evaluated.
    */
   readonly always?: Readonly<Record<string, (system: S) => boolean | undefined | PromiseLike<boolean | undefined>>>
   /**
@@ -202,10 +211,17 @@ const givenPathsSchema = v.pipe(
   v.nonEmpty('the list is empty, so nothing would be tested'),
 )
 
+/** This refuses a `Cluster`, by its method `apply`. `resolveSetup` checks the options themselves. */
+const clusterSchema = v.custom<ClusterOptions>(
+  (value) => isRecord(value) && !('apply' in value),
+  "expected cluster options such as { manifests: 'k8s/' }. For a cluster that you create, write setup: () => base.fork()",
+)
+
 const modelFieldsSchema = closedObject({
   machine: v.custom<AnyStateMachine>(() => true),
   fromState: v.optional(v.custom<SnapshotFrom<AnyStateMachine>>(() => true)),
-  setup: callbackSchema,
+  cluster: v.optional(clusterSchema),
+  setup: v.optional(callbackSchema),
   teardown: v.optional(callbackSchema),
   events: mapOf(callbackSchema),
   states: v.optional(
@@ -239,8 +255,8 @@ const modelFieldsSchema = closedObject({
   realTimeout: v.optional(millisecondsSchema),
 })
 const modelTestSchema = closedObject(modelFieldsSchema.entries, REAL_TIMEOUT_CURES)
-type ValidModelTest = v.InferOutput<typeof modelTestSchema>
-/** A valid test. The samples of `payloads` have moved to `traversal.events`. */
+type ValidModelTest = v.InferOutput<typeof modelTestSchema> & { readonly setup: Callback }
+/** A valid test. It has a `setup` even if it was given `cluster`. The samples of `payloads` have moved to `traversal.events`. */
 export type ParsedModelTest = Omit<ValidModelTest, 'payloads'> & {
   readonly payloads?: Readonly<Record<string, PayloadArbitrary<unknown>>>
 }
@@ -255,7 +271,8 @@ export function parseModelTest(input: object, source: string): ParsedModelTest {
   const misplaced = TRAVERSAL_OPTIONS.find((name) => name in Object(input))
   if (misplaced !== undefined)
     throw new UsageError(`${source}: ${misplaced} is a traversal option; write traversal: { ${misplaced} }`)
-  const test = moveSamplesToTraversal(expandTimerNames(parseOptions(modelTestSchema, input, source), source), source)
+  const valid = resolveSetup(parseOptions(modelTestSchema, input, source), source)
+  const test = moveSamplesToTraversal(expandTimerNames(valid, source), source)
   if ('fromState' in test.traversal)
     throw new UsageError(`${source}: fromState is not a traversal option; move it to the top level, beside setup`)
   const wildcard = Object.keys(test.events).find(isWildcard)
@@ -286,6 +303,22 @@ export function parseModelTest(input: object, source: string): ParsedModelTest {
   requireFor(['budget'], hasFaults(test), 'the option "faults" or "systematic"')
   requireFor(SYSTEMATIC_OPTIONS, test.systematic === true, 'systematic: true')
   return test
+}
+
+function resolveSetup(test: v.InferOutput<typeof modelTestSchema>, source: string): ValidModelTest {
+  const { cluster, setup } = test
+  if (cluster !== undefined && setup !== undefined)
+    throw new UsageError(
+      `${source}: cluster and setup both create the system under test. Remove setup, or remove cluster and call createCluster(options) in setup.`,
+    )
+  if (setup !== undefined) return { ...test, setup }
+  if (cluster === undefined)
+    throw new UsageError(
+      `${source}: nothing creates the system under test. Add cluster: { manifests: 'k8s/' }, or a function setup that returns the system.`,
+    )
+  // The result is not used, because `createCluster` derives some defaults from which options are set.
+  parseOptions(clusterOptionsSchema, cluster, `${source}: cluster`)
+  return { ...test, setup: bindToPathClock(() => createCluster(cluster)) }
 }
 
 function moveSamplesToTraversal({ payloads = {}, ...test }: ValidModelTest, source: string): ParsedModelTest {

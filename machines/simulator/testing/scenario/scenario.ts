@@ -5,12 +5,13 @@
 
 import type { Cluster } from '#cluster/cluster'
 import type { KubectlResult } from '#cluster/commands/kubectl-result'
-import { createCluster } from '#cluster/create'
+import { bootCluster } from '#cluster/create'
+import { setUpCluster } from '#cluster/install/set-up'
 import { mergeWarningLevels } from '#cluster/options/warnings'
 import { listTrafficWithOperations } from '#cluster/traffic/traffic'
 import { DEFAULT_WITHIN } from '#cluster/waits/waiting'
 import { assertSynchronousResult } from '#cluster-core/condition'
-import type { ClusterOptions } from '#cluster-core/options/options'
+import { type ClusterOptions, omitSetupOptions } from '#cluster-core/options/options'
 import { type Fault, getTrigger } from '#faults/kinds'
 import type { FaultProfile } from '#faults/random'
 import { isAssertionError } from '#runtime/base/assertion'
@@ -40,7 +41,7 @@ export interface Scenario {
   readonly lookAhead?: RunOptions['lookAhead']
   /** Defaults for the option `warnings`. Test options override them ID by ID, as these override the config file. */
   readonly warnings?: RunOptions['warnings']
-  /** Runs before the body and any random fault. The CLI uses it to apply the manifests given on the command line. */
+  /** Runs after the option `manifests`, and before the body and any random fault. The CLI uses it to apply the manifests given on the command line. */
   readonly setup?: (cluster: Cluster) => void
   /** Wraps each run. The CLI and the test runners use it to intercept Node.js calls such as `process.exit`. */
   readonly guard?: (run: TestRun, script: () => void) => void
@@ -52,8 +53,7 @@ export interface Scenario {
  * @param options The options of the cluster that is created for each run.
  * @param defaults Settings for random faults, the look-ahead and warnings, which command-line flags and test options override.
  * @example
- * export default scenario('web survives a node loss', { nodes: 3 }, ({ apply, waitForReady, faults, eventually }) => {
- *   apply(manifests)
+ * export default scenario('web survives a node loss', { manifests: 'k8s/' }, ({ waitForReady, faults, eventually }) => {
  *   waitForReady()
  *   faults.powerOff('node-1')
  *   eventually('web is available', (c) => c.deployment('web').available)
@@ -143,10 +143,10 @@ function rejectMisplacedOption({ options }: Scenario): void {
 /** Boots the cluster. If an assertion fails meanwhile, returns it with a fresh cluster, so that the run repeats it. */
 function boot(options: Scenario['options']): { readonly cluster: Cluster; readonly bootFailure?: unknown } {
   try {
-    return { cluster: createCluster(options) }
+    return { cluster: bootCluster(options) }
   } catch (error) {
     if (!isAssertionError(error)) throw error
-    return { cluster: createCluster({ ...options, ready: false }), bootFailure: error }
+    return { cluster: bootCluster({ ...omitSetupOptions(options), ready: false }), bootFailure: error }
   }
 }
 
@@ -155,11 +155,13 @@ function repeatBootFailure({ cluster }: TestRun, error: unknown): never {
   throw error
 }
 
-function playScenario({ body, setup }: Scenario, run: TestRun, options: RunScenarioOptions): void {
+function playScenario(scenario: Scenario, run: TestRun, options: RunScenarioOptions): void {
+  const { body, setup } = scenario
   const { faults = [], before, after } = options
   const { cluster } = run
   before?.(run)
   if (typeof faults !== 'function') run.generatedFaults.inject(faults.filter(countsRequestsOfSetup))
+  cluster.kubectl.runner.retrier.throughEveryOutage(() => setUpCluster(cluster, scenario.options))
   setup?.(cluster)
   options.beforeScript?.(run)
   run.generatedFaults.inject(

@@ -49,7 +49,7 @@ const toRequestTarget = ({ metadata: { name, namespace = '' }, ...object }: ApiO
 const getStored = (cluster: Cluster, object: ApiObject): ApiObject | undefined =>
   cluster.get(resourceFor(object), object.metadata.name, { namespace: object.metadata.namespace })
 const create = (cluster: Cluster, object: ApiObject): void => {
-  cluster.kubectl.create(object)
+  cluster.kubectl('create -f -', { stdin: object })
 }
 /** Calls the API server directly, because the simulated kubectl supports only background deletion. */
 const remove = ({ system }: Cluster, object: ApiObject, propagationPolicy: Policy = 'Background'): void => {
@@ -111,7 +111,7 @@ describe('garbage collection of custom resources', () => {
     remove(cluster, widget('owner'), 'Foreground')
     cluster.run('5s')
     expect(getStored(cluster, widget('owner'))?.metadata.finalizers).toEqual(['foregroundDeletion'])
-    cluster.kubectl.apply(widget('owned', { finalizers: [] }))
+    cluster.kubectl('apply -f -', { stdin: widget('owned', { finalizers: [] }) })
     cluster.run('5s')
     expect([getStored(cluster, widget('owner')), getStored(cluster, widget('owned'))]).toEqual([undefined, undefined])
   })
@@ -178,7 +178,7 @@ describe('namespace deletion', () => {
       NamespaceFinalizersRemaining:
         'Some content in the namespace has finalizers remaining: example.com/hold in 1 resource instances',
     })
-    cluster.kubectl.apply(teamWidget('a', { finalizers: [] }))
+    cluster.kubectl('apply -f -', { stdin: teamWidget('a', { finalizers: [] }) })
     cluster.run('20s')
     expect(getNamespace(cluster)).toBeUndefined()
   })

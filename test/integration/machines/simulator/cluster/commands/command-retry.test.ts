@@ -78,7 +78,7 @@ test('retries end at the limit', () => {
 
 test('a create whose response was lost succeeds, and goes on with the other objects', () => {
   const cluster = forkWithRandomFault(loseResponse('create'))
-  cluster.kubectl.create([toConfigMap('a'), toConfigMap('b')])
+  cluster.kubectl('create -f -', { stdin: [toConfigMap('a'), toConfigMap('b')] })
   expect(cluster.exists('cm', 'b')).toBe(true)
   const request = { verb: 'create', resource: 'configmaps', namespace: 'default', body: toConfigMap('a') } as const
   expect(forkWithRandomFault(loseResponse('create')).kubectl.request(request).object?.metadata.uid).toBeDefined()
@@ -91,7 +91,7 @@ test('a create with generateName whose response was lost makes each object once'
   const { object } = requesting.kubectl.request({ verb: 'create', resource: 'configmaps', namespace: 'default', body })
   expect(listGenerated(requesting)).toEqual([object])
   const creating = forkWithRandomFault(loseResponse('create'))
-  creating.kubectl.create([body, body])
+  creating.kubectl('create -f -', { stdin: [body, body] })
   expect(listGenerated(creating)).toHaveLength(2)
 })
 
@@ -104,7 +104,7 @@ test('an installation that is retried does not become an upgrade', () => {
 
 test('a command that was wrong from the start still fails', () => {
   const cluster = forkWithRandomFault(loseResponse('create'))
-  expect(() => cluster.kubectl.create(toConfigMap('old'))).toThrow(throwsWhen(isAlreadyExists))
+  expect(() => cluster.kubectl('create -f -', { stdin: toConfigMap('old') })).toThrow(throwsWhen(isAlreadyExists))
   expect(() => forkWithRandomFault(loseResponse('delete')).kubectl.delete('cm/none')).toThrow(throwsWhen(isNotFound))
 })
 

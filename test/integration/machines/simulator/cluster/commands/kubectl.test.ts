@@ -36,8 +36,8 @@ test('scales, updates, rolls back, restarts and deletes a Deployment', () => {
 test('create fails when the object already exists', () => {
   const { kubectl } = base.fork()
   const config = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } } as const
-  expect(kubectl.create(config).stdout).toBe('configmap/a created\n')
-  expect(() => kubectl.create(config)).toThrow(/AlreadyExists/)
+  expect(kubectl('create -f -', { stdin: config })).toBe('configmap/a created\n')
+  expect(() => kubectl('create -f -', { stdin: config })).toThrow(/AlreadyExists/)
 })
 
 test('cordons, drains and uncordons a node', () => {

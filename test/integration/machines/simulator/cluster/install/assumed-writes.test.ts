@@ -128,7 +128,7 @@ test.each([
   const objects = [...createRights(rules), store]
   const { warnings } = run((cluster) => {
     if (command === 'apply') cluster.apply(objects)
-    else cluster.kubectl.apply(objects, { serverSide: true })
+    else cluster.kubectl('apply -f - --server-side', { stdin: objects })
     cluster.waitForReady()
   })
   const message = expect.stringContaining(`"creates: ${kind.toLowerCase()}/tls/auth"`)
@@ -295,7 +295,7 @@ test.each([
 test('a new key leaves the values that the test has set', () => {
   const cluster = start(createWriterJob())
   cluster.run('20s')
-  cluster.kubectl.apply([SECRET])
+  cluster.kubectl('apply -f -', { stdin: [SECRET] })
   cluster.apply([createWriterJob(), createGate(), withMetadata(createGate('tls', 'ca'), { name: 'second' })])
   cluster.run('5s')
   expect(cluster.get('secrets', 'tls')?.data).toEqual({ crt: btoa('real'), ca: btoa('placeholder') })

@@ -50,7 +50,8 @@ test.each([
 ])('apply and kubectl both warn: %s', (warning, manifests) => {
   const messages = listMessages((s) => s.apply(manifests))
   expect(messages).toEqual([expect.stringContaining(warning)])
-  if (manifests !== RESTRICTED_POD) expect(listMessages((s) => void s.kubectl.apply(manifests))).toEqual(messages)
+  if (manifests !== RESTRICTED_POD)
+    expect(listMessages((s) => void s.kubectl('apply -f -', { stdin: manifests }))).toEqual(messages)
 })
 
 test('apply gives the warning of an admission policy', () => {
@@ -84,7 +85,7 @@ test('apply warns of a deprecated version of a custom resource, but not of the o
 test('a warning is given once, however often and by whichever route it arises', () => {
   const messages = listMessages((s) => {
     s.apply(MILLIBYTES)
-    s.kubectl.apply(MILLIBYTES.replace('web', 'api'))
+    s.kubectl('apply -f -', { stdin: MILLIBYTES.replace('web', 'api') })
   })
   expect(messages).toEqual([expect.stringContaining('for Deployment/default/web, Deployment/default/api: ')])
 })
@@ -97,7 +98,7 @@ test('a warning names the objects that it is about, which kubectl itself does no
   expect(messages).toEqual([expect.stringContaining('a warning for Deployment/default/a, Deployment/default/c: spec.')])
   let stderr = ''
   const many = listMessages((s) => {
-    stderr = s.kubectl.apply(create([...'abcdef'])).stderr
+    stderr = s.kubectl.attempt('apply -f -', { stdin: create([...'abcdef']) }).stderr
   })
   expect(many).toEqual([expect.stringContaining('Deployment/default/e and 1 more: spec.')])
   expect(stderr).toMatch(/^Warning: spec\.[^\n]*\n$/)

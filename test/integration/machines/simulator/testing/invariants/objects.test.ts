@@ -89,7 +89,8 @@ const service = (name: string) =>
 test('detects two Services with one cluster IP', () => {
   const failure = findFailure(({ faults, kubectl }) => {
     faults.inject({ kind: 'stale-cache', address: 'kube-apiserver/cp-1' })
-    for (const name of ['a', 'b']) kubectl.create(service(name).replace('ports', 'clusterIP: 10.96.0.50, ports'))
+    for (const name of ['a', 'b'])
+      kubectl('create -f -', { stdin: service(name).replace('ports', 'clusterIP: 10.96.0.50, ports') })
   })
   expect(failure).toMatch(/Services have unique cluster IPs .*default\/a and default\/b both have 10\./)
 })
@@ -97,7 +98,7 @@ test('detects two Services with one cluster IP', () => {
 test('accepts Services with different cluster IPs', () => {
   const failure = findFailure(({ faults, kubectl }) => {
     faults.inject({ kind: 'stale-cache', address: 'kube-apiserver/cp-1' })
-    for (const name of ['a', 'b', 'c']) kubectl.create(service(name))
+    for (const name of ['a', 'b', 'c']) kubectl('create -f -', { stdin: service(name) })
   })
   expect(failure).toBe('')
 })

@@ -37,7 +37,7 @@ test.each<[string, (context: ScenarioContext) => unknown]>([
   ['but got Infinity', (s) => s.runUntil(() => true, { within: Infinity })],
   ['runUntil has no stability window', (s) => s.runUntil(() => true, { stableFor: '1s' } as never)],
   ['is not a valid duration', (s) => s.run(Number.NaN)],
-  ['no objects passed to apply', (s) => s.apply('# nothing')],
+  ['no objects passed to apply', (s) => s.apply('# nothing\n')],
   ['two different hosts', (s) => s.faults.partition('node-1', 'node-1')],
   ['missing is not defined', () => new Function('missing()')()],
 ])('misuse is an error: %s', (message, body) => {
