@@ -38,7 +38,7 @@ export const demoCommand = () =>
         progress.done()
         print(line)
       }
-      cluster.addObserver(() => progress.show(`${formatVirtualTime(cluster.now)}  ${recorder.stepCount} steps`))
+      cluster.clock.addObserver(() => progress.show(`${formatVirtualTime(cluster.now)}  ${recorder.stepCount} steps`))
       const timeline = verbose
         ? new ClusterTimeline(cluster, (entry) => printLine(formatTimelineEntry(entry)))
         : undefined
@@ -63,7 +63,7 @@ function runDemo(cluster: Cluster, announce: (milestone: string) => void): void 
       .map((name) => cluster.deployment(name, 'shop'))
       .every(({ available, rolledOut }) => available && rolledOut)
   announce(`The control plane and three nodes are ready. Applying ${EXAMPLE_SHOP_FOLDER}.`)
-  applyManifestInput(cluster, loadManifestPaths([folder], cluster.profile))
+  applyManifestInput(cluster, loadManifestPaths([folder], cluster.reader.profile))
   cluster.runUntil(isRolledOut)
   announce('The shop is available. Rolling out api:1.5.0.')
   cluster.kubectl.setImage('deployment/api', { api: 'registry.example.com/shop/api:1.5.0' }, { namespace: 'shop' })

@@ -119,6 +119,7 @@ function listMachines({ exported, models, created = [] }: ApplicationFile): Map<
 /** Creates a machine from an exported configuration, which another file would pass to `createMachine`. */
 function tryConfiguration(value: unknown): AnyStateMachine | undefined {
   const config = Object(value)
+  if (!('states' in config)) return undefined
   const hasStart = typeof config.initial === 'string' || config.type === 'parallel'
   if (!hasStart || typeof config.states !== 'object' || 'transition' in config) return undefined
   // A part of a larger configuration can have targets outside itself, for which this throws.

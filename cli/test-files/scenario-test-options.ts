@@ -1,7 +1,9 @@
 /** The arguments of `scenarioTest`, which the test frameworks and the command line read alike. */
+
 import * as v from 'valibot'
-import { closedObject } from '#base/schema'
+import { callbackSchema, closedObject, optionsObjectSchema, stringSchema } from '#base/schema'
 import type { ClusterOptions } from '#cluster-core/options/options'
+import { checkArguments } from '#runtime/base/options/arguments'
 import type { Duration } from '#runtime/base/options/duration'
 import { millisecondsSchema, parseOptions, REAL_TIMEOUT_CURES } from '#runtime/base/options/parse'
 import { UsageError } from '#runtime/base/options/usage-error'
@@ -33,13 +35,28 @@ export interface ScenarioTest {
 export function createScenarioTest(
   declare: (scenario: Scenario, options: ScenarioTestOptions, timeoutMs: number) => void,
 ): ScenarioTest {
-  return (first: string | Scenario, second: object = {}, body?: ScenarioBody, last: ScenarioTestOptions = {}) => {
+  return function scenarioTest(
+    first: string | Scenario,
+    second: object = {},
+    body?: ScenarioBody,
+    last: ScenarioTestOptions = {},
+  ) {
     const [scenario, options]: [Scenario, ScenarioTestOptions] =
       typeof first === 'string' ? [{ name: first, options: second, body: body as ScenarioBody }, last] : [first, second]
     if (typeof scenario?.body !== 'function')
       throw new UsageError(
         "scenarioTest takes a name, cluster options and a function: scenarioTest('…', {}, ({ run }) => …)",
       )
+    // The keys are checked when the case runs, because an exception here would stop the other tests of the file.
+    if (typeof first !== 'string')
+      checkArguments('scenarioTest(scenario, options)', arguments, [v.unknown(), optionsObjectSchema])
+    else
+      checkArguments('scenarioTest(name, cluster, body, options)', arguments, [
+        stringSchema,
+        optionsObjectSchema,
+        callbackSchema,
+        optionsObjectSchema,
+      ])
     const timeoutMs = parseOptions(realTimeoutSchema, options.realTimeout, 'scenarioTest: realTimeout')
     // A timeout is chosen for virtual time. A scenario is synchronous, so the limits of its waits are enough.
     declare(scenario, options, process.env['ORRERY_CONTEXT'] ? MAX_TIMEOUT_MS : timeoutMs)

@@ -2,7 +2,10 @@
  * Typed references. An address is a string at run time; in the source, it also names what its actor accepts, so that a
  * wrong machine, input, event or response does not compile. A plain string is accepted everywhere, and is not checked.
  */
+
 import type { AnyEventObject, EventObject } from 'xstate'
+import { checkArguments } from '../base/options/arguments.ts'
+import { stringSchema } from '../base/options/schema.ts'
 import type { Address } from './address.ts'
 
 /** A request, and the events that answer it: the response to a call, or the events of a stream. */
@@ -109,6 +112,7 @@ export interface ActorDefinition<P extends ActorProtocol, Path extends readonly 
 export function defineActor<P extends ActorProtocol, Path extends readonly (string | number)[] = [host: string]>(
   role: string,
 ): ActorDefinition<P, Path> {
+  checkArguments('defineActor(role)', arguments, [stringSchema])
   const prefix = `${role}/`
   return {
     role,

@@ -1,5 +1,7 @@
 /** The effects that a machine can request from the runtime, as plain data, and a creator function for each. */
+
 import type { AnyEventObject, EventObject } from 'xstate'
+import { rejectExtraArguments } from '../base/options/arguments.ts'
 import type { ActorSpec, Callee, CallId, Recipient, SpawnAddress, StreamSource } from './actor-definition.ts'
 import type { Address } from './address.ts'
 import type { TimerDeclaration } from './timer-declaration.ts'
@@ -172,11 +174,10 @@ export type Effect =
 export type Effects = Effect | readonly Effect[]
 
 /** Sends a one-way message. If another process refuses it, the sender receives `send.refused`. */
-export const send = <E extends EventObject = AnyEventObject>(to: Recipient<E>, event: NoInfer<E>): SendEffect => ({
-  do: 'send',
-  to,
-  event,
-})
+export function send<E extends EventObject = AnyEventObject>(to: Recipient<E>, event: NoInfer<E>): SendEffect {
+  rejectExtraArguments('send(to, event)', arguments)
+  return { do: 'send', to, event }
+}
 /**
  * Sends state that the receiver cannot miss, like a retained message of MQTT. The runtime keeps the latest event for
  * each receiver and `key`, even after the sender has ended. It delivers the event at once, and again whenever the
@@ -207,46 +208,43 @@ export const withdrawRetained = <E extends EventObject = AnyEventObject>(
  * @param channel A name chosen by the caller, passed back in `delivery.channel`. Concurrent calls need distinct
  *   channels.
  */
-export const call = <E extends EventObject = AnyEventObject>(
+export function call<E extends EventObject = AnyEventObject>(
   to: Callee<E>,
   event: NoInfer<E>,
   channel = '',
-): CallEffect => ({
-  do: 'call',
-  to,
-  event,
-  channel,
-})
+): CallEffect {
+  rejectExtraArguments('call(to, event, channel)', arguments)
+  return { do: 'call', to, event, channel }
+}
 /** Responds to a call. `to` and `call` are the request's `delivery.from` and `delivery.call`. */
-export const respond = <E extends EventObject = AnyEventObject>(
+export function respond<E extends EventObject = AnyEventObject>(
   to: Address,
   call: CallId<E>,
   event: NoInfer<E>,
-): RespondEffect => ({
-  do: 'respond',
-  to,
-  call,
-  event,
-})
+): RespondEffect {
+  rejectExtraArguments('respond(to, call, event)', arguments)
+  return { do: 'respond', to, call, event }
+}
 /**
  * Closes the call or stream on `channel`, or on all channels if omitted. The server of a stream receives
  * `stream.closed`.
  */
-export const closeChannel = (channel?: string): CloseChannelEffect => ({ do: 'closeChannel', channel })
+export function closeChannel(channel?: string): CloseChannelEffect {
+  rejectExtraArguments('closeChannel(channel)', arguments)
+  return { do: 'closeChannel', channel }
+}
 /**
  * Opens a stream, such as a watch. The server receives `event` with the stream ID in `delivery.call`, and the events
  * that it pushes arrive on `channel`.
  */
-export const openStream = <E extends EventObject = AnyEventObject>(
+export function openStream<E extends EventObject = AnyEventObject>(
   to: StreamSource<E>,
   event: NoInfer<E>,
   channel = '',
-): OpenStreamEffect => ({
-  do: 'stream',
-  to,
-  event,
-  channel,
-})
+): OpenStreamEffect {
+  rejectExtraArguments('openStream(to, event, channel)', arguments)
+  return { do: 'stream', to, event, channel }
+}
 /**
  * Gives a call or stream a dedicated connection with a connect timeout of `connectMs`. By default, two processes share
  * one connection and use client-go's dial timeout of 30 s. With `Infinity`, the attempt lasts as long as the outage.
@@ -256,14 +254,13 @@ export const withConnectTimeout = <T extends CallEffect | OpenStreamEffect>(effe
   connectMs,
 })
 /** Sends an event to the client of a stream. If the stream is closed, the event is a dead letter. */
-export const pushToStream = <E extends EventObject = AnyEventObject>(
+export function pushToStream<E extends EventObject = AnyEventObject>(
   stream: CallId<E>,
   event: NoInfer<E>,
-): PushToStreamEffect => ({
-  do: 'push',
-  stream,
-  event,
-})
+): PushToStreamEffect {
+  rejectExtraArguments('pushToStream(stream, event)', arguments)
+  return { do: 'push', stream, event }
+}
 /**
  * Delivers a message or a stream's event before any other event or timer, even one that was sent earlier. Such messages
  * keep their order among themselves. Between hosts, one is an ordinary message while a fault affects its connection, or
@@ -273,7 +270,10 @@ export const pushToStream = <E extends EventObject = AnyEventObject>(
  */
 export const atOnce = <T extends SendEffect | PushToStreamEffect>(effect: T): T => ({ ...effect, isImmediate: true })
 /** Ends a stream from the server side. The client receives `stream.ended` after all pushed events. */
-export const endStream = (stream: number): EndStreamEffect => ({ do: 'end', stream })
+export function endStream(stream: number): EndStreamEffect {
+  rejectExtraArguments('endStream(stream)', arguments)
+  return { do: 'end', stream }
+}
 /**
  * Aborts a client's call or stream, like a TCP reset. The client receives `call.lost` or `stream.ended` with reason
  * `reset`.
@@ -333,23 +333,28 @@ export const cancelTimer = (key: string): CancelTimerEffect => ({ do: 'cancel', 
  * Writes to the page cache of the process's disk. The write survives a process crash, but a power loss can lose it
  * until it is synced. A value of `undefined` deletes the key.
  */
-export const writeDisk = (key: string, value: unknown): WriteDiskEffect => ({ do: 'write', key, value })
+export function writeDisk(key: string, value: unknown): WriteDiskEffect {
+  rejectExtraArguments('writeDisk(key, value)', arguments)
+  return { do: 'write', key, value }
+}
 /** Like `writeDisk`, but the write survives a power loss at once, so the same step may acknowledge it. */
 export const writeDiskDurably = (key: string, value: unknown): WriteDiskEffect => ({
   ...writeDisk(key, value),
   isDurable: true,
 })
 /** Flushes the disk, like fsync. The actor receives `disk.synced` with `key` once all earlier writes are durable. */
-export const syncDisk = (key = ''): SyncDiskEffect => ({ do: 'sync', key })
+export function syncDisk(key = ''): SyncDiskEffect {
+  rejectExtraArguments('syncDisk(key)', arguments)
+  return { do: 'sync', key }
+}
 /**
  * Lets the runtime pick one of `options`, so that state-space exploration can branch on the choice. The actor receives
  * `chosen` at the same virtual time, before any other message.
  */
-export const choose = (key: string, options: readonly string[]): NondeterministicChoiceEffect => ({
-  do: 'choose',
-  key,
-  options,
-})
+export function choose(key: string, options: readonly string[]): NondeterministicChoiceEffect {
+  rejectExtraArguments('choose(key, options)', arguments)
+  return { do: 'choose', key, options }
+}
 /** Powers a host on or off, or removes it for good. An actor that powers off its own host performs no further effects. */
 export const setHostPower = (host: string, power: HostPowerEffect['power']): HostPowerEffect => ({
   do: 'power',

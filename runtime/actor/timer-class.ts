@@ -5,6 +5,7 @@
 
 import * as v from 'valibot'
 import type { AnyStateMachine, AnyStateNode } from 'xstate'
+import { rejectExtraArguments } from '../base/options/arguments.ts'
 import { type Duration, toMilliseconds } from '../base/options/duration.ts'
 import { durationSchema, parseOptions } from '../base/options/parse.ts'
 import { closedObject } from '../base/options/schema.ts'
@@ -52,7 +53,10 @@ export function periodic<Args extends { context: unknown }>(
 ): Delay<Args>
 export function periodic(timer: Declarable, options: PeriodicOptions<unknown> = {}): unknown {
   // Built-in machines declare the effect of a timer on every tick, so only the options of a named delay are checked.
-  if (typeof timer !== 'object') parseOptions(periodicOptionsSchema, options, 'periodic')
+  if (typeof timer !== 'object') {
+    rejectExtraArguments('periodic(delay, options)', arguments)
+    parseOptions(periodicOptionsSchema, options, 'periodic')
+  }
   const { round, heartbeat, idleFor, ...internal } = options
   return declare(timer, {
     class: 'periodic',
@@ -72,6 +76,7 @@ const convertText = (time: unknown): unknown => (typeof time === 'string' ? toMi
 export function housekeeping(timer: SetTimerEffect): SetTimerEffect
 export function housekeeping<Args>(delay: Duration | Delay<Args>): Delay<Args>
 export function housekeeping(timer: Declarable): unknown {
+  if (typeof timer !== 'object') rejectExtraArguments('housekeeping(delay)', arguments)
   return declare(timer, { class: 'housekeeping' })
 }
 

@@ -1,6 +1,6 @@
 /** Makes an unknown or transient state or tag an error. XState's `matches` is false for it, which satisfies many conditions. */
 import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode, StateValue } from 'xstate'
-import { findNearestName } from '../base/nearest.ts'
+import { findSimilarName } from '../base/nearest.ts'
 import { UsageError } from '../base/options/usage-error.ts'
 import { explainMachineCaption } from '../statechart/captions.ts'
 import { formatStatePath, listStateNodes } from '../statechart/coverage.ts'
@@ -92,9 +92,17 @@ export function resolveStateNodes(
   const caption = explainMachineCaption(machine, name)
   if (caption !== undefined) throw new UsageError(`${problem}. ${caption}.`)
   const names = listStateNodes(machine).slice(1).map(formatStatePath)
-  const nearest = names.find((each) => each.endsWith(`.${name}`)) ?? findNearestName(name, names)
-  const advice = nearest === undefined ? 'It has no states at all.' : `Did you mean "${nearest}"?`
+  const nearest = names.find((each) => each.endsWith(`.${name}`)) ?? findSimilarPath(name, names)
+  const choices = names.length === 0 ? 'It has no states at all.' : `Its states are: ${names.join(', ')}.`
+  const advice = nearest === undefined ? choices : `Did you mean "${nearest}"?`
   throw new UsageError(`${problem}. ${advice}${suggestMachines(listMachines?.() ?? [], value)}`)
+}
+
+/** A misspelled name may also lack the states around it. */
+function findSimilarPath(name: string, paths: readonly string[]): string | undefined {
+  const getKey = (path: string): string => path.slice(path.lastIndexOf('.') + 1)
+  const key = findSimilarName(name, paths.map(getKey))
+  return findSimilarName(name, paths) ?? paths.find((path) => getKey(path) === key)
 }
 
 function suggestMachines(machines: readonly AnyStateMachine[], value: StateValue): string {

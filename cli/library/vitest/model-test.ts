@@ -1,8 +1,11 @@
 /** Models as vitest cases. It does not import vitest, because `kube-orrery/testing` uses it in Node.js too. */
+
 import type { TestContext } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { SecretRedactor } from '#inspection/redaction/redact'
+import { checkArguments } from '#runtime/base/options/arguments'
+import { openObject } from '#runtime/base/options/schema'
 import { ModelRunner } from '#testing/model/run-model'
 import {
   MAX_TIMEOUT_MS,
@@ -21,6 +24,7 @@ import type { AssertModelVerdict } from './model-report.ts'
 
 /** See `testModel` in `kube-orrery/testing`. */
 export function testModelWithReports<M extends AnyStateMachine, S = Cluster>(options: TestModelOptions<M, S>): void {
+  checkArguments('testModel(options)', arguments, [openObject()])
   let assertModelVerdict: AssertModelVerdict | undefined
   // The paths of a model share their runs, so they count as one test.
   const redactor = new SecretRedactor()

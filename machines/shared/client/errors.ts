@@ -1,6 +1,8 @@
 /** Classifies errors by their data, as apimachinery's `pkg/api/errors` does. */
+
 import type { Status } from '#protocol/api'
 import type { TransportFailureReason } from '#protocol/kubectl'
+import { rejectArgumentsBeyondIndex } from '#runtime/actor/contract'
 
 interface StatusCarrier {
   readonly status?: Status | undefined
@@ -17,15 +19,30 @@ function hasReason(error: unknown, reason: string, code?: number): boolean {
 }
 
 /** Whether a `KubectlError`, `KubectlResult` or `ApiError` says that the object does not exist (404). */
-export const isNotFound = (error: unknown): boolean => hasReason(error, 'NotFound', 404)
+export function isNotFound(error: unknown): boolean {
+  rejectArgumentsBeyondIndex('isNotFound(error)', arguments)
+  return hasReason(error, 'NotFound', 404)
+}
 /** Whether the error says that an object of that name exists (409). */
-export const isAlreadyExists = (error: unknown): boolean => hasReason(error, 'AlreadyExists')
+export function isAlreadyExists(error: unknown): boolean {
+  rejectArgumentsBeyondIndex('isAlreadyExists(error)', arguments)
+  return hasReason(error, 'AlreadyExists')
+}
 /** Whether the error says that the object changed since it was read (409). */
-export const isConflict = (error: unknown): boolean => hasReason(error, 'Conflict', 409)
+export function isConflict(error: unknown): boolean {
+  rejectArgumentsBeyondIndex('isConflict(error)', arguments)
+  return hasReason(error, 'Conflict', 409)
+}
 /** Whether the error says that the object failed validation (422). `status.details.causes` lists the fields. */
-export const isInvalid = (error: unknown): boolean => hasReason(error, 'Invalid', 422)
+export function isInvalid(error: unknown): boolean {
+  rejectArgumentsBeyondIndex('isInvalid(error)', arguments)
+  return hasReason(error, 'Invalid', 422)
+}
 /** Whether the error says that authorization or admission refused the request (403). */
-export const isForbidden = (error: unknown): boolean => hasReason(error, 'Forbidden', 403)
+export function isForbidden(error: unknown): boolean {
+  rejectArgumentsBeyondIndex('isForbidden(error)', arguments)
+  return hasReason(error, 'Forbidden', 403)
+}
 
 const TRANSPORT_FAILURES: readonly unknown[] = [
   'ConnectionRefused',
@@ -39,6 +56,7 @@ const UNAVAILABLE_CODES = [429, 503, 504]
  * retry, or it could not reach etcd, a kubelet or a webhook. Any other 500 is final, as it is for client-go.
  */
 export function isUnavailable(error: unknown): boolean {
+  rejectArgumentsBeyondIndex('isUnavailable(error)', arguments)
   const { status, reason } = asCarrier(error)
   if (status === undefined) return TRANSPORT_FAILURES.includes(reason)
   const asksForRetry = status.code >= 500 && status.details?.retryAfterSeconds !== undefined

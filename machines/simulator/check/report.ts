@@ -1,6 +1,5 @@
 /** Merges the results of independent jobs. The report depends only on the results, not on where they were computed. */
 
-import { findNearestName } from '#base/collections/nearest'
 import { matchesWildcard } from '#base/wildcard'
 import {
   type ExperimentName,
@@ -9,6 +8,7 @@ import {
   type Suppression,
 } from '#cluster/options/check-settings'
 import { groupBy } from '#runtime/base/collections'
+import { findSimilarName } from '#runtime/base/nearest'
 import { createDiagnostic, type Diagnostic, judge, type Verdict, type Warning } from '#testing/engine/verdict'
 import {
   type BaseResults,
@@ -190,8 +190,8 @@ function describeMissingWorkloads(deployment: RunOutcome): Diagnostic {
 
 function describeUnusedSuppression({ reason, ...selector }: Suppression, index: number): Diagnostic {
   const { cause } = selector
-  const nearest = cause === undefined ? cause : findNearestName(cause, FINDING_CAUSES)
-  const hint = nearest === cause ? '' : `; did you mean the cause "${nearest}"?`
+  const nearest = cause === undefined ? cause : findSimilarName(cause, FINDING_CAUSES)
+  const hint = nearest === cause || nearest === undefined ? '' : `; did you mean the cause "${nearest}"?`
   const property = `suppress[${index}]`
   const message = `${property} matches no finding: ${JSON.stringify(selector)}${hint}`
   return createDiagnostic({ kind: 'name', property, message })

@@ -1,8 +1,8 @@
 /** What the faults of a cluster and those of a simulation share: their fields and their parser. */
 import * as v from 'valibot'
-import { findNearestName } from '../nearest.ts'
+import { findSimilarName } from '../nearest.ts'
 import { durationSchema, parseOptions } from './parse.ts'
-import { closedObject } from './schema.ts'
+import { closedObject, formatChoices } from './schema.ts'
 import { UsageError } from './usage-error.ts'
 
 export const nameSchema = v.pipe(v.string(), v.nonEmpty('must not be empty'))
@@ -37,11 +37,8 @@ export function checkHostPair({ from, to = '*' }: HostPair, requireHost: (name: 
 export function requireFaultKind<Kind extends string>(name: unknown, kinds: readonly Kind[]): Kind {
   const kind = kinds.find((known) => known === name)
   if (kind !== undefined) return kind
-  const choices = `Choose from ${kinds.join(', ')}`
-  if (name === undefined) throw new UsageError(`a fault needs a "kind". ${choices}`)
-  throw new UsageError(
-    `unknown fault kind "${name}"; did you mean "${findNearestName(String(name), kinds)}"? ${choices}`,
-  )
+  if (name === undefined) throw new UsageError(`a fault needs a "kind". Choose from ${kinds.join(', ')}`)
+  throw new UsageError(`unknown fault kind "${name}"${formatChoices(findSimilarName(String(name), kinds), kinds)}`)
 }
 
 /** @throws {UsageError} When the kind or a field is unknown, or a field is missing or invalid. */

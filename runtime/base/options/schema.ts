@@ -1,6 +1,8 @@
 /** Valibot schemas for user input. Each rejects a value with a message that gives the valid ones. */
+
 import * as v from 'valibot'
-import { findNearestName, findSimilarName } from '../nearest.ts'
+import { findSimilarName } from '../nearest.ts'
+import { findMeantOption } from './synonyms.ts'
 
 function formatReceived({ input, received }: v.BaseIssue<unknown>): string {
   if (typeof input === 'string') return JSON.stringify(input)
@@ -15,13 +17,11 @@ export const expecting =
   (issue: v.BaseIssue<unknown>): string =>
     `expected ${description}, but got ${formatReceived(issue)}`
 
-const suggest = (name: string, names: readonly string[]): string =>
-  `did you mean "${findNearestName(name, names)}"? Choose from ${names.join(', ')}`
-
-const describeUnknownField = (name: string, names: readonly string[]): string =>
-  findSimilarName(name, names) !== undefined
-    ? `unknown field; ${suggest(name, names)}`
-    : `unknown field. Choose from ${names.join(', ')}`
+/** Continues a problem with the name that was probably meant, if any, and the valid names. */
+export function formatChoices(meant: string | undefined, names: readonly string[]): string {
+  const choices = `Choose from ${names.join(', ')}`
+  return meant === undefined ? `. ${choices}` : `; did you mean "${meant}"? ${choices}`
+}
 
 /** Also true for a class instance, such as a machine, and for an object of another realm. */
 const isPlainObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
@@ -40,7 +40,7 @@ function requirePlainObject<S extends v.GenericSchema>(
 }
 
 /**
- * An object without unknown keys. The error for such a key names the nearest valid one, if it is similar.
+ * An object without unknown keys. The error for such a key names a valid one that is similar, or a synonym.
  *
  * @param cures What to write in place of a synonym or an old spelling, such as `{ timeout: "write within: '2m'" }`.
  *   Such a key is refused like any other.
@@ -50,18 +50,14 @@ export function closedObject<const E extends v.ObjectEntries>(
   cures: Readonly<Record<string, string>> = {},
 ) {
   const names = Object.keys(entries)
-  const findCure = (name: string): string | undefined => (Object.hasOwn(cures, name) ? cures[name] : undefined)
+  const advise = (name: string): string =>
+    Object.hasOwn(cures, name) ? `; ${cures[name]}` : formatChoices(findMeantOption(name, names), names)
   const schema = v.strictObject(entries, ({ expected, input, path }) => {
-    if (expected === 'never') {
-      const cure = findCure(String(input))
-      return cure === undefined ? describeUnknownField(String(input), names) : `unknown field; ${cure}`
-    }
+    if (expected === 'never') return `unknown field${advise(String(input))}`
     // A misspelled key is the likelier mistake when a required one is missing.
     const unknown = Object.keys(path?.[0].input ?? {}).find((name) => !names.includes(name))
     if (unknown === undefined) return 'is required'
-    const cure = findCure(unknown)
-    const problem = `is required, and "${unknown}" is not a field`
-    return cure === undefined ? `${problem}. Choose from ${names.join(', ')}` : `${problem}; ${cure}`
+    return `is required, and "${unknown}" is not a field${advise(unknown)}`
   })
   return requirePlainObject(schema, (value, config) => schema['~run']({ value }, config))
 }
@@ -98,6 +94,12 @@ export function mapOf<Input, Output>(
 export const functionSchema = <T>(): v.GenericSchema<T> =>
   v.custom<T>((value) => typeof value === 'function', expecting('a function'))
 
+/** Any function. */
+export const callbackSchema = functionSchema<unknown>()
+
+/** Any object, or none. The call checks the keys later. */
+export const optionsObjectSchema: v.GenericSchema = v.optional(plainObject)
+
 export const listOf = <Input, Output>(
   item: v.GenericSchema<Input, Output>,
   message: v.ErrorMessage<v.ArrayIssue> = expecting('a list'),
@@ -113,11 +115,13 @@ export function stringOr<Input, Output, ShortOutput = string>(
 }
 
 export const oneOf = <const T extends string | number>(values: readonly T[]): v.GenericSchema<T> =>
-  v.picklist(values, (issue) =>
-    typeof issue.input === 'string' && typeof values[0] === 'string'
-      ? `unknown value ${JSON.stringify(issue.input)}; ${suggest(issue.input, values.map(String))}`
-      : expecting(`one of ${values.join(', ')}`)(issue),
-  )
+  v.picklist(values, (issue) => {
+    const { input } = issue
+    if (typeof input !== 'string' || typeof values[0] !== 'string')
+      return expecting(`one of ${values.join(', ')}`)(issue)
+    const names = values.map(String)
+    return `unknown value ${JSON.stringify(input)}${formatChoices(findSimilarName(input, names), names)}`
+  })
 
 export const booleanSchema: v.GenericSchema<boolean> = v.boolean(expecting('true or false'))
 

@@ -1,7 +1,9 @@
 /** Breadth-first search of the states of a simulation, which yields shortest counterexamples. */
+
 import * as v from 'valibot'
 import type { ActorSystem } from '../../actor-system/actor-system.ts'
 import { getErrorMessage } from '../../base/error-message.ts'
+import { checkArguments } from '../../base/options/arguments.ts'
 import { parseOptions } from '../../base/options/parse.ts'
 import { closedObject, expecting, functionSchema, listOf, mapOf, wholeNumber } from '../../base/options/schema.ts'
 import { UsageError } from '../../base/options/usage-error.ts'
@@ -15,7 +17,7 @@ import {
   listEnabledExplorationChoices,
 } from '../choices.ts'
 import { applyFault, findFaultSkipReason, formatFault, parseSimulationFault, type SimulationFault } from '../faults.ts'
-import type { Simulation, SimulationStep } from '../simulation.ts'
+import { Simulation, type SimulationStep } from '../simulation.ts'
 import { type DiagnosticFields, decideStatus } from '../verdict.ts'
 import { ExactFingerprinter, type SearchFingerprinter } from './exact-fingerprint.ts'
 import { SearchGaps } from './gaps.ts'
@@ -76,6 +78,9 @@ const optionsSchema = closedObject({
  * assert(result.ok, result.report)
  */
 export function exploreStateSpace(simulation: Simulation, options: ExplorationOptions): ExplorationResult {
+  checkArguments('exploreStateSpace(simulation, options)', arguments, [
+    v.instance(Simulation, expecting('a simulation')),
+  ])
   return new StateSpaceSearch(simulation, options).run()
 }
 

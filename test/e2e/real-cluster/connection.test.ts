@@ -475,7 +475,7 @@ describe('helm', () => {
     const { helm } = cluster
     const chart = writeChart([configMap('url: "http://db.{{ .Release.Namespace }}.svc/{{ .Values.path }}"')], WIDGETS)
     const statuses = new Set<unknown>()
-    cluster.addObserver(() => void statuses.add(cluster.release('shop').status))
+    cluster.clock.addObserver(() => void statuses.add(cluster.release('shop').status))
 
     cluster.kubectl('create configmap settings --from-literal=other=1')
     cluster.kubectl('label configmap settings app.kubernetes.io/managed-by=Helm')

@@ -54,7 +54,7 @@ const listHistory = (cluster: Cluster): string[] =>
 
 /** Calls `action` once, as soon as `condition` holds. */
 function when(cluster: Cluster, condition: () => boolean, action: () => void): void {
-  const stop = cluster.addObserver(() => {
+  const stop = cluster.clock.addObserver(() => {
     if (!condition()) return
     stop()
     action()
@@ -77,7 +77,7 @@ describe.for(sampleRows([4, 3] as const, 1))('Helm %i', (major) => {
     const actions: string[] = []
     observeActions(cluster, (kind) => actions.push(kind))
     const statuses = new Set<string>()
-    cluster.addObserver(() => statuses.add(listHistory(cluster).join()))
+    cluster.clock.addObserver(() => statuses.add(listHistory(cluster).join()))
     expect(cluster.helm(`install web ${CHART} --wait`)).toContain('STATUS: deployed\nREVISION: 1\n')
     expect([...statuses]).toEqual(['', '1 pending-install', '1 deployed'])
     expect(cluster.helm('history web')).toContain('Install complete')

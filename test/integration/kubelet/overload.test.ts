@@ -320,7 +320,7 @@ describe('starting or stopping traffic', () => {
       const requests = traffic('http://api', { perSecond: 1 })
       eventually('ready', (c) => c.pod('api').ready, { stableFor: '20s' })
       const startMs = cluster.now
-      const unsubscribe = cluster.addObserver(() => {
+      const unsubscribe = cluster.clock.addObserver(() => {
         if (cluster.now < startMs + 2_000) return
         unsubscribe()
         requests.stop()

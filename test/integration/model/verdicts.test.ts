@@ -141,7 +141,7 @@ test('a fork is observed at the same moments as its original', () => {
   original.clock.scheduleObservation(original.now + 333)
   const [expected, actual] = [original, original.fork()].map((cluster) => {
     const times: number[] = []
-    cluster.addObserver(() => times.push(cluster.now))
+    cluster.clock.addObserver(() => times.push(cluster.now))
     cluster.run('1s')
     return times
   })

@@ -196,7 +196,7 @@ test.for<[string, TrafficOptions, string]>([
 test('an observer that stops traffic at every step runs one command', () => {
   print(...SUCCESS, 2_000, 'stopped')
   const traffic = cluster.traffic('web')
-  cluster.addObserver(() => traffic.stop())
+  cluster.clock.addObserver(() => traffic.stop())
   cluster.run('3s')
   expect(server.commands.filter(({ stdin }) => stdin?.includes('/stop'))).toHaveLength(1)
 })

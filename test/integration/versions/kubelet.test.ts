@@ -28,7 +28,7 @@ test.for(['1.32', '1.36'] as const)('in %s, all init containers run again in ord
   const cluster = deploy(release, podYaml(`${init}, ${APP}`))
   rebootUntil(cluster, 'first')
   const seen = new Set<string>()
-  cluster.addObserver(() => seen.add(listRunning(cluster)))
+  cluster.clock.addObserver(() => seen.add(listRunning(cluster)))
   cluster.run('30s')
   expect([...seen].filter(Boolean)).toEqual(['first', 'second', 'app'])
 })
@@ -112,7 +112,7 @@ test.for([
   const cluster = deploy('1.34', podYaml(`initContainers: [${containers}], ${APP}`))
   rebootUntil(cluster, first)
   const states: string[] = []
-  cluster.addObserver(() => states.push(`${cluster.pod('a').phase}:${listRunning(cluster)}`))
+  cluster.clock.addObserver(() => states.push(`${cluster.pod('a').phase}:${listRunning(cluster)}`))
   cluster.run('40s')
   expect(states.filter((state, i) => state !== states[i - 1]).join(' ')).toBe(expected)
 })

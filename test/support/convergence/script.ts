@@ -108,7 +108,7 @@ export class ConvergenceScript {
       if (atMs < Infinity) cluster.clock.scheduleObservation(atMs)
     }
     schedule(firstMs)
-    cluster.addObserver(() => {
+    cluster.clock.addObserver(() => {
       if (cluster.now >= this.nextPollMs) {
         this.nextPollMs = Infinity
         this.poll()
@@ -204,7 +204,7 @@ export class ConvergenceScript {
     const text = JSON.stringify(object).replace(
       /uid of ([A-Za-z]+) ([a-z0-9-.]+)/g,
       (_, kind: string, name: string) => {
-        const resourceInfo = this.cluster.profile.resources.find((resource) => resource.kind === kind)
+        const resourceInfo = this.cluster.reader.profile.resources.find((resource) => resource.kind === kind)
         const owner = this.cluster.get(resourceInfo?.name ?? kind).find(({ metadata }) => metadata.name === name)
         if (owner?.metadata.uid === undefined)
           throw new UsageError(`${kind} ${name} must be listed in initialObjects before the objects that reference it`)

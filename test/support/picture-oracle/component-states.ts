@@ -35,7 +35,7 @@ export const checkComponentStates: PictureRule = (cluster) => {
   const { system } = cluster
   const processes = new Set<string>()
   const samples = new Map<number, Sample>()
-  const stopObserving = cluster.addObserver(() => {
+  const stopObserving = cluster.clock.addObserver(() => {
     // Observers are not called after every step, so only a finished instant can be found in the trace.
     if (system.due === system.now) return
     const addresses = system.hosts

@@ -1,5 +1,6 @@
 import * as v from 'valibot'
 import { closedObject, functionSchema, mapOf, stringOf } from '#base/schema'
+import { rejectExtraArguments } from '#runtime/base/options/arguments'
 import { toMilliseconds } from '#runtime/base/options/duration'
 import { durationSchema, parseOptions } from '#runtime/base/options/parse'
 import { copyData } from './copy-data.ts'
@@ -31,6 +32,7 @@ const optionsSchema = closedObject({
 export function defineExternalSystem<State, Calls extends ExternalCalls<State>>(
   options: ExternalSystemOptions<State, Calls>,
 ): ExternalSystem<State, Calls> {
+  rejectExtraArguments('defineExternalSystem(options)', arguments)
   const { name, calls, latency } = parseOptions(optionsSchema, options, 'defineExternalSystem')
   const initialState = copyData(options.state, 'defineExternalSystem: state')
   const machine = createExternalSystemMachine({ name, initialState, calls, latencyMs: toMilliseconds(latency) })

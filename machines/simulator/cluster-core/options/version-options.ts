@@ -1,10 +1,11 @@
 /** The options `kubernetesVersion` and `featureGates`. */
+
 import * as v from 'valibot'
 import { type FeatureGates, findGateSpec, isEnabledByDefault, listFeatureGates } from '#api/versions/features'
 import type { FeatureGateSpec } from '#api/versions/gate-table'
 import { isAtLeast, isInRange, KUBERNETES_VERSIONS, type KubernetesVersion } from '#api/versions/releases'
 import { booleanSchema, expecting, mapOf } from '#base/schema'
-import { findNearestName } from '#runtime/actor/contract'
+import { findSimilarName } from '#runtime/base/nearest'
 
 /** YAML reads `1.34` as a number, and kubectl prints `v1.34.3`. */
 const toMinorVersion = (version: unknown): string => String(version).replace(/^v?(\d+\.\d+)(\.\d+)?$/, '$1')
@@ -26,7 +27,7 @@ export function findGateProblem(release: KubernetesVersion, gate: string, value:
   const spec = findGateSpec(gate)
   if (spec === undefined) {
     const gates = listFeatureGates(release)
-    const nearest = findNearestName(gate, gates)
+    const nearest = findSimilarName(gate, gates)
     const suggestion = nearest === undefined ? '' : ` Did you mean ${nearest}?`
     return `unknown feature gate.${suggestion} The gates of Kubernetes ${release} are ${gates.join(', ')}`
   }

@@ -1,7 +1,9 @@
 /** Makes a view answer truly or throw: it refuses the fields that it lacks, and those that have changed since it was made. */
+
 import { deepEqual } from '#base/collections/equality'
 import type { ApiObject } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import { isProbedName } from '#runtime/base/options/members'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { createSystemResolver, getEvaluation } from '#runtime/handles/reads'
 import type { ReadableCluster } from './object-reader.ts'
@@ -21,24 +23,6 @@ interface ViewDefinition<View> {
   report(system: ActorSystem, fields: View, field: string, value: unknown): unknown
 }
 
-/** The names that libraries read from any value, to find out what it is. A view answers them with undefined. */
-const PROBED_NAMES = new Set([
-  // `await` and `JSON.stringify`
-  'then',
-  'toJSON',
-  // The matchers and the formatter of vitest
-  '$$typeof',
-  '@@__IMMUTABLE_ITERABLE__@@',
-  '@@__IMMUTABLE_RECORD__@@',
-  '_isMockFunction',
-  'hasAttribute',
-  'nodeType',
-  'tagName',
-  // Jest, Chai 4, and node:assert in the releases that recognize a URL by its fields
-  'asymmetricMatch',
-  'inspect',
-  'href',
-])
 const API_OBJECT_FIELDS = ['metadata', 'spec', 'status']
 
 /** The key under which a view gives its `Requery`. */
@@ -69,7 +53,7 @@ export function createCheckedView<View extends object>(source: ViewSource, defin
       if (field === REQUERY)
         return { fields, formatQuery: definition.formatQuery, read: readPresent } satisfies Requery<View>
       const value: unknown = Reflect.get(fields, field)
-      if (typeof field === 'symbol' || PROBED_NAMES.has(field)) return value
+      if (typeof field === 'symbol' || isProbedName(field)) return value
       if (!(field in fields)) throw createUnknownFieldError(definition.formatQuery(), field, fields)
       if (!Object.hasOwn(fields, field) || field === 'actor') return value
       // A condition that blocks may outlast its own view, but its next evaluation makes a new one.

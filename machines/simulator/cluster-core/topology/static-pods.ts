@@ -1,5 +1,6 @@
 /** Turns manifests into static pods, and edits the manifest directories of running nodes. */
 
+import * as v from 'valibot'
 import { formatObjectId, recordSimulatorAssumption, type SimulationGapOccurrence } from '#api/assumptions/assumption'
 import { detectGatedFields } from '#api/assumptions/gated-fields'
 import { applyDefaults } from '#api/defaults/defaults'
@@ -24,11 +25,15 @@ import { kubeletActor } from '#protocol/kubelet'
 import { type ApiObject, objectKey, type Pod } from '#protocol/objects'
 import { getMirroredUid, POD_SOURCE_ANNOTATION, type StaticPodManifestChanged } from '#protocol/static-pods'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import { checkArguments } from '#runtime/base/options/arguments'
+import { expecting, openObject, stringSchema } from '#runtime/base/options/schema'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { type AwaitPrecondition, PreconditionError } from '../precondition.ts'
 import { readContext } from '../queries/actor-context.ts'
 import type { Manifest, UntypedManifest } from '../queries/resource-types.ts'
 import { flattenManifestLists } from './dump.ts'
+
+const manifestSchema = v.union([v.string(), openObject()], expecting('YAML text or an object'))
 
 const getPodResource = (features: Features) => findResourceByName(getApiProfile(features), 'pods') as ResourceInfo
 
@@ -136,6 +141,7 @@ export class StaticPodManifests {
    * @throws {UsageError} When the manifest is not one valid Pod, or the node's kubelet is not running.
    */
   write<V extends string = never>(node: string, manifest: string | Manifest | UntypedManifest<V>): void {
+    checkArguments('staticPods.write(node, manifest)', arguments, [stringSchema, manifestSchema])
     this.awaitPrecondition(() => this.getKubelet(node))
     const { pod, gatedFields } = parseStaticPod(manifest, node, this.features)
     this.notify(node, {

@@ -1,7 +1,7 @@
 /** `cluster.etcd`: the maintenance operations of etcdctl and etcdutl. */
 
 import * as v from 'valibot'
-import { closedObject, wholeNumber } from '#base/schema'
+import { closedObject, stringSchema, wholeNumber } from '#base/schema'
 import { FailedCommandError, PreconditionError } from '#cluster-core/precondition'
 import { readContext } from '#cluster-core/queries/actor-context'
 import {
@@ -25,6 +25,7 @@ import type { EtcdAlarm } from '#protocol/etcd-admin'
 import type { HardState, RaftMember } from '#protocol/raft'
 import { type Address, type CallLostEvent, deriveRandom, getAddressHost } from '#runtime/actor/contract'
 import { EMPTY_DISK } from '#runtime/actor/disk'
+import { checkArguments, rejectExtraArguments } from '#runtime/base/options/arguments'
 import { parseOptions } from '#runtime/base/options/parse'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { reportOtherRead } from '#runtime/handles/reads'
@@ -162,6 +163,7 @@ export class EtcdMaintenance {
    * @throws {InvalidOptionsError} When an option is unknown or out of range.
    */
   restore(snapshot: EtcdSnapshot, options: EtcdRestoreOptions = {}): void {
+    rejectExtraArguments('etcd.restore(snapshot, options)', arguments)
     const { cluster } = this
     const { system } = cluster
     const { bumpRevision } = parseOptions(restoreSchema, options, 'etcd.restore')
@@ -187,7 +189,8 @@ export class EtcdMaintenance {
    * @throws {UsageError} When there is no such member, or etcd still refuses after two minutes.
    */
   removeMember(name: string): void {
-    const host = getMemberName(String(name))
+    checkArguments('etcd.removeMember(name)', arguments, [stringSchema])
+    const host = getMemberName(name)
     requireNamed('etcd member', host, this.listMembers())
     this.requireOtherVoter('etcd.removeMember', host)
     runAsCommand(this.cluster.system, `etcdctl member remove ${host}`, () => {

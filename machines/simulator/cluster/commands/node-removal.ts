@@ -15,7 +15,7 @@ import { listNodePools } from '#cluster-core/topology/node-placement'
 import { toForcedDrain } from '#protocol/kubectl'
 import { booleanSchema, closedObject } from '#runtime/base/options/schema'
 import { UsageError } from '#runtime/base/options/usage-error'
-import { type LimitOptions, waitEntries } from '../waits/waiting.ts'
+import { type LimitOptions, resolveLimit, waitEntries } from '../waits/waiting.ts'
 import type { Kubectl } from './kubectl.ts'
 
 type ClusterWithKubectl = ClusterHosts & { readonly kubectl: Kubectl }
@@ -56,6 +56,7 @@ export function resizeNodePool(
   size: number,
   limit: LimitOptions,
 ): readonly string[] {
+  resolveLimit('scaleNodePool', limit)
   requireNamed('node pool', pool, listNodePools(cluster.options))
   if (!Number.isInteger(size) || size < 0 || size > MAX_NODE_POOL_SIZE)
     throw new UsageError(`the size of a node pool must be a whole number from 0 to ${MAX_NODE_POOL_SIZE}, not ${size}`)

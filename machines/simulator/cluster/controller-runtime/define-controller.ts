@@ -1,3 +1,4 @@
+import * as v from 'valibot'
 import type { CustomResourceDefinition } from '#api/crd/crd'
 import { getServedCrdResources } from '#api/crd/served-resources'
 import { guessPlural } from '#api/meta/plural'
@@ -11,6 +12,9 @@ import type { ResourceTypes } from '#cluster-core/queries/resource-types'
 import { toApiObject } from '#manifests/typed-objects'
 import type { CacheDelta, InformerCache, InformerCaches } from '#protocol/cache'
 import { type ApiObject, toNamespacedKey } from '#protocol/objects'
+import { rejectExtraArguments } from '#runtime/base/options/arguments'
+import { parseOptions } from '#runtime/base/options/parse'
+import { callbackSchema, closedObject, listOf, mapOf, stringSchema, wholeNumber } from '#runtime/base/options/schema'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { createObjectMachine } from './machine.ts'
 import { resolveResourceName } from './resource-mapper.ts'
@@ -41,6 +45,7 @@ export function defineController<T extends ApiObject = CustomObject>(
 export function defineController<T extends ApiObject = CustomObject>(
   options: ControllerOptions<T>,
 ): ControllerRegistration {
+  rejectExtraArguments('defineController(options)', arguments)
   validateOptions(options)
   const { owns = [], watches = {}, predicate = () => true, maxConcurrentReconciles: workers = 1 } = options
   const resources = toCustomResources(options.for)
@@ -82,18 +87,22 @@ function cacheByNames<T>(create: (names: readonly string[]) => T): (names: reado
   return (names) => cache.getOrCompute(names.join(), () => create(names))
 }
 
-const OPTION_NAMES = ['name', 'for', 'owns', 'watches', 'predicate', 'maxConcurrentReconciles', 'reconcile']
+const optionsSchema = closedObject({
+  name: v.optional(stringSchema),
+  for: v.optional(v.unknown()),
+  owns: v.optional(listOf(stringSchema)),
+  watches: v.optional(mapOf(callbackSchema)),
+  predicate: v.optional(callbackSchema),
+  maxConcurrentReconciles: v.optional(wholeNumber(1)),
+  reconcile: callbackSchema,
+})
 
 function validateOptions<T extends ApiObject>(options: ControllerOptions<T>): void {
-  const unknown = Object.keys(options).find((name) => !OPTION_NAMES.includes(name))
-  if (unknown !== undefined)
-    throw new UsageError(`defineController: unknown option "${unknown}"; choose from ${OPTION_NAMES.join(', ')}`)
-  if (options.reconcile?.constructor.name !== 'Function')
+  parseOptions(optionsSchema, options, 'defineController')
+  if (options.reconcile.constructor.name !== 'Function')
     throw new UsageError('defineController: reconcile must be a synchronous function. Client calls need no await.')
   if (!/^[a-z][a-z0-9-]*$/.test(options.name ?? 'default'))
     throw new UsageError(`defineController: the name "${options.name}" must be lowercase, such as "website"`)
-  if ((options.maxConcurrentReconciles ?? 1) < 1)
-    throw new UsageError('defineController: maxConcurrentReconciles must be at least 1')
 }
 
 /** `namespaced` is undefined for a CRD that is applied later. */

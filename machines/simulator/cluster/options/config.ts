@@ -1,5 +1,5 @@
 import * as v from 'valibot'
-import { closedObject, stringSchema } from '#base/schema'
+import { closedObject, openObject, stringSchema } from '#base/schema'
 import {
   type ClusterOptions,
   type ResolvedClusterOptions,
@@ -7,6 +7,7 @@ import {
   type SetupOptions,
 } from '#cluster-core/options/options'
 import { CLUSTER_OPTION_CURES, clusterOptionsSchema } from '#cluster-core/options/schema'
+import { checkArguments } from '#runtime/base/options/arguments'
 import { parseOptions } from '#runtime/base/options/parse'
 import { type CheckSettings, checkSettingsSchema, getCheckSettingsSchema } from './check-settings.ts'
 import { type WarningLevels, warningLevelsSchema } from './warnings.ts'
@@ -69,4 +70,8 @@ export function parseConfig(input: unknown): ParsedConfig {
  * @example
  * export default defineConfig({ nodes: 5, capacity: { cpu: '8', memory: '32Gi' } })
  */
-export const defineConfig = (config: OrreryConfig): OrreryConfig => config
+export function defineConfig(config: OrreryConfig): OrreryConfig {
+  // The options are checked when the file is loaded, where the error can name the file.
+  checkArguments('defineConfig(config)', arguments, [openObject()])
+  return config
+}

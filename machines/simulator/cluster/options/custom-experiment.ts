@@ -3,6 +3,7 @@
 import * as v from 'valibot'
 import { closedObject, functionSchema, listOf, oneOf, stringOf } from '#base/schema'
 import type { ApiObject } from '#protocol/objects'
+import { rejectExtraArguments } from '#runtime/base/options/arguments'
 import { parseOptions } from '#runtime/base/options/parse'
 import type { Cluster } from '../cluster.ts'
 
@@ -118,5 +119,7 @@ export const customExperimentSchema = closedObject({
  *   },
  * })
  */
-export const defineExperiment = (experiment: CustomExperiment): CustomExperiment =>
-  parseOptions(customExperimentSchema, experiment, 'defineExperiment')
+export function defineExperiment(experiment: CustomExperiment): CustomExperiment {
+  rejectExtraArguments('defineExperiment(experiment)', arguments)
+  return parseOptions(customExperimentSchema, experiment, 'defineExperiment')
+}

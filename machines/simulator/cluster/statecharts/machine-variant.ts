@@ -1,7 +1,7 @@
 /** Checks a copy of a built-in machine that `machine.provide` has made. */
 import type { AnyStateMachine } from 'xstate'
 import { builtInMachines } from '#machines/catalogue'
-import { findNearestName } from '#runtime/base/nearest'
+import { findSimilarName } from '#runtime/base/nearest'
 import { UsageError } from '#runtime/base/options/usage-error'
 
 /**
@@ -16,8 +16,9 @@ export function assertKnownImplementations(variant: AnyStateMachine): void {
     const names = Object.keys(original.implementations[`${kind}s`])
     const unknown = Object.keys(variant.implementations[`${kind}s`]).find((name) => !names.includes(name))
     if (unknown === undefined) continue
-    const nearest = names.find((name) => name.includes(unknown)) ?? findNearestName(unknown, names)
-    const advice = nearest === undefined ? `it has no named ${kind}s` : `did you mean "${nearest}"?`
+    const nearest = names.find((name) => name.includes(unknown)) ?? findSimilarName(unknown, names)
+    const choices = names.length === 0 ? `it has no named ${kind}s` : `choose from ${names.join(', ')}`
+    const advice = nearest === undefined ? choices : `did you mean "${nearest}"?`
     throw new UsageError(`provide: the machine ${variant.id} has no ${kind} "${unknown}"; ${advice}`)
   }
 }

@@ -157,17 +157,25 @@ export function waitForReady(cluster: WaitTarget, options: WaitOptions | undefin
   const {
     workloads,
     problems,
+    relapsed = [],
     isStale = false,
   } = awaitReadiness(cluster, { within: options?.within ?? defaults.within, stableFor: stableForMs })
   rejectUnmodelled(cluster)
   const unready = workloads.find(({ ready }) => !ready)?.object
   if (problems.length > 0)
     throw new WaitTimeoutError(`workloads not ready within ${within}`, cluster, {
-      details: problems,
+      details: [...problems, ...(stableForMs === 0 ? [] : describeRelapse(relapsed))],
       object: unready,
       isInconclusive: isStale,
     })
   rejectUnrunWorkloads(cluster)
   if (workloads.length === 0 && cluster.get('cronjobs').length === 0)
     throw new PreconditionError('waitForReady: the cluster has no workloads. Apply manifests first.')
+}
+
+function describeRelapse(names: readonly string[]): string[] {
+  if (names.length === 0) return []
+  return [
+    `${names.join(', ')} became ready, but did not stay ready for the stability window. To wait only until it is first ready, write waitForReady({ stableFor: 0 }).`,
+  ]
 }

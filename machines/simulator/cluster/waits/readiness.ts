@@ -45,6 +45,8 @@ export interface ClusterReadiness {
   readonly workloads: readonly WorkloadStatus[]
   /** One line per blocker; empty when everything that was waited for is ready. */
   readonly problems: readonly string[]
+  /** The unready workloads that were ready for a while, by the names that `problems` has for them. */
+  readonly relapsed?: readonly string[]
   /** Set if the status was stale at the end, so that readiness is unknown. */
   readonly isStale?: boolean
   /** Why a workload was not exercised, by `Kind/namespace/name`. */
@@ -66,6 +68,8 @@ interface Observation {
   readonly sinceMs: number
   readonly stableAtMs: number
   readonly lastUnready: Workload | undefined
+  /** Whether a stability window has begun and was cut short. */
+  readonly hasRelapsed: boolean
 }
 
 const POLL_MS = 1_000
@@ -156,6 +160,7 @@ export function awaitReadiness(cluster: ObservedCluster, query: ReadinessQuery =
   return {
     workloads: observations.map(({ workload }) => toStatus(workload, reasons.get(workload))),
     problems,
+    relapsed: unstable.filter(({ hasRelapsed }) => hasRelapsed).map(({ workload }) => formatName(workload.object)),
     isStale: staleness !== undefined,
     unchecked: findUncheckedWorkloads(cluster, listWorkloads(cluster)),
   }
@@ -241,10 +246,20 @@ export function listWorkloads(
 }
 
 function observe(workload: Workload, previous: Observation | undefined, nowMs: number, windowMs?: number): Observation {
+  // A Job has no problem while it runs, but it was not complete either.
+  const wasReady = previous !== undefined && previous.signature !== 'unready' && workload.object.kind !== 'Job'
+  const hasRelapsed = wasReady || previous?.hasRelapsed === true
   if (workload.problem !== undefined) {
     // A pod that exits successfully is briefly unready before its phase becomes Succeeded.
     if (previous !== undefined && isCompleting(workload.object)) return previous
-    return { workload, signature: 'unready', sinceMs: Infinity, stableAtMs: Infinity, lastUnready: workload }
+    return {
+      workload,
+      signature: 'unready',
+      sinceMs: Infinity,
+      stableAtMs: Infinity,
+      lastUnready: workload,
+      hasRelapsed,
+    }
   }
   const running = listLastingPods(workload)
   const signature = running.map(computeSignature).join()
@@ -255,7 +270,14 @@ function observe(workload: Workload, previous: Observation | undefined, nowMs: n
   )
     return { ...previous, workload }
   const neededMs = windowMs ?? running.reduce((longest, pod) => Math.max(longest, computeWindowMs(pod)), 0)
-  return { workload, signature, sinceMs: nowMs, stableAtMs: nowMs + neededMs, lastUnready: previous?.lastUnready }
+  return {
+    workload,
+    signature,
+    sinceMs: nowMs,
+    stableAtMs: nowMs + neededMs,
+    lastUnready: previous?.lastUnready,
+    hasRelapsed,
+  }
 }
 
 /** Lists the pods that must keep running. A Job may try again. */

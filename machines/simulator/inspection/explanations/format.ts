@@ -1,7 +1,11 @@
 /** Explanations as text. */
 
+import * as v from 'valibot'
 import { addLabel } from '#cluster-core/queries/read-log'
+import { rejectArgumentsBeyondIndex } from '#runtime/base/options/arguments'
 import { formatVirtualTime } from '#runtime/base/options/duration'
+import { parseOptions } from '#runtime/base/options/parse'
+import { listOf, openObject } from '#runtime/base/options/schema'
 import type { Explanation } from '../changes/types.ts'
 import type { FaultPeriod } from '../trace/trace.ts'
 
@@ -16,6 +20,8 @@ const MIN_TIME_WIDTH = '59m59.999s'.length
  * console.log(formatExplanation(cluster.why('deployment/web')))
  */
 export function formatExplanation(explanation: Explanation): string {
+  rejectArgumentsBeyondIndex('formatExplanation(explanation)', arguments)
+  parseOptions(openObject({ faults: listOf(v.unknown()) }), explanation, 'formatExplanation: the result of cluster.why')
   return [formatCauses(explanation), ...formatFaults(explanation.faults)].join('\n')
 }
 

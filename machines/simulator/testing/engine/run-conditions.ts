@@ -181,7 +181,7 @@ export class RunConditions {
     // The monitor warns if the condition turns false after it has passed.
     const regression = new RegressionMonitor(this.run, eventually, predicate)
     const update = this.run.guard(() => regression.update(!pending.has(eventually), this.run.isLookingAhead))
-    this.regressionMonitors.set(regression, cluster.addObserver(update))
+    this.regressionMonitors.set(regression, cluster.clock.addObserver(update))
   }
 
   /**

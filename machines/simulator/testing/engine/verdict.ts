@@ -1,5 +1,6 @@
 /** The JSON-serializable results of runs, and `judge`, which combines them into the verdict of a test. */
 
+import * as v from 'valibot'
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import { getWarningLevel, parseWarningId, type WarningId, type WarningLevels } from '#cluster/options/warnings'
 import { mergeSimulatorAssumptions } from '#cluster-core/queries/assumptions'
@@ -9,7 +10,10 @@ import type { Explanation } from '#inspection/changes/types'
 import { formatCauses, formatFaults } from '#inspection/explanations/format'
 import type { ConflictingOperation, FaultPeriod } from '#inspection/trace/trace'
 import { groupBy } from '#runtime/base/collections'
+import { rejectArgumentsBeyondIndex } from '#runtime/base/options/arguments'
 import { formatVirtualTime } from '#runtime/base/options/duration'
+import { parseOptions } from '#runtime/base/options/parse'
+import { listOf, openObject } from '#runtime/base/options/schema'
 import {
   type Coverage as BaseCoverage,
   type DiagnosticFields,
@@ -538,10 +542,14 @@ export const formatMessage = ({ message, id }: Pick<Diagnostic, 'message' | 'id'
   id === undefined ? message : `${message} [${id}]`
 
 /** Describes why a verdict is not a pass, for an assertion's message. Warnings are included. */
-export const formatDiagnostics = ({ failures, inconclusive, warnings }: Verdict): string =>
-  Object.entries({ FAIL: failures, INCONCLUSIVE: inconclusive, WARN: warnings })
+export function formatDiagnostics(verdict: Verdict): string {
+  rejectArgumentsBeyondIndex('formatDiagnostics(verdict)', arguments)
+  parseOptions(openObject({ failures: listOf(v.unknown()) }), verdict, 'formatDiagnostics: verdict')
+  const { failures, inconclusive, warnings } = verdict
+  return Object.entries({ FAIL: failures, INCONCLUSIVE: inconclusive, WARN: warnings })
     .flatMap(([label, list]) => list.map((diagnostic) => formatDiagnostic(label, diagnostic)))
     .join('\n')
+}
 
 function formatDiagnostic(label: string, diagnostic: Diagnostic & { readonly faults?: readonly Fault[] }): string {
   const { details, explanation, programActivity = [], recentFaults = [], faults = [] } = diagnostic

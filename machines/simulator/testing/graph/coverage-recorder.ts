@@ -1,7 +1,9 @@
 /** The coverage of a machine by the clusters of a user's tests. */
+
 import type { AnyStateMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { listEnteredStates, readConfiguration } from '#runtime/actor-system/entry-counts'
+import { rejectExtraArguments } from '#runtime/base/options/arguments'
 import { UsageError } from '#runtime/base/options/usage-error'
 import type { StatechartOverlay } from '#runtime/diagrams/statechart/render-svg'
 import { isMachine } from '#runtime/engines/xstate/actor-kind'
@@ -38,6 +40,7 @@ export interface CoverageRecorder {
  * console.log(recorder.coverage.states) // { reached, total, unreached }
  */
 export function createCoverageRecorder(machine: AnyStateMachine): CoverageRecorder {
+  rejectExtraArguments('createCoverageRecorder(machine)', arguments)
   if (!isMachine(machine))
     throw new UsageError("createCoverageRecorder takes a machine, such as kubeletMachine from 'kube-orrery/machines'")
   const reached = new Set<object>()
@@ -52,6 +55,7 @@ export function createCoverageRecorder(machine: AnyStateMachine): CoverageRecord
 
   return {
     observe(source) {
+      rejectExtraArguments('observe(source)', arguments)
       if (source?.system === undefined)
         throw new UsageError('observe takes a cluster or a simulation; a scenario gets one as ({ cluster })')
       const { internals, observers } = source.system

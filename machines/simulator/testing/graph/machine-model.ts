@@ -1,5 +1,6 @@
 /** `createMachineModel`: makes any machine traversable by `@xstate/graph`. */
 
+import * as v from 'valibot'
 import {
   type AnyMachineSnapshot,
   type AnyStateMachine,
@@ -14,6 +15,8 @@ import { machineCatalog } from '#machines/catalogue'
 import type { EventDeliveryMetadata } from '#runtime/actor/contract'
 import { ACTOR_START_EVENT } from '#runtime/actor-system/trace'
 import { getErrorMessage } from '#runtime/base/error-message'
+import { checkArguments, rejectExtraArguments } from '#runtime/base/options/arguments'
+import { expecting, listOf, openObject, optionsObjectSchema, stringSchema } from '#runtime/base/options/schema'
 import { ActorUsageError, UsageError } from '#runtime/base/options/usage-error'
 import { SortedMap } from '#runtime/base/sorted-map'
 import { isMachine } from '#runtime/engines/xstate/actor-kind'
@@ -128,6 +131,7 @@ export function createMachineModel<M extends AnyStateMachine>(
   machine: M,
   options: MachineModelOptions<M> = {},
 ): MachineModel<M> {
+  checkArguments('createMachineModel(machine, options)', arguments, [v.unknown(), optionsObjectSchema])
   const settings = resolveSettings(machine, options)
   assertKnownImplementations(machine)
   const search = buildModelGraph(settings, options)
@@ -152,8 +156,12 @@ export function createMachineModel<M extends AnyStateMachine>(
     assumptions,
     warnings: [...settings.log.impureGuards],
     errors: [...settings.errors].map(([event, message]) => ({ event, message })),
-    getPathTo: (state) => toPath(findNodeIn(machine, steps, state)),
+    getPathTo(state) {
+      checkArguments('getPathTo(state)', arguments, [stringSchema])
+      return toPath(findNodeIn(machine, steps, state))
+    },
     getPathsFromEvents(events) {
+      rejectExtraArguments('getPathsFromEvents(events)', arguments)
       if (!isEventList(events))
         throw new UsageError(
           'getPathsFromEvents: expected a list of events, such as [{ "type": "api.response", "code": 404 }]',
@@ -162,14 +170,24 @@ export function createMachineModel<M extends AnyStateMachine>(
       const path = { state: toStep(end).state, steps: listSteps(end), weight: events.length }
       return [path] as ReturnType<MachineModel<M>['getPathsFromEvents']>
     },
-    replay: (path, variant = machine) => replay(variant, path).at(-1)?.snapshot as SnapshotFrom<M>,
-    getCoverage: (paths) =>
-      measureCoverage(
+    replay(path, variant = machine) {
+      checkArguments('replay(path, machine)', arguments, [
+        pathSchema,
+        v.optional(v.custom(isMachine, expecting('a machine'))),
+      ])
+      return replay(variant, path).at(-1)?.snapshot as SnapshotFrom<M>
+    },
+    getCoverage(paths) {
+      checkArguments('getCoverage(paths)', arguments, [listOf(pathSchema)])
+      return measureCoverage(
         machine,
         paths.flatMap((path) => replay(machine, path)),
-      ),
+      )
+    },
   }
 }
+
+const pathSchema = openObject({ steps: listOf(v.unknown()) })
 
 const MODEL_OPTION_NAMES = ['input', 'events', 'runs', 'maxDepth', 'maxStates', ...GRAPH_OPTIONS]
 

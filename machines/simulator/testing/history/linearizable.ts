@@ -6,6 +6,7 @@ import { PASSES_ADVICE } from '#cluster-core/condition'
 import { readContext } from '#cluster-core/queries/actor-context'
 import type { HistoryEntry } from '#node/workload/network/history'
 import { getRequestedHost } from '#node/workload/network/request-names'
+import { rejectExtraArguments } from '#runtime/base/options/arguments'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { isPlainData } from '#runtime/base/plain-data'
 import { isMachine } from '#runtime/engines/xstate/actor-kind'
@@ -51,7 +52,8 @@ export type ResponseChecks<Machine extends AnyStateMachine, Event extends EventO
 /** Creates the `linearizable` function of a run. */
 export function createLinearizable(run: TestRun) {
   let calls = 0
-  return (requests: unknown, machine: unknown, functions: unknown): void => {
+  return function linearizable(requests: unknown, machine: unknown, functions: unknown): void {
+    rejectExtraArguments('linearizable(requests, machine, checks)', arguments)
     const { cluster, diagnostics } = run
     if (!(requests instanceof Traffic && isMachine(machine) && isPlainData(functions)))
       throw new UsageError(

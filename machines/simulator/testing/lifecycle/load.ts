@@ -1,11 +1,12 @@
 /** Builds the lifecycle of a kind from a history: a recorded run, or versions from another source such as a watch log. */
-import { findNearestName } from '#base/collections/nearest'
+
 import type { RunFilter } from '#inspection/changes/run-filter'
 import { type ObjectVersion, StateTracker } from '#inspection/lifecycle/history'
 import { ABSENT, NO_STATUS, type StateFunction } from '#inspection/lifecycle/states'
 import { listTracedVersions } from '#inspection/lifecycle/trace'
 import { findResourceNames } from '#inspection/trace/objects'
 import type { ClusterTrace } from '#inspection/trace/trace'
+import { findSimilarName } from '#runtime/base/nearest'
 import { DiagramOptionsError } from '#runtime/diagrams/errors'
 import { ObservedLifecycle } from './observe.ts'
 
@@ -63,6 +64,7 @@ function resolveResource(trace: ClusterTrace, alias: string): string {
   const name = names.find((each) => !trace.resources.get(each)?.custom) ?? names[0]
   if (name !== undefined) return name
   const plurals = [...trace.resources.values()].map(({ plural }) => plural)
-  const advice = plurals.length > 0 ? `; did you mean ${findNearestName(alias, plurals)}?` : ''
+  const similar = findSimilarName(alias, plurals)
+  const advice = similar === undefined ? '' : `; did you mean ${similar}?`
   throw new DiagramOptionsError(`the run has no objects of the kind "${alias}"${advice}`)
 }

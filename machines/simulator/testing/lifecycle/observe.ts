@@ -1,8 +1,10 @@
 /** Derives a statechart from the changes of state that objects went through. */
+
 import * as v from 'valibot'
 import { type AnyStateMachine, createMachine } from 'xstate'
 import { closedObject, functionSchema } from '#base/schema'
 import type { Cluster } from '#cluster/cluster'
+import { clusterSchema } from '#cluster/create'
 import type { ObjectReference } from '#cluster-core/names/object-name'
 import { parseObjectQuery } from '#cluster-core/names/query-arguments'
 import {
@@ -17,7 +19,7 @@ import { type StateChange, StateTracker } from '#inspection/lifecycle/history'
 import { ABSENT, DELETED, type StateFunction } from '#inspection/lifecycle/states'
 import { omitSecretValues } from '#inspection/redaction/redact'
 import type { ApiObject } from '#protocol/objects'
-import { rejectExtraArguments } from '#runtime/base/options/arguments'
+import { checkArguments } from '#runtime/base/options/arguments'
 import { formatRoundedDuration } from '#runtime/base/options/duration'
 import { parseOptions } from '#runtime/base/options/parse'
 import { watchVersions } from './watch-cluster.ts'
@@ -194,7 +196,7 @@ export function observeLifecycle<T extends ApiObject = ApiObject>(
   options?: LifecycleOptions<T>,
 ): Lifecycle
 export function observeLifecycle(cluster: Cluster, resource: unknown, options?: unknown): Lifecycle {
-  rejectExtraArguments('observeLifecycle(cluster, resource, options)', arguments)
+  checkArguments('observeLifecycle(cluster, resource, options)', arguments, [clusterSchema])
   const { state, query } = parseLifecycleQuery('observeLifecycle', cluster, resource, options)
   const watch = watchVersions(cluster, query)
   const tracker = new StateTracker(state)
@@ -204,6 +206,6 @@ export function observeLifecycle(cluster: Cluster, resource: unknown, options?: 
     for (const change of versions.flatMap((version) => tracker.add(version))) lifecycle.add(change)
   }
   update()
-  cluster.addObserver(update)
+  cluster.clock.addObserver(update)
   return lifecycle
 }

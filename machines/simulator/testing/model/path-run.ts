@@ -4,6 +4,7 @@ import type { AnyMachineSnapshot } from 'xstate'
 import { Cluster } from '#cluster/cluster'
 import type { WaitOptions } from '#cluster/waits/waiting'
 import type { Fault } from '#faults/kinds'
+import { findMember } from '#runtime/base/options/members'
 import { withCheckedMatches } from '#runtime/handles/checked-matches'
 import { Simulation } from '#runtime/simulation/simulation'
 import type { RunNames } from '../engine/coverage/names.ts'
@@ -67,12 +68,12 @@ export interface StateCondition {
 }
 
 export function findCluster(system: unknown): Cluster | undefined {
-  const { cluster } = (system ?? {}) as { readonly cluster?: unknown }
+  const cluster = findMember(system, 'cluster')
   return [system, cluster].find((each) => each instanceof Cluster)
 }
 
 export function findSimulation(system: unknown): Simulation | undefined {
-  const { simulation } = (system ?? {}) as { readonly simulation?: unknown }
+  const simulation = findMember(system, 'simulation')
   return [system, simulation].find((each) => each instanceof Simulation)
 }
 

@@ -3,7 +3,9 @@
 import type { AnyStateMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { getErrorMessage } from '#runtime/base/error-message'
+import { checkArguments } from '#runtime/base/options/arguments'
 import { type Duration, toMilliseconds } from '#runtime/base/options/duration'
+import { openObject } from '#runtime/base/options/schema'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { formatDiagnostics, getDiagnosticKey, type Verdict } from '../engine/verdict.ts'
 import { formatModelCoverage } from '../graph/coverage.ts'
@@ -57,6 +59,7 @@ export type ModelReporter = (judge: () => Promise<JudgedCase>, context: CaseCont
  * testModel({ test, machine, cluster: { manifests: 'k8s/' }, events, states })
  */
 export function testModel<M extends AnyStateMachine, S = Cluster>(options: TestModelOptions<M, S>): void {
+  checkArguments('testModel(options)', arguments, [openObject()])
   registerModelCases(options, async (judge) => {
     const judged = await judge()
     if ('repeated' in judged) {

@@ -3,9 +3,10 @@
  * (`runScenario`, `orrery run`) or with many seeds and faults (`checkScenario`, `exploreFaults`, `orrery test`).
  */
 
+import * as v from 'valibot'
 import type { Cluster } from '#cluster/cluster'
 import type { KubectlResult } from '#cluster/commands/kubectl-result'
-import { bootCluster } from '#cluster/create'
+import { bootCluster, clusterSchema } from '#cluster/create'
 import { setUpCluster } from '#cluster/install/set-up'
 import { mergeWarningLevels } from '#cluster/options/warnings'
 import { listTrafficWithOperations } from '#cluster/traffic/traffic'
@@ -15,12 +16,22 @@ import { type ClusterOptions, omitSetupOptions } from '#cluster-core/options/opt
 import { type Fault, getTrigger } from '#faults/kinds'
 import type { FaultProfile } from '#faults/random'
 import { isAssertionError } from '#runtime/base/assertion'
+import { checkArguments } from '#runtime/base/options/arguments'
+import {
+  booleanSchema,
+  callbackSchema,
+  closedObject,
+  expecting,
+  openObject,
+  optionsObjectSchema,
+  stringSchema,
+} from '#runtime/base/options/schema'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { explainVerdict } from '../engine/diagnostics/explain.ts'
 import type { AlwaysHandle } from '../engine/evaluation/condition.ts'
 import type { FaultGenerator } from '../engine/faults/generated-faults.ts'
 import { type FinishedRun, runTest, type TestRun } from '../engine/run.ts'
-import type { RunOptions } from '../engine/run-options.ts'
+import { type RunOptions, runOptionsSchema } from '../engine/run-options.ts'
 import { judge, type Verdict } from '../engine/verdict.ts'
 import { warnOfEarlyAssertion } from '../engine/warnings/early-assertion.ts'
 import { lookForLateCrash } from '../engine/warnings/late-crashes.ts'
@@ -59,12 +70,39 @@ export interface Scenario {
  *   eventually('web is available', (c) => c.deployment('web').available)
  * })
  */
-export const scenario = (
+export function scenario(
   name: string,
   options: ClusterOptions,
   body: ScenarioBody,
   defaults: Pick<Scenario, 'faultProfile' | 'lookAhead' | 'warnings'> = {},
-): Scenario => ({ ...defaults, name, options, body })
+): Scenario {
+  if (typeof body !== 'function')
+    throw new UsageError("scenario takes a name, cluster options and a function: scenario('…', {}, ({ run }) => …)")
+  checkArguments('scenario(name, options, body, defaults)', arguments, [
+    stringSchema,
+    openObject(),
+    callbackSchema,
+    defaultsSchema,
+  ])
+  return { ...defaults, name, options, body }
+}
+
+/** The values are checked when the scenario runs. */
+const defaultsSchema = v.optional(
+  closedObject(
+    { faultProfile: optionsObjectSchema, lookAhead: v.optional(v.unknown()), warnings: v.optional(v.unknown()) },
+    {
+      faults: "write faultProfile: { kinds: ['crash'] }, or give faults to scenarioTest or checkScenario",
+      seeds: 'give seeds to scenarioTest or checkScenario',
+    },
+  ),
+)
+
+/** For the public functions that take a scenario. */
+export const scenarioSchema = v.custom(
+  (value) => typeof Object(value).body === 'function',
+  expecting("the result of scenario('…', {}, body)"),
+)
 
 export interface RunScenarioOptions extends RunOptions {
   /** Overrides the seed in the scenario's cluster options. */
@@ -97,6 +135,23 @@ export interface RunScenarioOptions extends RunOptions {
   readonly after?: ((run: TestRun) => void) | undefined
 }
 
+const runScenarioSchema = v.optional(
+  closedObject(
+    {
+      ...runOptionsSchema.entries,
+      invariants: v.optional(booleanSchema),
+      seed: v.optional(v.unknown()),
+      cluster: v.optional(clusterSchema),
+      faults: v.optional(v.union([v.array(v.unknown()), callbackSchema], expecting('a list of faults, or a function'))),
+      before: v.optional(callbackSchema),
+      beforeScript: v.optional(callbackSchema),
+      checksInForks: v.optional(booleanSchema),
+      after: v.optional(callbackSchema),
+    } satisfies Record<keyof RunScenarioOptions, v.GenericSchema>,
+    { seeds: 'runScenario runs once. Write checkScenario(scenario, { seeds })' },
+  ),
+)
+
 /** The verdict on one run of a scenario. */
 export interface ScenarioResult extends Verdict, FinishedRun {}
 
@@ -111,6 +166,7 @@ export interface ScenarioResult extends Verdict, FinishedRun {}
  * assert(verdict.ok, formatDiagnostics(verdict))
  */
 export function runScenario(scenario: Scenario, options: RunScenarioOptions = {}): ScenarioResult {
+  checkArguments('runScenario(scenario, options)', arguments, [scenarioSchema, runScenarioSchema])
   const result = executeScenario(scenario, options)
   return explainVerdict(result.cluster, result)
 }

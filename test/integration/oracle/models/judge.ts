@@ -109,7 +109,7 @@ class PathJudge {
     this.model = model
     this.cluster = cluster
     // A command advances the system by itself, and does so step by step only while the cluster has an observer.
-    cluster.addObserver(() => undefined)
+    cluster.clock.addObserver(() => undefined)
     const step = cluster.system.step.bind(cluster.system)
     cluster.system.step = () => {
       const hasStepped = step()

@@ -109,7 +109,7 @@ export class NameTracker implements QueryListener<Cluster> {
       if (store !== undefined && hasLostHistory) this.earlierStores.push(store)
       store = current
     }
-    const stopObserving = cluster.addObserver(keepHistory)
+    const stopObserving = cluster.clock.addObserver(keepHistory)
     cluster.queries.listener = this
     this.clusters.push(cluster)
     this.newClusters.emit(cluster)
@@ -351,7 +351,7 @@ export class NameTracker implements QueryListener<Cluster> {
     const uses = isEveryProfileUsed ? containers : [...containers, ...TEMPLATE_RESOURCES.flatMap(listUses)]
     const needsHooks = profiles.some((profile) => !findImageUse(profile, uses))
     const secrets = needsHooks ? (this.listVersions(this.resolveResource('secrets')) as Secret[]) : []
-    const hookUses = listHookImageUses(secrets, this.cluster.profile)
+    const hookUses = listHookImageUses(secrets, this.cluster.reader.profile)
     return profiles.map((profile) => {
       const pattern = [profile.image, profile.command].filter(Boolean).join(' ')
       const match = findImageUse(profile, uses)

@@ -1,5 +1,6 @@
 import type { Cluster } from '#cluster/cluster'
 import { assertSynchronousResult, markBlockFailure } from '#cluster-core/condition'
+import { rejectExtraArguments } from '#runtime/base/options/arguments'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { isRetryable } from '../errors.ts'
 import { withoutSoftAssertions } from './vitest-expect.ts'
@@ -20,6 +21,7 @@ import { withoutSoftAssertions } from './vitest-expect.ts'
 export function passes<Args extends unknown[] = [cluster: Cluster]>(
   block: (...args: Args) => unknown,
 ): (...args: Args) => boolean {
+  rejectExtraArguments('passes(block)', arguments)
   if (typeof block !== 'function')
     throw new UsageError("passes takes a function: passes((c) => { expect(c.pod('web').ready).toBe(true) })")
   const condition = (...args: Args): boolean => {

@@ -1,5 +1,10 @@
 /** Counts assertions, so that a test whose assertions all pass can be told from a test that checks nothing. */
+
 import { createCustomEqual } from 'fast-equals'
+import * as v from 'valibot'
+import { checkArguments } from '#runtime/base/options/arguments'
+import { refuseUnknownMembers } from '#runtime/base/options/members'
+import { expecting, stringSchema } from '#runtime/base/options/schema'
 import { countExpectCalls } from '../evaluation/vitest-expect.ts'
 
 /**
@@ -35,25 +40,51 @@ export class AssertionCounter {
   }
 }
 
+const messageSchema = v.optional(stringSchema)
+const patternSchema = v.instance(RegExp, expecting('a regular expression'))
+
+const CURES = {
+  strictEqual: 'Write assert.equal, which is strict.',
+  notStrictEqual: 'Write assert.notEqual, which is strict.',
+  deepStrictEqual: 'Write assert.deepEqual, which is strict.',
+}
+
 /** Creates the `assert` of a scenario, which calls `onCall` for each assertion, whether or not it holds. */
 function createAssert(onCall: () => void): Assert {
-  const compare = <Expected>(relation: string, holds: (actual: unknown, expected: Expected) => boolean) =>
+  const compare = <Expected>(
+    name: string,
+    relation: string,
+    holds: (actual: unknown, expected: Expected) => boolean,
+    expectedSchema: v.GenericSchema = v.unknown(),
+  ) =>
     function assertion(actual: unknown, expected: Expected, message?: string): void {
+      checkArguments(`assert.${name}(actual, expected, message)`, arguments, [
+        v.unknown(),
+        expectedSchema,
+        messageSchema,
+      ])
       onCall()
       if (!holds(actual, expected))
         fail(message ?? `expected ${formatValue(actual)} to ${relation} ${formatValue(expected)}`, assertion)
     }
   function ok(value: unknown, message?: string): void {
+    checkArguments('assert(value, message)', arguments, [v.unknown(), messageSchema])
     onCall()
     if (!value) fail(message ?? `expected ${formatValue(value)} to be truthy`, ok)
   }
-  return Object.assign(ok, {
+  const assert = Object.assign(ok, {
     ok,
-    equal: compare('be', Object.is),
-    notEqual: compare('differ from', (actual, expected) => !Object.is(actual, expected)),
-    deepEqual: compare('equal', isDeepEqual),
-    match: compare<RegExp>('match', (actual, pattern) => typeof actual === 'string' && actual.search(pattern) >= 0),
+    equal: compare('equal', 'be', Object.is),
+    notEqual: compare('notEqual', 'differ from', (actual, expected) => !Object.is(actual, expected)),
+    deepEqual: compare('deepEqual', 'equal', isDeepEqual),
+    match: compare<RegExp>(
+      'match',
+      'match',
+      (actual, pattern) => typeof actual === 'string' && actual.search(pattern) >= 0,
+      patternSchema,
+    ),
   })
+  return refuseUnknownMembers(assert, 'assert', { cures: CURES })
 }
 
 /** Throws an AssertionError whose stack starts in the user's code, because the top frame identifies the failure. */

@@ -85,7 +85,7 @@ function* runSequentialWrite(
 
 /** Runs `rest` instead of the rest of the script, as soon as `isDue` returns true. */
 function replaceScript(run: TestRun, isDue: () => boolean, rest: () => void): void {
-  const stop = run.cluster.addObserver(() => {
+  const stop = run.cluster.clock.addObserver(() => {
     if (run.hasEnded || !isDue()) return
     stop()
     // The rest of the script is skipped, so the faults that it would have ended must be ended here.

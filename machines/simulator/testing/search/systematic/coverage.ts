@@ -1,6 +1,10 @@
 /** What a systematic search has covered, and what it could not test. */
-import { findNearestName } from '#base/collections/nearest'
+
 import type { Fault } from '#faults/kinds'
+import { findSimilarName } from '#runtime/base/nearest'
+import { rejectArgumentsBeyondIndex } from '#runtime/base/options/arguments'
+import { parseOptions } from '#runtime/base/options/parse'
+import { openObject } from '#runtime/base/options/schema'
 import {
   type Coverage,
   createDiagnostic,
@@ -297,8 +301,8 @@ function createIdleControllerDiagnostic(
   writers: readonly string[],
   { controllers }: SearchRequest,
 ): Diagnostic {
-  const mayBeMisspelled = controllers !== undefined && writers.length > 0
-  const suggestion = mayBeMisspelled ? `Did you mean ${findNearestName(name, writers)}? ` : ''
+  const similar = controllers && findSimilarName(name, writers)
+  const suggestion = similar === undefined ? '' : `Did you mean ${similar}? `
   const hint =
     writers.length === 0
       ? 'No other controller writes either.'
@@ -317,6 +321,8 @@ const formatAcceptedFindings = ({ accepted = [] }: Partial<FaultCoverage>): stri
 
 /** Describes what a search did and did not cover, in several lines. */
 export function formatFaultCoverage(coverage: FaultCoverage): string {
+  rejectArgumentsBeyondIndex('formatFaultCoverage(coverage)', arguments)
+  parseOptions(openObject({ writes: openObject() }), coverage, 'formatFaultCoverage: coverage')
   const { seeds, writes, singles, singlesByKind, pairs, comparedKinds, varying = [], skipped } = coverage
   const formatCount = ({ run, total }: FaultCount): string => `${run} of ${total}`
   const writers = Object.entries(writes).map(([controller, count]) => `${controller} ${count}`)

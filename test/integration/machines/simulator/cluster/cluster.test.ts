@@ -101,7 +101,7 @@ describe('virtual time', () => {
   test('an observer is called repeatedly until it is removed', () => {
     const cluster = forkCluster()
     const observedTimes: number[] = []
-    const removeObserver = cluster.addObserver(() => observedTimes.push(cluster.now))
+    const removeObserver = cluster.clock.addObserver(() => observedTimes.push(cluster.now))
     cluster.run('5s')
     expect(observedTimes.every((at, i) => i === 0 || at >= (observedTimes[i - 1] as number))).toBe(true)
     expect(observedTimes.length).toBeGreaterThan(10)

@@ -20,7 +20,7 @@ const summarize = (cluster: Cluster) =>
 describe('timing', () => {
   test.each<[string, (cluster: Cluster) => void]>([
     ['run', (cluster) => cluster.run('3s')],
-    ['run with an observer', (cluster) => (cluster.addObserver(() => undefined), cluster.run('3s'))],
+    ['run with an observer', (cluster) => (cluster.clock.addObserver(() => undefined), cluster.run('3s'))],
     ['system.run', ({ system }) => system.run(system.now + 3_000)],
     ['runUntil', (cluster) => cluster.runUntil(() => getHost(cluster)?.boots === 2)],
   ])('a fault starts and ends exactly on time during %s, even while nothing else runs', (_, advance) => {

@@ -13,7 +13,7 @@ test.each([1, 3] as const)(
     cluster.run('1m')
     const assess = vi.fn(listJobs)
     const read = memoizeReadiness(assess)
-    cluster.addObserver(() => {
+    cluster.clock.addObserver(() => {
       for (const namespace of ['default', 'other'])
         expect(read(cluster, namespace)).toEqual(listJobs(cluster, namespace))
     })

@@ -10,7 +10,7 @@ test.each([1, 3] as const)(
   'lists stay current in a fork, after a compaction and after %i etcd members lose their data',
   (controlPlanes) => {
     const cluster = createCluster({ nodes: 0, fakeNodes: 1, controlPlanes })
-    cluster.addObserver(() => {
+    cluster.clock.addObserver(() => {
       expect(cluster.get('leases')).toEqual(new ObjectReader(cluster.system, cluster.options).list('leases'))
     })
     cluster.kubectl('create secret generic shared')

@@ -163,7 +163,7 @@ describe('the same run', () => {
   }
 
   test.for<readonly [string, (cluster: Cluster) => unknown]>([
-    ['an observer that reads the time and the Leases', (c) => c.addObserver(() => void [c.now, c.get('leases')])],
+    ['an observer that reads the time and the Leases', (c) => c.clock.addObserver(() => void [c.now, c.get('leases')])],
     ['watch$', (c) => c.watch$('nodes').subscribe(() => undefined)],
     ['trace$', (c) => c.trace$.subscribe(() => undefined)],
     ['a trace recorder', (c) => new TraceRecorder(c)],
@@ -197,7 +197,7 @@ describe('the same run', () => {
   test.for([true, false])('an RxJS timer gives a command in idle time, which replays (observed: %s)', (isObserved) => {
     const cluster = startIdleCluster()
     const startMs = cluster.now
-    if (isObserved) cluster.addObserver(() => undefined)
+    if (isObserved) cluster.clock.addObserver(() => undefined)
     timer(600_000, cluster.rxjsScheduler).subscribe(() => cluster.apply(makeSleepingPod({})))
     cluster.run('20m')
     const command = cluster.recording.operations.find(({ at, operation }) => at > startMs && operation.op !== 'skip')

@@ -153,7 +153,7 @@ test("the error for another machine's state names that machine, unless many have
   const state = 'known.health.unreachable'
   expect(() => actor.getSnapshot().matches(state as never)).toThrow('an actor of the machine "node-health"')
   expect(() => actor.countEntries(state)).toThrow('an actor of the machine "node-health"')
-  for (const other of ['idle', 'typo']) expect(() => actor.countEntries(other)).toThrow(/Did you mean "[\w.]+"\?$/)
+  for (const other of ['idle', 'typo']) expect(() => actor.countEntries(other)).toThrow(/Its states are: [\w., ]+\.$/)
 })
 
 describe('a subscriber', () => {

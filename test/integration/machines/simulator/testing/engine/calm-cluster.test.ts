@@ -52,7 +52,7 @@ const SOURCES: Readonly<Record<string, (script: Script, setFlag: SetFlag) => unk
     const onStep = followRenewals(setFlag, cluster)
     for (const actor of cluster.actors()) actor.subscribe(() => onStep(actor.id))
   },
-  'an observer': ({ cluster }, setFlag) => cluster.addObserver(createPulse(setFlag, cluster)),
+  'an observer': ({ cluster }, setFlag) => cluster.clock.addObserver(createPulse(setFlag, cluster)),
   'a timer of rxjsScheduler': ({ cluster }, setFlag) => {
     cluster.rxjsScheduler.schedule(() => setFlag(true), 4_100)
     cluster.rxjsScheduler.schedule(() => setFlag(false), 4_400)

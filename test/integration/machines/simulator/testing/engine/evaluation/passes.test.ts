@@ -49,7 +49,7 @@ describe('a block that throws', () => {
 
   test('does not hide the exception of an observer while it waits', () => {
     const cluster = booted.fork()
-    const stop = cluster.addObserver(() => {
+    const stop = cluster.clock.addObserver(() => {
       stop()
       throw new Error('from the observer')
     })

@@ -172,7 +172,7 @@ describe('an exception in a subscriber', () => {
     ['trace$', (c) => c.trace$.subscribe(raise)],
     ['a handle', (c) => c.spawn(ticker).subscribe(raise)],
     ['a handle as an Observable', (c) => from(c.spawn(ticker)).subscribe(raise)],
-    ['addObserver', (c) => c.addObserver(raise)],
+    ['addObserver', (c) => c.clock.addObserver(raise)],
   ])('of %s is thrown synchronously and fails the run', (_, subscribe) => {
     const act = (cluster: Cluster): void => {
       subscribe(cluster)

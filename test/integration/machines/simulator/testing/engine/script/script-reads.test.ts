@@ -113,7 +113,7 @@ describe('a failed assertion', () => {
     ['before time advanced', (t) => [t.deployment('web').available, t.run('1s')]],
     ['by a wait', (t) => t.waitForReady({ stableFor: 0 })],
     ['by a command', (t) => [t.apply(configMap('a')), t.traffic('http://web')]],
-    ['by an observer', (t) => [t.addObserver(() => void t.get('pods')), t.run('1s')]],
+    ['by an observer', (t) => [t.cluster.clock.addObserver(() => void t.get('pods')), t.run('1s')]],
     ['by a condition', (t) => t.always('up', (c) => c.deployment('web').available)],
     ['from a fork', (t) => t.fork().get('pods')],
   ])('leaves out what was read %s', (_, body) => {

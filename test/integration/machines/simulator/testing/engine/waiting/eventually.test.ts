@@ -151,7 +151,7 @@ describe('the window', () => {
 
   test('is not completed by the fault of an observer', () => {
     const seconds = measureAfterWait((s) => {
-      const stop = s.addObserver(() => void [stop(), s.faults.inject(HARMLESS)])
+      const stop = s.cluster.clock.addObserver(() => void [stop(), s.faults.inject(HARMLESS)])
       s.run('1s')
     })
     expect(seconds).toBe(1)
