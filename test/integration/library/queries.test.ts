@@ -137,6 +137,15 @@ describe('verdicts', () => {
     expect(runQuery((c) => c.exists('configmaps', options)).status).toBe('passed')
   })
 
+  test.each<[string, (cluster: Cluster, namespace: string) => unknown]>([
+    ['exists with a name', (c, namespace) => c.exists('secret', 'token', { namespace })],
+    ['exists with a selector', (c, namespace) => c.exists('pods', { namespace, labelSelector: 'a=b' })],
+    ['events', (c, namespace) => c.events({ namespace })],
+  ])('a misspelled namespace is inconclusive in %s', (_, query) => {
+    expect(runQuery((c) => query(c, 'shop')).status).toBe('passed')
+    expect(runQuery((c) => query(c, 'shpo')).inconclusive).toMatchObject([{ object: 'Namespace/shpo' }])
+  })
+
   test('a field selector need never match', () => {
     const options = { labelSelector: 'app=web', fieldSelector: 'status.phase=Failed' }
     expect(runQuery((c) => c.get('pods', options)).status).toBe('passed')

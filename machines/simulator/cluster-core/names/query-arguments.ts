@@ -122,9 +122,9 @@ function rejectSelectorAsName(call: string, kind: string, query: ObjectName, rea
 function rejectNamespaceAsName(call: string, kind: string, query: ObjectName, reader: ObjectReader): void {
   const { resource, namespace, name } = query
   const { namespaced, plural, singular } = resource
-  if (!namespaced || !isStored(reader, 'namespaces', name)) return
   const isPlural = kind.toLowerCase().split('.')[0] === plural
-  if (!isPlural || reader.find(resource, name, namespace) !== undefined) return
+  if (!namespaced || !isPlural || !isStored(reader, 'namespaces', name)) return
+  if (reader.find(resource, name, namespace) !== undefined) return
   // The singular of `endpoints` is `endpoints`.
   const oneObject = plural === singular ? `'${singular}/${name}'` : `'${singular}', '${name}'`
   throw new UsageError(
