@@ -166,7 +166,7 @@ export async function renderStatechartReference(layOut = layoutAllStatechartView
   )
   return files.set(
     'README.md',
-    `# Statecharts\n\nGenerated from the machines by \`npm run docs\`.\n${sections.join('')}`,
+    `# Statecharts\n\nGenerated from the machines by \`npm run update\`.\n${sections.join('')}`,
   )
 }
 

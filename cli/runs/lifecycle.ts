@@ -20,8 +20,8 @@ import { loadStateFunction } from '../test-files/state-function.ts'
 export async function loadLifecycle(
   resource: string,
   inputs: readonly string[],
-  { state, loadedConfig, ...filter }: ConfigFlag & RunFilter & { readonly state?: string },
-  loadTrace: () => Promise<ClusterTrace>,
+  { state, loadedConfig }: ConfigFlag & { readonly state?: string },
+  loadRun: () => Promise<{ readonly trace: ClusterTrace; readonly filter: RunFilter }>,
 ): Promise<ObservedLifecycle> {
   if (inputs.length === 0)
     throw new InvalidInputError(
@@ -31,7 +31,10 @@ export async function loadLifecycle(
   if (logs.length > 0 && logs.length < inputs.length)
     throw new InvalidInputError(`${formatLogName(String(logs[0]))} is a watch log; name either watch logs or a run`)
   const stateFunction = await loadStateFunction(state)
-  if (logs.length === 0) return loadTracedLifecycle(await loadTrace(), resource, filter, stateFunction)
+  if (logs.length === 0) {
+    const { trace, filter } = await loadRun()
+    return loadTracedLifecycle(trace, resource, filter, stateFunction)
+  }
   const profile = getConfiguredProfile(withConfig({}, loadedConfig))
   const builder = new LifecycleBuilder(resource, stateFunction)
   for await (const version of readLogs(resource, logs, profile)) builder.add(version)

@@ -1,6 +1,6 @@
 /**
  * Checks the steps of "Add a controller" in docs/CONTRIBUTING.md, so that a forgotten one fails within seconds and
- * names its file. `npm run docs` begins with these tests, so they must not depend on what it generates being current.
+ * names its file. They run before `npm run update`, so they must not depend on what it generates being current.
  */
 import { expect, test } from 'vitest'
 import type { AnyStateMachine } from 'xstate'
@@ -87,7 +87,7 @@ test('every controller has a convergence fixture', () => {
   ).toEqual([])
 })
 
-// The models of all machines take over a minute. A machine is new until `npm run docs` has exported it.
+// The models of all machines take over a minute. A machine is new until `npm run update` has exported it.
 test('a sample run starts every new machine', () => {
   const exported: unknown[] = Object.values(entryPoint)
   const newMachines = builtInMachines.filter((machine) => !exported.includes(machine))

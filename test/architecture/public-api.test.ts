@@ -6,6 +6,7 @@ import { CONFIG_SCHEMA_PATH, renderConfigSchema } from '#cli/dev/generate/config
 import { toExportName } from '#cli/dev/generate/machine-exports'
 import { builtInMachines } from '#machines/catalogue'
 import * as entryPoint from '#machines/machines'
+import { RUN_UPDATE } from '#test/support/update'
 import tsconfig from '../../tsconfig.json' with { type: 'json' }
 
 test('every machine is a named export of kube-orrery/machines', () => {
@@ -13,7 +14,7 @@ test('every machine is a named export of kube-orrery/machines', () => {
   const missing = builtInMachines.filter((machine) => !exported.includes(machine))
   expect(
     missing.map(({ id }) => id),
-    'run npm run docs',
+    RUN_UPDATE,
   ).toEqual([])
 })
 
@@ -25,12 +26,12 @@ test('an exported machine is named after its id, and a kind in that name keeps i
 })
 
 test('the CLI reference is up to date', async () => {
-  expect(readFileSync('docs/reference/cli.md', 'utf8'), 'run npm run docs').toBe(await renderCliReference())
+  expect(readFileSync('docs/reference/cli.md', 'utf8'), RUN_UPDATE).toBe(await renderCliReference())
 })
 
 test('the JSON Schema of the config file is up to date, and describes every option', () => {
   const text = renderConfigSchema()
-  expect(readFileSync(CONFIG_SCHEMA_PATH, 'utf8'), 'run npm run docs').toBe(text)
+  expect(readFileSync(CONFIG_SCHEMA_PATH, 'utf8'), RUN_UPDATE).toBe(text)
   const { properties } = JSON.parse(text)
   for (const section of [properties, properties.check.properties, properties.images.items.properties])
     expect(Object.keys(section).filter((name) => section[name].description === undefined)).toEqual([])

@@ -1,8 +1,5 @@
-/**
- * Runs the golden transcripts in `test/integration/transcripts`. `UPDATE=1` rewrites them, so that changes can be reviewed as a
- * diff.
- */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+/** Runs the golden transcripts in `test/integration/transcripts`. `npm run update` rewrites their expected output. */
+import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { runTranscript } from '../support/transcript.ts'
 
@@ -10,12 +7,9 @@ const FOLDER = new URL('./transcripts/', import.meta.url)
 const transcripts = readdirSync(FOLDER).filter((name) => name.endsWith('.txt'))
 
 describe('transcript', () => {
-  test.each(transcripts)('%s matches its golden output', (name) => {
-    const file = new URL(name, FOLDER)
-    const text = readFileSync(file, 'utf8')
-    const actual = runTranscript(text)
-    if (process.env.UPDATE === '1') writeFileSync(file, actual)
-    else expect(actual).toBe(text)
+  test.each(transcripts)('%s matches its golden output', { tags: 'update' }, async (name) => {
+    const text = readFileSync(new URL(name, FOLDER), 'utf8')
+    await expect(runTranscript(text)).toMatchFileSnapshot(`transcripts/${name}`)
   })
 })
 

@@ -1,6 +1,6 @@
 /**
  * Golden transcript tests on the sample actor systems. Each block has commands, `----` and their expected output. Lines
- * starting with `#` are comments. `UPDATE=1` rewrites the expected output.
+ * starting with `#` are comments. `npm run update` rewrites the expected output.
  */
 
 import type { Address } from '#runtime/actor/contract'

@@ -1,6 +1,6 @@
 /**
  * Writes the generated pages, the config schema, the machines' entry point, the inspector's layouts and the lifecycle
- * diagrams: `npm run docs`.
+ * diagrams: `npm run update`.
  */
 import { writeFileSync } from 'node:fs'
 import { FINDINGS_PAGE } from '#check/rules/index'

@@ -42,6 +42,7 @@ export default scenario(
     waitForReady()
     const fragile = traffic('http://fragile/orders', { perSecond: 1, requests: 100 })
     const repaired = traffic('http://repaired/orders', { perSecond: 1, requests: 100 })
+    cluster.note('Both APIs answer every request.')
     run('10s')
 
     cluster.note('The database is replaced, which takes 20 s.')

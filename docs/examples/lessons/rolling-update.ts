@@ -6,6 +6,7 @@ export default scenario('a rolling update', { nodes: 3 }, ({ cluster, kubectl, a
   runUntil(() => cluster.deployment('web').rolledOut)
   run('1s')
   const traffic = cluster.traffic('http://web')
+  cluster.note('Three pods of template A serve the requests.')
   run('5s')
   cluster.note(
     'A rolling update with maxSurge=1 and maxUnavailable=0: a pod of A is deleted only when one of B is Ready.',

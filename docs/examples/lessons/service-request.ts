@@ -10,7 +10,8 @@ spec: { nodeName: ${node}, containers: [{ name: app, image: nginx }] }
 
 export default scenario('a Service request', { nodes: 2, systemPods: true }, ({ cluster, apply, run, assert }) => {
   apply([createPod('frontend', 'node-1'), createPod('web', 'node-2')].join('---'))
-  run('23s')
+  // The boot of the system pods can take a second more or less, so the story begins at a fixed time.
+  run(40_000 - cluster.now)
   cluster.note("A Service is a set of rules: kube-proxy writes them into each node's netfilter.")
   apply(service)
   run('2s')

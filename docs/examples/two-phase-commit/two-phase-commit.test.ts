@@ -1,8 +1,9 @@
-/** Runs the guide's code. `npm test -- two-phase-commit -u` regenerates its pictures. */
+/** Runs the guide's code. `npm run update` rewrites its quoted results and its pictures. */
 import { readFileSync } from 'node:fs'
 import { drawSequence, drawStatechart, recordTrace } from 'kube-orrery/diagrams'
 import { exploreStateSpace, ReplayDivergedError } from 'kube-orrery/runtime'
 import { expect, test } from 'vitest'
+import { expectQuotation } from '#test/support/quotations/expect'
 import { fixedCoordinator, result } from './fix.ts'
 import { coordinator, participant } from './machines.ts'
 import { search } from './search.ts'
@@ -13,16 +14,19 @@ const guide = read('../../guides/two-phase-commit.md')
 const failure = search()
 const steps = JSON.parse(JSON.stringify(failure.counterexample?.steps))
 
-test('the guide shows these files and their results', () => {
+test('the guide shows these files', () => {
   for (const name of ['machines', 'transaction', 'faults', 'search', 'replay', 'fix'])
     expect(guide).toContain(read(`${name}.ts`))
-  expect(guide).toContain(failure.report)
-  expect(guide).toContain(result.report)
+})
+
+test('the guide quotes their results', { tags: 'update' }, () => {
+  for (const [index, { report }] of [failure, result].entries())
+    expectQuotation({ page: 'docs/guides/two-phase-commit.md', index, extent: 'whole' }, report)
 })
 
 test('the assertions of faults.ts hold', () => import('./faults.ts'))
 
-test('the pictures are current', async () => {
+test('the pictures are current', { tags: 'update' }, async () => {
   const { simulation, states } = startTransaction()
   const trace = recordTrace(simulation, () => simulation.replay(steps))
   expect(states()).toEqual(['committed', 'aborted'])

@@ -5,6 +5,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { faultCommand } from '#cli/commands/fault'
 import { snapshotCommand } from '#cli/commands/snapshot'
 import { type RunningServer, startServer } from '#cli/serve/start-server'
+import { expectQuotation } from '#test/support/quotations/expect'
 import { startOperator } from '../../../docs/examples/backup-operator/operator.ts'
 import { createClient } from './client.ts'
 
@@ -33,9 +34,10 @@ async function run(server: RunningServer, line: string): Promise<string> {
   }
 }
 
-test('the operator passes, fails when a response is lost, and is fixed', async () => {
-  const guide = readFileSync(new URL('../../../docs/guides/kubectl.md', import.meta.url), 'utf8')
-  const section = guide.slice(guide.indexOf('## Make an API request fail'))
+test('the operator passes, fails when a response is lost, and is fixed', { tags: 'update' }, async () => {
+  const page = 'docs/guides/kubectl.md'
+  const [before = '', section = ''] = readFileSync(page, 'utf8').split('## Make an API request fail')
+  const firstIndex = before.match(/^```console$/gm)?.length ?? 0
   const blocks = [...section.matchAll(/```console\n(.*?)```/gs)].map(([, block = '']) => block)
   expect(blocks).toHaveLength(3)
   const server = await startServer({ nodes: 1 })
@@ -43,11 +45,10 @@ test('the operator passes, fails when a response is lost, and is fixed', async (
   config.loadFromFile(server.kubeconfig)
   let stop = await startOperator(config, 'lose-response')
   onTestFinished(() => stop().then(server.close))
-  const mask = (text: string): string => text.replaceAll(/db-\w{5}/g, 'db-*')
-  for (const block of blocks) {
+  for (const [i, block] of blocks.entries()) {
     if (block === blocks.at(-1)) stop = await stop().then(() => startOperator(config))
     let transcript = ''
     for (const [line] of block.matchAll(/^\$ .*/gm)) transcript += `${line}\n${await run(server, line.slice(2))}`
-    expect(mask(transcript)).toBe(mask(block))
+    expectQuotation({ page, index: firstIndex + i, language: 'console', extent: 'whole' }, transcript)
   }
 })

@@ -19,7 +19,7 @@ const trace = recordTrace(cluster, () => {
   cluster.run('1s')
 })
 
-test('a main flow lights the arrows that the run took within the range', () => {
+test('a main flow lights the arrows that the run took within the range', { tags: 'update' }, () => {
   const listReached = (filter = {}) => {
     const overlay = createStatechartRunOverlay(trace, 'scheduler', filter)
     const { nodes, edges } =
@@ -58,7 +58,7 @@ test('the scores of a sequence begin with the chosen node', () => {
   expect(text.match(/(?<=\()node-\d(?= scores)/g)).toEqual(bound)
 })
 
-test('a sequence shows a load as such, unless the command does more', () => {
+test('a sequence shows a load as such, unless the command does more', { tags: 'update' }, () => {
   expect(
     drawSequence(trace, { format: 'mermaid' }).match(/(?<=\ds )(load|kubectl annotate) .*/g),
   ).toMatchInlineSnapshot(`

@@ -1,9 +1,10 @@
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { beforeAll, expect, test } from 'vitest'
 import { renderStatechartReference } from '#cli/output/statechart-pages'
 import { layoutAllStatechartViews } from '#runtime/diagrams/statechart/draw'
 import type { StatechartLayout } from '#runtime/diagrams/statechart/layout'
 import { listChildStates, type Statechart } from '#runtime/diagrams/statechart/model'
+import { isUpdating, RUN_UPDATE } from '#test/support/update'
 import { findGeometryDefects } from './geometry.ts'
 
 const FOLDER = 'docs/reference/statecharts'
@@ -58,7 +59,12 @@ test('no state has more than 13 children', () => {
   expect(crowded).toEqual([])
 })
 
-test('the committed pages are current (npm run docs)', () => {
-  expect(readdirSync(FOLDER).sort()).toEqual([...files.keys()].sort())
-  expect([...files.keys()].filter((name) => readFileSync(`${FOLDER}/${name}`, 'utf8') !== files.get(name))).toEqual([])
+test('the committed pages are current', { tags: 'update' }, () => {
+  if (isUpdating()) {
+    for (const name of readdirSync(FOLDER)) if (!files.has(name)) rmSync(`${FOLDER}/${name}`)
+    for (const [name, text] of files) writeFileSync(`${FOLDER}/${name}`, text)
+  }
+  expect(readdirSync(FOLDER).sort(), RUN_UPDATE).toEqual([...files.keys()].sort())
+  const stale = [...files.keys()].filter((name) => readFileSync(`${FOLDER}/${name}`, 'utf8') !== files.get(name))
+  expect(stale, RUN_UPDATE).toEqual([])
 })

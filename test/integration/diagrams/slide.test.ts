@@ -179,7 +179,7 @@ test('no arrow of an overview or a slide names a hidden state, or is its bare el
   }
 })
 
-test('the picture in the guide is current (update it with -u)', async () => {
+test('the picture in the guide is current', { tags: 'update' }, async () => {
   const [svg] = await drawComponent('scheduler', { slide: true })
   await expect(svg).toMatchFileSnapshot('../../../docs/guides/pictures/scheduler-slide.svg')
 })

@@ -1,7 +1,7 @@
 /** Checks that each documented schedule violates an etcd guarantee with its bug injected, and none without it. */
 
 import { describe, expect, test } from 'vitest'
-import { readEtcdBugSchedule, readEtcdBugsPage, renderEtcdBugsPage } from '#test/support/etcd/bugs-page'
+import { ETCD_BUGS_PAGE, readEtcdBugSchedule, renderEtcdBugsPage } from '#test/support/etcd/bugs-page'
 import { INJECTABLE_ETCD_BUGS } from '#test/support/etcd/injectable-bugs'
 import { runEtcdSchedule } from '#test/support/etcd/run-schedule'
 import { shrinkEtcdSchedule } from '#test/support/etcd/shrink'
@@ -22,5 +22,4 @@ describe.each(INJECTABLE_ETCD_BUGS)('the schedule of %s', (bug) => {
   })
 })
 
-test('the page is current (npx tsx test/support/etcd/bugs-page.ts --page writes it)', () =>
-  expect(readEtcdBugsPage()).toBe(renderEtcdBugsPage(readEtcdBugSchedule)))
+test('the page is current', { tags: 'update' }, () => expect(renderEtcdBugsPage()).toMatchFileSnapshot(ETCD_BUGS_PAGE))

@@ -233,7 +233,7 @@ describe('skipping idle time does not change', () => {
 })
 
 describe('why', () => {
-  test('names the alarm while it holds up a rollout', () => {
+  test('names the alarm while it holds up a rollout', { tags: 'update' }, () => {
     const cluster = createCluster({ nodes: 1, etcdQuota: '4Mi' })
     cluster.kubectl('create deployment web --image=nginx')
     fill(cluster)
@@ -258,7 +258,7 @@ describe('why', () => {
     expect(why(cluster, 'deployment/web')).not.toContain('refuses writes')
   })
 
-  test('names the restore for what it has undone or hidden, and for nothing else', () => {
+  test('names the restore for what it has undone or hidden, and for nothing else', { tags: 'update' }, () => {
     const cluster = createCluster({ nodes: 1 })
     deploy(cluster)
     cluster.apply(configMap('kept'))

@@ -1,10 +1,11 @@
 /** Checks that the sequence diagrams in docs/internals/raft.md are up to date and show what the page claims. */
-import { readFileSync } from 'node:fs'
+import { resolve } from 'node:path'
 import { expect, test } from 'vitest'
 import { RAFT_PAGE_PATH, renderRaftPage } from '#test/support/etcd/raft-page'
 
-test('docs/internals/raft.md is current (npx tsx test/support/etcd/raft-page.ts writes it)', () =>
-  expect(readFileSync(RAFT_PAGE_PATH, 'utf8')).toBe(renderRaftPage()))
+test('docs/internals/raft.md is current', { tags: 'update' }, () =>
+  expect(renderRaftPage()).toMatchFileSnapshot(resolve(RAFT_PAGE_PATH)),
+)
 
 const getDiagramLines = (name: string): readonly string[] => {
   const page = renderRaftPage()

@@ -3,6 +3,7 @@ import type { Manifest } from '#machines/index'
 import { type CheckManifestsOptions, checkManifests } from '#machines/testing'
 import { describeFindings } from '#test/support/fixtures/manifest-check'
 import { IS_SOAK } from '#test/support/soak'
+import { isUpdating } from '#test/support/update'
 import { CAUSE_CASES, INCIDENTS } from './cause-cases.ts'
 
 const reports = new Map<string, ReturnType<typeof checkManifests>>()
@@ -14,6 +15,7 @@ const isRepetition = ([cause]: (typeof CAUSE_CASES)[number], index: number): boo
 for (const [index, row] of CAUSE_CASES.entries())
   test.runIf(IS_SOAK || !isRepetition(row, index)).for([row])(
     '%s (%s in %s) appears only with the faulty input',
+    { tags: 'update' },
     ([cause, severity, experiment, faulty, sound, overrides]) => {
       const options: CheckManifestsOptions = {
         experiments: [experiment],
@@ -38,6 +40,7 @@ for (const [index, row] of CAUSE_CASES.entries())
       ])
       expect(findings.find((each) => each.cause === cause)?.evidence).not.toEqual([])
       expect(describeFindings(findings)).toMatchSnapshot()
+      if (isUpdating()) return
       expect(failures).toHaveLength(findings.filter((each) => each.severity === 'error').length)
       const passed = check(sound)
       const otherCauses = findings.map((each) => each.cause).filter((each) => each !== cause)

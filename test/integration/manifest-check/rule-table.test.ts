@@ -2,10 +2,11 @@ import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { FINDINGS_PAGE, RULES } from '#check/rules/index'
 import { renderFindingsReference } from '#cli/dev/generate/findings'
+import { RUN_UPDATE } from '#test/support/update'
 
 describe('the table of rules', () => {
   test('has its generated reference page', () => {
-    expect(readFileSync(FINDINGS_PAGE, 'utf8')).toBe(renderFindingsReference())
+    expect(readFileSync(FINDINGS_PAGE, 'utf8'), RUN_UPDATE).toBe(renderFindingsReference())
   })
 
   test('has unique IDs, and supersedes only known causes, without a cycle', () => {

@@ -52,7 +52,7 @@ describe('models of built-in machines', { timeout: 120_000 }, () => {
   it.each(MAIN_MACHINES)('%s reaches all its states on paths that replay', (id) => assertBuiltInModel(getModel(id)))
 
   // A change to one component shifts the events of the sample runs, and so can lower the coverage of any machine.
-  it('the coverage has not fallen, and matches its snapshot', { timeout: 600_000 }, async () => {
+  it('the coverage has not fallen, and matches its snapshot', { tags: 'update', timeout: 600_000 }, async () => {
     const recorded = parseCoverageSnapshot(readFileSync(COVERAGE_SNAPSHOT, 'utf8'))
     const rows = new Map<string, string>()
     for (const machine of builtInMachines) {
@@ -61,7 +61,7 @@ describe('models of built-in machines', { timeout: 120_000 }, () => {
       assertStatesReached(model)
       rows.set(machine.id, renderCoverageRow(model))
     }
-    // This comes first, so that `-u` cannot write a fall into the snapshot.
+    // This comes first, so that `npm run update` cannot write a fall into the snapshot.
     const falls = describeCoverageFalls(recorded, rows)
     if (falls.length > 0) expect.fail([...falls, ADVICE_ON_A_FALL].join('\n'))
     await expect(renderCoverageSnapshot(rows)).toMatchFileSnapshot(COVERAGE_SNAPSHOT)

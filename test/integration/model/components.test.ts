@@ -13,7 +13,7 @@ const NAMES = readdirSync(FOLDER).flatMap((file) => /^([\w-]+)\.ts$/.exec(file)?
 const read = (file: string): string => readFileSync(new URL(file, FOLDER), 'utf8')
 const load = (name: string) => import(new URL(`${name}.ts`, FOLDER).href)
 
-test.each(NAMES)('%s can be copied alone, is tested, and has a current picture', async (name) => {
+test.each(NAMES)('%s can be copied alone, is tested, and has a current picture', { tags: 'update' }, async (name) => {
   const imports = [...read(`${name}.ts`).matchAll(/\bfrom '(.*)'$/gm)].map(([, specifier]) => specifier)
   expect(['kube-orrery', 'kube-orrery/testing', 'xstate', 'node:assert/strict']).toEqual(
     expect.arrayContaining(imports),

@@ -1,9 +1,8 @@
 /**
- * Generates the sequence diagrams in docs/internals/raft.md from runs of a three-member etcd. Run `npx tsx test/support/etcd/raft-page.ts`;
- * a test checks that the output is up to date.
+ * Generates the sequence diagrams in docs/internals/raft.md from runs of a three-member etcd.
+ * A test compares them with the page, which `npm run update` rewrites.
  */
-import { readFileSync, writeFileSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
+import { readFileSync } from 'node:fs'
 import type { EventObject } from 'xstate'
 import { toNumericMemberId } from '#control-plane/etcd/membership/identity'
 import type { RaftMessage } from '#protocol/raft'
@@ -140,5 +139,3 @@ function formatMessage(event: EventObject): string | undefined {
       return /^(Msg|etcd\.)/.test(event.type) ? event.type : undefined
   }
 }
-
-if (process.argv[1] === fileURLToPath(import.meta.url)) writeFileSync(RAFT_PAGE_PATH, renderRaftPage())

@@ -48,5 +48,5 @@ export const findRule = (cause: string) => [...RULES, unexplained].find(({ id })
 
 export const FINDING_CAUSES: readonly string[] = [...RULES, unexplained].map(({ id }) => id)
 
-/** The page that `npm run docs` generates from the rules. */
+/** The page that `npm run update` generates from the rules. */
 export const FINDINGS_PAGE = 'docs/reference/findings.md'

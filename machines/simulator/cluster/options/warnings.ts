@@ -1,4 +1,4 @@
-/** The table of all warnings that a test can get, and the option `warnings`. `npm run docs` makes a page of the table. */
+/** The table of all warnings that a test can get, and the option `warnings`. `npm run update` makes a page of the table. */
 import * as v from 'valibot'
 import { mapOf, oneOf } from '#base/schema'
 import { findSimilarName } from '#runtime/base/nearest'

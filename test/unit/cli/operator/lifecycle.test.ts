@@ -51,7 +51,7 @@ test('the locks are released between two processes, and nothing starts after the
   expect(log).toEqual(['spawn at 0', 'release at 500', 'spawn at 1000'])
 })
 
-test('the diagram is current', async () => {
+test('the diagram is current', { tags: 'update' }, async () => {
   const svg = await drawStatechart(operatorProcessMachine)
   await expect(svg).toMatchFileSnapshot('../../../../docs/guides/pictures/operator-process.svg')
 })

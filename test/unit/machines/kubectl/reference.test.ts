@@ -5,9 +5,10 @@ import { splitWords } from '#cluster/commands/split-words'
 import { parseCommandLine } from '#machines/kubectl/command-line'
 import { FLAGS, type Flag, GLOBAL_FLAGS } from '#machines/kubectl/flags'
 import { VERBS } from '#machines/kubectl/verbs/index'
+import { RUN_UPDATE } from '#test/support/update'
 
 test('the reference page is up to date', () => {
-  expect(readFileSync(KUBECTL_PAGE, 'utf8')).toBe(renderKubectlReference())
+  expect(readFileSync(KUBECTL_PAGE, 'utf8'), RUN_UPDATE).toBe(renderKubectlReference())
 })
 
 test.each(Object.entries(VERBS))('%s accepts its example, and its short flags are distinct', (name, verb) => {

@@ -5,6 +5,7 @@ import { type LayoutCache, setLayoutCache } from '#runtime/diagrams/elk'
 import { layoutChartForm } from '#runtime/diagrams/statechart/fit'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
 import { readText } from '#test/support/repository-files'
+import { RUN_UPDATE } from '#test/support/update'
 
 const readCommittedLayouts = (): LayoutCache => new Map(JSON.parse(readText(FLOW_LAYOUTS_PATH)))
 
@@ -14,7 +15,7 @@ test('no main flow lacks a committed layout', async () => {
   const cache = readCommittedLayouts()
   const committedCount = cache.size
   await addFlowLayouts(cache)
-  expect(cache.size, 'run npm run docs').toBe(committedCount)
+  expect(cache.size, RUN_UPDATE).toBe(committedCount)
 })
 
 test.each([
@@ -27,7 +28,7 @@ test.each([
   const cache = readCommittedLayouts()
   const committedCount = cache.size
   setLayoutCache(cache)
-  expect(await layoutChartForm(statechart, '', 'flow', panel, []), 'run npm run docs').toEqual(computed)
+  expect(await layoutChartForm(statechart, '', 'flow', panel, []), RUN_UPDATE).toEqual(computed)
   expect(cache.size).toBe(committedCount)
 })
 

@@ -8,6 +8,7 @@ import {
   testAgainstBusyBox,
   testNotSimulated,
 } from '#test/support/busybox'
+import { RUN_UPDATE } from '#test/support/update'
 import { useLoopbackServers } from './loopback-servers.ts'
 
 /** Each line of a file in `tool-scripts` is a script. */
@@ -84,5 +85,5 @@ test('the compared scripts use every tool and every option', () => {
 })
 
 test('the reference is current', () => {
-  expect(readFileSync(SHELL_TOOLS_PAGE, 'utf8')).toBe(renderShellToolsReference())
+  expect(readFileSync(SHELL_TOOLS_PAGE, 'utf8'), RUN_UPDATE).toBe(renderShellToolsReference())
 })

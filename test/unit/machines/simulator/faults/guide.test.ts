@@ -29,7 +29,7 @@ function formatRow(kind: FaultKind): string {
   return `| \`${kind}\` | ${formatFields(kind)} | ${summary} | ${isInstant ? 'no' : 'yes'} | ${random} |`
 }
 
-test('the guide lists every kind; update it with -u', async () => {
+test('the guide lists every kind', { tags: 'update' }, async () => {
   const table = ['| Kind | Fields | Effect | Lasts | Random |', '|---|---|---|---|---|', ...FAULT_KINDS.map(formatRow)]
   const guide = readFileSync(GUIDE, 'utf8')
   const generated = guide.replace(/(?<=<!-- kinds -->\n).*(?=<!-- \/kinds -->)/s, `\n${table.join('\n')}\n\n`)

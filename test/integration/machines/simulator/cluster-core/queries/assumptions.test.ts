@@ -10,6 +10,7 @@ import { defineController } from '#cluster/controller-runtime/define-controller'
 import { formatSimulatorAssumptions } from '#cluster-core/queries/assumptions'
 import { type Cluster, createCluster, UnmodelledFeatureError } from '#machines/index'
 import type { Duration } from '#runtime/base/options/duration'
+import { RUN_UPDATE } from '#test/support/update'
 
 const base = createCluster({ nodes: 1, cni: 'flannel' })
 const manifest = (apiVersion: string, kind: string, body: string, name = 'a') =>
@@ -192,6 +193,6 @@ test('unmodelled: "error" rejects unmodelled features and allows assumed behavio
 })
 
 test('the reference lists the current assumptions and gates', () => {
-  expect(readFileSync(ASSUMPTIONS_PAGE, 'utf8'), 'run npm run docs').toBe(renderAssumptionsReference())
-  expect(readFileSync(FIDELITY_PAGE, 'utf8'), 'run npm run docs').toBe(renderFidelityReference())
+  expect(readFileSync(ASSUMPTIONS_PAGE, 'utf8'), RUN_UPDATE).toBe(renderAssumptionsReference())
+  expect(readFileSync(FIDELITY_PAGE, 'utf8'), RUN_UPDATE).toBe(renderFidelityReference())
 })

@@ -219,7 +219,7 @@ describe('a field that a view lacks', () => {
     expect(Reflect.get(view, field)).toBeUndefined()
   })
 
-  test('may be probed by await, JSON and formatters', async () => {
+  test('may be probed by await, JSON and formatters', { tags: 'update' }, async () => {
     expect(await view).toBe(view)
     expect(JSON.parse(JSON.stringify(view))).toMatchObject({ ready: true })
     expect(format('%s %o', view, view)).toContain('ready: true')

@@ -8,6 +8,7 @@ import { createArchitectureView } from '#inspection/pictures/architecture'
 import { drawArchitecture, drawSequence } from '#inspection/pictures/draw'
 import { type SequenceDiagramFilter, selectSequence } from '#inspection/pictures/sequence'
 import { recordTrace } from '#inspection/recording/recorder'
+import { expectPictureOfRun } from '#test/support/quotations/expect'
 
 const cluster = createCluster({ nodes: 3 })
 const trace = recordTrace(cluster, () => {
@@ -24,7 +25,7 @@ const listRows = (filter: SequenceDiagramFilter): string[] =>
     `${kind ?? from}: ${label} ${sublabel}`.trim(),
   )
 
-test('a Deployment of three replicas is drawn as its changes, with the replicas folded', () => {
+test('a Deployment of three replicas is drawn as its changes, with the replicas folded', { tags: 'update' }, () => {
   expect(listRows({ object, until: faultMs - 1 })).toMatchInlineSnapshot(`
     [
       "command: kubectl apply Deployment/web",
@@ -52,7 +53,7 @@ test('a Deployment of three replicas is drawn as its changes, with the replicas 
   `)
 })
 
-test('the diagram of an object starts at the fault behind its changes', () => {
+test('the diagram of an object starts at the fault behind its changes', { tags: 'update' }, () => {
   expect(listRows({ object, since: faultMs })).toMatchInlineSnapshot(`
     [
       "fault: node-2 lost power",
@@ -66,13 +67,13 @@ test('the diagram of an object starts at the fault behind its changes', () => {
   expect(drawSequence(trace, { object, format: 'mermaid' })).toMatch(/Note over p0,p\d: \S+ node-2 lost power/)
 })
 
-test('the guide shows the creation of its example', async () => {
+test('the guide shows the creation of its example', { tags: 'update' }, () => {
   const fresh = createCluster()
   const created = recordTrace(fresh, () => {
     fresh.apply(readFileSync('docs/examples/pod/web.yaml', 'utf8'))
     fresh.run('10s')
   })
-  await expect(drawSequence(created)).toMatchFileSnapshot('../../../../../../docs/guides/pictures/sequence.svg')
+  expectPictureOfRun('docs/guides/pictures/sequence.svg', drawSequence(created))
 })
 
 test('changes on both sides of a command keep their own rows', () => {

@@ -3,9 +3,10 @@ import { expect, test } from 'vitest'
 import { renderWarningsReference, WARNINGS_PAGE } from '#cli/dev/generate/warnings'
 import { parseConfig } from '#cluster/options/config'
 import { getWarningLevel, isWarningOn, mergeWarningLevels } from '#cluster/options/warnings'
+import { RUN_UPDATE } from '#test/support/update'
 
 test('the reference of the warnings is current', () => {
-  expect(readFileSync(WARNINGS_PAGE, 'utf8'), 'run npm run docs').toBe(renderWarningsReference())
+  expect(readFileSync(WARNINGS_PAGE, 'utf8'), RUN_UPDATE).toBe(renderWarningsReference())
 })
 
 test.each([

@@ -119,7 +119,9 @@ test('refutes a history with unanswered writes of several kinds', () => {
   expect(judge(history)?.[0]).toBe('failed')
 })
 
-test('a failure shows the racing writes between the last good response and the impossible one', () => {
+test('a failure shows the racing writes between the last good response and the impossible one', {
+  tags: 'update',
+}, () => {
   const earlier = Array.from({ length: 20 }, (_, i) => answered('add', 2 * i, 2 * i + 1))
   const race = [answered('add', 60, 64), answered('add', 61, 65, undefined, 'b')]
   const later = [answered('read', 70, 71, 21), answered('add', 80, 81)]

@@ -1,13 +1,11 @@
 /**
- * Generates the figures and tables of docs/reference/scheduling.md by running the scheduler on docs/examples/decision. Run `npx
- * tsx cli/dev/generate/decision.ts`; a test checks that the output is up to date.
+ * Generates the figures and tables of docs/reference/scheduling.md by running the scheduler on docs/examples/decision.
+ * A test compares them with the stored files, which `npm run update` rewrites.
  */
-import { readFileSync, writeFileSync } from 'node:fs'
-import { argv } from 'node:process'
-import { fileURLToPath } from 'node:url'
+import { readFileSync } from 'node:fs'
 import { compareStrings } from '#base/collections/compare'
+import { explainSchedulingFromFiles } from '#cli/commands/schedule'
 import type { NodeFitExplanation, SchedulingExplanation } from '#control-plane/kube-scheduler/explain'
-import { explainSchedulingFromFiles } from '../../commands/schedule.ts'
 
 const EXAMPLE_FOLDER = 'docs/examples/decision'
 const PAGE_PATH = 'docs/reference/scheduling.md'
@@ -178,6 +176,3 @@ const renderText = (x: number, y: number, label: string, anchor: string, colour 
 const renderSlantedText = (x: number, y: number, label: string): string =>
   `<text x="${x}" y="${y}" transform="rotate(-50 ${x} ${y})">${escapeXml(label)}</text>`
 const escapeXml = (label: string): string => label.replaceAll('&', '&amp;').replaceAll('<', '&lt;')
-
-if (argv[1] === fileURLToPath(import.meta.url))
-  for (const [name, content] of renderSchedulingGuideFiles()) writeFileSync(name, content)

@@ -1,0 +1,36 @@
+/** The flags `--since` and `--until` of `orrery draw`, which name a moment of a run by its time or by a note. */
+import { InvalidArgumentError } from '@commander-js/extra-typings'
+import { listNotes } from '#inspection/changes/notes'
+import type { ClusterTrace } from '#inspection/trace/trace'
+import { InvalidInputError } from '../common/errors.ts'
+import { parseDurationFlag } from './options.ts'
+
+/** Milliseconds of virtual time since power-on, or the number of a note of `cluster.note`, counted from 1. */
+type Moment = number | { readonly note: number }
+
+export function parseMomentFlag(text: string): Moment {
+  if (!text.startsWith('note')) return parseDurationFlag(text)
+  const [, note] = /^note:([1-9]\d*)$/.exec(text) ?? []
+  if (note === undefined) throw new InvalidArgumentError('Expected the number of a note, such as note:1 for the first.')
+  return { note: Number(note) }
+}
+
+/** @throws {InvalidInputError} When the run lacks a note, or the range ends before it starts. */
+export function resolveRange(
+  { since, until }: { readonly since?: Moment; readonly until?: Moment },
+  trace: ClusterTrace,
+) {
+  const sinceMs = resolveMoment('--since', since, trace)
+  const untilMs = resolveMoment('--until', until, trace)
+  if ((sinceMs ?? 0) > (untilMs ?? Infinity)) throw new InvalidInputError('--since must not be later than --until')
+  return { since: sinceMs, until: untilMs }
+}
+
+function resolveMoment(flag: string, moment: Moment | undefined, trace: ClusterTrace): number | undefined {
+  if (typeof moment !== 'object') return moment
+  const notes = listNotes(trace)
+  const note = notes[moment.note - 1]
+  if (note !== undefined) return note.atMs
+  const cure = notes.length === 0 ? 'Call cluster.note() in the scenario' : `The last one is note:${notes.length}`
+  throw new InvalidInputError(`${flag} note:${moment.note}: the run has no such note. ${cure}.`)
+}
