@@ -31,9 +31,9 @@ interface ActorFields {
 }
 
 interface PodFields {
-  /** `'pod/NAME'`, a workload such as `'deployment/web'`, or `{ labels }`. */
+  /** A pod, a workload such as `'deployment/web'`, or a selector such as `{ labelSelector: 'app=web' }`. */
   pods: PodSelector
-  /** The namespace of `pods`. Default `'default'`. */
+  /** The namespace of `pods`. Default: the cluster option `namespace`, or else `'default'`. */
   namespace?: string | undefined
   /** A number, a percentage, which is rounded up, or `'all'`, which also covers later pods. Default 1. */
   count?: number | string | undefined
@@ -94,9 +94,9 @@ interface DnsFields extends Omit<PodFields, 'pods'> {
 }
 
 interface ObjectFields {
-  /** `TYPE/NAME`, such as `'configmap/settings'`. */
+  /** An object of any kind, such as `'configmap/settings'`. */
   object: string
-  /** Default `'default'`. */
+  /** Default: the cluster option `namespace`, or else `'default'`. */
   namespace?: string | undefined
 }
 
@@ -145,7 +145,7 @@ interface CountFields {
 
 interface FailedRequestFields extends CallFilterFields, CountFields {
   /** The HTTP status, from 400 to 599. Default 500. */
-  code?: number | undefined
+  status?: number | undefined
   /** After the first request, matches only its identical retries. Default false. */
   identical?: boolean | undefined
   /** Takes `system` down: programs lose their connections to it and cannot open new ones, and controllers get 503. */
@@ -167,7 +167,7 @@ interface LostResponseFields extends CallFilterFields, CountFields {
 interface CloudFailureFields {
   /** Default: all calls. */
   call?: CloudCall | undefined
-  /** A node name, a Service's `namespace/name`, a CIDR or a disk. Default: any. */
+  /** A node, a Service such as `'service/web'`, a CIDR or a disk. Default: any. */
   target?: string | undefined
   /** The message of the error. Default `'service unavailable'`. */
   error?: string | undefined
@@ -206,7 +206,7 @@ export interface FaultFieldsByKind {
   }
   'fail-http': ContainerFields & {
     /** The HTTP status, from 400 to 599. Default 500. */
-    code?: number | undefined
+    status?: number | undefined
   }
   'slow-http': ContainerFields & {
     /** The extra time for each response. */
@@ -235,7 +235,7 @@ export interface FaultFieldsByKind {
   'drop-watch': WatchFilterFields
   'break-watch': WatchFilterFields & {
     /** The HTTP status of the error; 410 forces a relist. Default: the connection is reset. */
-    code?: number | undefined
+    status?: number | undefined
   }
   'stale-list': WatchFilterFields &
     CountFields & {

@@ -110,8 +110,6 @@ const anchorSchema = closedObject(
   { offsetMs: "write offset: '5s'" },
 )
 
-const FIELD_CURES = { retryAfterMs: "write retryAfter: '5s'" }
-
 const startSchema = v.lazy((start) => {
   if (typeof start !== 'object' || start === null) return durationSchema
   return 'after' in start
@@ -139,21 +137,24 @@ export function parseFaultKind(name: unknown): FaultKind {
   return requireFaultKind(name, FAULT_KINDS)
 }
 
+const FIELD_CURES: Readonly<Record<string, string>> = {
+  code: 'an HTTP status is "status", and an exit code is "exitCode"',
+  labelSelector: "write pods: { labelSelector: 'app=web' }",
+  retryAfterMs: "write retryAfter: '5s'",
+  fieldSelector: "write pods: { fieldSelector: 'spec.nodeName=node-1' }",
+}
+
 /** @throws {UsageError} When the kind or a field is unknown, or a field is missing or invalid. */
 export function parseFault(input: unknown): Fault {
   rejectChaosToolName((input as Partial<Fault> | undefined)?.kind)
-  return parseFaultFields(
-    input,
-    FAULT_KINDS,
-    (kind) => ({
-      ...selectFields(kind, input as Fault),
-      aim: v.optional(v.number()),
-      anchor: v.optional(anchorSchema),
-      start: v.optional(startSchema),
-      duration: v.optional(durationSchema),
-    }),
-    FIELD_CURES,
-  ) as Fault
+  const getFields = (kind: FaultKind): v.ObjectEntries => ({
+    ...selectFields(kind, input as Fault),
+    aim: v.optional(v.number()),
+    anchor: v.optional(anchorSchema),
+    start: v.optional(startSchema),
+    duration: v.optional(durationSchema),
+  })
+  return parseFaultFields(input, FAULT_KINDS, getFields, FIELD_CURES) as Fault
 }
 
 function selectFields(kind: FaultKind, input: Fault): v.ObjectEntries {

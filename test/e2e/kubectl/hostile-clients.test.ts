@@ -142,7 +142,7 @@ test('objects nest up to 10,000 levels', async () => {
 
 test.each([
   ['time', '{"advance":"1m"}', 'it takes speed, resume, advanceMs'],
-  ['faults/end', '{"ID":1}', 'it takes id'],
+  ['faults/stop', '{"ID":1}', 'it takes id'],
   ['time', 'null', 'JSON object'],
   ['time', '{"advanceMs":1e999}', 'advanceMs must be'],
   ['time', '{"advanceMs":-1}', 'advanceMs must be'],

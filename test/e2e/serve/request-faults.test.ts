@@ -87,7 +87,7 @@ test('hold-watch buffers open and new watches of one client until it is cleared'
   await client.listNames()
   await poll(() => other).toEqual(['ADDED b', 'ADDED a'])
   expect([open, later]).toEqual([[], []])
-  await client.send('POST', '/orrery/faults/end', { id: 1 })
+  await client.send('POST', '/orrery/faults/stop', { id: 1 })
   await poll(() => [open, later]).toEqual([other, other])
 })
 
@@ -137,7 +137,7 @@ test('invalid faults are rejected', async () => {
       code: 400,
       message: expect.stringContaining(message),
     })
-  expect(await client.send('POST', '/orrery/faults/end', { id: 1 })).toMatchObject({
+  expect(await client.send('POST', '/orrery/faults/stop', { id: 1 })).toMatchObject({
     message: expect.stringContaining('no fault 1'),
   })
 })

@@ -134,7 +134,10 @@ export interface RequestResult {
    * @internal
    */
   readonly kubectl?: KubectlFinished
-  /** What responded: a pod as `namespace/name`, `coredns`, `kube-proxy`, or the IP address of another host. */
+  /**
+   * What responded: a pod such as `shop/pod/web-0`, `coredns`, `kube-proxy`, or the IP address of another host. Between
+   * machines, a pod is `shop/web-0`.
+   */
   readonly server?: string
   /** The CPU time that the response has waited for, and what slowed it. Undefined unless the server has `requestCpuMs`. */
   readonly delayReason?: string

@@ -4,12 +4,15 @@ import { netfilterActor } from '#node/kube-proxy/netfilter'
 import { formatIptablesRules } from '#node/kube-proxy/print/iptables'
 import { formatIpvsRules } from '#node/kube-proxy/print/ipvs'
 import { formatNftablesRules } from '#node/kube-proxy/print/nftables'
-import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import { parseNodeName } from '../names/node-name.ts'
+import type { ObjectReference } from '../names/object-name.ts'
 import { PreconditionError } from '../precondition.ts'
 import { readContext } from './actor-context.ts'
+import type { ReadableCluster } from './object-reader.ts'
 
 /** @throws {UsageError} When the node does not exist, is powered off or has not started kube-proxy. */
-export function formatNodeProxyRules(system: ActorSystem, node: string): string {
+export function formatNodeProxyRules({ system, reader }: ReadableCluster, reference: ObjectReference): string {
+  const node = parseNodeName(reference, { call: 'cluster.proxyRules', profile: reader.profile })
   const tables = readContext(system, netfilterActor.at(node))
   if (tables === undefined)
     throw new PreconditionError(`"${node}" has no proxy rules; name a node that is powered on and runs kube-proxy`)

@@ -5,7 +5,7 @@ import { formatObjectId, recordSimulatorAssumption, type SimulationGapOccurrence
 import { detectGatedFields } from '#api/assumptions/gated-fields'
 import { applyDefaults } from '#api/defaults/defaults'
 import { computePodQosClass } from '#api/scheduling/quality-of-service'
-import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
+import { type ApiProfile, findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import { formatInvalidObjectMessage, validateObjectCreate } from '#api/validation/validation'
 import { type Features, isEnabled } from '#api/versions/features'
 import { getApiProfile } from '#api/versions/profile'
@@ -25,9 +25,12 @@ import { kubeletActor } from '#protocol/kubelet'
 import { type ApiObject, objectKey, type Pod } from '#protocol/objects'
 import { getMirroredUid, POD_SOURCE_ANNOTATION, type StaticPodManifestChanged } from '#protocol/static-pods'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
-import { checkArguments } from '#runtime/base/options/arguments'
+import { checkArguments, rejectExtraArguments } from '#runtime/base/options/arguments'
 import { expecting, openObject, stringSchema } from '#runtime/base/options/schema'
 import { UsageError } from '#runtime/base/options/usage-error'
+import { parseNamespaceOption } from '../names/namespace-option.ts'
+import { parseNodeName } from '../names/node-name.ts'
+import { type NamespaceOptions, type ObjectReference, parseObjectName } from '../names/object-name.ts'
 import { type AwaitPrecondition, PreconditionError } from '../precondition.ts'
 import { readContext } from '../queries/actor-context.ts'
 import type { Manifest, UntypedManifest } from '../queries/resource-types.ts'
@@ -125,13 +128,13 @@ export const listDumpedStaticPods = memoizeByIdentity((features: Features) =>
  */
 export class StaticPodManifests {
   private readonly system: ActorSystem
-  private readonly features: Features
+  private readonly profile: ApiProfile
   private readonly awaitPrecondition: AwaitPrecondition
 
   /** @internal */
-  constructor(system: ActorSystem, features: Features, awaitPrecondition: AwaitPrecondition) {
+  constructor(system: ActorSystem, profile: ApiProfile, awaitPrecondition: AwaitPrecondition) {
     this.system = system
-    this.features = features
+    this.profile = profile
     this.awaitPrecondition = awaitPrecondition
   }
 
@@ -140,10 +143,11 @@ export class StaticPodManifests {
    *
    * @throws {UsageError} When the manifest is not one valid Pod, or the node's kubelet is not running.
    */
-  write<V extends string = never>(node: string, manifest: string | Manifest | UntypedManifest<V>): void {
-    checkArguments('staticPods.write(node, manifest)', arguments, [stringSchema, manifestSchema])
+  write<V extends string = never>(host: ObjectReference, manifest: string | Manifest | UntypedManifest<V>): void {
+    checkArguments('staticPods.write(node, manifest)', arguments, [v.unknown(), manifestSchema])
+    const node = parseNodeName(host, { call: 'staticPods.write', profile: this.profile })
     this.awaitPrecondition(() => this.getKubelet(node))
-    const { pod, gatedFields } = parseStaticPod(manifest, node, this.features)
+    const { pod, gatedFields } = parseStaticPod(manifest, node, this.profile.features)
     this.notify(node, {
       type: 'manifest.changed',
       key: objectKey(pod),
@@ -153,12 +157,25 @@ export class StaticPodManifests {
   }
 
   /**
-   * @param name The name in the manifest, without the node's name.
+   * @param pod The name in the manifest, such as `'web'`, or the pod itself, such as `'web-node-1'`.
+   * @param options.namespace Default `'default'`, as for the kubelet. The cluster option `namespace` does not apply.
    * @throws {UsageError} When the kubelet is not running or has not read such a manifest.
    */
-  remove(node: string, name: string, namespace = 'default'): void {
-    const key = `${namespace}/${name}-${node}`
+  remove(host: ObjectReference, pod: ObjectReference, options?: NamespaceOptions): void {
+    rejectExtraArguments('staticPods.remove(node, name, options)', arguments)
+    const context = { call: 'staticPods.remove', profile: this.profile }
+    const node = parseNodeName(host, context)
+    const pods = getPodResource(this.profile.features)
+    const { name, namespace = 'default' } = parseObjectName(pod, {
+      ...context,
+      namespace: parseNamespaceOption(context.call, options),
+      defaultResource: pods,
+      allowedResources: [pods],
+    })
     const { staticPods } = this.awaitPrecondition(() => this.getKubelet(node))
+    const keyByManifest = `${namespace}/${name}-${node}`
+    const keyByMirrorPod = `${namespace}/${name}`
+    const key = [keyByManifest, keyByMirrorPod].find((each) => staticPods.has(each)) ?? keyByManifest
     if (!staticPods.has(key))
       throw new UsageError(`${node} has no static pod ${key}; it has: ${staticPods.keys().join(', ') || 'none'}`)
     this.notify(node, { type: 'manifest.changed', key })

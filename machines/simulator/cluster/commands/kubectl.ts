@@ -1,6 +1,9 @@
 /** The kubectl API, `cluster.kubectl`. Its methods build command lines, so both go through the same table of verbs. */
 
 import { isRecord } from '#base/collections/records'
+import { parseNodeName, parseObjectOrNodeName } from '#cluster-core/names/node-name'
+import type { ObjectReference } from '#cluster-core/names/object-name'
+import type { ReadableCluster } from '#cluster-core/queries/object-reader'
 import { CommandLineError, takesNextArgument } from '#machines/kubectl/command-line'
 import { type Flags, formatFlagName } from '#machines/kubectl/flags'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
@@ -11,6 +14,7 @@ import type { LimitOptions } from '../waits/waiting.ts'
 import { type CommandLine, createCommandLine, type Stdin } from './kubectl-line.ts'
 import type { KubectlResult } from './kubectl-result.ts'
 import type { KubectlRunner } from './kubectl-runner.ts'
+import { toOperand } from './operands.ts'
 
 export interface CommandLineOptions extends LimitOptions {
   /** The input of `-f -` or `-i`: text, an object or a list of objects. */
@@ -35,7 +39,7 @@ type KeyValues = Readonly<Record<string, string | null>>
 
 /**
  * Runs simulated kubectl commands as the cluster administrator. A command advances virtual time until it exits, and
- * throws `KubectlError` if it fails. The methods take objects as `type/name`, such as `deployment/web`.
+ * throws `KubectlError` if it fails. The methods take every form of a name, such as `'deploy/web'` or a summary.
  *
  * Every command takes `within`, after which it fails with the reason `WaitTimeout`. The default is ten minutes beyond
  * the command's own `--timeout`. Until then, a request that fails only because of a random fault is retried every five
@@ -59,38 +63,46 @@ export interface Kubectl {
   attempt(line: CommandLine, options?: CommandLineOptions): KubectlResult
   /** Runs `kubectl delete`. Unless `wait` is false, it waits until the object is gone or replaced by one of its name. */
   delete(
-    object: string,
+    object: ObjectReference,
     options?: FlagOptions<'wait' | 'gracePeriod' | 'force' | 'cascade' | 'ignoreNotFound' | 'timeout' | 'dryRun'>,
   ): KubectlResult
   /** Runs `kubectl scale`. It does not wait for the pods. */
-  scale(object: string, replicas: number, options?: FlagOptions<'currentReplicas' | 'dryRun'>): KubectlResult
+  scale(object: ObjectReference, replicas: number, options?: FlagOptions<'currentReplicas' | 'dryRun'>): KubectlResult
   /**
    * Runs `kubectl set image`.
    *
    * @param images Images by container name, such as `{ web: 'nginx:1.27' }`. `*` matches every container.
    */
-  setImage(object: string, images: Readonly<Record<string, string>>, options?: FlagOptions<'dryRun'>): KubectlResult
+  setImage(
+    object: ObjectReference,
+    images: Readonly<Record<string, string>>,
+    options?: FlagOptions<'dryRun'>,
+  ): KubectlResult
   /** Runs `kubectl annotate`. Changing a value needs `overwrite`. */
-  annotate(object: string, annotations: KeyValues, options?: FlagOptions<'overwrite' | 'dryRun'>): KubectlResult
+  annotate(
+    object: ObjectReference,
+    annotations: KeyValues,
+    options?: FlagOptions<'overwrite' | 'dryRun'>,
+  ): KubectlResult
   /** Runs `kubectl label`. Changing a value needs `overwrite`. */
-  label(object: string, labels: KeyValues, options?: FlagOptions<'overwrite' | 'dryRun'>): KubectlResult
+  label(object: ObjectReference, labels: KeyValues, options?: FlagOptions<'overwrite' | 'dryRun'>): KubectlResult
   /**
    * Runs `kubectl patch`. The default type is a strategic merge patch; custom resources need `merge` or `json`.
    *
    * @example
    * kubectl.patch('deployment/web', { spec: { paused: true } })
    */
-  patch(object: string, patch: object, options?: FlagOptions<'type' | 'subresource' | 'dryRun'>): KubectlResult
+  patch(object: ObjectReference, patch: object, options?: FlagOptions<'type' | 'subresource' | 'dryRun'>): KubectlResult
   /** Runs `kubectl rollout status`, which waits for the rollout to finish. */
-  rolloutStatus(object: string, options?: FlagOptions<'timeout'>): KubectlResult
+  rolloutStatus(object: ObjectReference, options?: FlagOptions<'timeout'>): KubectlResult
   /** Runs `kubectl rollout undo`, by default to the previous revision. */
-  rolloutUndo(object: string, options?: FlagOptions<'toRevision' | 'dryRun'>): KubectlResult
+  rolloutUndo(object: ObjectReference, options?: FlagOptions<'toRevision' | 'dryRun'>): KubectlResult
   /** Runs `kubectl rollout restart`. */
-  rolloutRestart(object: string, options?: FlagOptions): KubectlResult
+  rolloutRestart(object: ObjectReference, options?: FlagOptions): KubectlResult
   /** Marks a node as unschedulable. */
-  cordon(node: string, options?: FlagOptions<'dryRun'>): KubectlResult
+  cordon(node: ObjectReference, options?: FlagOptions<'dryRun'>): KubectlResult
   /** Marks a node as schedulable. */
-  uncordon(node: string, options?: FlagOptions<'dryRun'>): KubectlResult
+  uncordon(node: ObjectReference, options?: FlagOptions<'dryRun'>): KubectlResult
   /**
    * Runs `kubectl drain`: cordons the node, evicts its pods and waits until they are gone. Like kubectl, it refuses a
    * node with pods of a DaemonSet, with an `emptyDir` or without a controller, unless the options allow them.
@@ -99,7 +111,7 @@ export interface Kubectl {
    * kubectl.drain('node-1', { ignoreDaemonsets: true })
    */
   drain(
-    node: string,
+    node: ObjectReference,
     options?: FlagOptions<'ignoreDaemonsets' | 'deleteEmptydirData' | 'force' | 'gracePeriod' | 'timeout' | 'dryRun'>,
   ): KubectlResult
   /**
@@ -118,7 +130,7 @@ export interface Kubectl {
   readonly runner: KubectlRunner
 }
 
-export function createKubectl(runner: KubectlRunner): Kubectl {
+export function createKubectl(runner: KubectlRunner, cluster: ReadableCluster): Kubectl {
   const runLine = (method: 'run' | 'attempt', line: CommandLine, options: CommandLineOptions = {}): KubectlResult => {
     const { stdin, ...limit } = requireOptions(options)
     return runner[method](runner.withContext(createCommandLine(line, stdin)), limit)
@@ -132,13 +144,22 @@ export function createKubectl(runner: KubectlRunner): Kubectl {
   }
   const runOnObject = (
     verb: string,
-    object: string,
+    object: ObjectReference,
     args: readonly string[],
-    options?: LimitOptions,
+    options: FlagOptions = {},
   ): KubectlResult => {
-    if (typeof object !== 'string' || !/^[^-\s]\S*$/.test(object))
-      throw new CommandLineError(`kubectl ${verb} needs the name of one object, not ${describeArgument(object)}`)
-    return runMethod([...verb.split(' '), object, ...args], options)
+    const call = `kubectl ${verb}`
+    requireOneName(call, object)
+    const given = requireOptions(options).namespace
+    const name = parseObjectOrNodeName(object, cluster, { call, namespace: given })
+    const operand = toOperand(object, name, cluster.reader.profile)
+    const flags: FlagOptions = { ...options, namespace: name.namespace ?? given }
+    return runMethod([...verb.split(' '), operand, ...args], flags)
+  }
+  const runOnNode = (verb: string, node: ObjectReference, options?: LimitOptions): KubectlResult => {
+    const call = `kubectl ${verb}`
+    requireOneName(call, node)
+    return runMethod([verb, parseNodeName(node, { call, profile: cluster.reader.profile })], options)
   }
   const methods: Pick<Kubectl, keyof Kubectl> = {
     runner,
@@ -152,9 +173,9 @@ export function createKubectl(runner: KubectlRunner): Kubectl {
     rolloutStatus: (object, options) => runOnObject('rollout status', object, [], options),
     rolloutUndo: (object, options) => runOnObject('rollout undo', object, [], options),
     rolloutRestart: (object, options) => runOnObject('rollout restart', object, [], options),
-    cordon: (node, options) => runOnObject('cordon', node, [], options),
-    uncordon: (node, options) => runOnObject('uncordon', node, [], options),
-    drain: (node, options) => runOnObject('drain', node, [], options),
+    cordon: (node, options) => runOnNode('cordon', node, options),
+    uncordon: (node, options) => runOnNode('uncordon', node, options),
+    drain: (node, options) => runOnNode('drain', node, options),
     request: (request, limit) => runner.requestForScript(request, limit),
   }
   const kubectl = (line: CommandLine, options?: CommandLineOptions) => runLine('run', line, options).stdout
@@ -162,6 +183,12 @@ export function createKubectl(runner: KubectlRunner): Kubectl {
     apply: "Write cluster.apply(manifests), or kubectl('apply -f -', { stdin: manifests }).",
     create: "Write kubectl('create -f -', { stdin: manifests }).",
   })
+}
+
+/** Refuses text that kubectl would read as a flag or as several words, such as a manifest. */
+function requireOneName(call: string, object: unknown): void {
+  const isName = typeof object === 'string' ? /^[^-\s]\S*$/.test(object) : isRecord(object)
+  if (!isName) throw new CommandLineError(`${call} needs the name of one object, not ${describeArgument(object)}`)
 }
 
 /** Quotes only what is too simple to be a manifest, a patch or a flag, any of which may hold a Secret. */

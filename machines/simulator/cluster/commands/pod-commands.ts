@@ -1,22 +1,29 @@
 /** `cluster.exec` and `cluster.logs`, which run the kubectl commands of those names. */
+
 import * as v from 'valibot'
+import { getDefaultNamespace } from '#cluster-core/names/default-namespace'
+import { type ObjectReference, parseObjectName } from '#cluster-core/names/object-name'
+import type { ReadableCluster } from '#cluster-core/queries/object-reader'
 import { parseOptions } from '#runtime/base/options/parse'
-import { booleanSchema, closedObject, stringSchema } from '#runtime/base/options/schema'
+import { booleanSchema, closedObject, stringSchema, wholeNumber } from '#runtime/base/options/schema'
 import type { LimitOptions } from '../waits/waiting.ts'
 import type { Kubectl } from './kubectl.ts'
 import { createCommandLine } from './kubectl-line.ts'
 import { KubectlError } from './kubectl-result.ts'
+import { toOperand } from './operands.ts'
 
 /** Selects a container. */
 export interface ContainerOptions extends LimitOptions {
-  /** Default `default`. */
-  readonly namespace?: string
+  /** Default: the cluster option `namespace`, or else `default`. */
+  readonly namespace?: string | undefined
   /** Default: the one in the `kubectl.kubernetes.io/default-container` annotation, or else the first. */
   readonly container?: string
 }
 export interface LogOptions extends ContainerOptions {
   /** Reads the log of the container's previous run. Default false. */
   readonly previous?: boolean
+  /** Returns only this many lines from the end. Default: all lines. */
+  readonly tail?: number
 }
 export interface ExecResult {
   readonly exitCode: number
@@ -26,25 +33,41 @@ export interface ExecResult {
 
 const name = v.optional(stringSchema)
 const execSchema = closedObject({ namespace: name, container: name, within: v.optional(v.unknown()) })
-const logSchema = closedObject({ ...execSchema.entries, previous: v.optional(booleanSchema) })
+const logSchema = closedObject({
+  ...execSchema.entries,
+  previous: v.optional(booleanSchema),
+  tail: v.optional(wholeNumber(0)),
+})
 
-const toArguments = (pod: string, { namespace, container }: ContainerOptions): string[] => [
-  pod,
-  ...(namespace === undefined ? [] : ['-n', namespace]),
-  ...(container === undefined ? [] : ['-c', container]),
-]
+type PodCommandCluster = ReadableCluster & { readonly kubectl: Kubectl }
+
+function toArguments(
+  call: string,
+  { reader, system }: ReadableCluster,
+  pod: ObjectReference,
+  options: ContainerOptions,
+): string[] {
+  const { profile } = reader
+  const defaultResource = reader.resolve('pods')
+  const parsed = parseObjectName(pod, { call, profile, namespace: options.namespace, defaultResource })
+  const argv = [pod === parsed.name ? parsed.name : toOperand(pod, parsed, profile)]
+  const namespace = parsed.namespace ?? getDefaultNamespace(system)
+  if (parsed.namespace !== undefined || namespace !== 'default') argv.push('-n', namespace)
+  if (options.container !== undefined) argv.push('-c', options.container)
+  return argv
+}
 
 export function execInPod(
-  kubectl: Kubectl,
-  pod: string,
+  cluster: PodCommandCluster,
+  pod: ObjectReference,
   command: string | readonly string[],
   options: ContainerOptions,
 ): ExecResult {
   parseOptions(execSchema, options, 'exec')
   const argv = typeof command === 'string' ? ['sh', '-c', command] : command
-  const line = createCommandLine(['exec', '-q', ...toArguments(pod, options), '--', ...argv])
+  const line = createCommandLine(['exec', '-q', ...toArguments('exec', cluster, pod, options), '--', ...argv])
   try {
-    const { exitCode, stdout, stderr } = kubectl.runner.run(line, { within: options.within })
+    const { exitCode, stdout, stderr } = cluster.kubectl.runner.run(line, { within: options.within })
     return { exitCode, stdout, stderr }
   } catch (error) {
     if (!(error instanceof KubectlError) || error.reason !== 'NonZeroExitCode') throw error
@@ -54,8 +77,11 @@ export function execInPod(
   }
 }
 
-export function readPodLog(kubectl: Kubectl, pod: string, options: LogOptions): string {
-  const { previous } = parseOptions(logSchema, options, 'logs')
-  const line = createCommandLine(['logs', ...toArguments(pod, options), ...(previous ? ['-p'] : [])])
-  return kubectl.runner.run(line, { within: options.within }).stdout
+export function readPodLog(cluster: PodCommandCluster, pod: ObjectReference, options: LogOptions): string {
+  const { previous, tail } = parseOptions(logSchema, options, 'logs')
+  const argv = ['logs', ...toArguments('logs', cluster, pod, options)]
+  if (previous) argv.push('-p')
+  if (tail !== undefined) argv.push(`--tail=${tail}`)
+  const line = createCommandLine(argv)
+  return cluster.kubectl.runner.run(line, { within: options.within }).stdout
 }

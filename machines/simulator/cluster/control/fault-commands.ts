@@ -1,7 +1,9 @@
 /** Faults as command lines, such as `partition node-1 cp-1 duration=30s`, for `orrery control fault` and the inspector. */
+
 import * as v from 'valibot'
 import { getOwnProperty } from '#base/collections/own-property'
 import { closedObject } from '#base/schema'
+import { parseNodeName } from '#cluster-core/names/node-name'
 import {
   checkFault,
   FAULT_KINDS,
@@ -9,9 +11,9 @@ import {
   type FaultKind,
   getAllFaultFields,
   getFaultDefinition,
-  parseFault,
   rejectChaosToolName,
 } from '#faults/kinds'
+import { parseFaultInput } from '#faults/names'
 import { findWorkloadResource, requirePods } from '#faults/pod-selector'
 import type { FaultHandle } from '#faults/schedule'
 import { createUnknownNameError, isRunning } from '#faults/targets'
@@ -43,7 +45,8 @@ const SHORTHANDS: Readonly<Record<string, Shorthand>> = {
   'power on': {
     usage: '<host>',
     summary: 'Ends power and shutdown.',
-    run({ faults, system }, host) {
+    run({ faults, system, reader }, node) {
+      const host = parseNodeName(node, { call: 'power on', profile: reader.profile })
       faults.powerOn(host)
       if (!system.isUp(host))
         throw new UsageError(`${host} stays off; use start-instance or restore-zone, or add-node if it was removed`)
@@ -74,7 +77,7 @@ const SHORTHANDS: Readonly<Record<string, Shorthand>> = {
   'restore-zone': {
     usage: '<zone>',
     summary: 'Ends zone-outage.',
-    run: ({ faults }, zone) => faults.restoreZone(zone),
+    run: ({ faults }, zone) => faults.repair({ kind: 'zone-outage', zone }),
   },
   'start-instance': {
     usage: '<node>',
@@ -88,7 +91,7 @@ const SHORTHANDS: Readonly<Record<string, Shorthand>> = {
       faults.repair({ kind: 'throttle-cloud-api' })
       for (const handle of faults.list()) {
         const isActiveInScript = handle.owner === 'script' && handle.status === 'active'
-        if (isActiveInScript && handle.fault.kind === 'fail-cloud-api') handle.end()
+        if (isActiveInScript && handle.fault.kind === 'fail-cloud-api') handle.stop()
       }
     },
   },
@@ -136,12 +139,13 @@ export function listDescribedFields(): ReadonlyMap<string, string> {
 
 const LABELS = /^[\w./-]+=[\w.-]+(,[\w./-]+=[\w.-]+)*$/
 
-/** Parses an argument as a number, boolean, labels or JSON object if the field's schema rejects it as a string. */
+/** Parses an argument as a number, boolean, label selector or JSON object if the field's schema rejects it as a string. */
 function parseWord(word: string, schema: v.GenericSchema | undefined): unknown {
   const isText: boolean = schema === undefined || v.is(schema, word)
   if (isText) return word
   if (word.startsWith('{')) return v.parse(v.fallback(v.pipe(v.string(), v.parseJson()), word), word)
-  if (LABELS.test(word)) return { labels: Object.fromEntries(word.split(',').map((pair) => pair.split('='))) }
+  const selector = { labelSelector: word }
+  if (schema !== undefined && v.is(schema, selector)) return selector
   if (word === 'true' || word === 'false') return word === 'true'
   return /^-?\d+(\.\d+)?$/.test(word) ? Number(word) : word
 }
@@ -165,7 +169,7 @@ function toFault(cluster: Cluster, kind: FaultKind, args: readonly string[]): Fa
   }
   const { after, ...rest } = Object.fromEntries(values)
   if (after !== undefined && values.has('start')) throw new UsageError(`${kind}: give either start or after`)
-  return parseFault({ kind, ...rest, ...(after !== undefined && { start: { after } }) })
+  return parseFaultInput({ kind, ...rest, ...(after !== undefined && { start: { after } }) }, cluster)
 }
 
 function runShorthand(cluster: Cluster, name: string, { usage, run }: Shorthand, args: readonly string[]): undefined {
@@ -208,13 +212,13 @@ export function runFaultCommand(cluster: Cluster, commandLine: FaultCommandLine)
 }
 
 /**
- * Ends one fault, or by default all that are pending, active or still delay a message.
+ * Stops one fault, or by default all that are pending, active or still delay a message.
  *
  * @throws {UsageError} When there is no such fault.
  */
-export function endFaults({ faults }: Cluster, id?: number): void {
+export function stopFaults({ faults }: Cluster, id?: number): void {
   const selected = faults.list().filter((handle) => handle.id === (id ?? handle.id))
   if (id !== undefined && selected.length === 0)
     throw new UsageError(`there is no fault ${JSON.stringify(id)}; list them with: orrery control fault list`)
-  for (const handle of selected) handle.end()
+  for (const handle of selected) handle.stop()
 }

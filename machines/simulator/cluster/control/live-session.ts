@@ -10,11 +10,11 @@ import type { Cluster } from '../cluster.ts'
 import { createCommandLine } from '../commands/kubectl-line.ts'
 import { getDefaultLimitMs } from '../commands/kubectl-runner.ts'
 import {
-  endFaults,
   type FaultCommandHelp,
   type FaultCommandLine,
   listFaultKindHelp,
   runFaultCommand,
+  stopFaults,
 } from './fault-commands.ts'
 
 export type InspectorCommand =
@@ -147,7 +147,7 @@ export class LiveSession {
       case 'fault':
         return void runFaultCommand(this.cluster, { fault: command.fault, args: command.args })
       case 'endFault':
-        return endFaults(this.cluster, Number(command.id))
+        return stopFaults(this.cluster, Number(command.id))
       default:
         throw new UsageError('unknown inspector command')
     }

@@ -1,4 +1,5 @@
 /** Finds the generated fault that has hit one run of a hook. See docs/reference/helm.md#in-a-test. */
+import { toPodName } from '#cluster-core/names/pod-name'
 import { readContext } from '#cluster-core/queries/actor-context'
 import type { ReadableCluster } from '#cluster-core/queries/object-reader'
 import { toContainerAddress } from '#cluster-core/queries/programs'
@@ -20,7 +21,7 @@ export interface HookPod {
 
 /** Whether a fault has acted on the pod, has taken its node or the node's resources, or has cut its connection. */
 export function hasHitPod({ id, fault, pods }: Pick<FaultState, 'id' | 'fault' | 'pods'>, pod: HookPod): boolean {
-  if (pods?.includes(pod.key) || pod.failedConnections.some(({ faultId }) => faultId === id)) return true
+  if (pods?.includes(toPodName(pod.key)) || pod.failedConnections.some(({ faultId }) => faultId === id)) return true
   switch (fault.kind) {
     case 'power':
     case 'shutdown':

@@ -84,16 +84,16 @@ export const POD_FAULTS = {
   ),
 
   'fail-http': defineContainerFault(
-    { code: v.optional(wholeNumberSchema(400, 599)) },
+    { status: v.optional(wholeNumberSchema(400, 599)) },
     {
-      summary: "Answers HTTP requests with the status `code`, by default 500. The kubelet's probes are not affected.",
-      positional: ['pods', 'code'],
+      summary: "Answers HTTP requests with `status`, by default 500. The kubelet's probes are not affected.",
+      positional: ['pods', 'status'],
       containers: 'all',
       survivesRestarts: true,
       affectsTraffic: true,
-      describe: ({ code = 500 }, target) => `fail HTTP requests to ${target} with ${code}`,
-      planContainer: ({ code = 500 }, container) => planResponseFault(container, 'httpStatus', code),
-      pickRandomForPods: ({ pods, pick }) => ({ pods, code: pick('code', [500, 503]) }),
+      describe: ({ status = 500 }, target) => `fail HTTP requests to ${target} with ${status}`,
+      planContainer: ({ status = 500 }, container) => planResponseFault(container, 'httpStatus', status),
+      pickRandomForPods: ({ pods, pick }) => ({ pods, status: pick('code', [500, 503]) }),
     },
   ),
 

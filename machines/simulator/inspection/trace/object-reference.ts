@@ -1,17 +1,45 @@
 /** Finds the object that a question is about. */
+
 import { findNearestName } from '#base/collections/nearest'
+import { type NameParts, type ObjectReference, splitObjectName } from '#cluster-core/names/object-name'
 import { UsageError } from '#runtime/base/options/usage-error'
-import { findObjectKeys, findResourceNames } from './objects.ts'
+import { findResourceNames } from './objects.ts'
 import type { ClusterTrace } from './trace.ts'
 
 /**
- * Resolves `deployment/web`, `shop/deployment/web` or an object key. Of several namespaces, `default` wins.
+ * Returns a name as the one text that `resolveObjectKey` takes. Text without a namespace option is unchanged, because
+ * it may be the address of an actor.
+ *
+ * @throws {UsageError} When the name is malformed, or contradicts `namespace`.
+ */
+export function toTraceReference(call: string, reference: ObjectReference, namespace: string | undefined): string {
+  if (typeof reference === 'string' && namespace === undefined) return reference
+  const parts = splitObjectName(reference, { call, namespace })
+  if (parts.kind === undefined || parts.namespace === undefined) return parts.text
+  return `${parts.namespace}/${parts.kind}/${parts.name}`
+}
+
+/** A trace knows only the kinds whose objects it has. A name without a namespace matches in every namespace. */
+function findObjectKeys(trace: ClusterTrace, { kind = 'node', namespace, name }: NameParts): string[] {
+  const resources = findResourceNames(trace, kind)
+  return [...trace.objects.keys()].filter((key) => {
+    const [keyResource = '', keyNamespace, keyName] = key.split('/')
+    const isInNamespace = namespace === undefined || keyNamespace === '' || keyNamespace === namespace
+    return resources.includes(keyResource) && keyName === name && isInNamespace
+  })
+}
+
+/**
+ * Resolves the name of an object, or an object key. Of several namespaces, the cluster's default one wins.
  *
  * @throws {UsageError} When the reference matches no object of the run, or several.
  */
 export function resolveObjectKey(trace: ClusterTrace, reference: string): string {
-  const keys = findObjectKeys(trace, reference)
-  const key = keys.length === 1 ? keys[0] : keys.find((each) => each.split('/')[1] === 'default')
+  if (trace.objects.has(reference)) return reference
+  // The address of an actor may have more segments than a name, and a misspelt one deserves a suggestion too.
+  const isAddress = reference.split('/').length > 3
+  const keys = isAddress ? [] : findObjectKeys(trace, splitObjectName(reference, { call: 'object' }))
+  const key = keys.length === 1 ? keys[0] : keys.find((each) => each.split('/')[1] === trace.defaultNamespace)
   if (key !== undefined) return key
   if (keys.length > 1) {
     const choices = keys.map((each) => toReference(trace, each)).join(' or ')
@@ -34,7 +62,7 @@ export function findKeyOfObjectId(trace: ClusterTrace, id: string): string | und
 
 function toReference(trace: ClusterTrace, key: string): string {
   const [resource = '', namespace, name] = key.split('/')
-  const prefix = namespace === '' || namespace === 'default' ? '' : `${namespace}/`
+  const prefix = namespace === '' || namespace === trace.defaultNamespace ? '' : `${namespace}/`
   return `${prefix}${trace.resources.get(resource)?.kind.toLowerCase()}/${name}`
 }
 

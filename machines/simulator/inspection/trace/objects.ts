@@ -46,17 +46,6 @@ export const findResourceNames = (trace: ClusterTrace, alias: string): string[] 
     )
     .map(({ name }) => name)
 
-/** Finds the keys that match an object key, `deployment/web` (in any namespace) or `shop/deploy/web`. */
-export function findObjectKeys(trace: ClusterTrace, reference: string): string[] {
-  if (trace.objects.has(reference)) return [reference]
-  const [name, type = '', namespace] = reference.split('/').reverse()
-  const resources = findResourceNames(trace, type)
-  return [...trace.objects.keys()].filter((key) => {
-    const parts = key.split('/')
-    return resources.includes(parts[0] ?? '') && parts[2] === name && (namespace ?? parts[1]) === parts[1]
-  })
-}
-
 /** Adds the claims that the pods among `keys` use, and the volumes of all claims. Neither needs to have an owner. */
 function addStorageKeys(trace: ClusterTrace, keys: Set<string>): void {
   for (const { key, lastObject } of listLives(trace, 'pods')) {

@@ -11,6 +11,7 @@ import { isObserving } from '#cluster/waits/default-limits'
 import { resolveWait, type WaitOptions } from '#cluster/waits/waiting'
 import { getClusterObservers, type LoadChange } from '#faults/observers'
 import { REQUEST_CPU_TOPIC } from '#node/workload/cpu/types'
+import { refuseRemovedMethods } from '#runtime/base/options/removed-members'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { rejectWaitInCondition } from '#runtime/handles/reads'
 import { type AlwaysHandle, type ClusterPredicate, Condition, throwIfViolated } from './evaluation/condition.ts'
@@ -115,17 +116,17 @@ export class RunConditions {
     this.conditions.push(condition)
     this.activeAlways.add(condition)
     this.settledAtMs = undefined
-    const stop = this.run.verifyContinuously(verify, () => condition.actorReads.hasChanged)
-    const end = (): void => {
+    const stopVerifying = this.run.verifyContinuously(verify, () => condition.actorReads.hasChanged)
+    const stop = (): void => {
       if (this.isFinished || !this.activeAlways.delete(condition)) return
       cluster.clock.catchUp()
       cluster.reader.mirror?.confirmConnection()
-      stop()
+      stopVerifying()
       period.toMs = cluster.now
       this.actions.markLastActionChecked()
       this.run.guard(verify)()
     }
-    return { end }
+    return refuseRemovedMethods({ stop }, 'the handle of always', { end: 'Write stop().' })
   }
 
   /**

@@ -1,5 +1,6 @@
 /** Selects and describes the few operations that show why a history is not linearizable. */
 
+import { toPodKey } from '#cluster-core/names/pod-name'
 import type { ConflictingOperation } from '#inspection/trace/trace'
 import type { HistoryEntry } from '#node/workload/network/history'
 import { formatVirtualTime } from '#runtime/base/options/duration'
@@ -58,7 +59,7 @@ export function describeConflict(
     conflict: shown.map(
       (operation): ConflictingOperation => ({
         label: formatEntry(operation.entry),
-        server: operation.entry.server ?? null,
+        server: operation.entry.server === undefined ? null : toPodKey(operation.entry.server),
         startMs: operation.began,
         endMs: operation.ended ?? null,
         isImpossible: operation === stuck,

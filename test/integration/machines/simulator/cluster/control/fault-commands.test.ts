@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
-import { endFaults, listDescribedFields, listFaultKindHelp, runFaultCommand } from '#cluster/control/fault-commands'
+import { listDescribedFields, listFaultKindHelp, runFaultCommand, stopFaults } from '#cluster/control/fault-commands'
 import { LiveSession } from '#cluster/control/live-session'
 import { forkCloudCluster, forkCluster } from '../../faults/clusters.ts'
 
@@ -72,13 +72,13 @@ test('a command that has no effect says so', () => {
   expect(() => run(cluster, 'power on node-1')).toThrow('stays off')
 })
 
-test('endFaults ends one fault or all', () => {
+test('stopFaults ends one fault or all', () => {
   const cluster = forkCluster()
   for (const line of ['power node-1', 'hold-watch', 'power cp-1 after=1h']) run(cluster, line)
-  endFaults(cluster, 2)
+  stopFaults(cluster, 2)
   expect(listStatuses(cluster)).toEqual(['active', 'ended', 'pending'])
-  expect(() => endFaults(cluster, 4)).toThrow('there is no fault 4')
-  endFaults(cluster)
+  expect(() => stopFaults(cluster, 4)).toThrow('there is no fault 4')
+  stopFaults(cluster)
   expect(listStatuses(cluster)).toEqual(['ended', 'ended', 'ended'])
 })
 
