@@ -56,5 +56,5 @@ function listMessages(run: RecordedRun, target: string): MessagesAnswer {
   if (resource !== 'pods') return { chain }
   const attempts = recorder.attempts.filter(({ explanation }) => explanation.pod === `${namespace}/${name}`)
   if (attempts.length > 0 || !run.cluster.exists('pod', name, { namespace })) return { chain, attempts }
-  return { chain, attempts, prediction: run.cluster.explain(`${namespace}/pod/${name}`) }
+  return { chain, attempts, prediction: run.cluster.explainScheduling(`${namespace}/pod/${name}`) }
 }

@@ -16,7 +16,7 @@ export function measurePodFaults(seeds: number): number {
     const check = always('at most one cart pod is ready', (c) => c.deployment('cart', 'shop').readyReplicas <= 1)
     run('2m')
     // Without an active condition, the run ends here instead of looking ahead.
-    check.end()
+    check.stop()
     firedCount += faults.list().filter(({ injected }) => injected > 0).length
   })
   const start = process.cpuUsage()

@@ -36,7 +36,7 @@ test('a claim is bound within the resync period after a long series of conflicts
   const common = 'accessModes: [ReadWriteOnce], storageClassName: manual'
   cluster.faults.inject({
     kind: 'fail-request',
-    code: 409,
+    status: 409,
     verb: 'update',
     resource: 'persistentvolumes',
     duration: '4m',

@@ -373,7 +373,7 @@ describe('cloud disks', () => {
     cluster.apply([claim(), deployment('Recreate')])
     cluster.run('10s')
     expect(events(cluster, 'ProvisioningFailed').join()).toContain('out of order')
-    outage.end()
+    outage.stop()
     cluster.waitForReady()
     cluster.exec('deployment/web', 'echo kept > /data/log; sleep 1')
     cluster.faults.inject({ kind: 'delete-instance', node: attachedNodes(cluster)[0] ?? '' })

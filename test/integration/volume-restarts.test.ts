@@ -72,7 +72,7 @@ function expectLost(cluster: Cluster, lost: readonly string[], container?: strin
 
 function cyclePower({ faults }: Cluster): void {
   faults.powerOff('node-1')
-  for (const handle of faults.list()) if (handle.fault.kind === 'slow-disk') handle.end()
+  for (const handle of faults.list()) if (handle.fault.kind === 'slow-disk') handle.stop()
   faults.powerOn('node-1')
 }
 const crashContainer = ({ faults }: Cluster) => faults.crash('pod/app')

@@ -60,7 +60,7 @@ function changePort(c: Cluster): string {
   return isServing(c) ? 'new port serves' : 'new port fails'
 }
 const deleteInstance = (c: Cluster) => c.faults.inject({ kind: 'delete-instance', node: 'node-2' })
-const endFaults = (c: Cluster) => c.faults.list().forEach((fault) => fault.end())
+const endFaults = (c: Cluster) => c.faults.list().forEach((fault) => fault.stop())
 const inOutage = (action: (c: Cluster) => unknown) => (c: Cluster) => {
   c.faults.inject({ kind: 'fail-cloud-api' })
   action(c)

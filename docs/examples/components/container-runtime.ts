@@ -76,7 +76,7 @@ function pull({ cluster }: System, container: object, imagePullSecrets: object[]
 function pullInOutage(s: System, imagePullPolicy: string): string | undefined {
   const outage = s.cluster.faults.inject({ kind: 'fail-image-pull' })
   const answer = pull(s, { image: 'example.com/web:1', imagePullPolicy })
-  outage.end()
+  outage.stop()
   return answer
 }
 
@@ -105,7 +105,7 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     useCachedInOutage: (s) => pullInOutage(s, 'IfNotPresent'),
     stopKubelet: ({ cluster }) => cluster.faults.stop('kubelet/node-1'),
     stopRuntime: ({ cluster }) => cluster.faults.stop(`${clusterOptions.runtime ?? 'containerd'}/node-1`),
-    start: ({ cluster }) => cluster.faults.list().forEach((fault) => fault.end()),
+    start: ({ cluster }) => cluster.faults.list().forEach((fault) => fault.stop()),
     killContainer: ({ cluster }) => cluster.faults.inject({ kind: 'crash', pods: 'pod/web', exitCode: 42 }),
     exitWith0: ({ cluster }) => cluster.faults.inject({ kind: 'crash', pods: 'pod/web', exitCode: 0 }),
     reboot: ({ cluster }) => cluster.faults.inject({ kind: 'power', host: 'node-1', duration: '1s' }),

@@ -49,7 +49,7 @@ const hasRoles = (s: System, leaders: number, followers: number) =>
   list(s, 'leader').length === leaders && list(s, 'follower').length === followers
 const stop = (s: System, role: string): unknown => s.cluster.faults.stop(find(s, role))
 const isolate = (s: System, role: string) => s.cluster.faults.partition(find(s, role).replace('etcd/', ''), '*')
-const endFaults = ({ cluster }: System) => cluster.faults.list().forEach((fault) => fault.end())
+const endFaults = ({ cluster }: System) => cluster.faults.list().forEach((fault) => fault.stop())
 
 /** Tries a command for 20 seconds, because the load balancer may choose an API server whose member is down. */
 function send({ cluster }: System, createCommand: () => string): string | undefined {

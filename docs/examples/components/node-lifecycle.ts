@@ -124,7 +124,7 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     stopRuntime: (c) => c.faults.stop('containerd/node-1'),
     partitionNode: (c) => c.faults.partition('node-1', '*'),
     partitionAllNodes: (c) => ['node-1', 'node-2'].forEach((node) => c.faults.partition(node, '*')),
-    repair: (c) => c.faults.list().forEach((fault) => fault.end()),
+    repair: (c) => c.faults.list().forEach((fault) => fault.stop()),
   },
   states: {
     ready: (c) => hasNode(c, 'True') && c.pod('web').ready,

@@ -47,7 +47,7 @@ export const crash = recipe('a crash costs few requests', ({ faults, traffic, al
 export const brokenReplica = recipe('a broken replica leaves the Service', ({ cluster, faults, traffic, always }) => {
   const requests = traffic('http://web', { perSecond: 5, requests: 150 })
   const pods = `pod/${cluster.deployment('web').activePods[0]?.metadata.name}`
-  faults.inject({ kind: 'fail-http', pods, code: 503 })
+  faults.inject({ kind: 'fail-http', pods, status: 503 })
   faults.inject({ kind: 'fail-probe', pods, probe: 'readiness' })
   always('at most 25 requests fail', () => requests.failed <= 25)
 })

@@ -121,7 +121,7 @@ test.for(IS_SOAK ? [...PROGRAMS, ...SOAK_PROGRAMS] : PROGRAMS)(
           ...fields,
         }),
       ).toMatchObject({ injected: 1 })
-      hold.end()
+      hold.stop()
       await expectWatchingAfter(step)
     }
     await setStep('watched')

@@ -170,7 +170,7 @@ const FULL_DISK = `import { scenario } from 'kube-orrery'
 export default scenario('disk', { nodes: 1 }, ({ kubectl, faults, run }) => {
   kubectl('create deployment web --image=nginx')
   run('1s')
-  faults.fillDisk('cp-1')
+  faults.inject({ kind: 'fill-disk', host: 'cp-1' })
   run('30s')
   kubectl('create configmap b')
 })

@@ -16,7 +16,7 @@ const add = (fault: Fault) =>
 const poll = <T>(read: () => T) => expect.poll(read, { timeout: 20_000, interval: 5 })
 
 test('fail-request skips, fails without executing, and is used up', async () => {
-  await add({ kind: 'fail-request', code: 503, skip: 1, times: 2 })
+  await add({ kind: 'fail-request', status: 503, skip: 1, times: 2 })
   const codes = []
   for (const name of 'abcd') codes.push((await client.create(name)).code)
   expect(codes).toEqual([201, 503, 503, 201])
@@ -42,7 +42,7 @@ test('each filter selects requests', async () => {
 })
 
 test('fail-request rejects a watch', async () => {
-  await add({ kind: 'fail-request', verb: 'watch', code: 403 })
+  await add({ kind: 'fail-request', verb: 'watch', status: 403 })
   expect(await client.send('GET', `${CONFIG_MAPS}?watch=1`)).toMatchObject({ code: 403, reason: 'Forbidden' })
 })
 
@@ -99,7 +99,7 @@ test.each([
   const hold = server.faults.inject({ kind: 'hold-watch' })
   await client.create('a')
   expect(await add({ kind: 'break-watch', ...fields })).toMatchObject({ injected: 1 })
-  hold.end()
+  hold.stop()
   const later = await client.watch()
   await poll(() => [events, later]).toEqual([expected, ['ADDED a']])
 })
@@ -122,7 +122,7 @@ test('invalid faults are rejected', async () => {
     [{ kind: 'constructor' }, 'unknown fault kind "constructor"'],
     [{ kind: 'fail-request', resource: 'podz' }, 'unknown resource "podz"'],
     [{ kind: 'fail-request', verb: 'POST' }, 'verb: '],
-    [{ kind: 'fail-request', code: 200 }, 'from 400 to 599'],
+    [{ kind: 'fail-request', status: 200 }, 'from 400 to 599'],
     [{ kind: 'fail-request', user: null }, 'user: '],
     [{ kind: 'fail-request', resource: 'pods/status' }, 'give the subresource or name separately'],
     [{ kind: 'fail-request', resource: 'pods', subresource: 'statsu' }, 'no subresource "statsu"'],

@@ -47,7 +47,7 @@ test('without a cloud, nodes join a working zone, leave, and replay', () => {
   expect([fork.addNode(), cluster.addNode()]).toEqual(['node-3', 'node-4'])
   cluster.removeNode('node-4')
   expect(() => cluster.faults.inject({ kind: 'stop-instance', node: 'node-1' })).toThrow('needs a cloud')
-  expect(() => cluster.faults.zoneOutage('x')).toThrow('choose from zone-a, zone-b')
+  expect(() => cluster.faults.inject({ kind: 'zone-outage', zone: 'x' })).toThrow('choose from zone-a, zone-b')
 })
 
 test.each([
@@ -114,7 +114,7 @@ test("another cloud-controller-manager takes over when the leader's zone fails",
   const cluster = createCluster({ cloud: 'aws', zones: 3, controlPlanes: 3, nodes: 1 })
   const leaders = [0, 1, 2].filter((i) => cluster.state(`service-lb-controller/cp-${i + 1}`) !== undefined)
   expect(leaders).toHaveLength(1)
-  cluster.faults.zoneOutage(cluster.zones[leaders[0] ?? -1] ?? '')
+  cluster.faults.inject({ kind: 'zone-outage', zone: cluster.zones[leaders[0] ?? -1] ?? '' })
   cluster.run('20s')
   expect(cluster.system.isUp(`cp-${(leaders[0] ?? -1) + 1}`)).toBe(false)
   cluster.apply(SERVICE)

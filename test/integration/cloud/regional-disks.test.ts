@@ -38,7 +38,10 @@ test.each([
   cluster.exec('db-0', 'echo row > /data/table')
   cluster.run('1s')
   const node = cluster.pod('db-0').object?.spec.nodeName ?? ''
-  cluster.faults.zoneOutage(cluster.node(node).object?.metadata.labels?.['topology.kubernetes.io/zone'] ?? '')
+  cluster.faults.inject({
+    kind: 'zone-outage',
+    zone: cluster.node(node).object?.metadata.labels?.['topology.kubernetes.io/zone'] ?? '',
+  })
   const taints = [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }]
   cluster.kubectl.patch(`node/${node}`, { spec: { taints } })
   cluster.run('3m')

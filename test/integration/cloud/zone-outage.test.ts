@@ -39,7 +39,7 @@ test.each(['aws', 'gcp', 'azure'] as const)(
     expect(traffic.outages).toEqual([])
 
     const { zone = '', name = '' } = cluster.cloud.instances.find(({ name }) => name === getCart()?.spec.nodeName) ?? {}
-    cluster.faults.zoneOutage(zone)
+    cluster.faults.inject({ kind: 'zone-outage', zone })
     cluster.run('70s')
     const { failed } = traffic
     expect(failed).toBeGreaterThan(0)
@@ -62,7 +62,7 @@ test.each(['aws', 'gcp', 'azure'] as const)(
 test('powerOn does not boot an instance that is stopped or in a failed zone', () => {
   const cluster = createCluster({ cloud: 'aws', zones: 3 })
   const nodes = ['node-1', 'node-2', 'node-3']
-  cluster.faults.zoneOutage('eu-west-1a')
+  cluster.faults.inject({ kind: 'zone-outage', zone: 'eu-west-1a' })
   cluster.faults.inject({ kind: 'stop-instance', node: 'node-2' })
   cluster.faults.powerOff('node-3')
   cluster.run('1s')

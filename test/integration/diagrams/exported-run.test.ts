@@ -13,8 +13,8 @@ const trace = recordTrace(cluster, () => {
     cluster.run('2s')
     cluster.kubectl(`scale deployment web --replicas=${replicas} -n shop`)
   }
-  cluster.load('deployment/web', { cpu: '2', memory: '1Gi' }, 'shop')
-  cluster.load('deployment/web', {}, 'shop')
+  cluster.load('deployment/web', { cpu: '2', memory: '1Gi' }, { namespace: 'shop' })
+  cluster.load('deployment/web', {}, { namespace: 'shop' })
   cluster.kubectl('annotate deployment/web orrery.dev/load=cpu=1 team=a -n shop')
   cluster.run('1s')
 })

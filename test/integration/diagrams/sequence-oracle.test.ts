@@ -13,7 +13,7 @@ const creation = recordTrace(cluster, () => {
   cluster.run('10s')
 })
 const outage = recordTrace(cluster, () => {
-  cluster.faults.inject({ kind: 'fail-request', verb: 'update', resource: 'leases', code: 500, times: 1 })
+  cluster.faults.inject({ kind: 'fail-request', verb: 'update', resource: 'leases', status: 500, times: 1 })
   cluster.kubectl(`patch deployment web -p '{"spec":{"progressDeadlineSeconds":20}}'`)
   cluster.kubectl('set image deployment/web nginx=registry.invalid/web')
   cluster.run('30s')

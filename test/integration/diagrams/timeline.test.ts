@@ -134,7 +134,7 @@ test('the end of a fault is a recovery, and a write that reports a failure is ma
     cluster.faults.powerOff('node-2')
     cluster.run('1m')
     cluster.faults.powerOn('node-2')
-    cluster.faults.inject({ kind: 'fail-http', pods: 'deployment/web', code: 503, duration: '1s' })
+    cluster.faults.inject({ kind: 'fail-http', pods: 'deployment/web', status: 503, duration: '1s' })
     cluster.run('2s')
     cluster.faults.crash('kubelet/node-1')
   })
@@ -234,7 +234,7 @@ test('each interval with failed requests links to one, whose explanation begins 
   const recorded = trace((cluster) => {
     startTraffic(cluster, 'http://web', { perSecond: 2 })
     cluster.run('3s')
-    cluster.faults.inject({ kind: 'fail-http', pods: 'deployment/web', count: 'all', code: 503 })
+    cluster.faults.inject({ kind: 'fail-http', pods: 'deployment/web', count: 'all', status: 503 })
     cluster.run('3s')
   })
   const { sections } = selectTimeline(recorded, {}, { isInteractive: true })

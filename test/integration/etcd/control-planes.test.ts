@@ -60,7 +60,7 @@ test('a fault in the joining host leaves a learner, which blocks the next join',
   cluster.run('6s')
   const fault = cluster.faults.inject({ kind: 'power', host: 'cp-4', start: { after: '1s' } })
   expect(() => join(cluster)).toThrow('in sync with leader')
-  fault.end()
+  fault.stop()
   expect(() => join(cluster)).toThrow('too many learner members')
   expect(cluster.etcd.status().at(-1)).toMatchObject({ member: 'etcd/cp-4', role: 'learner' })
   cluster.removeNode('cp-3')
@@ -149,7 +149,7 @@ test('in a cloud, a replacement takes the zone of the oldest, and pictures show 
 
 test('a replacement avoids the zone that is out', () => {
   const cluster = createCluster({ nodes: 1, controlPlanes: 3, zones: 3, cloud: 'aws' })
-  cluster.faults.zoneOutage(cluster.zones[1] as string)
+  cluster.faults.inject({ kind: 'zone-outage', zone: cluster.zones[1] as string })
   cluster.removeNode('cp-2')
   expect(join(cluster)).toBe('cp-4')
 })

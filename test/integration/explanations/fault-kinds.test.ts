@@ -176,7 +176,7 @@ const CASES: readonly Case[] = [
   },
   { fault: { kind: 'hold-watch', resource: 'deployments' }, act: scale },
   { fault: { kind: 'drop-watch', resource: 'deployments' }, act: scale },
-  { fault: { kind: 'break-watch', resource: 'deployments.apps', code: 410 }, target: REFLECTOR, seconds: 0.1 },
+  { fault: { kind: 'break-watch', resource: 'deployments.apps', status: 410 }, target: REFLECTOR, seconds: 0.1 },
   { fault: { kind: 'resync', address: 'counter-controller/cp-1' }, topology: 'counter', target: 'configmap/runs' },
   { fault: { kind: 'stale-cache', address: REFLECTOR }, act: scale, line: `hold watches of ${REFLECTOR}` },
   { fault: { kind: 'missed-event', address: REFLECTOR }, act: scale, line: `hold watches of ${REFLECTOR}` },

@@ -43,7 +43,7 @@ test('an instance that has started again is not blamed for a later outage', () =
   const cluster = deploy('aws')
   const stop = cluster.faults.inject({ kind: 'stop-instance', node: 'node-2' })
   cluster.run('1m')
-  stop.end()
+  stop.stop()
   cluster.run('2m')
   cluster.faults.powerOff('node-2')
   cluster.run('5s')

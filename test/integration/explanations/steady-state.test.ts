@@ -109,7 +109,11 @@ test.each([
 })
 
 test.each<[string, (cluster: Cluster) => unknown, string]>([
-  ['an eviction', (c) => c.faults.fillDisk('node-1'), 'Evicted: The node was low on resource'],
+  [
+    'an eviction',
+    (c) => c.faults.inject({ kind: 'fill-disk', host: 'node-1' }),
+    'Evicted: The node was low on resource',
+  ],
   [
     'a new image',
     (c) => c.kubectl('set image pod/web-1 main=missing.invalid/web'),

@@ -44,7 +44,7 @@ export const cases: IntentCase[] = [
       t.apply(withVolume('db'))
       t.waitForReady()
       const node = t.cluster.get('nodes', t.cluster.get('pods', 'db-0')?.spec?.nodeName ?? '')
-      t.faults.zoneOutage(node?.metadata.labels?.['topology.kubernetes.io/zone'] ?? '')
+      t.faults.inject({ kind: 'zone-outage', zone: node?.metadata.labels?.['topology.kubernetes.io/zone'] ?? '' })
       t.run('2m')
       t.eventually('db is ready again', (c) => c.statefulSet('db').readyReplicas === 1, { within: '30m' })
     },

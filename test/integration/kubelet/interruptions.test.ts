@@ -195,7 +195,7 @@ test('a full disk evicts pods, and its pressure outlasts a reboot and lesser usa
   const cluster = startServer()
   const getPressure = () =>
     cluster.node('node-1').object?.status?.conditions?.find(({ type }) => type === 'DiskPressure')?.status
-  cluster.faults.fillDisk('node-1')
+  cluster.faults.inject({ kind: 'fill-disk', host: 'node-1' })
   cluster.run('30s')
   expect(listEvents(cluster, 'Evicted')).toHaveLength(1)
   expect(listActors(cluster, 'container')).toEqual([])

@@ -164,7 +164,7 @@ describe('fromWatch', () => {
 
   test('a list that succeeds later is not reported', () => {
     const verdict = judge(({ cluster, eventually }) => {
-      cluster.faults.inject({ kind: 'fail-request', user: 'orrery:actor', code: 404, times: 1 })
+      cluster.faults.inject({ kind: 'fail-request', user: 'orrery:actor', status: 404, times: 1 })
       start(createWatcher(), cluster)
       eventually('listed', () => listSeen(cluster).length > 0)
     })
@@ -232,7 +232,7 @@ describe('fromClient', () => {
     expect(actor.getSnapshot().value).toBe('calling')
     cluster.run(200)
     expect(actor.getSnapshot().context.result).toMatchObject({ code: 0, reason: 'RequestTimeout' })
-    fault.end()
+    fault.stop()
     cluster.run('1s')
     actor.send({ type: 'retry' })
     expect(() => cluster.runUntil(() => false, { within: '1s' })).toThrow('from call, which has succeeded since')

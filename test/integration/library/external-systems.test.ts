@@ -192,7 +192,11 @@ test('an error reaches the caller, and leaves the state unchanged', () => {
 })
 
 test.each<[Fault, string[], string]>([
-  [{ kind: 'fail-request', system: 'storage', call: 'create', code: 503, times: 1 }, ['one'], '503 ServiceUnavailable'],
+  [
+    { kind: 'fail-request', system: 'storage', call: 'create', status: 503, times: 1 },
+    ['one'],
+    '503 ServiceUnavailable',
+  ],
   [{ kind: 'lose-response', system: 'storage', times: 1 }, ['one', 'one'], '0 ConnectionReset'],
   [{ kind: 'fail-request', system: 'storage', call: 'delete' }, ['one'], ''],
   [{ kind: 'delay-request', system: 'storage', delay: '1m' }, [], ''],

@@ -61,7 +61,7 @@ test("faults hit the actor's requests, and spare the script's", () => {
     clients: 'components',
     resource: 'configmaps',
     verb: 'create',
-    code: 503,
+    status: 503,
   })
   expect(isUnavailable(call(CREATE, cluster).error)).toBe(true)
   cluster.faults.partition('node-1', 'cp-1')

@@ -62,7 +62,7 @@ test('names resolve only while CoreDNS has pods', () => {
 test('deleting a DaemonSet or a static pod manifest stops its component', () => {
   const cluster = base.fork()
   cluster.kubectl.delete('daemonset/kube-proxy', { namespace })
-  cluster.staticPods.remove('cp-1', 'kube-scheduler', namespace)
+  cluster.staticPods.remove('cp-1', 'kube-scheduler', { namespace })
   cluster.run('40s')
   for (const process of ['kube-proxy/node-1', 'kube-scheduler/cp-1']) {
     expect(base.state(process)).toBeDefined()

@@ -196,7 +196,7 @@ describe('serving', () => {
 
   test('errors, latency and clock skew apply', () => {
     const cluster = base.fork()
-    cluster.faults.inject({ kind: 'fail-http', pods: 'pod/api', code: 503, duration: '1s' })
+    cluster.faults.inject({ kind: 'fail-http', pods: 'pod/api', status: 503, duration: '1s' })
     expect(cluster.request('http://api/').status).toBe(503)
     cluster.run('1s')
     const getTime = () => Number(cluster.request('http://api/').headers?.['x-time'])

@@ -215,7 +215,7 @@ describe('always', () => {
     const outcome = play((s) => {
       const handle = s.always('on', isOn)
       s.run('3s')
-      handle.end()
+      handle.stop()
       s.run('20s')
     })
     expect(outcome).toMatch(/^inconclusive.*was interrupted/)
@@ -223,7 +223,7 @@ describe('always', () => {
 
   test('loses no write that arrives while its end is confirmed', () => {
     writeAt(500, flag('off'))
-    expect(play((s) => [s.always('on', isOn).end(), s.runUntil((c) => !isOn(c))])).toBe('passed')
+    expect(play((s) => [s.always('on', isOn).stop(), s.runUntil((c) => !isOn(c))])).toBe('passed')
   })
 
   test('conformsTo sees each write', () => {

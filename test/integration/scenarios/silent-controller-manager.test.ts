@@ -28,7 +28,7 @@ test('failed requests of the controller manager make a status stale', () => {
   const faulty = scenario('failing', OPTIONS, ({ apply, waitForReady, faults, eventually }) => {
     apply(web())
     waitForReady({ stableFor: 0 })
-    faults.inject({ kind: 'fail-request', user: 'system:kube-controller-manager', code: 500 })
+    faults.inject({ kind: 'fail-request', user: 'system:kube-controller-manager', status: 500 })
     eventually('web is available', (c) => c.deployment('web').available, { within: '2m' })
   })
   expect(runScenario(faulty, { cluster: booted.fork() }).status).toBe('inconclusive')

@@ -30,7 +30,7 @@ describe.each([
       expect(text).toContain(explanationText)
       expect(text).not.toContain('deallocate')
     }
-    expect(JSON.stringify(cluster.explain('default/pod/web').nodes)).toContain('{gpu: large}')
+    expect(JSON.stringify(cluster.explainScheduling('default/pod/web').nodes)).toContain('{gpu: large}')
     expect(() => cluster.waitForReady({ within: '1s' })).toThrow(explanationText)
   })
 })
@@ -138,5 +138,5 @@ test.each([
   const cpu = Number(cluster.get('nodes', 'node-1')?.status?.allocatable?.cpu) * share
   cluster.apply(podYaml(`containers: [{name: a, image: nginx, resources: {requests: {cpu: ${cpu}}}}]`))
   cluster.run('1s')
-  expect(cluster.explain('pod/a').nodes[0]?.scores.NodeResourcesBalancedAllocation?.raw).toBe(score)
+  expect(cluster.explainScheduling('pod/a').nodes[0]?.scores.NodeResourcesBalancedAllocation?.raw).toBe(score)
 })

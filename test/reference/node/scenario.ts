@@ -273,7 +273,7 @@ function editStaticPod({ staticPods }: Cluster, manifest: ApiObject, { verb, arg
   const name = metadata.name.replace(/-node-1$/, '')
   const env = Object.entries(arg ?? {}).map(([key, value]) => ({ name: key.replace('env ', ''), value: String(value) }))
   const containers = spec.containers.map((container) => (arg === undefined ? container : { ...container, env }))
-  if (verb === 'manifest-removed') staticPods.remove('node-1', name, NAMESPACE)
+  if (verb === 'manifest-removed') staticPods.remove('node-1', name, { namespace: NAMESPACE })
   else
     staticPods.write('node-1', {
       apiVersion,

@@ -16,5 +16,5 @@ export default scenario('a former leader overwrites nothing', options, ({ apply,
     return term === newestTerm
   })
   run('2m')
-  order.end()
+  order.stop()
 })

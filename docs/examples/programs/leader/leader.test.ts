@@ -21,7 +21,7 @@ async function pauseLeader(file: string) {
       const newTerm = always('the report stays in the new term', () => readReport()['term'] === '2')
       cluster.faults.resume(leader)
       run('10s')
-      newTerm.end()
+      newTerm.stop()
     }),
   )
 }

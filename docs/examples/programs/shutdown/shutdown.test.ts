@@ -21,7 +21,7 @@ async function runRollout(file: string) {
         assert.ok(requests.succeeded > 0)
         kubectl.rolloutRestart('deployment/api')
         run('30s')
-        noFailure.end()
+        noFailure.stop()
       },
     ),
   )

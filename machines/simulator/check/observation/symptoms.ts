@@ -77,7 +77,7 @@ function listShortages(cluster: ClusterView, pod: Pod): Shortage[] {
   if (blocker?.reason === 'ResourceClaimMissing') return ['unbound-claim']
   if (pod.spec.nodeName) return isAttachedElsewhere(cluster, pod) ? ['multi-attach'] : []
   if (blocker?.reason !== 'Unschedulable') return []
-  const { preFilter, nodes } = cluster.explain(`${namespace}/pod/${name}`)
+  const { preFilter, nodes } = cluster.explainScheduling(`${namespace}/pod/${name}`)
   const hasUnboundClaim = getPodClaims(pod).some(
     (claim) => findReferencedObject(cluster, 'pvc', claim.name, namespace)?.status?.phase !== 'Bound',
   )

@@ -100,7 +100,7 @@ test('a query may wait for the transaction of a silent connection', () => {
 test('an outage of one database spares the other', () => {
   const postgres = cluster.faults.inject({ kind: 'fail-request', system: INSERT.system, refuse: true })
   expect(['/insert', '/get'].map(call)).toEqual(['ECONNREFUSED after 0s', 'secret after 0s'])
-  postgres.end()
+  postgres.stop()
   cluster.faults.inject({ kind: 'fail-request', system: GET.system, refuse: true, duration: '5s' })
   expect(['/insert', '/get'].map(call)).toEqual(['1 after 0s', expect.stringMatching(/^secret after [5-9]s/)])
 })

@@ -125,7 +125,7 @@ function awaitChange(
     return findChanged() !== undefined || window.hasEnded(freshness)
   }
   try {
-    for (const fault of fork.faults.list()) if (fault.owner === 'generated') fault.end()
+    for (const fault of fork.faults.list()) if (fault.owner === 'generated') fault.stop()
     withoutConsoleOutput(() => awaitDecision(fork, isDecided))
     return findChanged()
   } catch {

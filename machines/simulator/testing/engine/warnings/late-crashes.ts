@@ -200,7 +200,7 @@ function warnOfCrashInFork(run: RunContext): void {
   }
   try {
     withoutConsoleOutput(() => {
-      for (const fault of fork.faults.list()) if (fault.owner === 'generated') fault.end()
+      for (const fault of fork.faults.list()) if (fault.owner === 'generated') fault.stop()
       if (monitor.findUndisturbedFromMs() === Infinity) return
       prepareTrafficForLookAhead(fork, false)
       lookAhead(fork, { follows, isDone, maxSteps: MAX_STEPS_IN_FORK })

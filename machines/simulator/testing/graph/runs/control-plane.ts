@@ -181,7 +181,7 @@ export function runControlPlaneOutageScenario(cluster: Cluster): void {
   cluster.run('20s')
   cluster.etcd.restore(cluster.etcd.snapshot(), { bumpRevision: 1_000 })
   cluster.run('5s')
-  faults.inject({ kind: 'break-watch', resource: 'pods', code: 429 })
+  faults.inject({ kind: 'break-watch', resource: 'pods', status: 429 })
   for (const host of ['cp-1', 'cp-2']) faults.stop(kubeApiserverActor.at(host))
   cluster.run('20s')
 }

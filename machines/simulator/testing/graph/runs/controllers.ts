@@ -126,7 +126,7 @@ export function runDisruptionScenario(cluster: Cluster): void {
 
 /** Adds a Node that has no kubelet, while the controllers' first patches of it fail. */
 export function runSilentNodeScenario(cluster: Cluster): void {
-  cluster.faults.inject({ kind: 'fail-request', verb: 'patch', resource: 'nodes', code: 409, duration: '1s' })
+  cluster.faults.inject({ kind: 'fail-request', verb: 'patch', resource: 'nodes', status: 409, duration: '1s' })
   cluster.apply(buildObject('v1', 'Node', 'silent', {}, { labels: { 'kubernetes.io/os': 'linux' } }))
   cluster.run('70s')
 }

@@ -14,7 +14,7 @@ export function runCloudScenario(cluster: Cluster): void {
   const stop = cluster.faults.inject({ kind: 'stop-instance', node: 'node-1' })
   cluster.faults.inject({ kind: 'delete-instance', node: 'node-2' })
   cluster.run('70s')
-  stop.end()
+  stop.stop()
   cluster.kubectl.delete('service/web')
 }
 

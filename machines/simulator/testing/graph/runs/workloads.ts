@@ -54,7 +54,7 @@ export function runRolloutsScenario(cluster: Cluster): void {
 function failStatusUpdates(cluster: Cluster): void {
   const resources = ['replicasets', 'statefulsets']
   const request = { verb: 'update', subresource: 'status', name: 'contested' } as const
-  for (const resource of resources) cluster.faults.inject({ kind: 'fail-request', ...request, resource, code: 409 })
+  for (const resource of resources) cluster.faults.inject({ kind: 'fail-request', ...request, resource, status: 409 })
   cluster.apply(['ReplicaSet', 'StatefulSet'].map((kind) => buildWorkload(kind, 'contested', { replicas: 0 })))
   cluster.run(100)
   for (const resource of resources) cluster.kubectl.delete(`${resource}/contested`)

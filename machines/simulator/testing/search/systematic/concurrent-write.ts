@@ -89,7 +89,7 @@ function replaceScript(run: TestRun, isDue: () => boolean, rest: () => void): vo
     if (run.hasEnded || !isDue()) return
     stop()
     // The rest of the script is skipped, so the faults that it would have ended must be ended here.
-    for (const fault of run.cluster.faults.list()) if (fault.owner === 'script') fault.end()
+    for (const fault of run.cluster.faults.list()) if (fault.owner === 'script') fault.stop()
     run.replaceScript(rest)
   })
   run.onFinish(stop)

@@ -68,7 +68,10 @@ test.each<[string, (cluster: Cluster) => void]>([
   addPod(cluster, 'bound', { nodeName: 'node-1' })
   cluster.run('20s')
   expect(addPod(cluster, 'a')).toBeUndefined()
-  expect(cluster.explain('pod/a').nodes[0]?.filter.Custom).toEqual({ code: 'Unschedulable', reasons: ['closed'] })
+  expect(cluster.explainScheduling('pod/a').nodes[0]?.filter.Custom).toEqual({
+    code: 'Unschedulable',
+    reasons: ['closed'],
+  })
   change(cluster)
   cluster.run('3s')
   expect(getNode(cluster, 'a')).toBeDefined()
@@ -80,7 +83,7 @@ test('scores are normalized and weighted, and a profile can change or disable th
     normalizeScore: (scores) => scores.map((score) => score / 10),
   })
   expect(['a', 'b', 'c'].map((name) => addPod(cluster, name))).toEqual(['node-2', 'node-2', 'node-2'])
-  const listScores = (name: string) => cluster.explain(`pod/${name}`).nodes.map(({ scores }) => scores.Custom)
+  const listScores = (name: string) => cluster.explainScheduling(`pod/${name}`).nodes.map(({ scores }) => scores.Custom)
   expect(listScores('a')).toContainEqual({ raw: 5, normalized: 0, weight: 7, weighted: 0 })
   expect(listScores('a')).toContainEqual({ raw: 1_000, normalized: 100, weight: 7, weighted: 700 })
   addPod(cluster, 'd', { schedulerName: 'reweighted' })

@@ -120,7 +120,7 @@ describe('a partition between pods', () => {
     [{ oneWay: true }, 'db', 'deployment/web', true],
     [{ oneWay: true }, 'web', 'deployment/db', false],
     [{ to: 'deployment/cache', toNamespace: 'data' }, 'cache.data', 'deployment/web', true],
-    [{ to: { labels: { app: 'cache' }, namespace: 'data' } }, 'cache.data', 'deployment/web', true],
+    [{ to: { labelSelector: 'app=cache', namespace: 'data' } }, 'cache.data', 'deployment/web', true],
     [{ pods: 'deployment/db', count: 'all', to: 'node-1' }, 'db', 'deployment/web', true],
     [{ pods: 'deployment/db', count: 'all', to: 'node-2' }, 'db', 'deployment/web', false],
     [{ to: '*' }, 'example.com', 'deployment/web', true],
@@ -195,7 +195,7 @@ describe('a partition between pods', () => {
   test('has shorthands, and heal without a peer ends it whatever its peer', () => {
     const { faults } = forkShop()
     faults.partition(LINK.pods, LINK.to)
-    faults.delay(LINK.pods, LINK.to, '1s')
+    faults.inject({ kind: 'delay', from: LINK.pods, to: LINK.to, latency: '1s' })
     faults.heal('deploy/web', '*')
     expect(faults.list().map(({ status }) => status)).toEqual(['ended', 'active'])
     faults.delay(LINK.pods, LINK.to, 0)
@@ -255,7 +255,7 @@ describe('fail-dns', () => {
     expect(cluster.request(`http://${pod?.status?.podIP}`).failure).toBeUndefined()
     const { stdout } = cluster.exec(pod?.metadata.name ?? '', ['nslookup', 'db.default.svc.cluster.local'])
     expect(stdout).toContain(output)
-    fault.end()
+    fault.stop()
     expect(cluster.request('http://db').failure).toBeUndefined()
   })
 
@@ -304,7 +304,7 @@ describe('fail-image-pull', () => {
     cluster.faults.inject({ kind: 'power', host: 'node-1', duration: '5s' })
     cluster.run('40s')
     expect(['web', 'always'].map((name) => cluster.deployment(name).availableReplicas)).toEqual([1, 0])
-    outage.end()
+    outage.stop()
     cluster.waitForReady()
   })
 })

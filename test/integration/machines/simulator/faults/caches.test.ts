@@ -64,7 +64,7 @@ test('a resync does not put an old version after a change that is about to arriv
   applyNamespace(cluster, 'b')
   cluster.run('1s')
   const steps = observeSteps(cluster)
-  hold.end()
+  hold.stop()
   cluster.faults.inject({ kind: 'resync', address: CONTROLLER })
   cluster.run(10)
   expect(steps).toEqual(['a', 'b'])
@@ -121,7 +121,7 @@ test('a stale-restart that is ended early only thaws the API server, and one wit
   const { faults, system } = forkBalancedCluster()
   const fault = { kind: 'stale-restart', process: MANAGER, apiserver: 'kube-apiserver/cp-3' } as const
   expect(() => faults.inject(fault)).toThrow('needs a duration')
-  faults.inject({ ...fault, duration: '2s' }).end()
+  faults.inject({ ...fault, duration: '2s' }).stop()
   expect(faults.list()).toHaveLength(1)
   expect(system.internals.heldStreams.size).toBe(0)
 })

@@ -59,7 +59,7 @@ test.each(['cp-1', 'pod/a'])('heal without a second argument ends a partition of
 test('reset without a second argument acts on all other hosts', () => {
   const cluster = base.fork()
   const operations = observeOperations(cluster)
-  cluster.faults.reset('node-1')
+  cluster.faults.inject({ kind: 'reset', from: 'node-1' })
   expect(operations).toContainEqual({ op: 'reset', from: 'node-1', to: 'cp-1' })
 })
 
@@ -113,11 +113,11 @@ test('partitioning a host from * partitions it from every other host', () => {
 test('delay, skew, disk and reset faults are applied with durations in milliseconds', () => {
   const cluster = base.fork()
   const operations = observeOperations(cluster)
-  cluster.faults.delay('node-1', 'cp-1', '1s')
-  cluster.faults.skew('node-1', '2m')
-  cluster.faults.inject({ kind: 'slow-disk', host: 'cp-1', latency: '20ms' }).end()
+  cluster.faults.inject({ kind: 'delay', from: 'node-1', to: 'cp-1', latency: '1s' })
+  cluster.faults.inject({ kind: 'skew', host: 'node-1', offset: '2m' })
+  cluster.faults.inject({ kind: 'slow-disk', host: 'cp-1', latency: '20ms' }).stop()
   cluster.faults.inject({ kind: 'lose-disk', process: 'etcd/cp-1' })
-  cluster.faults.reset('node-1', 'cp-1')
+  cluster.faults.inject({ kind: 'reset', from: 'node-1', to: 'cp-1' })
   expect(operations).toEqual([
     { op: 'delay', from: 'node-1', to: 'cp-1', ms: 1_000 },
     { op: 'skew', host: 'node-1', ms: 120_000 },
@@ -144,7 +144,7 @@ test('held watches can be released after their actor has crashed', () => {
   const { faults, system } = base.fork()
   const hold = faults.inject({ kind: 'stale-cache', address: 'reflector/cp-1/kube-scheduler/pods' })
   faults.crash('kube-scheduler/cp-1')
-  hold.end()
+  hold.stop()
   expect(system.internals.heldStreams.size).toBe(0)
 })
 

@@ -229,7 +229,7 @@ describe('fail-probe', () => {
 describe('requests', () => {
   test('fail in the chosen pod, and in replacements only with count all', () => {
     const cluster = forkApp()
-    const one = cluster.faults.inject({ kind: 'fail-http', ...WEB, code: 503 })
+    const one = cluster.faults.inject({ kind: 'fail-http', ...WEB, status: 503 })
     const traffic = request(cluster)
     expect(Object.keys(traffic.servers)).toHaveLength(1)
     expect(traffic.outages[0]?.reason).toBe(
@@ -247,10 +247,10 @@ describe('requests', () => {
   })
   test('get the status of the latest fault, and then that of the earlier one again', () => {
     const cluster = forkApp()
-    cluster.faults.inject({ kind: 'fail-http', ...WEB, count: 2, code: 429 })
-    const later = cluster.faults.inject({ kind: 'fail-http', ...WEB, count: 2, code: 503 })
+    cluster.faults.inject({ kind: 'fail-http', ...WEB, count: 2, status: 429 })
+    const later = cluster.faults.inject({ kind: 'fail-http', ...WEB, count: 2, status: 503 })
     expect(request(cluster, 1).outages[0]?.reason).toContain('503')
-    later.end()
+    later.stop()
     expect(request(cluster, 1).outages[0]?.reason).toContain('429')
   })
   test('are slowed, while probes are not', () => {
@@ -294,7 +294,7 @@ test('overlapping amounts and latencies add up, and each leaves with its fault',
   cluster.runUntil(() => getLastExit(cluster)?.reason === 'OOMKilled', { within: '5s' })
   const [first] = [300, 100].map((latency) => cluster.faults.inject({ kind: 'slow-http', ...WEB, count: 2, latency }))
   expect(cluster.request('http://web').durationMs).toBeCloseTo(400, -2)
-  first?.end()
+  first?.stop()
   expect(cluster.request('http://web').durationMs).toBeCloseTo(100, -2)
 })
 
@@ -315,7 +315,7 @@ test.each<Fault>([
   cluster.faults.inject(outage)
   cluster.run('40s')
   expect([cluster.pod('api').ready, cluster.deployment('web').availableReplicas]).toEqual([false, 2])
-  fault.end()
+  fault.stop()
   cluster.runUntil(() => cluster.pod('api').ready, { within: '5s' })
 })
 
@@ -452,7 +452,7 @@ describe('a fault that cannot act', () => {
     [{ kind: 'crash', pods: 'deployment/wbe' }, 'did you mean "deployment/web"'],
     [{ kind: 'crash', pods: 'deploymnt/web' }, 'did you mean "deployment/web"'],
     [{ kind: 'crash', ...WEB, namespace: 'shop' }, 'did you mean "default/deployment/web"?'],
-    [{ kind: 'crash', pods: { labels: { app: 'web' }, namespace: 'shop' } }, '"namespace":"default"'],
+    [{ kind: 'crash', pods: { labelSelector: 'app=web', namespace: 'shop' } }, '"namespace":"default"'],
     [{ kind: 'crash', pods: 'shop/deployment/wbe' }, 'did you mean "default/deployment/web"?'],
     [{ kind: 'crash', pods: 'app=web' }, 'must be "pod/NAME", a workload'],
     [{ kind: 'crash', ...WEB, count: 'half' }, 'must be a number of pods'],
@@ -586,7 +586,7 @@ describe('a terminating pod', () => {
   })
 
   test('is not chosen by its labels', () => {
-    const inject = () => forkTerminating().faults.inject({ kind: 'crash', pods: { labels: { app: 'slow' } } })
+    const inject = () => forkTerminating().faults.inject({ kind: 'crash', pods: { labelSelector: 'app=slow' } })
     expect(inject).toThrow('no container is running')
   })
 })

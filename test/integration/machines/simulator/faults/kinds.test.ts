@@ -105,10 +105,10 @@ describe.each([
     expect(probe(cluster)).toEqual(during)
     expect(first.injected).toBeGreaterThan(0)
     const second = cluster.faults.inject(fault, GENERATED)
-    first.end()
+    first.stop()
     cluster.run('1s')
     expect(probe(cluster)).toEqual(during)
-    second.end()
+    second.stop()
     cluster.run(fault.kind === 'stop-instance' ? '31s' : '1s')
     expect(probe(cluster)).toEqual(before)
   })
@@ -124,7 +124,7 @@ test.each([
   const fault = cluster.faults.inject({ kind, host, quantity } as Fault)
   cluster.faults.inject({ kind: 'power', host, start: { after: 100 }, duration: 100 }, GENERATED)
   cluster.runUntil(() => hasCondition(cluster, condition), { within: '1m' })
-  fault.end()
+  fault.stop()
   cluster.run(100)
   expect(getUsage()).toEqual([0])
 })
@@ -194,7 +194,7 @@ test('timelines show scheduled faults and those without an operation', () => {
   const start = Math.ceil(cluster.now) + 10
   cluster.faults.inject({ kind: 'power', host, start, duration: 10 })
   cluster.faults.inject({ kind: 'hold-watch', resource: 'pods', start: start + 1, duration: 1 })
-  cluster.faults.inject({ kind: 'break-watch', resource: 'secrets', code: 410, start: start + 3 })
+  cluster.faults.inject({ kind: 'break-watch', resource: 'secrets', status: 410, start: start + 3 })
   cluster.faults.inject({ kind: 'stop', process: 'kube-scheduler/cp-1', start: start + 20 })
   cluster.run(50)
   expect(timeline.entries.filter(({ kind }) => kind === 'fault').map(({ at, text }) => [at - start, text])).toEqual([
@@ -271,8 +271,8 @@ test.each<[unknown, string]>([
   [{ kind: 'stop', process: 'netfilter/node-1' }, 'is part of the kernel'],
   [{ kind: 'zone-outage', zone: 'x' }, 'there is no zone "x"'],
   [{ kind: 'stop-instance', node: host }, 'needs a cloud'],
-  [{ kind: 'fail-request', code: 399 }, 'from 400 to 599'],
-  [{ kind: 'fail-request', code: 600 }, 'from 400 to 599'],
+  [{ kind: 'fail-request', status: 399 }, 'from 400 to 599'],
+  [{ kind: 'fail-request', status: 600 }, 'from 400 to 599'],
   [{ kind: 'fail-request', resource: 'pods/status' }, 'contains a slash'],
   [{ kind: 'fail-request', resource: 'widgets.example.com' }, 'unknown resource'],
   [{ kind: 'fail-request', resource: 'pods', subresource: 'statsu' }, 'no subresource "statsu"'],

@@ -55,7 +55,7 @@ describe('timing', () => {
     const fault = faulty.faults.inject({ ...POWER, start: { after: '1s' }, duration: '1s' })
     expect(fault.startsAtMs).toBe(faulty.now + 1_000)
     expect(faulty.system.internals.interceptsMessages).toBe(false)
-    fault.end()
+    fault.stop()
     faulty.faults.inject({ ...POWER, start: { request: { verb: 'deletecollection' } } })
     const [expected, actual] = [plain, faulty].map((cluster) => {
       const trace: string[] = []
@@ -69,7 +69,7 @@ describe('timing', () => {
 
   test('the timer of a fault that was ended early does not end another', () => {
     const cluster = forkCluster()
-    cluster.faults.inject({ ...POWER, duration: 10 }).end()
+    cluster.faults.inject({ ...POWER, duration: 10 }).stop()
     cluster.faults.powerOff(host)
     cluster.run(20)
     expect(cluster.system.isUp(host)).toBe(false)
@@ -117,8 +117,8 @@ describe('composition', () => {
       const scripted = cluster.faults.inject(fault)
       const generated = cluster.faults.inject(fault, GENERATED)
       const [first, second] = repairsFirst
-        ? [() => repair(cluster), generated.end]
-        : [generated.end, () => repair(cluster)]
+        ? [() => repair(cluster), generated.stop]
+        : [generated.stop, () => repair(cluster)]
       cluster.run('3s')
       first()
       cluster.run(100)
@@ -132,7 +132,7 @@ describe('composition', () => {
 
   test.each([0, 1])('a host with a zone outage and a power fault stays off when fault %i ends', (index) => {
     const { faults, system, zones } = forkCloudCluster()
-    faults.zoneOutage(zones[0] as string)
+    faults.inject({ kind: 'zone-outage', zone: zones[0] as string })
     faults.powerOff(host)
     const repairs = [() => faults.restoreZone(zones[0] as string), () => faults.powerOn(host)]
     repairs[index]?.()
@@ -148,7 +148,7 @@ describe('composition', () => {
     cluster.system.observers.trace.subscribe(
       ({ event }) => void (event.type === 'cloud.restoreZone' && restored.push(event)),
     )
-    first?.end()
+    first?.stop()
     cluster.run(100)
     expect(restored).toMatchObject([{ zone: cluster.zones[0] }])
   })
@@ -157,13 +157,13 @@ describe('composition', () => {
     const cluster = forkCloudCluster()
     const instance = cluster.faults.inject({ kind: 'stop-instance', node: host })
     cluster.run(100)
-    cluster.faults.inject(POWER).end()
+    cluster.faults.inject(POWER).stop()
     expect(cluster.system.isUp(host)).toBe(false)
     const power = cluster.faults.inject(POWER)
-    instance.end()
+    instance.stop()
     cluster.run('31s')
     expect(cluster.system.isUp(host)).toBe(false)
-    power.end()
+    power.stop()
     expect(cluster.system.isUp(host)).toBe(true)
   })
 
@@ -176,10 +176,10 @@ describe('composition', () => {
     const inject = (fields: object) => cluster.faults.inject({ kind: 'partition', from: host, ...fields })
     const all = inject({})
     const everything = listPartitions(cluster)
-    inject(pair).end()
+    inject(pair).stop()
     expect(listPartitions(cluster)).toEqual(everything)
     inject(pair)
-    all.end()
+    all.stop()
     expect(listPartitions(cluster)).toEqual(remaining)
   })
 
@@ -285,7 +285,7 @@ describe('copies of a run', () => {
     const cluster = startRun()
     cluster.run('1s')
     const [same, changed] = [cluster.fork(), cluster.fork()]
-    changed.faults.list()[1]?.end()
+    changed.faults.list()[1]?.stop()
     for (const each of [changed, cluster, same]) each.run('4s')
     expect(summarize(same)).toBe(summarize(cluster))
     expect([cluster, changed].map((each) => getHost(each)?.boots)).toEqual([3, 2])
@@ -296,7 +296,7 @@ describe('copies of a run', () => {
     cluster.run(3_500)
     const [middleMs, middle] = [cluster.now, summarize(cluster)]
     cluster.run(1_000)
-    cluster.faults.list()[2]?.end()
+    cluster.faults.list()[2]?.stop()
     cluster.run(500)
     expect(summarize(cluster.rewind(middleMs))).toBe(middle)
     const { recording } = cluster
@@ -312,7 +312,7 @@ describe('copies of a run', () => {
     cluster.run('5s')
     cluster.system.restore(saved)
     cluster.faults.inject({ kind: 'fill-disk', host })
-    later.end()
+    later.stop()
     expect(later).toMatchObject({ status: 'ended', injected: 0 })
     expect(cluster.faults.list().map(({ status }) => status)).toEqual(['active', 'pending', 'active', 'active'])
     cluster.run('5s')

@@ -66,7 +66,7 @@ describe.each([
 ])('with %s', (_, fork) => {
   test('fail-request skips, fails without executing, and is used up', () => {
     const { cluster, inject, create, isStored } = start(fork)
-    const fault = inject({ kind: 'fail-request', code: 503, skip: 1, times: 2 })
+    const fault = inject({ kind: 'fail-request', status: 503, skip: 1, times: 2 })
     expect([...'abcd'].flatMap((name) => create(name))).toEqual([
       '201',
       '503 ServiceUnavailable',
@@ -93,10 +93,10 @@ describe.each([
     create('b')
     const later = watch()
     create('a')
-    first.end()
+    first.stop()
     create('c')
     expect([open, later, first.injected, second.injected]).toEqual([[], [], 2, 2])
-    second.end()
+    second.stop()
     cluster.run(50)
     expect([open, later]).toEqual([[...'bac'], [...'bac']])
   })
@@ -113,13 +113,13 @@ test.each([
   expect([a, isStored('a')]).toEqual([[], isStoredMeanwhile])
   cluster.run(40)
   expect([a, b]).toEqual([['201'], []])
-  fault.end()
+  fault.stop()
   cluster.run(15)
   expect(b).toEqual(['201'])
 })
 
 test.each([
-  [{ kind: 'fail-request', code: 403 }, ['error 403', 'ended'], ['error 403', 'ended']],
+  [{ kind: 'fail-request', status: 403 }, ['error 403', 'ended'], ['error 403', 'ended']],
   [{ kind: 'lose-response' }, ['reset'], ['reset']],
   [{ kind: 'delay-request', delay: 200 }, [], ['a', 'b']],
   [{ kind: 'delay-response', delay: 200 }, [], ['a', 'b']],
@@ -144,7 +144,7 @@ test.each([
   create('a')
   expect(inject({ kind: 'break-watch', ...fields })).toMatchObject({ injected: 1, status: 'ended' })
   cluster.run(50)
-  hold.end()
+  hold.stop()
   expect([watch(), events, other]).toEqual([['a'], expected, []])
 })
 
@@ -215,7 +215,7 @@ test('a streaming list counts as a list: it is stale, and it is not held', () =>
   const events = send({ verb: 'watch', options, userAgent: 'operator' })
   expect(events).toEqual(['a'])
   expect(fault.injected).toBe(1)
-  hold.end()
+  hold.stop()
   cluster.run(50)
   expect(events).toEqual(['a', 'b,a'])
 })
@@ -239,7 +239,7 @@ test.each([
 
 test('the oldest matching fault applies, with the reason of its code', () => {
   const { inject, create, send } = start()
-  for (const code of [409, 409, 429]) inject({ kind: 'fail-request', code, times: 1 })
+  for (const code of [409, 409, 429]) inject({ kind: 'fail-request', status: code, times: 1 })
   expect([create('a'), send({ verb: 'get', name: 'a' }), create('a')].flat()).toEqual([
     '409 AlreadyExists',
     '409 Conflict',

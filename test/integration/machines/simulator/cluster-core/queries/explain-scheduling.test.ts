@@ -19,7 +19,7 @@ describe('scheduling explanations', () => {
   const [web, big] = [cluster.pod('web').object, cluster.pod('big').object]
 
   test('explains a pending pod with the message of its PodScheduled condition', () => {
-    const { message, nodes } = cluster.explain('pod/big')
+    const { message, nodes } = cluster.explainScheduling('pod/big')
     expect(message).toBe(getScheduledCondition(big)?.message)
     expect(nodes.map(({ filter }) => filter['NodeResourcesFit'])).toMatchObject([
       { reasons: ['Insufficient cpu'] },
@@ -27,7 +27,7 @@ describe('scheduling explanations', () => {
     ])
   })
   test('explains a bound pod as if it were scheduled again', () => {
-    const { best, nodes } = cluster.explain('default/pod/web')
+    const { best, nodes } = cluster.explainScheduling('default/pod/web')
     expect(best).toContain(web?.spec.nodeName)
     expect(nodes[0]?.scores['TaintToleration']).toEqual({ raw: 0, normalized: 100, weight: 3, weighted: 300 })
   })
@@ -41,7 +41,7 @@ describe('scheduling explanations', () => {
     ])
   })
   test('rejects missing pods and other kinds', () => {
-    expect(() => cluster.explain('pod/missing')).toThrow(
+    expect(() => cluster.explainScheduling('pod/missing')).toThrow(
       'pod/missing: there is no pod "missing" in the namespace "default"',
     )
     expect(() => parsePodReference('node/node-1')).toThrow('only pods are scheduled; write for example pod/web-1')
@@ -52,7 +52,7 @@ test('explain works while no scheduler is the leader', () => {
   const cluster = createCluster({ nodes: 1 })
   cluster.apply(pod('big', '50'))
   cluster.faults.crash('kube-scheduler/cp-1')
-  expect(cluster.explain('pod/big').message).toContain('0/1 nodes are available: 1 Insufficient cpu.')
+  expect(cluster.explainScheduling('pod/big').message).toContain('0/1 nodes are available: 1 Insufficient cpu.')
 })
 
 test('a custom scheduler profile places the pods that name it', () => {
@@ -73,5 +73,5 @@ test('a custom scheduler profile places the pods that name it', () => {
     cluster.runUntil((c) => c.pod(name).ready, { within: '1m' })
   }
   expect(new Set(['a', 'b', 'c'].map((name) => cluster.pod(name).object?.spec.nodeName)).size).toBe(1)
-  expect(cluster.explain('pod/c').profile).toBe('packer')
+  expect(cluster.explainScheduling('pod/c').profile).toBe('packer')
 })

@@ -136,7 +136,7 @@ describe('a cluster restored from a dump', () => {
   })
   test('schedules the pending pods that fit', () => {
     expect([getNodeName('db'), getNodeName('waiting')]).toEqual(['ip-10-0-0-2.internal', undefined])
-    expect(cluster.explain('shop/pod/waiting').message).toMatch(
+    expect(cluster.explainScheduling('shop/pod/waiting').message).toMatch(
       /^0\/2 nodes are available: 1 Insufficient cpu, 1 node\(s\) had untolerated taint\(s\)\./,
     )
     expect(cluster.system.clock('cp-1')).toBeGreaterThan(Date.parse('2026-03-01T00:00:00Z'))

@@ -54,7 +54,7 @@ test.each<Fault>([
   OUTAGE,
   { kind: 'crash', process: 'kube-apiserver/cp-1' },
   { kind: 'partition', from: 'workstation', duration: '70s' },
-  { kind: 'fail-request', verb: 'patch', resource: 'deployments.apps', code: 503, times: 1 },
+  { kind: 'fail-request', verb: 'patch', resource: 'deployments.apps', status: 503, times: 1 },
 ])("the script's $kind is not hidden by an unrelated random fault", (fault) => {
   const cluster = forkWithRandomFault({ kind: 'power', host: 'node-1', duration: '1m' })
   cluster.faults.inject(fault)
@@ -154,7 +154,13 @@ test("a controller's change to the same list is not taken for the effect of a JS
   cluster.kubectl.patch('node/node-1', { spec: { taints: [{ key: 'first', effect: 'NoSchedule' }] } })
   cluster.faults.powerOff('node-1')
   cluster.run('30s')
-  const rejection: Fault = { kind: 'fail-request', user: 'kubernetes-admin', verb: 'patch', code: 503, duration: '1m' }
+  const rejection: Fault = {
+    kind: 'fail-request',
+    user: 'kubernetes-admin',
+    verb: 'patch',
+    status: 503,
+    duration: '1m',
+  }
   cluster.faults.inject(rejection, { owner: 'generated' })
   const value = { key: 'second', effect: 'NoSchedule' }
   cluster.kubectl.patch('node/node-1', [{ op: 'add', path: '/spec/taints/-', value }], { type: 'json' })

@@ -18,7 +18,7 @@ test.each([
   ['consume-memory node-1 100', { kind: 'consume-memory', host: 'node-1', quantity: '100' }],
   [
     'fail-request resource=deploy name=1 code=503 subresource=',
-    { kind: 'fail-request', resource: 'deployments.apps', name: '1', code: 503, subresource: '' },
+    { kind: 'fail-request', resource: 'deployments.apps', name: '1', status: 503, subresource: '' },
   ],
 ])('parses %s', (line, fault) => expect(run(forkCluster(), line)?.fault).toEqual(fault))
 

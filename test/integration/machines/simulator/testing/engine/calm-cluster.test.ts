@@ -130,7 +130,7 @@ test('a condition sees each renewal of a Lease that it reads', () => {
       (c) => seen.add(c.get('leases', 'kube-scheduler', { namespace: 'kube-system' })?.spec).size > 0,
     )
     run('15s')
-    check.end()
+    check.stop()
   })
   const cluster = createCluster({ nodes: 1 })
   cluster.run('5s')

@@ -90,8 +90,8 @@ describe('always', () => {
     const verdict = runBody((s) => {
       const handle = s.always('x', (c) => getSeconds(c) < seconds)
       s.run('5s')
-      handle.end()
-      handle.end()
+      handle.stop()
+      handle.stop()
       s.run('5s')
     })
     expect(verdict.status).toBe(status)
@@ -102,7 +102,7 @@ describe('always', () => {
     const { status } = runBody((s) => {
       const handle = s.always('x', (c) => c.system.isUp('node-1'))
       s.faults.powerOff('node-1')
-      handle.end()
+      handle.stop()
     })
     expect(status).toBe('failed')
   })

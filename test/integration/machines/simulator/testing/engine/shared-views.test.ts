@@ -57,7 +57,7 @@ test('the pods of a view follow a write that leaves the Deployment alone', () =>
     run('3s')
     kubectl('label pods -l app=web tier=front')
     run('10ms')
-    check.end()
+    check.stop()
   })
   expect(lastLabel).toBe('front')
 })

@@ -51,7 +51,7 @@ test('no random fault starts in the settle period', () => {
 test.each<[string, ScenarioBody, string]>([
   ['an always is active', (s) => void [s.always('x', () => true), s.run('20s')], 'passed'],
   ['no always is active yet', (s) => void [s.run('20s'), s.always('x', () => true)], 'inconclusive'],
-  ['an always has been ended', (s) => void [s.always('x', () => true).end(), s.run('20s')], 'inconclusive'],
+  ['an always has been ended', (s) => void [s.always('x', () => true).stop(), s.run('20s')], 'inconclusive'],
   ['a command has run', (s) => void [s.apply(CONFIG_MAP), s.run('20s'), s.eventually('x', () => true)], 'passed'],
   ['the last eventually is over', (s) => void [s.eventually('x', () => true), s.run('20s')], 'inconclusive'],
   ['the script has only assertions', (s) => void [s.run('20s'), s.assert(true)], 'passed'],

@@ -189,7 +189,7 @@ describe('a handle that was made on an ancestor', () => {
     const toggle = original.spawn(createMachine({ initial: 'off', states: { off: { on: { flip: 'on' } }, on: {} } }))
     const read = () => [traffic.sent > 1, fault.status, toggle.getSnapshot().value]
     const { result } = runTest(original.fork().fork(), ({ cluster }) => {
-      fault.end()
+      fault.stop()
       toggle.send({ type: 'flip' })
       cluster.run('1s')
       expect(read()).toEqual([true, 'ended', 'on'])

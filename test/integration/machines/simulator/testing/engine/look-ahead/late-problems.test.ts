@@ -43,7 +43,7 @@ describe('a scenario with a late problem', () => {
   test('fails when a nightly Job triggers a request fault', () => {
     const body: ScenarioBody = ({ apply, always, faults }) => {
       apply(cronJob('0 3 * * *'))
-      faults.inject({ kind: 'fail-request', verb: 'create', resource: 'pods', code: 500, times: 1 })
+      faults.inject({ kind: 'fail-request', verb: 'create', resource: 'pods', status: 500, times: 1 })
       always('pods can be created', (c) => !c.get('events').some(({ reason }) => reason === 'FailedCreate'))
     }
     expect(runBesideWeb(body)).toBe('failed')

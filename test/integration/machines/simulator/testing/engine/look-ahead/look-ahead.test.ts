@@ -109,7 +109,7 @@ test('an always that has ended is not judged', () => {
     apply(pod('exitAfter: 180m; exitCode: 1'))
     const handle = always('db never restarts', (c) => c.pod('db').restarts === 0)
     run('1m')
-    handle.end()
+    handle.stop()
   })
   expect(status).toBe('passed')
 })

@@ -135,7 +135,7 @@ test('the functions that a cluster calls have its Date, even in a plain test', (
   cluster.run('2s')
   cluster.kubectl('create secret generic key')
   cluster.run('2s')
-  cluster.explain('pod/web')
+  cluster.explainScheduling('pod/web')
   listSchedulingAttempts(cluster, 'pod/web')
   const names = ['call', 'plugin', 'reconcile', 'watches', 'webhook']
   expect([...seen].sort()).toEqual(names.map((name) => `${name} 2026-01-01T00`))

@@ -333,9 +333,13 @@ describe('at the end of the run', () => {
   test.each<[string, ScenarioBody, boolean]>([
     ['a command', scale, true],
     ['a fault and time', (s) => void [s.faults.crash('kubelet/node-1'), s.run('5s')], true],
-    ['a command after an always has ended', (s) => void [s.always('x', isBefore(999)).end(), scale(s)], true],
+    ['a command after an always has ended', (s) => void [s.always('x', isBefore(999)).stop(), scale(s)], true],
     ['a command under an always', (s) => void [s.always('x', isBefore(999)), scale(s)], false],
-    ['a command under an always that ends', (s) => ([s.always('x', isBefore(999)), scale(s)] as const)[0].end(), false],
+    [
+      'a command under an always that ends',
+      (s) => ([s.always('x', isBefore(999)), scale(s)] as const)[0].stop(),
+      false,
+    ],
     ['a command under a sometimes', (s) => void [s.sometimes('x', isAfter(1)), scale(s)], false],
     ['a command and an eventually', (s) => void [scale(s), s.eventually('x', isBefore(999))], false],
     ['a command and a wait', (s) => void [scale(s), s.kubectl.rolloutStatus('deployment/web')], false],

@@ -56,7 +56,10 @@ test.each<[string, ScenarioBody]>([
 test.each<[string, ScenarioBody]>([
   ['an exit with 0', deploy(shell('sleep 36000'))],
   ['a crash that the script has seen', deploy(CRASHING, (s) => s.run('21m'))],
-  ['a crash during a fault', deploy(CRASHING, (s) => s.faults.delay('node-1', 'cp-1', '5ms'))],
+  [
+    'a crash during a fault',
+    deploy(CRASHING, (s) => s.faults.inject({ kind: 'delay', from: 'node-1', to: 'cp-1', latency: '5ms' })),
+  ],
   ['the effect of the last fault', deploy(shell('sleep 36000'), (s) => s.faults.crash('pod/db'))],
   ['the effect of the last command', deploy(shell('sleep 36000'), (s) => void s.kubectl('set image pod/db db=alpine'))],
   [

@@ -215,7 +215,7 @@ describe('the run without faults', () => {
       setPhase(task, context, 'Ready')
     }
     const body: ScenarioBody = (context) => {
-      context.faults.inject({ kind: 'fail-request', verb: 'patch', resource: 'configmaps', code, times: 1 })
+      context.faults.inject({ kind: 'fail-request', verb: 'patch', resource: 'configmaps', status: code, times: 1 })
       create(context)
     }
     return search(reconcile, { ...options, faults: ['downtime'], compareFinalState: false }, body)
