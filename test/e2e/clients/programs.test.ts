@@ -108,7 +108,7 @@ test.for(IS_SOAK ? [...PROGRAMS, ...SOAK_PROGRAMS] : PROGRAMS)(
     await expectWatchingAfter('patched')
     for (const [step, fields] of [
       ['reset', {}],
-      ['expired', { code: 410 }],
+      ['expired', { status: 410 }],
     ] as const) {
       // The event is lost with the watch, so the client must ask again.
       const hold = faults.inject({ kind: 'hold-watch', clients: 'external' })

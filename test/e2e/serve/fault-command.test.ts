@@ -16,7 +16,7 @@ test('orrery control fault schedules, lists and clears faults, and a snapshot ke
   const client = createClient(server)
   const create = async (name: string) => (await client.create(name)).code
 
-  expect(await fault('fail-request --clients external --code 503 --after 1m --duration 1m')).toMatch(
+  expect(await fault('fail-request --clients external --status 503 --after 1m --duration 1m')).toMatch(
     /^1 .*injected 0, pending$/,
   )
   expect(await create('before')).toBe(201)

@@ -93,7 +93,7 @@ test('hold-watch buffers open and new watches of one client until it is cleared'
 
 test.each([
   [{}, ['reset']],
-  [{ code: 410 }, ['ERROR 410', 'end']],
+  [{ status: 410 }, ['ERROR 410', 'end']],
 ])('break-watch %j drops held events and spares later watches', async (fields, expected) => {
   const events = await client.watch()
   const hold = server.faults.inject({ kind: 'hold-watch' })

@@ -41,7 +41,7 @@ test('each protobuf event is one binary message without a length prefix', async 
 
 test.each([
   [{}, 1_006, []],
-  [{ code: 410 }, 1_000, [{ type: 'ERROR', object: { code: 410 } }]],
+  [{ status: 410 }, 1_000, [{ type: 'ERROR', object: { code: 410 } }]],
 ] as const)('break-watch %j closes a watch without events with the code %d', async (fields, code, expected) => {
   const { socket, messages } = watch('&labelSelector=none')
   await once(socket, 'open')

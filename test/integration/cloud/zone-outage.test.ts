@@ -39,7 +39,7 @@ test.each(['aws', 'gcp', 'azure'] as const)(
     expect(traffic.outages).toEqual([])
 
     const { zone = '', name = '' } = cluster.cloud.instances.find(({ name }) => name === getCart()?.spec.nodeName) ?? {}
-    cluster.faults.inject({ kind: 'zone-outage', zone })
+    const zoneFault = cluster.faults.inject({ kind: 'zone-outage', zone })
     cluster.run('70s')
     const { failed } = traffic
     expect(failed).toBeGreaterThan(0)
@@ -49,7 +49,7 @@ test.each(['aws', 'gcp', 'azure'] as const)(
     cluster.runUntil((c) => c.deployment('web', namespace).object?.status?.readyReplicas === 3, { within: '6m' })
     expect(getCart()?.status?.conditions?.[0]?.message).toContain('volume node affinity conflict')
 
-    cluster.faults.restoreZone(zone)
+    zoneFault.stop()
     cluster.waitForReady()
     cluster.runUntil((c) => c.cloud.loadBalancers[0]?.nodes[name] === 'healthy')
     expect(runInCart('cat /data/cart').stdout).toBe('socks\n')

@@ -195,7 +195,7 @@ test('a full disk evicts pods, and its pressure outlasts a reboot and lesser usa
   const cluster = startServer()
   const getPressure = () =>
     cluster.node('node-1').object?.status?.conditions?.find(({ type }) => type === 'DiskPressure')?.status
-  cluster.faults.inject({ kind: 'fill-disk', host: 'node-1' })
+  const fullDisk = cluster.faults.inject({ kind: 'fill-disk', host: 'node-1' })
   cluster.run('30s')
   expect(listEvents(cluster, 'Evicted')).toHaveLength(1)
   expect(listActors(cluster, 'container')).toEqual([])
@@ -203,7 +203,7 @@ test('a full disk evicts pods, and its pressure outlasts a reboot and lesser usa
   cluster.faults.inject({ kind: 'power', host: 'node-1', duration: '5s' })
   cluster.run('7m')
   expect(getPressure()).toBe('True')
-  cluster.faults.freeDisk('node-1')
+  fullDisk.stop()
   cluster.run('6m')
   expect(getPressure()).toBe('False')
 })

@@ -153,7 +153,7 @@ test('a full node claims a second block, a new node learns both, and a removed n
   cluster.run('20s')
   for (const { metadata, status } of cluster.get('pods'))
     expect(cluster.request(`http://${status?.podIP}`, { from: `node/${added}` }).server).toBe(
-      `default/${metadata.name}`,
+      `default/pod/${metadata.name}`,
     )
   cluster.removeNode(added)
   cluster.run('1m')

@@ -33,8 +33,8 @@ describe.each([
     const open = cluster.traffic('http://live', { ...IN_SHOP, keepAlive: true })
     cluster.run('1s')
     applyInShop(cluster, 'Service', 'live', selectApp('web'))
-    expect(cluster.request('http://live', IN_SHOP).server).toMatch('shop/web')
-    expect(Object.keys(open.servers)).toEqual([expect.stringMatching('shop/api')])
+    expect(cluster.request('http://live', IN_SHOP).server).toMatch('shop/pod/web')
+    expect(Object.keys(open.servers)).toEqual([expect.stringMatching('shop/pod/api')])
     expect(open.failed).toBe(0)
     if (proxyMode !== 'ipvs') return
     expect(cluster.proxyRules('node-1')).toMatch(/Masq +0 +1/)

@@ -67,15 +67,15 @@ function get(cluster: Cluster, url: string) {
 }
 
 test.each([
-  ['paths.example.com/', 'default/a'],
-  ['paths.example.com/api/items', 'default/b'],
-  ['paths.example.com/apis', 'default/a'],
+  ['paths.example.com/', 'default/pod/a'],
+  ['paths.example.com/api/items', 'default/pod/b'],
+  ['paths.example.com/apis', 'default/pod/a'],
   ['paths.example.com/api/old', 302],
-  ['paths.example.com/beta', 'default/a'],
-  ['x.y.paths.example.com/', 'default/b'],
-  ['open.example.com/', 'default/a'],
+  ['paths.example.com/beta', 'default/pod/a'],
+  ['x.y.paths.example.com/', 'default/pod/b'],
+  ['open.example.com/', 'default/pod/a'],
   ['closed.example.com/', 404],
-  ['nulls.example.com/', 'default/a'],
+  ['nulls.example.com/', 'default/pod/a'],
 ])('%s is answered by %s', (url, expected) => {
   expect(get(fork(), url)).toBe(expected)
 })
@@ -88,11 +88,11 @@ test('a request without a sender goes through the ingress controller if its host
   cluster.run('5s')
   const hosts = ['shop.example.com', 'open.example.com', 'x.paths.example.com', 'a', 'example.org']
   expect(hosts.map((host) => cluster.request(`http://${host}`).server)).toEqual([
-    'default/b',
-    'default/a',
-    'default/b',
-    'default/a',
-    'default/b',
+    'default/pod/b',
+    'default/pod/a',
+    'default/pod/b',
+    'default/pod/a',
+    'default/pod/b',
   ])
 })
 
@@ -126,13 +126,13 @@ test('the name of a Service stays inside the cluster, even if it looks public an
   ])
   cluster.run('15s')
   const servers = ['d.internal', 'e.internal'].map((host) => cluster.request(`http://${host}`).server)
-  expect(servers).toEqual(['internal/d', 'default/a'])
+  expect(servers).toEqual(['internal/pod/d', 'default/pod/a'])
 })
 
 test('requests follow the weights, and the share of a missing Service fails', () => {
   const cluster = fork()
   const answers = Array.from({ length: 20 }, () => get(cluster, 'split.example.com'))
-  expect(new Set(answers)).toEqual(new Set(['default/a', 500]))
+  expect(new Set(answers)).toEqual(new Set(['default/pod/a', 500]))
   expect(answers.filter((answer) => answer === 500).length / 20).toBeCloseTo(0.3, 0.9)
 })
 
@@ -143,7 +143,7 @@ test('a backend in another namespace needs a ReferenceGrant', () => {
   const spec = { from, to: [{ group: '', kind: 'Service' }] }
   cluster.apply({ apiVersion, kind: 'ReferenceGrant', metadata: { name: 'c', namespace: 'other' }, spec })
   cluster.run('5s')
-  expect(get(cluster, 'cross.example.com')).toBe('other/c')
+  expect(get(cluster, 'cross.example.com')).toBe('other/pod/c')
   cluster.kubectl('delete referencegrant c -n other')
   cluster.run('1s')
   expect(get(cluster, 'cross.example.com')).toBe(500)
@@ -157,10 +157,10 @@ test('a deleted Gateway serves no routes until it is back, even after the contro
   cluster.kubectl('delete pods --all -n ingress-nginx')
   cluster.run('10s')
   expect(get(cluster, 'open.example.com')).toBe(404)
-  expect(get(cluster, 'paths.example.com')).toBe('default/a')
+  expect(get(cluster, 'paths.example.com')).toBe('default/pod/a')
   cluster.apply(gateway('open', 'All'))
   cluster.run('1s')
-  expect(get(cluster, 'open.example.com')).toBe('default/a')
+  expect(get(cluster, 'open.example.com')).toBe('default/pod/a')
 })
 
 test('a Gateway that is deleted before the controller starts serves no routes', () => {
@@ -177,18 +177,18 @@ test('a Gateway serves routes without its GatewayClass, unless that was deleted'
   const open = gateway('open', 'All')
   cluster.apply({ ...open, spec: { ...open.spec, gatewayClassName: 'edge' } })
   cluster.run('1s')
-  expect(get(cluster, 'open.example.com')).toBe('default/a')
+  expect(get(cluster, 'open.example.com')).toBe('default/pod/a')
   cluster.apply({ apiVersion, kind: 'GatewayClass', metadata: { name: 'edge' }, spec: { controllerName: 'a.io/edge' } })
   cluster.run('1s')
-  expect(get(cluster, 'open.example.com')).toBe('default/a')
+  expect(get(cluster, 'open.example.com')).toBe('default/pod/a')
   cluster.kubectl('delete gatewayclass edge')
   cluster.run('1s')
   expect(get(cluster, 'open.example.com')).toBe(404)
 })
 
 test.each([
-  ['c.other.svc.cluster.local', { server: 'other/c' }],
-  ['c.other', { server: 'other/c' }],
+  ['c.other.svc.cluster.local', { server: 'other/pod/c' }],
+  ['c.other', { server: 'other/pod/c' }],
   ['example.org', { server: '192.0.2.1' }],
   [
     'gone.other.svc',
@@ -249,8 +249,8 @@ function forkWithRedirect(): Cluster {
 
 test("the URL's scheme and port select the listener", () => {
   const cluster = forkWithRedirect()
-  expect(cluster.request('https://shop.local').server).toBe('default/a')
-  expect(cluster.request('https://shop.local:8443').server).toBe('default/b')
+  expect(cluster.request('https://shop.local').server).toBe('default/pod/a')
+  expect(cluster.request('https://shop.local:8443').server).toBe('default/pod/b')
   expect(() => cluster.request('https://shop.local:9443')).toThrow('does not expose port 9443')
 })
 

@@ -139,7 +139,7 @@ function formatStep(step: Step, name: string): string {
     case 'always':
       return `handle = always('${name}', ${formatPredicate(step)})`
     case 'endAlways':
-      return 'handle?.end()'
+      return 'handle?.stop()'
     case 'sometimes':
       return `sometimes('${name}', ${formatPredicate(step)})`
     case 'eventually': {

@@ -41,13 +41,13 @@ function portFaultMethod(call: ts.CallExpression, method: string, editor: Editor
 function portCall(call: ts.CallExpression, editor: Editor): void {
   const name = getCalledName(call) ?? ''
   const receiver = getReceiver(call)
-  const [first, , third] = call.arguments
+  const [first, second, third] = call.arguments
   if (/\bfaults$/.test(receiver)) return portFaultMethod(call, name, editor)
   if (name === 'explain' && ts.isPropertyAccessExpression(call.expression) && call.arguments.length === 1)
     return editor.replace(call.expression.name, 'explainScheduling')
   if (name === 'explain' && receiver === '' && /^['"`].*\bpods?\//.test(first?.getText() ?? ''))
     return editor.report(call, 'explain is now explainScheduling')
-  const isLoad = name === 'load' && first !== undefined && !ts.isObjectLiteralExpression(first)
+  const isLoad = name === 'load' && (/\/.*['"`]$/.test(first?.getText() ?? '') || second?.getText().startsWith('{'))
   const isRemoval = name === 'remove' && /\bstaticPods$/.test(receiver)
   if (third === undefined || ts.isObjectLiteralExpression(third) || !(isLoad || isRemoval)) return
   editor.replace(third, third.getText() === 'namespace' ? '{ namespace }' : `{ namespace: ${third.getText()} }`)

@@ -30,7 +30,7 @@ export type ClusterView = Pick<
   | 'assumptions'
   | 'events'
   | 'exists'
-  | 'explain'
+  | 'explainScheduling'
   | 'get'
   | 'node'
   | 'now'

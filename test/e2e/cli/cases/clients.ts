@@ -153,7 +153,7 @@ const FAULT: readonly Case[] = [
   {
     command: FAIL_REQUEST,
     flags: {
-      '--code=418': async (invocation) => expect(await send(invocation)).toBe(418),
+      '--status=418': async (invocation) => expect(await send(invocation)).toBe(418),
       '--verb=get': spares({ method: 'PUT' }, 400),
       '--resource=pods': spares({ path: '/api/v1/namespaces/default/services/web/status' }, 200),
       '--subresource=status': spares({ path: POD }, 200),

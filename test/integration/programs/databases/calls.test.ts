@@ -63,7 +63,7 @@ describe('a second client of PostgreSQL that is paused for a minute', () => {
     const pause = pauseAfter('5s')
     expect(call('/count-slow')).toBe('1 after 0s')
     expect(listFeatures()).not.toContain('stand-in-limit')
-    pause.end()
+    pause.stop()
   })
 
   test('delays a query until it commits, which is reported as a limit of the stand-in', () => {

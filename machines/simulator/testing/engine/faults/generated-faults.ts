@@ -233,7 +233,7 @@ export class GeneratedFaults {
 
   /** Withdraws a fault that has not started, and forgets it. */
   private cancel(handle: FaultHandle): void {
-    handle.end()
+    handle.stop()
     this.handles.splice(this.handles.indexOf(handle), 1)
   }
 

@@ -91,7 +91,7 @@ describe('a partition between pods', () => {
     expect(listFailures()).toEqual(hosts.map(() => undefined))
   })
 
-  test.each(['data/deployment/cache', { labels: { app: 'cache' }, namespace: 'data' }])(
+  test.each(['data/deployment/cache', { labelSelector: 'app=cache', namespace: 'data' }])(
     'looks for its peer in the namespace of %j',
     (pods) => {
       const cluster = forkShop()
@@ -195,10 +195,10 @@ describe('a partition between pods', () => {
   test('has shorthands, and heal without a peer ends it whatever its peer', () => {
     const { faults } = forkShop()
     faults.partition(LINK.pods, LINK.to)
-    faults.inject({ kind: 'delay', from: LINK.pods, to: LINK.to, latency: '1s' })
+    const delay = faults.inject({ kind: 'delay', pods: LINK.pods, to: LINK.to, latency: '1s' })
     faults.heal('deploy/web', '*')
     expect(faults.list().map(({ status }) => status)).toEqual(['ended', 'active'])
-    faults.delay(LINK.pods, LINK.to, 0)
+    delay.stop()
     expect(faults.list().map(({ status }) => status)).toEqual(['ended', 'ended'])
   })
 })

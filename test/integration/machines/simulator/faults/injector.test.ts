@@ -29,7 +29,7 @@ test.each<[string, unknown[]]>([
   ['heal', ['node-1', 'cp-1', '1m']],
   ['shutdown', ['node-1', {}, '1m']],
   ['shutdown', ['node-1', '1m']],
-  ['delay', ['node-1', 'cp-1', '5ms', { start: { after: '1m' } }]],
+  ['crash', ['deployment/web', { start: { after: '1m' } }]],
 ])('%s refuses a time that it would ignore', (method, args) => {
   const { faults } = base.fork()
   expect(() => Reflect.apply(Reflect.get(faults, method), faults, args)).toThrow(
@@ -56,7 +56,7 @@ test.each(['cp-1', 'pod/a'])('heal without a second argument ends a partition of
   expect(cluster.faults.list()).toMatchObject([{ status: 'ended' }])
 })
 
-test('reset without a second argument acts on all other hosts', () => {
+test('reset without a peer acts on all other hosts', () => {
   const cluster = base.fork()
   const operations = observeOperations(cluster)
   cluster.faults.inject({ kind: 'reset', from: 'node-1' })

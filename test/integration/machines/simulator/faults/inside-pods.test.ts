@@ -286,7 +286,7 @@ test('a failing startup probe counts as injected only when the container starts 
 test('overlapping amounts and latencies add up, and each leaves with its fault', () => {
   const cluster = forkApp()
   const consume = () => cluster.faults.inject({ kind: 'consume-memory', ...API, quantity: '40Mi' })
-  consume().end()
+  consume().stop()
   consume()
   cluster.run('3s')
   expect(getLastExit(cluster)).toBeUndefined()

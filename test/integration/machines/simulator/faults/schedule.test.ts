@@ -109,8 +109,13 @@ describe('composition', () => {
       (c) => c.system.internals.paused.has(process),
     ],
     ['start', { kind: 'stop', process }, ({ faults }) => faults.start(process), (c) => c.state(process) === undefined],
-    ['freeDisk', { kind: 'fill-disk', host }, ({ faults }) => faults.freeDisk(host), (c) => getHost(c)?.diskFull],
-    ['skew', { kind: 'skew', host, offset: 5 }, ({ faults }) => faults.skew(host, 0), (c) => getHost(c)?.skewMs === 5],
+    ['stop', { kind: 'fill-disk', host }, ({ faults }) => faults.list()[0]?.stop(), (c) => getHost(c)?.diskFull],
+    [
+      'stop',
+      { kind: 'skew', host, offset: 5 },
+      ({ faults }) => faults.list()[0]?.stop(),
+      (c) => getHost(c)?.skewMs === 5,
+    ],
   ])("%s ends only the script's %j, in either order", (_, fault, repair, isFaulty) => {
     for (const repairsFirst of [true, false]) {
       const cluster = forkCluster()
@@ -132,9 +137,9 @@ describe('composition', () => {
 
   test.each([0, 1])('a host with a zone outage and a power fault stays off when fault %i ends', (index) => {
     const { faults, system, zones } = forkCloudCluster()
-    faults.inject({ kind: 'zone-outage', zone: zones[0] as string })
+    const outage = faults.inject({ kind: 'zone-outage', zone: zones[0] as string })
     faults.powerOff(host)
-    const repairs = [() => faults.restoreZone(zones[0] as string), () => faults.powerOn(host)]
+    const repairs = [() => outage.stop(), () => faults.powerOn(host)]
     repairs[index]?.()
     expect(system.isUp(host)).toBe(false)
     repairs[1 - index]?.()

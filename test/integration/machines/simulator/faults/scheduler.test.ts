@@ -136,7 +136,7 @@ test.each([
 
 test.each([
   [{}, ['reset']],
-  [{ code: 410 }, ['error 410', 'ended']],
+  [{ status: 410 }, ['error 410', 'ended']],
 ])('break-watch %j drops held events, and spares later and other watches', (fields, expected) => {
   const { cluster, inject, create, watch, send } = start()
   const [events, other] = [watch(), send({ verb: 'watch', resource: 'secrets' })]

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest'
 import { createCluster, listSchedulingAttempts } from '#cluster/create'
-import { parsePodReference } from '#cluster-core/queries/explain-scheduling'
 import type { Pod } from '#protocol/objects'
 
 const pod = (name: string, cpu: string, extraSpec = '') => `
@@ -42,9 +41,9 @@ describe('scheduling explanations', () => {
   })
   test('rejects missing pods and other kinds', () => {
     expect(() => cluster.explainScheduling('pod/missing')).toThrow(
-      'pod/missing: there is no pod "missing" in the namespace "default"',
+      'cluster.explainScheduling: there is no pod "missing" in the namespace "default"',
     )
-    expect(() => parsePodReference('node/node-1')).toThrow('only pods are scheduled; write for example pod/web-1')
+    expect(() => cluster.explainScheduling('node/node-1')).toThrow('this call takes only: Pod')
   })
 })
 

@@ -17,7 +17,7 @@ test.each([
   ['skew node-1 -1500', { kind: 'skew', host: 'node-1', offset: -1_500 }],
   ['consume-memory node-1 100', { kind: 'consume-memory', host: 'node-1', quantity: '100' }],
   [
-    'fail-request resource=deploy name=1 code=503 subresource=',
+    'fail-request resource=deploy name=1 status=503 subresource=',
     { kind: 'fail-request', resource: 'deployments.apps', name: '1', status: 503, subresource: '' },
   ],
 ])('parses %s', (line, fault) => expect(run(forkCluster(), line)?.fault).toEqual(fault))
@@ -47,7 +47,7 @@ test.each([
   ['power node-1 host=cp-1', 'host is given twice'],
   ['power node-1 kind=crash', 'kind is given twice'],
   ['power node-1 start=1h after=1s', 'either start or after'],
-  ['power node-1 code=500', 'code: unknown field'],
+  ['power node-1 status=500', 'status: unknown field'],
   ['heal', 'usage: heal <from> [to]'],
   ['restore-disk a b', 'usage: restore-disk <host>'],
   ['start kubelet/node-1', 'already running'],

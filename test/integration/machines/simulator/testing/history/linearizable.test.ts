@@ -44,7 +44,7 @@ test('operations overlap, keep their mean rate, and continue alike in a fork', (
   expect(requests.in(fork).history).toEqual(history)
   expect(Math.abs(history.length - 200)).toBeLessThan(50)
   expect(history.filter(({ startMs }, i) => startMs < (history[i - 1]?.endMs ?? 0)).length).toBeGreaterThan(10)
-  expect(history[0]).toMatchObject({ response: { status: 200 }, server: expect.stringMatching(/^default\/web-/) })
+  expect(history[0]).toMatchObject({ response: { status: 200 }, server: expect.stringMatching(/^default\/pod\/web-/) })
   expect(history[0]?.startMs).toBeCloseTo(base.now)
 })
 

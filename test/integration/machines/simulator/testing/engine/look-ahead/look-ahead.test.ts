@@ -320,7 +320,7 @@ describe('traffic', () => {
   test('that uses CPU is never skipped', () => {
     const { requests, seconds } = sendTo('requestCpu: 1ms')
     expect(seconds).toBeGreaterThan(600)
-    expect(requests.servers).toEqual({ 'default/db': requests.succeeded })
+    expect(requests.servers).toEqual({ 'default/pod/db': requests.succeeded })
   })
 
   test('whose servers a condition reads is not skipped', () => {
@@ -328,7 +328,7 @@ describe('traffic', () => {
       apply([pod(''), SERVICE].join('\n---\n'))
       waitForReady()
       const requests = traffic('http://db', { perSecond: 2 })
-      always('db serves all', () => (requests.servers['default/db'] ?? 0) === requests.succeeded)
+      always('db serves all', () => (requests.servers['default/pod/db'] ?? 0) === requests.succeeded)
       apply(pod('exitAfter: 12m').replace('"name":"db"', '"name":"timer"').replace('"app":"db"', '"app":"timer"'))
     })
     expect(status).toBe('passed')

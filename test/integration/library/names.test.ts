@@ -1,0 +1,412 @@
+/** Every form of a name works in every call that takes one. */
+
+import { beforeAll, describe, expect, test } from 'vitest'
+import type { Cluster } from '#cluster/cluster'
+import type { Kubectl } from '#cluster/commands/kubectl'
+import { runFaultCommand } from '#cluster/control/fault-commands'
+import { createCluster, listSchedulingAttempts } from '#cluster/create'
+import { setDefaultNamespace } from '#cluster-core/names/default-namespace'
+import { FULL_NAME, type NamespaceOptions, type ObjectReference } from '#cluster-core/names/object-name'
+import type { StaticPodManifests } from '#cluster-core/topology/static-pods'
+import type { FaultInjector } from '#faults/injector'
+import { describeFault, FAULT_KINDS, type FaultKind, getAllFaultFields, getFaultDefinition } from '#faults/kinds'
+import type { FaultInput } from '#faults/names'
+import { resolveObjectKey, toTraceReference } from '#inspection/trace/object-reference'
+import type { ClusterTrace } from '#inspection/trace/trace'
+import type { ApiObject } from '#protocol/objects'
+import { UsageError } from '#runtime/base/options/usage-error'
+
+const SHOP = { namespace: 'shop' }
+const MANIFESTS = `
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec: { nodeName: node-1, containers: [{ name: web, image: nginx }] }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ port: 80 }] }
+---
+apiVersion: v1
+kind: Pod
+metadata: { name: db, labels: { app: db } }
+spec:
+  nodeSelector: { kubernetes.io/hostname: node-1 }
+  containers: [{ name: db, image: busybox, command: [sh, -c, 'echo starting; echo started; sleep 36000'] }]
+`
+const STATIC_POD =
+  '{ apiVersion: v1, kind: Pod, metadata: { name: a }, spec: { containers: [{ name: a, image: nginx }] } }'
+
+/** The objects that the calls name. The namespace `default` has none of them. */
+const SUBJECTS = {
+  pod: { name: 'db', namespace: 'shop', kinds: ['pod', 'po', 'pods', 'Pod'] },
+  deployment: { name: 'web', namespace: 'shop', kinds: ['deployment', 'deploy', 'deployments.apps'] },
+  node: { name: 'node-2', namespace: undefined, kinds: ['node', 'no', 'nodes'] },
+} as const
+type Subject = keyof typeof SUBJECTS
+
+let base: Cluster
+/** The same cluster, whose default namespace is `shop`. */
+let baseInShop: Cluster
+beforeAll(() => {
+  base = createCluster({ nodes: 2 })
+  base.apply(MANIFESTS, SHOP)
+  base.kubectl('set env deployment/web VERSION=2 -n shop')
+  base.waitForReady({ stableFor: '5s' })
+  baseInShop = base.fork()
+  setDefaultNamespace(baseInShop.system, 'shop')
+})
+
+interface Form {
+  readonly title: string
+  readonly cluster: Cluster
+  readonly name: ObjectReference
+  readonly options: NamespaceOptions
+}
+
+function listForms(subject: Subject, impliesKind: boolean): Form[] {
+  const { name, namespace, kinds } = SUBJECTS[subject]
+  const fullName = [namespace, subject, name].filter(Boolean).join('/')
+  const texts = kinds.map((kind) => `${kind}/${name}`)
+  if (impliesKind || subject === 'node') texts.push(name)
+  const object = base.reader.find(subject, name, namespace) as ApiObject
+  const forms: Form[] = [
+    ...texts.map((text) => ({ title: text, cluster: base, name: text, options: namespace ? { namespace } : {} })),
+    { title: 'a summary', cluster: base, name: { [FULL_NAME]: fullName }, options: {} },
+    { title: 'a Kubernetes object', cluster: base, name: object, options: {} },
+  ]
+  if (namespace === undefined) return forms
+  return [
+    ...forms,
+    { title: fullName, cluster: base, name: fullName, options: {} },
+    { title: 'in the default namespace', cluster: baseInShop, name: `${subject}/${name}`, options: {} },
+  ]
+}
+
+interface Use {
+  readonly subject: Subject
+  /** Whether a bare name works. It always does for a node. */
+  readonly impliesKind?: true
+  /** Makes the call on a fork, and returns evidence of the object that it has acted on. */
+  act(cluster: Cluster, name: ObjectReference, options: NamespaceOptions): unknown
+  readonly expected: unknown
+}
+
+const use = (subject: Subject, act: Use['act'], expected: unknown): Use => ({ subject, act, expected })
+const useBare = (subject: Subject, act: Use['act'], expected: unknown): Use => ({
+  ...use(subject, act, expected),
+  impliesKind: true,
+})
+const having = (text: string): unknown => expect.stringContaining(text)
+
+type Overloads<F> = F extends {
+  (...args: infer A): unknown
+  (...args: infer B): unknown
+  (...args: infer C): unknown
+  (...args: infer D): unknown
+  (...args: infer E): unknown
+  (...args: infer G): unknown
+}
+  ? A | B | C | D | E | G
+  : never
+type TakesName<Parameters> = Parameters extends readonly unknown[]
+  ? { [I in keyof Parameters]-?: ObjectReference extends Parameters[I] ? true : never }[number]
+  : never
+/** The methods with a parameter that accepts a name. `npm run types` fails if a table lacks one of them. */
+type NamingMethod<T> = { [K in keyof T]-?: true extends TakesName<Overloads<T[K]>> ? K : never }[keyof T]
+type Table<T, Others extends string = never> = Readonly<Record<NamingMethod<T> | Others, readonly Use[]>>
+
+const getSourceIp = (cluster: Cluster, from: ObjectReference, options: NamespaceOptions) => {
+  const { address } = cluster.traffic('http://web.shop', { from, ...options })
+  const { input } = cluster.system.peek(address)?.context as { input: { sources: { firstHop: string }[] } }
+  return input.sources.map(({ firstHop }) => firstHop).join()
+}
+
+/** `traffic` and `request` take the name in an option. */
+const CLUSTER_CALLS: Table<Cluster, 'traffic' | 'request'> = {
+  load: [
+    use(
+      'deployment',
+      (c, name, options) => {
+        c.load(name, { cpu: '900m' }, options)
+        return JSON.stringify(c.reader.find('deployments', 'web', 'shop')?.metadata.annotations)
+      },
+      having('cpu=900m'),
+    ),
+  ],
+  exec: [
+    useBare('pod', (c, name, options) => c.exec(name, 'hostname', options).stdout, 'db\n'),
+    use('deployment', (c, name, options) => c.exec(name, 'hostname', options).stdout, having('web-')),
+  ],
+  logs: [useBare('pod', (c, name, options) => c.logs(name, { ...options, tail: 1 }), 'started\n')],
+  explainScheduling: [useBare('pod', (c, name, options) => c.explainScheduling(name, options).pod, 'shop/db')],
+  // `why` replays the run, so a test below checks its names on one trace.
+  why: [],
+  proxyRules: [use('node', (c, name) => c.proxyRules(name), having('shop/web'))],
+  removeNode: [
+    use(
+      'node',
+      (c, name) => {
+        c.removeNode(name, { drain: false })
+        return c.reader.list('nodes').map(({ metadata }) => metadata.name)
+      },
+      ['node-1'],
+    ),
+  ],
+  traffic: [use('node', getSourceIp, having('/node-2')), use('deployment', getSourceIp, having('/node-1'))],
+  request: [
+    use('pod', (c, from, options) => c.request('http://web', { from, ...options }).server, having('shop/pod/web-')),
+    use('node', (c, from) => c.request('http://web', { from, ...SHOP }).server, having('shop/pod/web-')),
+  ],
+}
+
+const KUBECTL_CALLS: Table<Kubectl> = {
+  delete: [use('pod', (c, name, o) => c.kubectl.delete(name, { ...o, wait: false }).stdout, having('"db" deleted'))],
+  scale: [use('deployment', (c, name, o) => c.kubectl.scale(name, 2, o).stdout, having('web scaled'))],
+  setImage: [use('deployment', (c, name, o) => c.kubectl.setImage(name, { web: 'a' }, o).stdout, having('web image'))],
+  annotate: [use('pod', (c, name, o) => c.kubectl.annotate(name, { a: 'b' }, o).stdout, 'pod/db annotated\n')],
+  label: [
+    use('pod', (c, name, o) => c.kubectl.label(name, { a: 'b' }, o).stdout, 'pod/db labeled\n'),
+    use('node', (c, name, o) => c.kubectl.label(name, { a: 'b' }, o).stdout, 'node/node-2 labeled\n'),
+  ],
+  patch: [
+    use(
+      'deployment',
+      (c, name, o) => c.kubectl.patch(name, { spec: { paused: true } }, o).stdout,
+      having('web patched'),
+    ),
+  ],
+  rolloutStatus: [use('deployment', (c, name, o) => c.kubectl.rolloutStatus(name, o).stdout, having('"web" success'))],
+  rolloutUndo: [use('deployment', (c, name, o) => c.kubectl.rolloutUndo(name, o).stdout, having('web rolled back'))],
+  rolloutRestart: [
+    use('deployment', (c, name, o) => c.kubectl.rolloutRestart(name, o).stdout, having('web restarted')),
+  ],
+  cordon: [use('node', (c, name) => c.kubectl.cordon(name).stdout, 'node/node-2 cordoned\n')],
+  uncordon: [use('node', (c, name) => c.kubectl.uncordon(name).stdout, 'node/node-2 already uncordoned\n')],
+  drain: [use('node', (c, name) => c.kubectl.drain(name).stdout, having('node/node-2 drained'))],
+}
+
+/** Returns a use that calls `act`, and expects the status and the description of the cluster's only fault. */
+const useFaults = (
+  subject: Subject,
+  act: (faults: FaultInjector, name: ObjectReference, options: NamespaceOptions) => unknown,
+  expected: string,
+): Use =>
+  use(
+    subject,
+    ({ faults }, name, options) => {
+      act(faults, name, options)
+      return faults.list().map(({ status, fault }) => `${status}: ${describeFault(fault)}`)
+    },
+    [expected],
+  )
+
+const FAULT_CALLS: Table<FaultInjector, 'inject'> = {
+  inject: [
+    useBare('pod', (c, pods, o) => c.faults.inject({ kind: 'pause', pods, ...o }).pods, ['shop/pod/db']),
+    use(
+      'deployment',
+      (c, object, options) => {
+        c.faults.inject({ kind: 'delete', object, ...options })
+        c.run(200)
+        return c.reader.list('deployments', 'shop')
+      },
+      [],
+    ),
+    use('node', (c, object) => c.faults.inject({ kind: 'delete', object }).startedAtMs !== undefined, true),
+  ],
+  crash: [useFaults('deployment', (f, name, o) => f.crash(name, o), 'ended: crash 1 pod of deployment/web in shop')],
+  pause: [useFaults('pod', (f, name, o) => f.pause(name, o), 'active: pause pod/db in shop')],
+  resume: [
+    useFaults('pod', (f, name, o) => [f.pause('shop/pod/db'), f.resume(name, o)], 'ended: pause pod/db in shop'),
+  ],
+  powerOff: [useFaults('node', (f, name) => f.powerOff(name), 'active: power off node-2')],
+  shutdown: [useFaults('node', (f, name) => f.shutdown(name), 'active: shut down node-2')],
+  powerOn: [useFaults('node', (f, name) => [f.powerOff('node-2'), f.powerOn(name)], 'ended: power off node-2')],
+  partition: [
+    useFaults('node', (f, name) => f.partition(name), 'active: partition node-2 from all other hosts'),
+    useFaults('node', (f, name) => f.partition('cp-1', name), 'active: partition cp-1 from node-2'),
+    useFaults('pod', (f, name, o) => f.partition(name, '*', o), 'active: partition pod/db in shop from everything'),
+  ],
+  heal: [
+    useFaults('node', (f, name) => [f.partition('cp-1', 'node-2'), f.heal(name)], 'ended: partition cp-1 from node-2'),
+    useFaults(
+      'pod',
+      (f, name, options) => [f.partition('shop/pod/db'), f.heal(name, '*', options)],
+      'ended: partition pod/db in shop from everything',
+    ),
+  ],
+}
+
+function listStaticPods(cluster: Cluster): string[] {
+  cluster.run('2s')
+  return cluster.reader.list('pods', 'default').map(({ metadata }) => metadata.name)
+}
+
+const STATIC_POD_CALLS: Table<StaticPodManifests> = {
+  write: [use('node', (c, name) => [c.staticPods.write(name, STATIC_POD), listStaticPods(c)][1], ['a-node-2'])],
+  remove: [
+    use(
+      'node',
+      (c, name) => {
+        c.staticPods.write('node-2', STATIC_POD)
+        c.staticPods.remove(name, `pod/${listStaticPods(c)[0]}`)
+        return listStaticPods(c)
+      },
+      [],
+    ),
+  ],
+}
+
+const TABLES = { cluster: CLUSTER_CALLS, kubectl: KUBECTL_CALLS, faults: FAULT_CALLS, staticPods: STATIC_POD_CALLS }
+const USES = Object.entries(TABLES).flatMap(([owner, table]) =>
+  Object.entries(table).flatMap(([method, uses]) => uses.map((each) => ({ call: `${owner}.${method}`, ...each }))),
+)
+
+describe.each(USES)('$call with a $subject', ({ subject, impliesKind = false, act, expected }) => {
+  test('takes every form of the name', () => {
+    for (const { title, cluster, name, options } of listForms(subject, impliesKind))
+      expect(act(cluster.fork(), name, options), title).toEqual(expected)
+  })
+
+  test('refuses an unknown kind, a namespace in place of the kind, and two namespaces', () => {
+    const { name, namespace } = SUBJECTS[subject]
+    expect(() => act(base.fork(), `${subject}x/${name}`, SHOP)).toThrow(UsageError)
+    if (namespace === undefined) return
+    expect(() => act(base.fork(), `shop/${name}`, {})).toThrow(UsageError)
+    expect(() => act(base.fork(), `shop/${subject}/${name}`, { namespace: 'default' })).toThrow('Give only one')
+  })
+})
+
+/** The fields that a kind needs besides its names. */
+const REQUIRED_FIELDS = { offset: 1, latency: 1, quantity: '1Mi', probe: 'readiness' }
+const SUBJECTS_BY_FIELD = { host: 'node', node: 'node', from: 'node', target: 'node', pods: 'deployment' } as const
+
+const FAULT_FIELDS = FAULT_KINDS.flatMap((kind) => {
+  const fields = getAllFaultFields(kind)
+  const rows = Object.entries(SUBJECTS_BY_FIELD)
+    .filter(([field]) => field in fields)
+    .map(([field, subject]) => ({ kind, field, subject, other: {} }))
+  if ('to' in getFaultDefinition(kind).fields)
+    rows.push({ kind, field: 'to', subject: 'node', other: { from: 'cp-1' } })
+  if ('toNamespace' in fields) rows.push({ kind, field: 'to', subject: 'deployment', other: { pods: 'db' } })
+  return rows
+})
+
+function getRequiredFields(kind: FaultKind): object {
+  return Object.fromEntries(Object.entries(REQUIRED_FIELDS).filter(([field]) => field in getAllFaultFields(kind)))
+}
+
+test.each(FAULT_FIELDS)('the fault $kind records a $subject in $field as text', ({ kind, field, subject, other }) => {
+  for (const { title, cluster, name, options } of listForms(subject, false)) {
+    const namespace = field === 'to' && options.namespace ? { toNamespace: options.namespace } : options
+    const input = { kind, ...getRequiredFields(kind), ...other, [field]: name, ...namespace, start: '1h' }
+    // A generated fault is not checked, so the cluster needs no cloud.
+    const { fault } = cluster.fork().faults.inject(input as FaultInput, { owner: 'generated' })
+    expect(Reflect.get(fault, field), title).toMatch(subject === 'node' ? /^node-2$/ : /^(shop\/)?deployment\/web$/)
+    if (subject === 'deployment') expect(describeFault(fault), title).toContain('deployment/web in shop')
+  }
+})
+
+test('why and listSchedulingAttempts take a summary, and a namespace', () => {
+  expect(base.why('deploy/web', SHOP).question).toContain('web')
+  expect(listSchedulingAttempts(base, 'db', SHOP)).toHaveLength(1)
+  expect(() => base.why('deploy/web', { namespace: 'default' })).toThrow('did you mean shop/deployment/web?')
+})
+
+test.each(['pod', 'deployment', 'node'] as const)('a recorded run finds a %s by every form of its name', (subject) => {
+  const { name, namespace = '' } = SUBJECTS[subject]
+  const trace = getTrace()
+  for (const form of listForms(subject, false))
+    expect(resolveObjectKey(trace, toTraceReference('why', form.name, form.options.namespace)), form.title).toBe(
+      `${base.reader.resolve(subject).name}/${namespace}/${name}`,
+    )
+})
+
+let trace: ClusterTrace | undefined
+/** Returns a run whose default namespace is `shop`, and in which `default` has objects of the same names. */
+function getTrace(): ClusterTrace {
+  if (trace !== undefined) return trace
+  const cluster = baseInShop.fork()
+  cluster.apply(MANIFESTS, { namespace: 'default' })
+  trace = cluster.history.trace()
+  return trace
+}
+
+describe('a selector of a fault', () => {
+  const pause = (pods: unknown) =>
+    base.fork().faults.inject({ kind: 'pause', pods, count: 'all', ...SHOP } as FaultInput)
+
+  test.each([
+    [{ labelSelector: 'app=db' }],
+    [{ labelSelector: 'app notin (web)' }],
+    [{ fieldSelector: 'metadata.name=db' }],
+    [{ labelSelector: 'app', fieldSelector: 'metadata.name=db', ...SHOP }],
+  ])('%j selects its pods', (selector) => {
+    expect(pause(selector).pods).toEqual(['shop/pod/db'])
+  })
+
+  test.each([
+    [{ labels: { app: 'db' } }, "write labelSelector: 'app=web'"],
+    ['app=db', "{ labelSelector: 'app=web' }"],
+    [{ labelSelector: undefined }, "{ labelSelector: 'app=web' }"],
+    [{ labelSelector: 'app=bd' }, 'there is no pod that matches "app=bd in shop"'],
+    [{ labelSelector: 'app in db' }, 'is not valid for pods'],
+    [{ fieldSelector: 'spec.image=a' }, 'is not valid for pods'],
+    [{ labelSelector: 'app=db', namespace: 'default' }, 'Give only one'],
+    ['service/web', 'has the kind Service'],
+  ])('%j is refused', (selector, message) => {
+    expect(() => pause(selector)).toThrow(message)
+  })
+})
+
+test.each([
+  ['power', ['node/node-2'], { host: 'node-2' }],
+  ['partition', ['no/node-2', 'node/cp-1'], { from: 'node-2', to: 'cp-1' }],
+  ['pause', ['shop/po/db'], { pods: 'shop/pod/db' }],
+  ['fail-http', ['db', '503', 'namespace=shop'], { pods: 'pod/db', status: 503 }],
+  ['pause', ['pods=app in (db)', 'namespace=shop'], { pods: { labelSelector: 'app in (db)' } }],
+])('the command line %s %j takes the same names', (fault, args, expected) => {
+  expect(runFaultCommand(base.fork(), { fault, args })?.fault).toMatchObject(expected)
+})
+
+test('the names that faults and traffic return work in other calls', () => {
+  const cluster = baseInShop.fork()
+  const requests = cluster.traffic('http://web', { requests: 1 })
+  cluster.run('1s')
+  const [server = ''] = Object.keys(requests.servers)
+  expect(requests.lastResult?.server).toBe(server)
+  expect(cluster.exec(server, 'hostname').stdout).toBe(`${server.replace('shop/pod/', '')}\n`)
+  expect(cluster.faults.inject({ kind: 'pause', pods: server }).pods).toEqual([server])
+})
+
+const call = (target: object, method: string, ...args: unknown[]): unknown =>
+  Reflect.apply(Reflect.get(target, method), target, args)
+
+test.each<[string, (cluster: Cluster) => unknown, string]>([
+  ['explain', (c) => call(c, 'explain', 'pod/db'), 'explainScheduling'],
+  ['the namespace of load', (c) => call(c, 'load', 'deployment/web', {}, 'shop'), "{ namespace: 'shop' }"],
+  ['a namespace among quantities', (c) => c.load('deployment/web', SHOP), 'has only quantities'],
+  ['the namespace of why', (c) => call(c, 'why', 'deployment/web', 'shop'), "{ namespace: 'shop' }"],
+  [
+    'the namespace of a static pod',
+    (c) => call(c.staticPods, 'remove', 'node-1', 'a', 'shop'),
+    "{ namespace: 'shop' }",
+  ],
+  ['end', (c) => call(c.faults.inject({ kind: 'fail-request' }), 'end'), 'stop()'],
+  ['code', (c) => call(c.faults, 'inject', { kind: 'fail-request', code: 503 }), 'an HTTP status is "status"'],
+  ...['reset', 'delay', 'skew', 'fillDisk', 'freeDisk', 'zoneOutage', 'restoreZone'].map(
+    (method): [string, (cluster: Cluster) => unknown, string] => [
+      method,
+      (c) => call(c.faults, method),
+      'faults.inject',
+    ],
+  ),
+])('%s is refused with its cure', (_, act, cure) => {
+  expect(() => act(base.fork())).toThrow(cure)
+})
