@@ -219,11 +219,11 @@ export class OperatorSession implements RealTimePeer {
   }
 
   private expireRequestFailures(): void {
-    for (const { id, fault, owner, status, end } of this.cluster.faults.list()) {
+    for (const { id, fault, owner, status, stop } of this.cluster.faults.list()) {
       if (!endsInRealTime({ fault, owner }) || status !== 'active') continue
       const startedAt = this.failureStarts.get(id) ?? this.now()
       this.failureStarts.set(id, startedAt)
-      if (this.now() - startedAt > FAILED_RETRIES.withinMs) end()
+      if (this.now() - startedAt > FAILED_RETRIES.withinMs) stop()
     }
   }
 

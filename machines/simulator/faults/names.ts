@@ -147,5 +147,5 @@ function addDefaultNamespace(fault: Fault & PodTarget, { system }: ClusterHosts)
   const namespace = getDefaultNamespace(system)
   const isRandom = typeof pods === 'object' && 'random' in pods
   const usesDefault = fault.namespace === undefined && getNamespace({ pods, namespace }) !== getNamespace({ pods })
-  return usesDefault && !isRandom ? { ...fault, namespace } : fault
+  return usesDefault && !isRandom ? ({ ...fault, namespace } as Fault) : fault
 }

@@ -244,7 +244,7 @@ const FAULT_CALLS: Table<FaultInjector, 'inject'> = {
 }
 
 function listStaticPods(cluster: Cluster): string[] {
-  cluster.run('2s')
+  cluster.run('15s')
   return cluster.reader.list('pods', 'default').map(({ metadata }) => metadata.name)
 }
 

@@ -86,7 +86,7 @@ export class Recorder {
     const pending = this.cluster.faults
       .list()
       .filter(({ owner, status }) => owner === 'generated' && status === 'pending')
-    for (const { end } of pending) end()
+    for (const { stop } of pending) stop()
     return pending.map(({ fault }) => fault)
   }
 

@@ -120,6 +120,9 @@ function portLabels(object: ts.ObjectLiteralExpression, editor: Editor): void {
 export const rule: PortingRule = (node, editor) => {
   if (ts.isCallExpression(node)) portCall(node, editor)
   if (ts.isPropertyAccessExpression(node) && node.name.text === 'end') portEnd(node, editor)
+  const destructuresEnd = ts.isBindingElement(node) && (node.propertyName ?? node.name).getText() === 'end'
+  if (destructuresEnd && HANDLE_SOURCE.test(node.getSourceFile().text))
+    editor.report(node, 'if this ends a fault or an always, write stop')
   if (ts.isPropertyAccessExpression(node) && ['servers', 'server'].includes(node.name.text)) {
     const isTrafficResult = /\b(request\(|traffic|requests)/.test(node.expression.getText())
     if (isTrafficResult) editor.report(node, "a pod that responds is now named 'shop/pod/NAME'")

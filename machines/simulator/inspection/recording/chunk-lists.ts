@@ -2,7 +2,10 @@
 import type { TraceChunk } from '../trace/trace.ts'
 
 type ChunkLists = {
-  [K in Exclude<keyof TraceChunk, 'firstStep' | 'seed' | 'epochMs' | 'isCluster'>]: TraceChunk[K][number][]
+  [K in Exclude<
+    keyof TraceChunk,
+    'firstStep' | 'seed' | 'defaultNamespace' | 'epochMs' | 'isCluster'
+  >]: TraceChunk[K][number][]
 }
 
 export const createChunkLists = (): ChunkLists => ({

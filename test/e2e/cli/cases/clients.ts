@@ -191,7 +191,7 @@ const FAULT: readonly Case[] = [
     command: `control fault fail-http pod/web ${KUBECONFIG}`,
     flags: {
       '--count=all': async (invocation) =>
-        expect(await listFaults(invocation)).toMatchObject([{ fault: { count: 'all' }, pods: ['default/web'] }]),
+        expect(await listFaults(invocation)).toMatchObject([{ fault: { count: 'all' }, pods: ['default/pod/web'] }]),
     },
   },
   failRequests('--skip=2', respondsAfter([0, 0, 0], [200, 200, 500])),

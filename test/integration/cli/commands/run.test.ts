@@ -156,7 +156,7 @@ items:
 test.each([
   [['--until', 'web'], /--until web: expected kind\/name=Condition/],
   [['--etcd', '2', '--control-planes', '3'], /--etcd: expected one of 1, 3, 5/],
-  [['--until', 'lamp/web=Lit'], /--until lamp\/web=Lit: unknown resource type "lamp"; use for example/],
+  [['--until', 'lamp/web=Lit'], /--until lamp\/web=Lit: the API has no kind "lamp"/],
 ])('rejects the flags %o with an explanation', async (flags, message) => {
   expect(await run(web, ...flags)).toMatchObject({ code: 2, err: expect.stringMatching(message) })
 })

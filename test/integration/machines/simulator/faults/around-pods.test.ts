@@ -169,7 +169,7 @@ describe('a partition between pods', () => {
     const cluster = forkShop()
     const name = listPods(cluster, 'web')[0]?.metadata.name
     const fault = cluster.faults.inject(PARTITION)
-    expect(fault.pods).toEqual([`default/${name}`])
+    expect(fault.pods).toEqual([`default/pod/${name}`])
     cluster.faults.inject({ kind: 'delete', object: `pod/${name}`, force: true })
     cluster.run('5s')
     expect(fault.status).toBe('ended')

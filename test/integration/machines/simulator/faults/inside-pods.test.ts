@@ -88,7 +88,7 @@ describe('crash', () => {
     const cluster = forkApp()
     const fault = cluster.faults.inject({ kind: 'crash', ...API, ...fields })
     cluster.run('30s')
-    expect(fault).toMatchObject({ status: 'ended', injected: 1, pods: ['default/api'] })
+    expect(fault).toMatchObject({ status: 'ended', injected: 1, pods: ['default/pod/api'] })
     expect(cluster.pod('api')).toMatchObject({ restarts: 1, ready: true })
     expect(getLastExit(cluster)).toMatchObject(exit)
   })
@@ -101,7 +101,7 @@ describe('crash', () => {
   })
   test.each(['default/deployment/web', 'app=web', 'pods=app=web'])('accepts the selector %s', (selector) => {
     const fault = runFaultCommand(forkApp(), { fault: 'crash', args: [selector] })
-    expect(fault?.pods).toEqual([expect.stringContaining('default/web-')])
+    expect(fault?.pods).toEqual([expect.stringContaining('default/pod/web-')])
   })
   test('is named beside the failed requests of a test', () => {
     const crashing = scenario('crashing', { nodes: 1 }, ({ apply, waitForReady, traffic, faults, always, run }) => {
@@ -185,7 +185,7 @@ describe('pause', () => {
   })
   test('makes requests time out', () => {
     const cluster = forkApp()
-    runFaultCommand(cluster, { fault: 'pause', args: ['pods={"labels":{"app":"web"}}', 'count=100%'] })
+    runFaultCommand(cluster, { fault: 'pause', args: ['pods={"labelSelector":"app=web"}', 'count=100%'] })
     expect(request(cluster, 1).outages[0]?.reason).toContain('does not respond because of the fault "pause')
   })
 })
@@ -233,7 +233,7 @@ describe('requests', () => {
     const traffic = request(cluster)
     expect(Object.keys(traffic.servers)).toHaveLength(1)
     expect(traffic.outages[0]?.reason).toBe(
-      `${one.pods?.[0]} responded with 503 because of the fault "${describeFault(one.fault)}"`,
+      `${one.pods?.[0]?.replace('/pod/', '/')} responded with 503 because of the fault "${describeFault(one.fault)}"`,
     )
     expect(cluster.deployment('web').availableReplicas).toBe(2)
     const fork = cluster.fork()
@@ -450,7 +450,7 @@ describe('a fault that cannot act', () => {
     [{ kind: 'consume-memory', ...API, host: 'node-1', quantity: '1' }, 'give either host or pods, not both'],
     [{ kind: 'crash', process: 'kubelet/node-1', oom: true }, 'unknown field'],
     [{ kind: 'crash', pods: 'deployment/wbe' }, 'did you mean "deployment/web"'],
-    [{ kind: 'crash', pods: 'deploymnt/web' }, 'did you mean "deployment/web"'],
+    [{ kind: 'crash', pods: 'deploymnt/web' }, "Did you mean 'deployment/web'?"],
     [{ kind: 'crash', ...WEB, namespace: 'shop' }, 'did you mean "default/deployment/web"?'],
     [{ kind: 'crash', pods: { labelSelector: 'app=web', namespace: 'shop' } }, '"namespace":"default"'],
     [{ kind: 'crash', pods: 'shop/deployment/wbe' }, 'did you mean "default/deployment/web"?'],
@@ -520,7 +520,7 @@ describe('random faults', () => {
       (fault) => cluster.faults.inject({ ...fault, start: undefined }, { owner: 'generated' }).pods ?? [],
     )
     expect(new Set(chosen)).toEqual(
-      new Set(cluster.get('pods', { namespace: 'default' }).map(({ metadata }) => `default/${metadata.name}`)),
+      new Set(cluster.get('pods', { namespace: 'default' }).map(({ metadata }) => `default/pod/${metadata.name}`)),
     )
   })
   test.each([

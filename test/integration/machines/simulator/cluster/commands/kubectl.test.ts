@@ -163,7 +163,7 @@ test('a fork continues the command count, so addresses stay unique', () => {
 })
 
 test('logs and exec reject an option that they do not have', () => {
-  expect(() => base.fork().logs('deploy/web', { tail: 1 } as never)).toThrow('tail: unknown field')
+  expect(() => base.fork().logs('deploy/web', { follow: true } as never)).toThrow('follow: unknown field')
   expect(() => base.fork().exec('deploy/web', 'true', { previous: true } as never)).toThrow('previous: unknown field')
 })
 

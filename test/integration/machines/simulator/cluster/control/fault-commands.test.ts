@@ -60,7 +60,7 @@ test('required fields are positional, except those of request faults', () => {
 
 test('the fields that are flags have a description', () => {
   const fields = listDescribedFields()
-  expect([...fields.keys()]).toEqual(expect.arrayContaining(['after', 'duration', 'verb', 'code', 'times']))
+  expect([...fields.keys()]).toEqual(expect.arrayContaining(['after', 'duration', 'verb', 'status', 'times']))
   expect(fields.has('host')).toBe(false)
   expect([...fields.values()]).not.toContain('')
 })

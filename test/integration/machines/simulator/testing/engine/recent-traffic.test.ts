@@ -281,10 +281,10 @@ test.each<[string, (context: ScenarioContext, end: () => void) => unknown, strin
 ])('an always whose traffic has stopped, when %s', (_, goOn, ids) => {
   const { status, warnings } = play((context) => {
     const requests = startTraffic(context.cluster)
-    const { end } = context.always('serves', () => requests.last('5s').failed === 0)
+    const { stop } = context.always('serves', () => requests.last('5s').failed === 0)
     requests.stop()
     context.run('10s')
-    goOn(context, end)
+    goOn(context, stop)
   })
   expect([status, warnings.map(({ id }) => id)]).toEqual(['passed', ids])
 })

@@ -35,9 +35,9 @@ test('a partition from all other hosts has an end at every node', () => {
 
 test('a fault in pods hits those that it has chosen, and the clients whose connections it has failed', () => {
   const fault: Fault = { kind: 'partition', pods: 'app=any' }
-  expect(hits(fault, {}, ['default/hook'])).toBe(true)
-  expect(hits(fault, { failedConnections: [{}, { faultId: 1 }] }, ['default/db'])).toBe(true)
-  expect(hits(fault, { failedConnections: [{ faultId: 2 }] }, ['default/db'])).toBe(false)
+  expect(hits(fault, {}, ['default/pod/hook'])).toBe(true)
+  expect(hits(fault, { failedConnections: [{}, { faultId: 1 }] }, ['default/pod/db'])).toBe(true)
+  expect(hits(fault, { failedConnections: [{ faultId: 2 }] }, ['default/pod/db'])).toBe(false)
 })
 
 test('a fault that leaves the pods of a node running hits none', () => {
