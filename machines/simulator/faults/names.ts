@@ -2,16 +2,17 @@
  * Replaces the names in a fault by text, before the fault is checked and recorded. A host becomes its bare name, and
  * pods become `deployment/web` or `shop/deployment/web`, so the kinds of fault need to know only these forms.
  */
+
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import { getDefaultNamespace } from '#cluster-core/names/default-namespace'
 import { parseNodeName, parseObjectOrNodeName } from '#cluster-core/names/node-name'
 import {
-  FULL_NAME,
   formatObjectName,
   type ObjectReference,
   parseObjectName,
   splitObjectName,
 } from '#cluster-core/names/object-name'
+import { isObjectReference } from '#cluster-core/names/query-arguments'
 import { parseSelector } from '#cluster-core/names/selection'
 import { ObjectReader } from '#cluster-core/queries/object-reader'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
@@ -40,9 +41,9 @@ interface FaultNameContext {
 }
 
 /** Returns false for a selector, and for a value that the schema of the fault refuses with a better message. */
-export function isObjectReference(value: unknown): value is ObjectReference {
+export function isName(value: unknown): value is ObjectReference {
   if (typeof value === 'string') return value !== '' && !isSelectorText(value)
-  return typeof value === 'object' && value !== null && (FULL_NAME in value || 'metadata' in value)
+  return isObjectReference(value)
 }
 
 const isBareName = (value: unknown): value is string => typeof value === 'string' && !value.includes('/')
@@ -102,7 +103,7 @@ function createContext(call: string, fault: FaultNameContext['fault'], cluster: 
 
 /** Returns the bare name of a host, or the name of pods, for an argument that may be either. */
 export function normalizeLinkEnd(call: string, end: PodReference, cluster: ClusterHosts): PodSelector {
-  return isObjectReference(end) ? toLinkEnd(end, createContext(call, {}, cluster)) : end
+  return isName(end) ? toLinkEnd(end, createContext(call, {}, cluster)) : end
 }
 
 /**
@@ -117,7 +118,7 @@ export function parseFaultInput(input: unknown, cluster: ClusterHosts): Fault {
   const context = createContext(kind, fault, cluster)
   for (const [field, normalize] of Object.entries(NORMALIZERS)) {
     const value = fault[field]
-    if (field in fields && isObjectReference(value)) fault[field] = normalize(value, context)
+    if (field in fields && isName(value)) fault[field] = normalize(value, context)
   }
   const parsed = parseFault(fault)
   if (!('pods' in parsed) || parsed.pods === undefined) return parsed

@@ -6,7 +6,12 @@ import type { Kubectl } from '#cluster/commands/kubectl'
 import { runFaultCommand } from '#cluster/control/fault-commands'
 import { createCluster, listSchedulingAttempts } from '#cluster/create'
 import { setDefaultNamespace } from '#cluster-core/names/default-namespace'
-import { FULL_NAME, type NamespaceOptions, type ObjectReference } from '#cluster-core/names/object-name'
+import {
+  FULL_NAME,
+  type NamedSummary,
+  type NamespaceOptions,
+  type ObjectReference,
+} from '#cluster-core/names/object-name'
 import type { StaticPodManifests } from '#cluster-core/topology/static-pods'
 import type { FaultInjector } from '#faults/injector'
 import { describeFault, FAULT_KINDS, type FaultKind, getAllFaultFields, getFaultDefinition } from '#faults/kinds'
@@ -115,7 +120,7 @@ type Overloads<F> = F extends {
   ? A | B | C | D | E | G
   : never
 type TakesName<Parameters> = Parameters extends readonly unknown[]
-  ? { [I in keyof Parameters]-?: ObjectReference extends Parameters[I] ? true : never }[number]
+  ? { [I in keyof Parameters]-?: string | NamedSummary extends Parameters[I] ? true : never }[number]
   : never
 /** The methods with a parameter that accepts a name. `npm run types` fails if a table lacks one of them. */
 type NamingMethod<T> = { [K in keyof T]-?: true extends TakesName<Overloads<T[K]>> ? K : never }[keyof T]
@@ -127,8 +132,35 @@ const getSourceIp = (cluster: Cluster, from: ObjectReference, options: Namespace
   return input.sources.map(({ firstHop }) => firstHop).join()
 }
 
+/** Where a bare name would be a kind, the types ask for a slash. */
+type FullName = `${string}/${string}`
+
 /** `traffic` and `request` take the name in an option. */
 const CLUSTER_CALLS: Table<Cluster, 'traffic' | 'request'> = {
+  get: [
+    use('deployment', (c, name, options) => c.get(name as FullName, options)?.metadata.name, 'web'),
+    useBare('pod', (c, name, options) => c.get('pod', name as string, options)?.metadata.name, 'db'),
+    use('node', (c, name) => c.get('node', name as string)?.metadata.name, 'node-2'),
+  ],
+  exists: [
+    use('deployment', (c, name, options) => c.exists(name, options), true),
+    useBare('pod', (c, name, options) => c.exists('pod', name as string, options), true),
+  ],
+  events: [
+    use('pod', (c, name, options) => c.events(name, options)[0]?.involvedObject.name, 'db'),
+    use('node', (c, name) => c.events(name)[0]?.involvedObject.name, 'node-2'),
+  ],
+  watch$: [
+    useBare(
+      'pod',
+      (c, name, options) => {
+        const names: string[] = []
+        c.watch$('pod', name as string, options).subscribe(({ object }) => names.push(object.metadata.name))
+        return names
+      },
+      ['db'],
+    ),
+  ],
   load: [
     use(
       'deployment',

@@ -26,11 +26,11 @@ import { type ApiObject, objectKey, type Pod } from '#protocol/objects'
 import { getMirroredUid, POD_SOURCE_ANNOTATION, type StaticPodManifestChanged } from '#protocol/static-pods'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { checkArguments, rejectExtraArguments } from '#runtime/base/options/arguments'
-import { expecting, openObject, stringSchema } from '#runtime/base/options/schema'
+import { expecting, openObject } from '#runtime/base/options/schema'
 import { UsageError } from '#runtime/base/options/usage-error'
-import { parseNamespaceOption } from '../names/namespace-option.ts'
 import { parseNodeName } from '../names/node-name.ts'
 import { type NamespaceOptions, type ObjectReference, parseObjectName } from '../names/object-name.ts'
+import { parseNameOptions } from '../names/query-arguments.ts'
 import { type AwaitPrecondition, PreconditionError } from '../precondition.ts'
 import { readContext } from '../queries/actor-context.ts'
 import type { Manifest, UntypedManifest } from '../queries/resource-types.ts'
@@ -168,7 +168,7 @@ export class StaticPodManifests {
     const pods = getPodResource(this.profile.features)
     const { name, namespace = 'default' } = parseObjectName(pod, {
       ...context,
-      namespace: parseNamespaceOption(context.call, options),
+      namespace: parseNameOptions(context.call, options),
       defaultResource: pods,
       allowedResources: [pods],
     })
