@@ -6,10 +6,10 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { get } from 'node:http'
 import { setTimeout } from 'node:timers/promises'
+import type { ImageBehaviour } from '#api/meta/image-behaviour'
 import { loadProgram } from '#cli/library/node'
 import { createCluster } from '#cluster/create'
 import { addLatency, EMPTY_HISTOGRAM, summarizeLatency, type TrafficLatency } from '#node/workload/network/latency'
-import type { ImageBehaviour } from '#protocol/workload'
 
 const CPU_MS = 50
 const SECONDS = 8

@@ -23,7 +23,7 @@ const SOURCES = [
   'machines/simulator/cluster-core/options/node-options.ts',
   'machines/simulator/cluster/options/check-settings.ts',
   'machines/node/kube-proxy/config.ts',
-  'machines/shared/protocol/workload.ts',
+  'machines/shared/api/meta/image-behaviour.ts',
 ]
 
 /** The doc comments of one object schema, by key. */

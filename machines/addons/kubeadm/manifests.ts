@@ -3,7 +3,7 @@ import { getGitVersion, type KubernetesVersion } from '#api/versions/releases'
 import { PROCESS_ANNOTATION_PREFIX } from '#protocol/host'
 import type { ApiObject, core, DaemonSet, Deployment, Pod, Service } from '#protocol/objects'
 import { CLUSTER_DNS_IP } from '#protocol/packet'
-import type { ImageBehaviour } from '#protocol/workload'
+import type { ImageProfile } from '#protocol/workload'
 
 export interface SystemComponent {
   readonly kind: 'Pod' | 'DaemonSet' | 'Deployment'
@@ -76,7 +76,7 @@ export const listSystemComponents = (release: KubernetesVersion): readonly Syste
   )
 
 /** The images are on every node. */
-export const listSystemImages = (release: KubernetesVersion): readonly ImageBehaviour[] =>
+export const listSystemImages = (release: KubernetesVersion): readonly ImageProfile[] =>
   listSystemComponents(release).map(({ image }) => ({
     image,
     preloaded: true,

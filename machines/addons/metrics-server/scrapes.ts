@@ -4,7 +4,7 @@ import { parseTime } from '#base/time/time'
 import type { InformerCaches } from '#protocol/cache'
 import type { ContainerStatus } from '#protocol/cri'
 import { type Pod, toNamespacedKey } from '#protocol/objects'
-import type { ImageBehaviour } from '#protocol/workload'
+import type { ImageProfile } from '#protocol/workload'
 import { SortedMap } from '#runtime/base/sorted-map'
 import { addResourceUsage, computeContainerUsage, type ResourceUsage, ZERO_USAGE } from './usage.ts'
 
@@ -39,7 +39,7 @@ export interface RequestCpuInterval {
 
 /** The inputs from which a container's usage is derived. */
 export interface ContainerUsageSources {
-  readonly images: readonly ImageBehaviour[]
+  readonly images: readonly ImageProfile[]
   readonly view: InformerCaches
   readonly shares: SortedMap<ResourceUsage>
   /** What faults add, by container ID. */

@@ -6,7 +6,7 @@ import { getBehaviourAnnotation } from '#api/meta/behaviour-annotation'
 import { parseMilliValue, parseQuantityValue } from '#api/meta/quantity'
 import { resolveImageBehaviour } from '#node/workload/behaviour'
 import type { core, Pod } from '#protocol/objects'
-import type { ImageBehaviour } from '#protocol/workload'
+import type { ImageProfile } from '#protocol/workload'
 
 export interface ResourceUsage {
   readonly cpuMillis: number
@@ -23,7 +23,7 @@ export const addResourceUsage = (a: ResourceUsage, b: ResourceUsage): ResourceUs
 
 /** Returns the container's base usage plus `load`, with CPU capped at the container's limit. */
 export function computeContainerUsage(
-  images: readonly ImageBehaviour[],
+  images: readonly ImageProfile[],
   pod: Pod,
   container: core.Container,
   load: ResourceUsage,
@@ -33,7 +33,7 @@ export function computeContainerUsage(
   return { cpuMillis: limit === undefined ? cpuMillis : Math.min(cpuMillis, parseMilliValue(limit)), memoryBytes }
 }
 
-function getBaseUsage(images: readonly ImageBehaviour[], { metadata }: Pod, container: core.Container): ResourceUsage {
+function getBaseUsage(images: readonly ImageProfile[], { metadata }: Pod, container: core.Container): ResourceUsage {
   const { name, command = [], args = [], image = '' } = container
   const { annotations = {} } = metadata
   const behaviourAnnotation = getBehaviourAnnotation(annotations, name)

@@ -2,7 +2,7 @@
 
 import { parseImageName } from '#api/meta/image-name'
 import type { Image } from '#protocol/cri'
-import type { ImageBehaviour } from '#protocol/workload'
+import type { ImageProfile } from '#protocol/workload'
 import { hashString } from '#runtime/actor/contract'
 import type { SortedMap } from '#runtime/base/sorted-map'
 import { resolveImageBehaviour } from '../workload/behaviour.ts'
@@ -12,16 +12,16 @@ import { IMAGE_PULL_BYTES_PER_MS, IMAGE_PULL_OVERHEAD_MS } from './containerd/ti
 const DEFAULT_IMAGE_SIZE_BYTES = 50_000_000
 
 /** Returns the metadata of a simulated image. It is memoized by name because many containers share an image. */
-export function getSimulatedImage(name: string, behaviours: readonly ImageBehaviour[]): Image {
+export function getSimulatedImage(name: string, behaviours: readonly ImageProfile[]): Image {
   const images = imageCache.get(behaviours) ?? new Map<string, Image>()
   imageCache.set(behaviours, images)
   const image = images.get(name) ?? createImage(name, behaviours)
   images.set(name, image)
   return image
 }
-const imageCache = new WeakMap<readonly ImageBehaviour[], Map<string, Image>>()
+const imageCache = new WeakMap<readonly ImageProfile[], Map<string, Image>>()
 
-function createImage(name: string, behaviours: readonly ImageBehaviour[]): Image {
+function createImage(name: string, behaviours: readonly ImageProfile[]): Image {
   const { full, registry, path } = parseImageName(name)
   const { sizeBytes = DEFAULT_IMAGE_SIZE_BYTES, user } = resolveImageBehaviour(behaviours, full)
   const digest = `sha256:${computeFakeDigest(full, 'manifest')}`
@@ -35,7 +35,7 @@ function createImage(name: string, behaviours: readonly ImageBehaviour[]): Image
 }
 
 /** Returns the time in ms to download and unpack an image. */
-export function getImagePullDurationMs(name: string, behaviours: readonly ImageBehaviour[]): number {
+export function getImagePullDurationMs(name: string, behaviours: readonly ImageProfile[]): number {
   const { sizeBytes = DEFAULT_IMAGE_SIZE_BYTES, pullMs: configuredMs } = resolveImageBehaviour(
     behaviours,
     parseImageName(name).full,
@@ -46,7 +46,7 @@ export function getImagePullDurationMs(name: string, behaviours: readonly ImageB
 /** Finds an image on the node by short name, full name, digest or ID. Preloaded images are always present. */
 export function findImage(
   images: SortedMap<Image>,
-  behaviours: readonly ImageBehaviour[],
+  behaviours: readonly ImageProfile[],
   name: string,
 ): Image | undefined {
   const { full } = parseImageName(name)

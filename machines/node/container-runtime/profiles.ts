@@ -2,7 +2,7 @@
 import { parseImageName } from '#api/meta/image-name'
 import type { ContainerRuntimeName } from '#protocol/container-runtimes'
 import type { ContainerStatus, CriErrorResponse } from '#protocol/cri'
-import type { ImageBehaviour } from '#protocol/workload'
+import type { ImageProfile } from '#protocol/workload'
 import { matchesImageBehaviour, resolveImageBehaviour } from '../workload/behaviour.ts'
 import {
   createCriOPullError,
@@ -107,7 +107,7 @@ export const RUNTIME_PROFILES: Readonly<Record<ContainerRuntimeName, RuntimeProf
  */
 export function resolveShortImageName(
   runtime: ContainerRuntimeName,
-  behaviours: readonly ImageBehaviour[],
+  behaviours: readonly ImageProfile[],
   name: string,
 ): string {
   const { fallbackRegistry } = RUNTIME_PROFILES[runtime]

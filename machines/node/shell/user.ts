@@ -1,9 +1,9 @@
 /** The user of a container's processes, as the runtime derives it from the pod spec and the image. */
 import type { ContainerConfig } from '#protocol/cri'
-import type { ImageBehaviour } from '#protocol/workload'
+import type { ImageProfile } from '#protocol/workload'
 import type { ProcessSettings } from './process.ts'
 
-export function toProcessSettings(config: ContainerConfig, image: ImageBehaviour): ProcessSettings {
+export function toProcessSettings(config: ContainerConfig, image: ImageProfile): ProcessSettings {
   const { runAsUser: user = image.user, runAsGroup, supplementalGroups, sharesProcesses, cpuCount, origin } = config
   return {
     user,

@@ -3,13 +3,13 @@
 import { parseBehaviourAnnotation } from '#api/meta/behaviour-annotation'
 import { getOwnProperty } from '#base/collections/own-property'
 import { matchesWildcard } from '#base/wildcard'
-import type { AddonImageBehaviour, ContainerHealth, ImageBehaviour } from '#protocol/workload'
+import type { AddonImageBehaviour, ContainerHealth, ImageProfile } from '#protocol/workload'
 import { findBuiltInImageBehaviour } from './images.ts'
 import { parseStressCommand } from './stress.ts'
 
 /** An image behaviour with defaults filled in. */
 export type ResolvedImageBehaviour = Required<
-  Pick<ImageBehaviour, 'pull' | 'readyAfterMs' | 'startMs' | 'onTerm' | 'requestMs'>
+  Pick<ImageProfile, 'pull' | 'readyAfterMs' | 'startMs' | 'onTerm' | 'requestMs'>
 > &
   AddonImageBehaviour
 
@@ -30,11 +30,11 @@ const DEFAULT_BEHAVIOUR: ResolvedImageBehaviour = {
  * @param inferred What the rest of the pod spec implies.
  */
 export function resolveImageBehaviour(
-  behaviours: readonly ImageBehaviour[],
+  behaviours: readonly ImageProfile[],
   image: string,
   command = '',
   annotation = '',
-  inferred: Partial<ImageBehaviour> = {},
+  inferred: Partial<ImageProfile> = {},
 ): ResolvedImageBehaviour {
   const sources = [
     resolveUserProfile(behaviours, image, command, annotation),
@@ -48,18 +48,18 @@ export function resolveImageBehaviour(
 
 /** Returns only the fields that the user has set: in the annotation, or else in the first matching entry of `behaviours`. */
 export function resolveUserProfile(
-  behaviours: readonly ImageBehaviour[],
+  behaviours: readonly ImageProfile[],
   image: string,
   command: string,
   annotation: string,
-): Partial<ImageBehaviour> {
+): Partial<ImageProfile> {
   const matching = behaviours.filter((behaviour) => matchesImageBehaviour(behaviour, image, command))
   return Object.assign({}, ...matching.reverse(), parseBehaviourAnnotation(annotation))
 }
 
 /** Whether a behaviour applies to an image and command. Its pattern may omit the tag, `docker.io/` and `library/`. */
 export function matchesImageBehaviour(
-  { image: pattern, command: commandPattern }: ImageBehaviour,
+  { image: pattern, command: commandPattern }: Pick<ImageProfile, 'image' | 'command'>,
   image: string,
   command: string,
 ): boolean {
@@ -72,8 +72,8 @@ export function matchesImageBehaviour(
   )
 }
 
-export const closesListenerOnTerm = ({ closesOnTerm, onTerm = 'ignored' }: Partial<ImageBehaviour>): boolean =>
-  closesOnTerm === 'if-onTerm' ? onTerm !== 'ignored' : closesOnTerm === true
+export const closesListenerOnTerm = ({ closesOnTerm, onTerm = 'ignored' }: Partial<ImageProfile>): boolean =>
+  closesOnTerm === 'if-termAfter' ? onTerm !== 'ignored' : closesOnTerm === true
 
 /** Returns a container's health `ageMs` after it started. */
 export function getContainerHealth(

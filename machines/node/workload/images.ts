@@ -2,25 +2,30 @@
 import { parseImageName } from '#api/meta/image-name'
 import type { ContainerConfig } from '#protocol/cri'
 import type { core } from '#protocol/objects'
-import type { ImageBehaviour } from '#protocol/workload'
+import type { ImageProfile } from '#protocol/workload'
 
-type ImageProfile = Omit<ImageBehaviour, 'image' | 'command'>
+type BuiltInProfile = Omit<ImageProfile, 'image' | 'command'>
 
 const MB = 1_000_000
 
-const server = (sizeMb: number, ports: readonly number[], readyAfterMs: number, shutdownMs: number): ImageProfile => ({
+const server = (
+  sizeMb: number,
+  ports: readonly number[],
+  readyAfterMs: number,
+  shutdownMs: number,
+): BuiltInProfile => ({
   sizeBytes: sizeMb * MB,
   readyAfterMs,
   serves: ports.map((port) => ({ port })),
   onTerm: { afterMs: shutdownMs, code: 0 },
 })
 
-const BUSYBOX: ImageProfile = { sizeBytes: 2_130_616, entrypoint: ['sh'], toolsOnly: true, user: 0 }
-const KUBECTL: ImageProfile = { entrypoint: ['kubectl'] }
+const BUSYBOX: BuiltInProfile = { sizeBytes: 2_130_616, entrypoint: ['sh'], toolsOnly: true, user: 0 }
+const KUBECTL: BuiltInProfile = { entrypoint: ['kubectl'] }
 const COREDNS = server(18, [53, 8_080, 8_181, 9_153], 0, 5_000)
 
-const PROFILES: ReadonlyMap<string, ImageProfile> = new Map(
-  Object.entries<ImageProfile>({
+const PROFILES: ReadonlyMap<string, BuiltInProfile> = new Map(
+  Object.entries<BuiltInProfile>({
     'docker.io/library/busybox': BUSYBOX,
     'registry.k8s.io/busybox': BUSYBOX,
     'registry.k8s.io/e2e-test-images/busybox': BUSYBOX,
@@ -151,7 +156,7 @@ export function findDataDirectory(container: core.Container): string | undefined
 }
 
 /** @param image A short or full image reference. */
-export function findBuiltInImageBehaviour(image: string): ImageProfile | undefined {
+export function findBuiltInImageBehaviour(image: string): BuiltInProfile | undefined {
   const { registry, path } = parseCanonicalName(image)
   const [host = ''] = registry.split(':')
   if (host.endsWith('.invalid')) return { pull: 'unknown host' }
@@ -160,7 +165,7 @@ export function findBuiltInImageBehaviour(image: string): ImageProfile | undefin
 }
 
 /** For registries under `.test`, the image path selects the pull outcome: `slow4/app` takes four seconds. */
-function getTestRegistryProfile(host: string, path: string): ImageProfile {
+function getTestRegistryProfile(host: string, path: string): BuiltInProfile {
   const folders = path.split('/').slice(0, -1)
   const pull = (['missing', 'private', 'denied', 'broken'] as const).find((outcome) => folders.includes(outcome))
   if (pull !== undefined) return { pull }

@@ -1,5 +1,5 @@
 /** Streams a container's log to the logging agent. */
-import type { ImageBehaviour, LogAppended, LogLine, LogResponse } from '#protocol/workload'
+import type { ImageProfile, LogAppended, LogLine, LogResponse } from '#protocol/workload'
 import {
   type CallId,
   type Effect,
@@ -13,7 +13,7 @@ export interface FollowedContainer {
   readonly logStream?: CallId<LogAppended | LogResponse> | undefined
   readonly startedAt: number
   readonly startSkewMs: number
-  readonly program: { readonly behaviour: ImageBehaviour }
+  readonly program: { readonly behaviour: ImageProfile }
 }
 /** The next line of the image behaviour's log is due. */
 export interface LogDue {

@@ -1,5 +1,5 @@
 /** The command lines of stress(1) and stress-ng(1) declare their usage. */
-import type { ImageBehaviour } from '#protocol/workload'
+import type { ImageProfile } from '#protocol/workload'
 
 /** In a longer script, the usage would last for only a part of the container's life. */
 const STRESS_COMMAND = /^(?:\S*sh(?: -\w*)+\s+(?:exec )?)?(?:\S*\/)?(stress(?:-ng)?) [^;&|\n]*;?$/
@@ -27,7 +27,7 @@ function parseAmount(text: string, units: Readonly<Record<string, number>> = { '
 }
 
 /** Returns the usage of the `--cpu` and `--vm` workers, and when they end. What is not certain is left out. */
-export function parseStressCommand(image: string, command: string): Partial<ImageBehaviour> {
+export function parseStressCommand(image: string, command: string): Partial<ImageProfile> {
   const line = joinContinuedLines(command)
   const isEntrypoint = line.startsWith('-')
   const program = (isEntrypoint ? STRESS_IMAGE.exec(image) : STRESS_COMMAND.exec(line))?.[1]

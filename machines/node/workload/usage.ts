@@ -3,7 +3,7 @@ import { recordSimulatorAssumption } from '#api/assumptions/assumption'
 import { parseQuantityValue } from '#api/meta/quantity'
 import type { ContainerConfig, VolumeSource } from '#protocol/cri'
 import type { ContainerUsage } from '#protocol/node-pressure'
-import type { ContainerInput, ImageBehaviour } from '#protocol/workload'
+import type { ContainerInput, ImageProfile } from '#protocol/workload'
 import type { Effect } from '#runtime/actor/contract'
 import type { SortedMap } from '#runtime/base/sorted-map'
 import type { ContainerFileSystem, FileEntry } from './files.ts'
@@ -18,7 +18,7 @@ const BLOCK_BYTES = 4_096
  * means no limit.
  */
 export function exceedsMemoryLimit(
-  { memoryBytes = 0 }: ImageBehaviour,
+  { memoryBytes = 0 }: ImageProfile,
   { resources }: ContainerConfig,
   siblingMemoryBytes = 0,
 ): boolean {
@@ -41,7 +41,7 @@ function sumFileSizes(files: SortedMap<FileEntry>): number {
 }
 
 export function measureContainerUsage(
-  behaviour: ImageBehaviour,
+  behaviour: ImageProfile,
   config: ContainerConfig,
   { files, mounts }: ContainerFileSystem,
 ): ContainerUsage {

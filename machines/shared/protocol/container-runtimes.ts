@@ -6,7 +6,7 @@ import type {
   CniConfigured,
   ContainerExited,
   ContainerStarted,
-  ImageBehaviour,
+  ImageProfile,
   LogRequest,
   LogResponse,
   SandboxReady,
@@ -38,7 +38,7 @@ export interface ContainerdInput {
   /** The node's pod CIDR. If absent, a later `cni.configured` event provides it. */
   readonly podCIDR?: string
   /** Image behaviours, most specific first. They take precedence over the built-in images and the default. */
-  readonly images: readonly ImageBehaviour[]
+  readonly images: readonly ImageProfile[]
   /** The size of the disk that holds the images. Default: unlimited. */
   readonly diskBytes?: number | undefined
   /** A number that changes with each boot of the host, which sets it. */

@@ -76,7 +76,7 @@ const createServer = (cpu: string) =>
     'api',
     { image: 'nginx', command: ['nginx'], resources: { requests: { cpu } } },
     {},
-    'requestCpu: 50ms',
+    'cpuPerRequest: 50ms',
   )
 const getUrl = (cluster: Cluster) => `http://${getPodStatus(cluster, 'api').podIP}`
 const timeRequest = (cluster: Cluster) => cluster.request(getUrl(cluster), { timeout: '1m' }).durationMs

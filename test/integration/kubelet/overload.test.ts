@@ -16,7 +16,7 @@ const booted = createCluster({ nodes: 1, metricsServer: true, capacity: { cpu: '
 const createManifests = ({
   name = 'api',
   image = 'profile',
-  behaviour = 'requestCpu: 50ms',
+  behaviour = 'cpuPerRequest: 50ms',
   resources = 'limits: {cpu: 100m}',
   probe = '',
   spec = '',
@@ -115,8 +115,8 @@ describe.each(['profile', 'nginx', 'program'])('the image %s', (image) => {
 })
 
 test.each([
-  [{ behaviour: 'requestCpu: 50ms; requestTime: 200ms' }, 410],
-  [{ behaviour: 'requestCpu: 50ms; requestTime: 600ms' }, 600],
+  [{ behaviour: 'cpuPerRequest: 50ms; requestTime: 200ms' }, 410],
+  [{ behaviour: 'cpuPerRequest: 50ms; requestTime: 600ms' }, 600],
   [{ resources: 'limits: {cpu: 500m}' }, 50],
   [{ resources: '', spec: 'resources: {limits: {cpu: 250m}}' }, 125],
 ])('with %j, a request takes %d ms', (options, durationMs) => {
@@ -126,7 +126,7 @@ test.each([
 })
 
 test.each([
-  ['requestCpu: 5ms; cpu: 200m', '', []],
+  ['cpuPerRequest: 5ms; cpu: 200m', '', []],
   ['cpu: 100m', 'cpu: 1900m', ['all cores of node-1 are busy']],
   ['cpu: 100m', 'cpu: 1899m', []],
 ])('the profile "%s" beside the profile "%s" assumes %j', (behaviour, other, details) => {
@@ -140,7 +140,7 @@ test('the requests of the manifest check overload nothing', () => {
   const container = `{name: app, image: nginx, resources: {limits: {cpu: 100m}}, readinessProbe: {httpGet: {port: 80}}, lifecycle: {preStop: {sleep: {seconds: 5}}}}`
   const manifests = `
 {apiVersion: apps/v1, kind: Deployment, metadata: {name: api}, spec: {selector: {matchLabels: ${labels}},
-  template: {metadata: {labels: ${labels}, annotations: {orrery.dev/behaviour: 'requestCpu: 1s'}}, spec: {containers: [${container}]}}}}
+  template: {metadata: {labels: ${labels}, annotations: {orrery.dev/behaviour: 'cpuPerRequest: 1s'}}, spec: {containers: [${container}]}}}}
 ---
 {apiVersion: v1, kind: Service, metadata: {name: api}, spec: {selector: ${labels}, ports: [{port: 80}]}}`
   expect(checkManifests(manifests, { experiments: ['rollout'], verify: false }).findings).toEqual([])
@@ -213,7 +213,7 @@ test.each([
   ['profile', '1.5', '0.5'],
   ['program', '1.0', '1.0'],
 ])('on a busy node, a %s with three times the request of another gets %s cores', (image, ...usage) => {
-  const behaviour = 'requestCpu: 2s'
+  const behaviour = 'cpuPerRequest: 2s'
   const cluster = deploy({ image, behaviour, resources: 'requests: {cpu: 750m}' })
   deploy({ name: 'other', behaviour, resources: '', spec: 'resources: {requests: {cpu: 250m}}' }, cluster)
   for (const url of ['http://api', 'http://other']) cluster.traffic(url, { perSecond: 2 })

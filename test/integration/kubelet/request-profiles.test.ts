@@ -35,7 +35,7 @@ function deploy(behaviour: string, { scalesOn = '' } = {}): Cluster {
 
 describe('the CPU time of requests', () => {
   test('makes an autoscaler add as many pods as the traffic needs', () => {
-    const cluster = deploy('requestCpu: 70ms', { scalesOn: 'cpu' })
+    const cluster = deploy('cpuPerRequest: 70ms', { scalesOn: 'cpu' })
     cluster.traffic('http://web', { perSecond: 2 })
     cluster.run('50s')
     // 140 millicores need three pods of at most 50 each.
@@ -47,7 +47,7 @@ describe('the CPU time of requests', () => {
     ['', 'cpu', ['request-cpu']],
     ['', 'memory', []],
     ['', '', []],
-    ['requestCpu: 0s', 'cpu', []],
+    ['cpuPerRequest: 0s', 'cpu', []],
   ])('with the profile "%s" and an autoscaler on "%s" raises %j', (behaviour, scalesOn, features) => {
     const cluster = deploy(behaviour, { scalesOn })
     expect(cluster.assumptions).toEqual([])

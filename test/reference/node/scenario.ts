@@ -1,5 +1,6 @@
 /** Replays a recorded kubelet scenario against a single-node cluster, and collects every pod version and Event. */
 
+import type { ImageBehaviour } from '#api/meta/image-behaviour'
 import { findResourceByKind } from '#api/schema/schema'
 import { formatRfc3339 } from '#base/time/time'
 import { buildCreateRequest, buildDeleteRequest, buildPatchRequest } from '#client/requests'
@@ -9,7 +10,7 @@ import type { MvccKeyChange } from '#control-plane/etcd/mvcc/store'
 import { isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
 import type { ApiRequest } from '#protocol/api'
 import type { ApiObject, Event, Node, Pod } from '#protocol/objects'
-import type { ImageBehaviour, LogResponse } from '#protocol/workload'
+import type { LogResponse } from '#protocol/workload'
 import { deriveRandom } from '#runtime/base/random'
 import { bootWithSeed } from '#test/support/boot-with-seed'
 import { ADMIN_USER } from '../controllers/scripted-kubelets.ts'

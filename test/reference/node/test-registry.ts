@@ -1,4 +1,4 @@
-import type { ImageBehaviour } from '#protocol/workload'
+import type { ImageBehaviour } from '#api/meta/image-behaviour'
 
 const BUSYBOX = { sizeBytes: 2_130_616, entrypoint: ['sh'], toolsOnly: true, user: 0 }
 

@@ -1,6 +1,7 @@
 /**
  * Moves the unit from an option's name into its value: `bootMs: 2_000` becomes `bootTime: '2s'`. The simulator's own
- * types have fields of the same names, so a key is ported only where its surroundings show that it is an option.
+ * types have fields of the same names, so a key is ported only where its surroundings show that it is an option. Its
+ * profiles look like the old entries of `images`, so leave out `machines/node` and the unit tests of that folder.
  */
 import ts from 'typescript'
 import { formatElapsedTime, toMilliseconds } from '#runtime/base/options/duration'
@@ -93,8 +94,27 @@ const isTestOptions = (object: ts.Node): boolean =>
   isArgumentOf(object, /^(scenarioTest|testModel|runModel|operatorTest)$/) ||
   hasField(object, 'machine events setup seeds faults')
 
+/** An entry of `images`, or a part of one that is spread into it. */
+const isImageEntry = (object: ts.Node): boolean =>
+  hasField(object, 'image readyAfterMs requestCpuMs onTerm exits dependsOn') && !hasField(object, 'type')
+
+function isInListOf(key: string): (object: ts.Node) => boolean {
+  return ({ parent }) => ts.isArrayLiteralExpression(parent) && isValueOf(parent, key)
+}
+
 type Renaming = readonly [from: string, to: string, format: Format, applies: (object: ts.Node) => boolean]
 const RENAMINGS: readonly Renaming[] = [
+  ['sizeBytes', 'size', asSize, isImageEntry],
+  ['pullMs', 'pullTime', asDuration, isImageEntry],
+  ['startMs', 'startAfter', asDuration, isImageEntry],
+  ['readyAfterMs', 'readyAfter', asDuration, isImageEntry],
+  ['memoryBytes', 'memory', asSize, isImageEntry],
+  ['diskBytes', 'disk', asSize, isImageEntry],
+  ['cpuMillis', 'cpu', withUnit('m'), isImageEntry],
+  ['requestMs', 'requestTime', asDuration, isImageEntry],
+  ['requestCpuMs', 'cpuPerRequest', asDuration, isImageEntry],
+  ['afterMs', 'after', asDuration, (object) => hasField(object, 'is') || isInListOf('logs')(object)],
+  ['timeoutMs', 'timeout', asDuration, (object) => hasField(object, 'url')],
   ['diskMs', 'diskTime', asDuration, isClusterOptions],
   ['bootMs', 'bootTime', asDuration, isClusterOptions],
   ['epochMs', 'epoch', keep, isClusterOptions],
@@ -144,10 +164,83 @@ function portOptionsRead({ expression, name }: ts.PropertyAccessExpression, edit
     editor.replace(name, renaming[1])
 }
 
+function formatExit(exit: ts.Expression, [timeKey, codeKey]: readonly [string, string]): string | undefined {
+  const after = findField(exit, 'afterMs')
+  const code = findField(exit, 'code')
+  if (after === undefined || code === undefined) return undefined
+  if (findField(exit, 'oomKilled')?.getText() === 'true')
+    return evaluate(code) === 137 ? `oomAfter: ${asDuration(after)}` : undefined
+  const time = `${timeKey}: ${asDuration(after)}`
+  return evaluate(code) === 0 ? time : `${time}, ${codeKey}: ${code.getText()}`
+}
+
+const KEYS_BY_HEALTH: Readonly<Record<string, string>> = {
+  failing: 'failsAfter',
+  unresponsive: 'hangsAfter',
+  'connection-refused': 'refusesAfter',
+  healthy: 'recoversAfter',
+}
+
+/** Returns keys such as `failsAfter`, if each state occurs once and the times increase. */
+function formatHealth(changes: readonly ts.Expression[]): string | undefined {
+  const entries = new Map<string, string>()
+  let previousMs = -1
+  for (const change of changes) {
+    const after = findField(change, 'afterMs')
+    const key =
+      KEYS_BY_HEALTH[
+        findField(change, 'is')
+          ?.getText()
+          .replaceAll(/['"]| as const/g, '') ?? ''
+      ]
+    if (after === undefined || key === undefined || entries.has(key)) return undefined
+    const ms = evaluate(after) ?? Number.NaN
+    if (changes.length > 1 && !(ms > previousMs)) return undefined
+    previousMs = ms
+    entries.set(key, `${key}: ${asDuration(after)}`)
+  }
+  return [...entries.values()].join(', ') || undefined
+}
+
+/** Returns `log`, if the output is one line on stdout at the start. */
+function formatLog([entry, ...others]: readonly ts.Expression[]): string | undefined {
+  if (entry === undefined || others.length > 0 || hasField(entry, 'stream')) return undefined
+  const text = findField(entry, 'text')
+  const isLine = text !== undefined && ts.isStringLiteral(text) && /^.+\n$/.test(text.text)
+  if (!isLine || findField(entry, 'afterMs')?.getText() !== '0') return undefined
+  return `log: ${text.getText().replace(/\\n(.)$/, '$1')}`
+}
+
+/** Returns the keys of the annotation that replace a nested field of an entry of `images`, if they can. */
+function flatten(property: Property): string | undefined {
+  const key = getKey(property)
+  const given = getValue(property)
+  const value = ts.isAsExpression(given) ? given.expression : given
+  if (key === 'exits' && ts.isStringLiteral(value)) return `exitAfter: ${value.getText()}`
+  if (key === 'onTerm' && ts.isStringLiteral(value)) return 'ignoresTerm: true'
+  if (key === 'exits') return formatExit(value, ['exitAfter', 'exitCode'])
+  if (key === 'onTerm') return formatExit(value, ['termAfter', 'termCode'])
+  if (!ts.isArrayLiteralExpression(value)) return undefined
+  if (key === 'health') return formatHealth(value.elements)
+  return key === 'logs' ? formatLog(value.elements) : undefined
+}
+
+/** Ports the key of the annotation `orrery.dev/behaviour` wherever it is in a string. */
+function portAnnotation(node: ts.Node, editor: Editor): void {
+  for (const { index } of node.getText().matchAll(/\brequestCpu(?=:)/g))
+    editor.replaceRange(node.getStart() + index, node.getStart() + index + 'requestCpu'.length, 'cpuPerRequest')
+}
+
 export const rule: PortingRule = (node, editor) => {
+  if (ts.isStringLiteral(node) && node.text === 'if-onTerm') return editor.replace(node, "'if-termAfter'")
+  if (ts.isStringLiteral(node) || ts.isTemplateLiteralToken(node)) return portAnnotation(node, editor)
   if (ts.isPropertyAccessExpression(node)) return portOptionsRead(node, editor)
   if (!isProperty(node)) return
   const key = getKey(node)
+  const flat = flatten(node)
+  if (flat !== undefined) return editor.replace(node, flat)
+  if (ts.findAncestor(node.parent, (ancestor) => isProperty(ancestor) && flatten(ancestor) !== undefined)) return
+  if (key === 'exits' || key === 'onTerm') return editor.report(node, 'write exitAfter, termAfter and their siblings')
   if (key === 'gracePeriod' || key === 'criticalPodsGracePeriod') return portGracePeriod(node, editor)
   portQuantity(node, editor)
   const candidates = RENAMINGS.filter(([from]) => from === key)

@@ -2,7 +2,7 @@
 
 import type { ContainerRuntimeName } from '#protocol/container-runtimes'
 import type { ContainerEvent, CriErrorResponse, CriEvents, CriReply, CriResponse } from '#protocol/cri'
-import { containerActor, type ImageBehaviour, type LogResponse, podSandboxActor } from '#protocol/workload'
+import { containerActor, type ImageProfile, type LogResponse, podSandboxActor } from '#protocol/workload'
 import {
   type Address,
   type CallId,
@@ -30,7 +30,7 @@ export interface ContainerdContext extends ContainerdRecords {
   readonly podCIDR: string | undefined
   /** The node's IPAM blocks, if the CNI plugin is Calico. */
   readonly ipamBlocks: readonly string[] | undefined
-  readonly behaviours: readonly ImageBehaviour[]
+  readonly behaviours: readonly ImageProfile[]
   /** Pending CRI callers, keyed by operation, such as `run <sandbox>`, `start <container>` or `pull <image>`. */
   readonly waiting: SortedMap<readonly PendingCriCaller[]>
   readonly pulls: SortedMap<number>

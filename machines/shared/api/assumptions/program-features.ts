@@ -64,7 +64,7 @@ export const PROGRAM_GAPS = {
   },
   'program-cpu': {
     category: 'unmodelled',
-    assumed: 'Only HTTP/1 requests cost `requestCpuMs`, so gRPC, HTTP/2 and other protocols overload no program.',
+    assumed: 'Only HTTP/1 requests cost `cpuPerRequest`, so gRPC, HTTP/2 and other protocols overload no program.',
     override: 'Send the load as HTTP/1 requests.',
   },
   'program-file': {

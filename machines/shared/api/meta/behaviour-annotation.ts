@@ -1,16 +1,11 @@
 /** The `orrery.dev/behaviour` annotation. `docs/reference/container-behaviour.md` describes its keys. */
 import * as v from 'valibot'
 import { hasCredentials } from '#base/credentials'
-import {
-  ASSUMED_RUN_MS,
-  type ContainerDependency,
-  type ContainerHealth,
-  type ContainerServedPort,
-  type ImageBehaviour,
-  imageBehaviourSchema,
-} from '#protocol/workload'
-import { isDuration, toMilliseconds } from '#runtime/actor/contract'
-import { parseMilliValue, parseQuantity, parseQuantityValue } from './quantity.ts'
+import type { ContainerServedPort, ImageProfile } from '#protocol/workload'
+import { isDuration } from '#runtime/actor/contract'
+import { IMAGE_BEHAVIOUR_CURES, type ImageBehaviour, imageBehaviourSchema } from './image-behaviour.ts'
+import { type Dependency, toImageProfile } from './image-profile.ts'
+import { parseQuantity } from './quantity.ts'
 
 /** `orrery.dev/behaviour.<container>` takes precedence over `orrery.dev/behaviour`. */
 export const getBehaviourAnnotation = (
@@ -18,21 +13,49 @@ export const getBehaviourAnnotation = (
   container: string,
 ): string => annotations?.[`orrery.dev/behaviour.${container}`] ?? annotations?.['orrery.dev/behaviour'] ?? ''
 
-type ValueFormat = readonly [example: string, isValid: (value: string) => boolean]
+/** How the value of a key is written as text. `decode` gives the value as in the option `images`, or else undefined. */
+type ValueFormat<Value = unknown> = readonly [example: string, decode: (text: string) => Value | undefined]
+
+const formatOf = <Value>(
+  example: string,
+  isValid: (text: string) => boolean,
+  decode: (text: string) => Value,
+): ValueFormat<Value> => [example, (text) => (isValid(text) ? decode(text) : undefined)]
+
 const SERVED_PORT = /^(\d+)(?:(\/[^=]*)?=(\d+))?$/
 const CREATED_OBJECT = /^(?:secret|configmap)\/[a-z0-9.-]+(?:\/[\w.-]+)?$/
-const isListOf = (item: RegExp) => (value: string) => value.split(/\s+/).every((each) => item.test(each))
-const DURATION: ValueFormat = ['5s', isDuration]
-const EXIT_CODE: ValueFormat = ['1', (value) => /^\d{1,3}$/.test(value)]
-const BOOLEAN: ValueFormat = ['true', (value) => value === 'true' || value === 'false']
+const isListOf = (item: RegExp) => (text: string) => text.split(/\s+/).every((each) => item.test(each))
+const isQuantity = (text: string): boolean => parseQuantity(text) !== undefined
+const DURATION = formatOf('5s', isDuration, String)
+const EXIT_CODE = formatOf('1', (text) => /^\d{1,3}$/.test(text), Number)
+const BOOLEAN = formatOf(
+  'true',
+  (text) => text === 'true' || text === 'false',
+  (text) => text === 'true',
+)
 const DEPENDENCIES_EXAMPLE = 'http://api/orders db:5432 paths=/orders*|/ready atStart=true timeout=2s'
-const isQuantity = (value: string): boolean => parseQuantity(value) !== undefined
+
+/** The keys that concern an image and not one pod, or whose values are code or lists of objects. */
+type OptionOnlyKey =
+  | 'image'
+  | 'command'
+  | 'program'
+  | 'standIn'
+  | 'size'
+  | 'pullTime'
+  | 'pull'
+  | 'preloaded'
+  | 'entrypoint'
+  | 'toolsOnly'
+  | 'assumesPartialCluster'
+  | 'health'
+  | 'logs'
 
 const FORMATS: ReadonlyMap<string, ValueFormat> = new Map(
-  Object.entries<ValueFormat>({
+  Object.entries({
     startAfter: DURATION,
     readyAfter: DURATION,
-    exitAfter: ['5s or never', (value) => value === 'never' || isDuration(value)],
+    exitAfter: formatOf('5s or never', (text) => text === 'never' || isDuration(text), String),
     exitCode: EXIT_CODE,
     oomAfter: DURATION,
     termAfter: DURATION,
@@ -43,18 +66,18 @@ const FORMATS: ReadonlyMap<string, ValueFormat> = new Map(
     hangsAfter: DURATION,
     refusesAfter: DURATION,
     recoversAfter: DURATION,
-    serves: ['8080 9090/healthz=503', isListOf(SERVED_PORT)],
+    serves: formatOf('8080 9090/healthz=503', isListOf(SERVED_PORT), (text) => text.split(/\s+/).map(parseServedPort)),
     requestTime: DURATION,
-    requestCpu: DURATION,
-    cpu: ['200m', isQuantity],
-    memory: ['64Mi', isQuantity],
-    disk: ['2Gi', isQuantity],
-    user: ['1000', (value) => /^[\w.-]+$/.test(value)],
-    creates: ['secret/NAME or configmap/NAME/KEY', isListOf(CREATED_OBJECT)],
-    labels: ['role=leader', isListOf(/^[\w./-]+=[\w.-]*$/)],
-    dependsOn: [DEPENDENCIES_EXAMPLE, (value) => parseDependencies(value) !== undefined],
-    log: ['listening', () => true],
-  }),
+    cpuPerRequest: DURATION,
+    cpu: formatOf('200m', isQuantity, String),
+    memory: formatOf('64Mi', isQuantity, String),
+    disk: formatOf('2Gi', isQuantity, String),
+    user: formatOf('1000', (text) => /^[\w.-]+$/.test(text), String),
+    creates: formatOf('secret/NAME or configmap/NAME/KEY', isListOf(CREATED_OBJECT), parseCreatedObjects),
+    labels: formatOf('role=leader', isListOf(/^[\w./-]+=[\w.-]*$/), parseLabels),
+    dependsOn: [DEPENDENCIES_EXAMPLE, parseDependencies],
+    log: ['listening', String],
+  } satisfies { readonly [Key in Exclude<keyof ImageBehaviour, OptionOnlyKey>]: ValueFormat<ImageBehaviour[Key]> }),
 )
 
 /** Plain URLs may also be written as in the option, whose commas must not end the entry. */
@@ -70,13 +93,21 @@ const splitEntries = (annotation: string): (readonly [key: string, value: string
       return [key, value]
     })
 
-/** An entry must have the format of its key, and stand for a valid container profile. */
-function findEntryError([key, value]: readonly [string, string]): string | undefined {
-  const [example, isValid] = FORMATS.get(key) ?? []
-  if (isValid === undefined) return `unknown key "${key}"`
-  if (!isValid(value)) return `${key}: "${value}" is not valid; use for example ${example}`
-  const { issues } = v.safeParse(imageBehaviourSchema, { image: '*', ...toProfile(new Map([[key, value]])) })
+/** An entry must have the format of its key, and a value that the option `images` would take. */
+function findEntryError([key, text]: readonly [string, string]): string | undefined {
+  const [example, decode] = FORMATS.get(key) ?? []
+  if (decode === undefined) return describeUnknownKey(key)
+  const value = decode(text)
+  if (value === undefined) return `${key}: "${text}" is not valid; use for example ${example}`
+  const { issues } = v.safeParse(imageBehaviourSchema, { image: '*', [key]: value })
   return issues && `${key}: ${issues[0].message}`
+}
+
+function describeUnknownKey(key: string): string {
+  if (Object.hasOwn(imageBehaviourSchema.entries, key)) return `the key "${key}" works only in the option images`
+  if (!Object.hasOwn(IMAGE_BEHAVIOUR_CURES, key)) return `unknown key "${key}"`
+  // The values of an annotation have no quotes.
+  return `unknown key "${key}"; ${IMAGE_BEHAVIOUR_CURES[key]?.replaceAll("'", '')}`
 }
 
 /** Describes the entries that `parseBehaviourAnnotation` ignores. */
@@ -105,81 +136,15 @@ export function mayDropDependency(annotation: string): boolean {
 }
 
 /** Parses an `orrery.dev/behaviour` annotation, ignoring invalid entries. */
-export function parseBehaviourAnnotation(annotation: string): Partial<ImageBehaviour> {
+export function parseBehaviourAnnotation(annotation: string): Partial<ImageProfile> {
   if (annotation === '') return {}
   const entries = splitEntries(annotation).filter((entry) => findEntryError(entry) === undefined)
-  const profile = toProfile(new Map(entries))
-  if (profile.dependsOn === undefined) return profile
+  const values = entries.map(([key, text]) => [key, FORMATS.get(key)?.[1](text)])
+  const behaviour: Partial<ImageBehaviour> = Object.fromEntries(values)
+  if (behaviour.dependsOn === undefined) return toImageProfile(behaviour)
   // Each dependency may have a line of its own.
   const lists = entries.filter(([key]) => key === 'dependsOn')
-  return { ...profile, dependsOn: lists.flatMap(([, value]) => parseDependencies(value) ?? []) }
-}
-
-function toProfile(values: ReadonlyMap<string, string>): Partial<ImageBehaviour> {
-  const ms = (key: string): number | undefined =>
-    values.has(key) ? toMilliseconds(values.get(key) as string) : undefined
-  return {
-    ...optionalField('startMs', ms('startAfter')),
-    ...optionalField('readyAfterMs', ms('readyAfter')),
-    ...optionalField('requestMs', ms('requestTime')),
-    ...optionalField('requestCpuMs', ms('requestCpu')),
-    ...optionalField('cpuMillis', values.has('cpu') ? parseMilliValue(values.get('cpu')) : undefined),
-    ...optionalField('memoryBytes', values.has('memory') ? parseQuantityValue(values.get('memory')) : undefined),
-    ...optionalField('diskBytes', values.has('disk') ? parseQuantityValue(values.get('disk')) : undefined),
-    ...optionalField('user', values.get('user')),
-    ...optionalField('creates', parseCreatedObjects(values.get('creates'))),
-    ...optionalField('labels', parseLabels(values.get('labels'))),
-    ...optionalField('dependsOn', parseDependencies(values.get('dependsOn'))),
-    ...toExitBehaviour(values.get('exitAfter'), values.get('exitCode'), ms('oomAfter')),
-    ...toSigtermBehaviour(ms('termAfter'), values.get('termCode'), values.get('ignoresTerm')),
-    ...optionalField('closesOnTerm', values.has('closesOnTerm') ? values.get('closesOnTerm') === 'true' : undefined),
-    ...toHealthTimeline({
-      failing: ms('failsAfter'),
-      unresponsive: ms('hangsAfter'),
-      'connection-refused': ms('refusesAfter'),
-      healthy: ms('recoversAfter'),
-    }),
-    ...optionalField('serves', values.get('serves')?.split(/\s+/).map(parseServedPort)),
-    ...optionalField(
-      'logs',
-      values.has('log') ? [{ afterMs: 0, text: `${values.get('log') as string}\n` }] : undefined,
-    ),
-  }
-}
-
-const optionalField = <K extends keyof ImageBehaviour>(
-  key: K,
-  value: ImageBehaviour[K] | undefined,
-): Partial<ImageBehaviour> => (value === undefined ? {} : { [key]: value })
-
-function toExitBehaviour(
-  after: string | undefined,
-  code: string | undefined,
-  oomAfterMs: number | undefined,
-): Partial<ImageBehaviour> {
-  if (oomAfterMs !== undefined) return { exits: { afterMs: oomAfterMs, code: 137, oomKilled: true } }
-  if (after === 'never') return { exits: after }
-  if (after === undefined && code === undefined) return {}
-  return { exits: { afterMs: toMilliseconds(after ?? ASSUMED_RUN_MS), code: Number(code ?? 0) } }
-}
-
-function toSigtermBehaviour(
-  afterMs: number | undefined,
-  code: string | undefined,
-  ignores: string | undefined,
-): Partial<ImageBehaviour> {
-  if (ignores === 'true') return { onTerm: 'ignored' }
-  return afterMs === undefined && code === undefined
-    ? {}
-    : { onTerm: { afterMs: afterMs ?? 10, code: Number(code ?? 0) } }
-}
-
-function toHealthTimeline(startTimes: Readonly<Record<ContainerHealth, number | undefined>>): Partial<ImageBehaviour> {
-  const changes = (Object.keys(startTimes) as ContainerHealth[]).flatMap((is) => {
-    const afterMs = startTimes[is]
-    return afterMs === undefined ? [] : [{ afterMs, is }]
-  })
-  return changes.length === 0 ? {} : { health: changes.sort((a, b) => a.afterMs - b.afterMs) }
+  return toImageProfile({ ...behaviour, dependsOn: lists.flatMap(([, text]) => parseDependencies(text) ?? []) })
 }
 
 /** Parses a port entry such as `8080` or `9090/healthz=503`. */
@@ -191,11 +156,12 @@ function parseServedPort(text: string): ContainerServedPort {
     : { port: Number(port), paths: { [path]: Number(status) } }
 }
 
+type DependencyWithOptions = Exclude<Dependency, string>
+
 /** Parses URLs, each followed by its options, as in `DEPENDENCIES_EXAMPLE`. Returns undefined for an invalid option. */
-function parseDependencies(text: string | undefined): ContainerDependency[] | undefined {
-  if (text === undefined) return undefined
+function parseDependencies(text: string): DependencyWithOptions[] | undefined {
   if (text === '[]') return []
-  const dependencies: ContainerDependency[] = []
+  const dependencies: DependencyWithOptions[] = []
   for (const word of text.split(/\s+/)) {
     const [, name, value = ''] = /^(\w+)=(.*)/.exec(word) ?? []
     if (name === undefined) {
@@ -210,19 +176,19 @@ function parseDependencies(text: string | undefined): ContainerDependency[] | un
   return dependencies
 }
 
-function parseDependencyOption(name: string, value: string): Omit<ContainerDependency, 'url'> | undefined {
+function parseDependencyOption(name: string, value: string): Omit<DependencyWithOptions, 'url'> | undefined {
   if (name === 'paths') return { paths: value === '' ? [] : value.split('|') }
   if (name === 'atStart' && (value === 'true' || value === 'false')) return { atStart: value === 'true' }
-  if (name === 'timeout' && isDuration(value)) return { timeoutMs: toMilliseconds(value) }
+  if (name === 'timeout' && isDuration(value)) return { timeout: value }
   return undefined
 }
 
-const parseLabels = (text: string | undefined): ImageBehaviour['labels'] =>
-  text === undefined ? text : Object.fromEntries(text.split(/\s+/).map((entry) => entry.split('=')))
+function parseLabels(text: string): ImageBehaviour['labels'] {
+  return Object.fromEntries(text.split(/\s+/).map((entry) => entry.split('=')))
+}
 
 /** Parses entries such as `secret/tls/tls.crt`. Entries for one object add keys to it. */
-function parseCreatedObjects(text: string | undefined): ImageBehaviour['creates'] {
-  if (text === undefined) return undefined
+function parseCreatedObjects(text: string): ImageBehaviour['creates'] {
   const entries = text.split(/\s+/).map((entry) => entry.split('/'))
   const objects = entries.map(([kind, name = '']) => {
     const keys = entries.flatMap((entry) => (entry[0] === kind && entry[1] === name ? entry.slice(2) : []))

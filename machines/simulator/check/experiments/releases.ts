@@ -1,5 +1,6 @@
 /** Experiments that change one workload. */
 
+import type { ImageBehaviour } from '#api/meta/image-behaviour'
 import { kubeControllerManagerActor } from '#client/leader-election/leader-elected-process'
 import type { Cluster } from '#cluster/cluster'
 import { toDeleteCommand } from '#cluster/commands/kubectl-line'
@@ -8,7 +9,6 @@ import { getNamespace, getPodSpec } from '#cluster-core/queries/pod-templates'
 import { getContainerStatuses, type Workload } from '#cluster-core/queries/workloads'
 import { listCurrentControlPlanes } from '#cluster-core/topology/control-planes'
 import type { Deployment, StatefulSet } from '#protocol/objects'
-import type { ImageBehaviour } from '#protocol/workload'
 import type { DeployedApplication } from '../deployed-application.ts'
 import type { StuckWorkload } from '../observation/facts.ts'
 import { IMAGE_PULL_REASONS, observeSymptoms } from '../observation/symptoms.ts'
@@ -35,7 +35,7 @@ export const BROKEN_IMAGE: ImageBehaviour = { image: `*:${BROKEN_TAG}`, pull: 'm
  */
 export const FALLBACK_PROFILE: ImageBehaviour = {
   image: '*',
-  closesOnTerm: 'if-onTerm',
+  closesOnTerm: 'if-termAfter',
   requestCpuMs: 0,
   assumesPartialCluster: true,
 }

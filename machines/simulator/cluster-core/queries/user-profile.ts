@@ -1,10 +1,11 @@
 /** Finds the profile that the user has given a container. */
 
 import { getBehaviourAnnotation } from '#api/meta/behaviour-annotation'
+import type { ImageBehaviour } from '#api/meta/image-behaviour'
 import { parseImageName } from '#api/meta/image-name'
+import { toImageProfiles } from '#api/meta/image-profile'
 import { resolveUserProfile } from '#node/workload/behaviour'
 import type { core, Pod } from '#protocol/objects'
-import type { ImageBehaviour } from '#protocol/workload'
 import { getArguments } from './pod-templates.ts'
 
 interface ProfileSource {
@@ -17,5 +18,5 @@ export function getUserProfile({ options }: ProfileSource, { metadata }: Pod, co
   const { registry, path } = parseImageName(image)
   const reference = `${registry}/${path}${/[:@][^/]*$/.exec(image)?.[0] ?? ':latest'}`
   const annotation = getBehaviourAnnotation(metadata.annotations, name)
-  return resolveUserProfile(options.images, reference, getArguments(container).join(' '), annotation)
+  return resolveUserProfile(toImageProfiles(options.images), reference, getArguments(container).join(' '), annotation)
 }

@@ -1,6 +1,7 @@
 /** Faults inside pods. */
 
 import * as v from 'valibot'
+import { toImageProfiles } from '#api/meta/image-profile'
 import { parseMilliValue, parseQuantityValue } from '#api/meta/quantity'
 import { cpuSchema, sizeSchema } from '#api/meta/quantity-schema'
 import { readContext } from '#cluster-core/queries/actor-context'
@@ -118,9 +119,9 @@ export const POD_FAULTS = {
       "Adds to a container's CPU usage, up to its limit. It competes with requests that cost CPU.",
     ),
     findSkipReason({ options, system }: ClusterHosts) {
-      const hasProfile = options.images.some(({ requestCpuMs = 0 }) => requestCpuMs > 0)
+      const hasProfile = toImageProfiles(options.images).some(({ requestCpuMs = 0 }) => requestCpuMs > 0)
       if (options.metricsServer || hasProfile || system.notes.get(REQUEST_CPU_TOPIC) !== undefined) return undefined
-      return 'nothing would notice the CPU usage; give a profile requestCpuMs, or create the cluster with metricsServer: true'
+      return 'nothing would notice the CPU usage; give an entry of images a cpuPerRequest, or create the cluster with metricsServer: true'
     },
   },
 }

@@ -3,6 +3,7 @@
  * profile that matches none. A profile describes how the containers with a certain image and command behave.
  */
 
+import type { ImageBehaviour } from '#api/meta/image-behaviour'
 import { parseImageName } from '#api/meta/image-name'
 import type { ApiProfile } from '#api/schema/schema'
 import { getHelmProgram } from '#cluster/helm/program'
@@ -12,7 +13,6 @@ import { RELEASE_SECRET_TYPE } from '#cluster-core/queries/release-view'
 import { readUnvalidatedManifests } from '#manifests/manifests'
 import { matchesImageBehaviour } from '#node/workload/behaviour'
 import type { ApiObject, core, Secret } from '#protocol/objects'
-import type { ImageBehaviour } from '#protocol/workload'
 import { findSimilarName } from '#runtime/actor/contract'
 
 export const TEMPLATE_RESOURCES = [

@@ -3,7 +3,7 @@ import type { Cluster } from '#cluster/cluster'
 const SAMPLE_MANIFESTS = `
 apiVersion: v1
 kind: Pod
-metadata: { name: web, labels: { app: web }, annotations: { orrery.dev/behaviour: 'requestTime: 50ms; requestCpu: 5ms' } }
+metadata: { name: web, labels: { app: web }, annotations: { orrery.dev/behaviour: 'requestTime: 50ms; cpuPerRequest: 5ms' } }
 spec: { containers: [{ name: web, image: nginx }] }
 ---
 apiVersion: v1

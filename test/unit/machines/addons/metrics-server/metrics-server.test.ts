@@ -4,11 +4,11 @@ import { metricsServerMachine } from '#addons/metrics-server/metrics-server'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { NodeMetrics, PodMetrics } from '#protocol/metrics'
 import type { ApiObject, Pod } from '#protocol/objects'
-import type { ImageBehaviour } from '#protocol/workload'
+import type { ImageProfile } from '#protocol/workload'
 import { cacheFilledEvent, makeNode, makeObject, makeRunningPod, NOW_MS } from '#test/support/fixtures/controllers'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 
-const images: readonly ImageBehaviour[] = [{ image: 'shop/*', cpuMillis: 20, memoryBytes: 2 ** 26 }]
+const images: readonly ImageProfile[] = [{ image: 'shop/*', cpuMillis: 20, memoryBytes: 2 ** 26 }]
 const kwokNode = makeNode('fake', 'True', { metadata: { annotations: { 'kwok.x-k8s.io/node': 'fake' } } })
 const web = (name: string, container: object = {}, metadata: Record<string, unknown> = {}, ready = true): Pod =>
   makeRunningPod(name, { ready, metadata, spec: { containers: [{ name: 'c', image: 'shop/web:1', ...container }] } })

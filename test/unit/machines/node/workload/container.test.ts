@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { containerMachine } from '#node/workload/container'
 import { findActorStep } from '#node/workload/node-process/observation'
 import type { ContainerConfig, CriResponse, ExecResult, ProbeResponse } from '#protocol/cri'
-import type { ContainerInput, ImageBehaviour } from '#protocol/workload'
+import type { ContainerInput, ImageProfile } from '#protocol/workload'
 import { expectFullCoverage, startMachine } from '#test/support/machine-harness'
 import { createTestPacket, getPacketOutcome } from '#test/support/packets'
 import { createScriptedProgram } from '#test/support/scripted-program'
@@ -25,7 +25,7 @@ const config = (overrides: Partial<ContainerConfig> = {}): ContainerConfig => ({
 })
 const input = (
   overrides: Partial<ContainerConfig> = {},
-  behaviours: readonly ImageBehaviour[] = [],
+  behaviours: readonly ImageProfile[] = [],
   image = 'docker.io/library/app:1',
 ): ContainerInput => ({
   runtime,

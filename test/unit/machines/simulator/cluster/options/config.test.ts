@@ -1,8 +1,8 @@
 /** Mutates every value of a full config, and expects each mutation to be rejected with its path. */
 import { expect, test } from 'vitest'
+import type { ImageBehaviour } from '#api/meta/image-behaviour'
 import { configSchema, type OrreryConfig, parseConfig } from '#cluster/options/config'
 import { resolveClusterOptions } from '#cluster-core/options/options'
-import type { ImageBehaviour } from '#protocol/workload'
 import { InvalidOptionsError, type OptionPath } from '#runtime/base/options/invalid-options-error'
 
 const PROFILE: Required<Omit<ImageBehaviour, 'program'>> = {

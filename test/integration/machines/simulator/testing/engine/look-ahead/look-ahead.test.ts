@@ -318,7 +318,7 @@ describe('traffic', () => {
   })
 
   test('that uses CPU is never skipped', () => {
-    const { requests, seconds } = sendTo('requestCpu: 1ms')
+    const { requests, seconds } = sendTo('cpuPerRequest: 1ms')
     expect(seconds).toBeGreaterThan(600)
     expect(requests.servers).toEqual({ 'default/pod/db': requests.succeeded })
   })
