@@ -71,7 +71,7 @@ function measureSimulation(perSecond: number, profile: Partial<ImageBehaviour>):
   const cluster = createCluster({
     nodes: 1,
     capacity: { cpu: '1' },
-    images: [{ image: 'api', requestCpuMs: CPU_MS, ...profile }],
+    images: [{ image: 'api', cpuPerRequest: CPU_MS, ...profile }],
   })
   cluster.kubectl('run api --image=api')
   cluster.waitForReady()

@@ -37,8 +37,8 @@ export const lifecyclesScenario = scenario(
   {
     nodes: 2,
     images: [
-      { image: 'succeeds', exits: { afterMs: 8_000, code: 0 } },
-      { image: 'fails', exits: { afterMs: 8_000, code: 1 } },
+      { image: 'succeeds', exitAfter: '8s' },
+      { image: 'fails', exitAfter: '8s', exitCode: 1 },
     ],
   },
   ({ conformsTo, apply, run, addNode, faults }) => {

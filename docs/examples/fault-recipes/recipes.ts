@@ -2,7 +2,7 @@
 import { type Cluster, type HorizontalPodAutoscaler, type ScenarioContext, scenario } from 'kube-orrery'
 import { type AppSettings, createApp, createReportJob } from './app.ts'
 
-const CLUSTER = { nodes: 2, metricsServer: true, images: [{ image: 'registry.example/web', readyAfterMs: 10_000 }] }
+const CLUSTER = { nodes: 2, metricsServer: true, images: [{ image: 'registry.example/web', readyAfter: '10s' }] }
 
 const recipe = (name: string, body: (context: ScenarioContext) => void) => (settings: AppSettings) =>
   scenario(name, CLUSTER, (context) => {

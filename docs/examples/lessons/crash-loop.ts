@@ -2,7 +2,7 @@ import { scenario } from 'kube-orrery'
 
 export default scenario(
   'a crash loop',
-  { nodes: 1, images: [{ image: 'app', exits: { afterMs: 2_000, code: 1 } }] },
+  { nodes: 1, images: [{ image: 'app', exitAfter: '2s', exitCode: 1 }] },
   ({ cluster, apply, runUntil, run, assert }) => {
     const getStatus = () => cluster.pod('app').object?.status?.containerStatuses?.[0]
     run('3s')

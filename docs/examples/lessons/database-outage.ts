@@ -4,10 +4,10 @@ import { scenario } from 'kube-orrery'
 const images = [
   {
     image: 'shop/api',
-    readyAfterMs: 40_000,
+    readyAfter: '40s',
     dependsOn: [{ url: 'db:80', paths: ['/orders', '/health'], atStart: true }],
   },
-  { image: 'shop/db', readyAfterMs: 20_000 },
+  { image: 'shop/db', readyAfter: '20s' },
 ]
 
 const createApp = (name: string, image: string, livenessPath: string) => `

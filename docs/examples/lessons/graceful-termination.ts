@@ -10,7 +10,7 @@ spec: { containers: [{ name: web, image: nginx, lifecycle: { preStop: { sleep: {
 
 export default scenario(
   'graceful termination',
-  { nodes: 1, images: [{ image: 'nginx', onTerm: { afterMs: 2_000, code: 0 } }] },
+  { nodes: 1, images: [{ image: 'nginx', termAfter: '2s' }] },
   ({ cluster, kubectl, apply, run, assert }) => {
     apply([createPod('web-1'), createPod('web-2'), service].join('---'))
     run('23s')

@@ -1,7 +1,7 @@
 import { scenario } from 'kube-orrery'
 
 /** A request takes 100 ms of CPU, so a pod with half a core serves five per second. */
-const images = [{ image: 'shop/api', requestCpuMs: 100, readyAfterMs: 5_000 }]
+const images = [{ image: 'shop/api', cpuPerRequest: '100ms', readyAfter: '5s' }]
 
 const createApp = (name: string, livenessProbe: string) => `
 apiVersion: apps/v1

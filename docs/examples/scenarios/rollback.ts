@@ -10,7 +10,7 @@ export const rollbackScenario = scenario(
   {
     nodes: 2,
     controlPlanes: 1,
-    images: [{ image: 'nginx:1.28', readyAfterMs: 5_000, exits: { afterMs: 1_000, code: 1 } }],
+    images: [{ image: 'nginx:1.28', readyAfter: '5s', exitAfter: '1s', exitCode: 1 }],
   },
   ({ cluster, kubectl, apply, run, runUntil, always, eventually, sometimes }) => {
     apply(createWebDeployment({ replicas: 3, image: 'nginx:1.27' }))

@@ -21,7 +21,7 @@ const autoscaler: HorizontalPodAutoscaler = {
 
 export const autoscalingScenario = scenario(
   'an autoscaler follows a load spike',
-  { nodes: 3, metricsServer: true, images: [{ image: 'nginx*', cpuMillis: 10, memoryBytes: 32 * 2 ** 20 }] },
+  { nodes: 3, metricsServer: true, images: [{ image: 'nginx*', cpu: '10m', memory: '32Mi' }] },
   ({ cluster, apply, load, runUntil, always, eventually, sometimes }) => {
     const getDesiredReplicas = (): number => cluster.deployment('web').object?.spec.replicas ?? MIN_REPLICAS
     apply([createWebDeployment({ replicas: MIN_REPLICAS, image: 'nginx:1.27', cpu: '200m' }), autoscaler])

@@ -62,7 +62,7 @@ function createModel(sources: typeof SOURCES): ModelTest<typeof machine, { clust
     machine,
     payloads: { drain: [{ node: 'node-1' }, { node: 'node-2' }] },
     setup() {
-      const cluster = createCluster({ nodes: 2, images: [{ image: 'shop/web', readyAfterMs: 10_000 }] })
+      const cluster = createCluster({ nodes: 2, images: [{ image: 'shop/web', readyAfter: '10s' }] })
       cluster.apply(sources.manifests)
       cluster.waitForReady()
       return { cluster, requests: cluster.traffic('http://web', { perSecond: 1 }) }

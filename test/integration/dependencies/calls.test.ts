@@ -48,10 +48,10 @@ describe('a request', () => {
   test('waits for its calls one after the other, each up to its timeout', () => {
     const web = (timeoutMs: number) => ({
       image: 'shop/web',
-      dependsOn: ['http://api/a', { url: 'http://api/b', timeoutMs }],
+      dependsOn: ['http://api/a', { url: 'http://api/b', timeout: timeoutMs }],
     })
     const send = (timeoutMs: number) => {
-      const images = [web(timeoutMs), { image: 'shop/api', requestMs: 1_000 }]
+      const images = [web(timeoutMs), { image: 'shop/api', requestTime: '1s' }]
       const { status, durationMs } = request(deployServices({ images }, createService('api'), createService('web')))
       return [status, Math.round(durationMs / 100) * 100]
     }
@@ -153,7 +153,7 @@ describe('a call at the start', () => {
   ])('decides whether %s completes', (_, container) => {
     expect(runJob(container, '1ms')).toBe(0)
     expect(runJob(container, '30s')).toBe(1)
-    expect(runJob(container, '30s', { url: 'db:5432', timeoutMs: 40_000 })).toBe(0)
+    expect(runJob(container, '30s', { url: 'db:5432', timeout: '40s' })).toBe(0)
     expect(runJob(container, '30s', { url: 'db:5432', atStart: false })).toBe(0)
     expect(runJob(container, '1ms', '$(UNSET)')).toBe(1)
   })

@@ -10,15 +10,15 @@ const API_PROFILE = { image: 'shop/api', dependsOn: [{ url: 'http://db', paths: 
 const API = createService('api', { container: { livenessProbe: { httpGet: { port: 80 } } } })
 const failFor = (is: 'failing' | 'unresponsive' | 'connection-refused'): Partial<ImageBehaviour> => ({
   health: [
-    { afterMs: FAILURE_AT_MS, is },
-    { afterMs: FAILURE_AT_MS + 45_000, is: 'healthy' },
+    { after: FAILURE_AT_MS, is },
+    { after: FAILURE_AT_MS + 45_000, is: 'healthy' },
   ],
 })
 
 test.each([
   ['errors', failFor('failing')],
   ['a hang', failFor('unresponsive')],
-  ['a crash', { exits: { afterMs: FAILURE_AT_MS, code: 1 }, readyAfterMs: 40_000 }],
+  ['a crash', { exitAfter: FAILURE_AT_MS, exitCode: 1, readyAfter: '40s' }],
 ])('a probe notices %s of its dependency after a long idle time', (_, profile) => {
   const [skipping, plain] = [true, false].map((skipIdle) => {
     const images = [API_PROFILE, { image: 'shop/db', ...profile }]
@@ -37,7 +37,7 @@ test.each([
 })
 
 test.each([1, 2, 3])('a probe meets the one bad pod among three (seed %i)', (seed) => {
-  const bad = { image: 'shop/db:bad', health: [{ afterMs: 3_600_000, is: 'failing' }] } as const
+  const bad = { image: 'shop/db:bad', failsAfter: '1h' } as const
   const cluster = deployServices({ images: [API_PROFILE, bad], seed }, createService('db', { replicas: 2 }), API)
   cluster.kubectl('run bad --image=shop/db:bad --labels=app=db')
   cluster.run('59m')
@@ -47,8 +47,8 @@ test.each([1, 2, 3])('a probe meets the one bad pod among three (seed %i)', (see
 
 test('skipped traffic fails when a dependency does, hours after the script', () => {
   const health = [
-    { afterMs: 3 * 3_600_000, is: 'failing' },
-    { afterMs: 3 * 3_600_000 + 2_000, is: 'healthy' },
+    { after: '3h', is: 'failing' },
+    { after: 3 * 3_600_000 + 2_000, is: 'healthy' },
   ] as const
   const images = [API_PROFILE, { image: 'shop/db', health }]
   const verdict = runScenario(

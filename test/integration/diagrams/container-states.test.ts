@@ -44,10 +44,10 @@ const SPECS = {
 const cluster = createCluster({
   nodes: 1,
   images: [
-    { image: 'short', exits: { afterMs: 20_000, code: 0 } },
-    { image: 'long', exits: { afterMs: 40_000, code: 0 } },
-    { image: 'broken', exits: { afterMs: 5_000, code: 1 } },
-    { image: 'failing-later', exits: { afterMs: 100_000, code: 1 } },
+    { image: 'short', exitAfter: '20s' },
+    { image: 'long', exitAfter: '40s' },
+    { image: 'broken', exitAfter: '5s', exitCode: 1 },
+    { image: 'failing-later', exitAfter: '1m40s', exitCode: 1 },
     { image: 'private', pull: 'denied' },
   ],
 })

@@ -15,7 +15,7 @@ const statefulSet = deployment
   .replace('Deployment', 'StatefulSet')
   .replace('replicas:', 'serviceName: web\n  replicas:')
 const daemonSet = deployment.replace('Deployment', 'DaemonSet').replace('replicas: 2', '')
-const booted = createCluster({ nodes: 2, images: [{ image: 'broken', exits: { afterMs: 100, code: 1 } }] })
+const booted = createCluster({ nodes: 2, images: [{ image: 'broken', exitAfter: '100ms', exitCode: 1 }] })
 
 /** Deploys a workload, and records what the actions do to it. Each action is followed by 30 seconds. */
 function record(manifest: string, ...actions: string[]): ClusterTrace {

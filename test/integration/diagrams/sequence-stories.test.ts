@@ -82,7 +82,7 @@ const runs: Record<string, Run> = {
       [(c) => c.faults.powerOn('node-2'), '1m'],
     ],
   },
-  liveness: { options: { images: [{ image: 'shop/api', readyAfterMs: 60_000 }] }, steps: [[slow, '2m']] },
+  liveness: { options: { images: [{ image: 'shop/api', readyAfter: '1m' }] }, steps: [[slow, '2m']] },
   badimage: {
     steps: [
       [[web(2), service('web')], '20s'],

@@ -6,14 +6,14 @@ import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
 
 const images = [
-  { image: 'profile', requestCpuMs: 60 },
+  { image: 'profile', cpuPerRequest: '60ms' },
   {
     image: 'program',
-    requestCpuMs: 60,
+    cpuPerRequest: '60ms',
     program: await loadProgram('test/integration/programs/fixtures/ok-server.mjs'),
   },
-  { image: 'hog', cpuMillis: 2_000 },
-  { image: 'front', requestCpuMs: 1, dependsOn: ['http://web'] },
+  { image: 'hog', cpu: '2000m' },
+  { image: 'front', cpuPerRequest: '1ms', dependsOn: ['http://web'] },
 ]
 const booted = createCluster({ nodes: 1, metricsServer: true, capacity: { cpu: '2' }, images })
 

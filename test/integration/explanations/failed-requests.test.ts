@@ -14,8 +14,8 @@ const base = createCluster({
   ingress: true,
   images: [
     { image: 'missing', pull: 'missing' },
-    { image: 'nginx', readyAfterMs: 1_000 },
-    { image: 'slow', readyAfterMs: 20_000 },
+    { image: 'nginx', readyAfter: '1s' },
+    { image: 'slow', readyAfter: '20s' },
   ],
 })
 base.kubectl('scale deployment/ingress-nginx-controller -n ingress-nginx --replicas=1')

@@ -66,7 +66,7 @@ const WEB = web({
 const boot = memoize((topology: keyof typeof TOPOLOGIES) => {
   const cluster = createCluster({
     nodes: 1,
-    images: [{ image: 'nginx', requestCpuMs: 5 }, ...programImages],
+    images: [{ image: 'nginx', cpuPerRequest: '5ms' }, ...programImages],
     ...TOPOLOGIES[topology],
   })
   cluster.apply(WEB)

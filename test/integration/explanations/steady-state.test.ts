@@ -15,8 +15,8 @@ const createPod = (spec: string): string =>
   `{ apiVersion: v1, kind: Pod, metadata: { name: batch, labels: { app: web } }, spec: { ${spec} } }`
 
 const images = [
-  { image: 'shop/web', cpuMillis: 5 },
-  { image: 'shop/batch', cpuMillis: 300 },
+  { image: 'shop/web', cpu: '5m' },
+  { image: 'shop/batch', cpu: '300m' },
 ]
 const base = createCluster({ nodes: 1, metricsServer: true, images })
 base.apply(`

@@ -178,7 +178,7 @@ test('a pod waits for the Secret that another program creates', () => {
 })
 
 test("a profile takes precedence over a script's ports and shutdown", () => {
-  const images = [{ image: 'busybox', serves: [{ port: 81 }], onTerm: { afterMs: 5_000, code: 0 } }]
+  const images = [{ image: 'busybox', serves: [{ port: 81 }], termAfter: '5s' }]
   const cluster = deploy(pod(`${sh('busybox:1', 'sleep 999')}, ${probe(81)}`), createCluster({ nodes: 1, images }))
   expect(getOutcome(cluster)).toBe('ready')
   cluster.kubectl.request({ verb: 'delete', resource: 'pods', namespace: 'default', name: 'a' })
@@ -189,7 +189,7 @@ test("a profile takes precedence over a script's ports and shutdown", () => {
 })
 
 test.each([
-  [{ image: 'a', readyAfterMs: '5s' }, 'images[0].readyAfterMs: expected'],
+  [{ image: 'a', readyAfter: '5s' }, 'images[0].readyAfterMs: expected'],
   [{ image: 'a', ports: [80] }, 'images[0].ports: unknown field'],
   [{}, 'images[0].image: is required'],
 ])('rejects the profile %j', (profile, message) => {

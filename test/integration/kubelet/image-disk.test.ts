@@ -6,7 +6,7 @@ import { listEvents } from './helpers.ts'
 const createSmallCluster = (sizeBytes: number, disk = '20G') =>
   createCluster({
     nodePools: [{ name: 'small', size: 1, capacity: { 'ephemeral-storage': disk } }],
-    images: [{ image: 'shop/*', sizeBytes, pullMs: 5_000 }],
+    images: [{ image: 'shop/*', size: String(sizeBytes), pullTime: '5s' }],
   })
 
 test('a pull fails if the images in use leave no room', () => {

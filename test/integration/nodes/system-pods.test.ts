@@ -10,7 +10,7 @@ const URL = 'tcp://kubernetes:443'
 let base: Cluster
 beforeAll(() => {
   // The user's wildcard must not apply to system pods.
-  base = createCluster({ nodes: 1, systemPods: true, images: [{ image: '*', exits: { afterMs: 5_000, code: 1 } }] })
+  base = createCluster({ nodes: 1, systemPods: true, images: [{ image: '*', exitAfter: '5s', exitCode: 1 }] })
 })
 const listReadyPods = (cluster: Cluster) =>
   cluster

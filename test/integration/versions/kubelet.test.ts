@@ -184,7 +184,7 @@ test.for([
   ['1.35', 'False'],
   ['1.36', 'True'],
 ] as const)('in %s, PodReadyToStartContainers is %s during the image pull', ([kubernetesVersion, status]) => {
-  const cluster = createCluster({ nodes: 1, kubernetesVersion, images: [{ image: 'large', pullMs: 60_000 }] })
+  const cluster = createCluster({ nodes: 1, kubernetesVersion, images: [{ image: 'large', pullTime: '1m' }] })
   cluster.apply(podYaml('containers: [{name: app, image: large}]'))
   cluster.run('20s')
   expect(getCondition(cluster, 'PodReadyToStartContainers')?.status).toBe(status)

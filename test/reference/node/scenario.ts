@@ -91,7 +91,7 @@ function inferPullDurations({ timeline }: KubeletScenario): readonly ImageBehavi
       /pulled image "(.*)" in ([\d.]+m?s) \(([\d.]+)s including waiting\)/.exec(message) ?? []
     return image === undefined || `${totalSeconds}s` === pullDuration
       ? []
-      : [{ image, pullMs: Number(totalSeconds) * 1_000 }]
+      : [{ image, pullTime: Number(totalSeconds) * 1_000 }]
   })
 }
 

@@ -4,7 +4,7 @@ const BUSYBOX = { sizeBytes: 2_130_616, entrypoint: ['sh'], toolsOnly: true, use
 
 /** The registry of the recordings served BusyBox under every name. Its slow images were a few bytes smaller. */
 export const TEST_REGISTRY_IMAGES: readonly ImageBehaviour[] = [
-  { image: '*.test/slow*/*', sizeBytes: 2_130_560 },
+  { image: '*.test/slow*/*', size: '2130560' },
   { image: '*.test/*', ...BUSYBOX },
   { image: '*.test:*/*', ...BUSYBOX },
 ]

@@ -3,8 +3,8 @@ import type { ClusterOptions } from '#cluster-core/options/options'
 import type { ApiObject } from '#protocol/objects'
 
 export const IMAGES = [
-  { image: 'shop/task', exits: { afterMs: 3_000, code: 0 } },
-  { image: 'shop/web', cpuMillis: 10 },
+  { image: 'shop/task', exitAfter: '3s' },
+  { image: 'shop/web', cpu: '10m' },
 ] satisfies ClusterOptions['images']
 
 export function createObject(apiVersion: string, kind: string, name: string, fields: object): ApiObject {

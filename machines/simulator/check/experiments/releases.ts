@@ -36,7 +36,7 @@ export const BROKEN_IMAGE: ImageBehaviour = { image: `*:${BROKEN_TAG}`, pull: 'm
 export const FALLBACK_PROFILE: ImageBehaviour = {
   image: '*',
   closesOnTerm: 'if-termAfter',
-  requestCpuMs: 0,
+  cpuPerRequest: 0,
   assumesPartialCluster: true,
 }
 

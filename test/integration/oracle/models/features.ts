@@ -199,7 +199,7 @@ function createRelease({ bug, delayMs }: FeatureOf<'release'>): Region {
   const exits = bug === 'crashes' ? { afterMs: delayMs, code: 1 } : 'never'
   return {
     chart: createToggle('old', 'upgrade', 'new', 'downgrade'),
-    images: [{ image: 'web:2', readyAfterMs: 2_000, exits }],
+    images: [{ image: 'web:2', readyAfter: '2s', exits }],
     setup(cluster) {
       target = cluster
       deploy(cluster, 'web', bug === 'recreates' ? 'Recreate' : 'RollingUpdate')
@@ -300,7 +300,7 @@ function createGate({ delayMs }: FeatureOf<'gate'>): Region {
   })
   return {
     chart: createToggle('shut', 'unlock', 'open', 'lock'),
-    images: [{ image: 'gate:1', readyAfterMs: delayMs }],
+    images: [{ image: 'gate:1', readyAfter: delayMs }],
     events: {
       unlock: (cluster) => cluster.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'gate' }, spec }),
       lock: (cluster) => cluster.kubectl('delete pod gate --wait=false'),

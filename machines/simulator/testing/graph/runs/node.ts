@@ -6,8 +6,8 @@ import { buildPod } from '../manifests.ts'
 export const CONTAINER_OPTIONS: ClusterOptions = {
   nodes: 1,
   images: [
-    { image: 'stubborn', onTerm: 'ignored' },
-    { image: 'large', memoryBytes: 100_000_000, sizeBytes: 1_000_000 },
+    { image: 'stubborn', ignoresTerm: true },
+    { image: 'large', memory: '100M', size: '1M' },
     { image: 'client', dependsOn: [{ url: 'http://missing', atStart: true }] },
   ],
 }

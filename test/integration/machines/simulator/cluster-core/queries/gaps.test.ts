@@ -5,7 +5,7 @@ import { SIMULATION_GAPS, type SimulationGapId } from '#api/assumptions/features
 import { FIDELITY_PAGE } from '#cli/dev/generate/fidelity'
 import { type Cluster, createCluster, type Fault } from '#machines/index'
 
-const base = createCluster({ nodes: 1, ingress: true, images: [{ image: 'busy', cpuMillis: 200 }] })
+const base = createCluster({ nodes: 1, ingress: true, images: [{ image: 'busy', cpu: '200m' }] })
 const listFeatures = ({ assumptions }: Cluster) => assumptions.map(({ feature }) => feature)
 const manifest = (apiVersion: string, kind: string, body: string, metadata = 'name: a') =>
   `---\n{apiVersion: ${apiVersion}, kind: ${kind}, metadata: {${metadata}}, ${body}}\n`

@@ -156,7 +156,7 @@ test('the architecture has the watches that were opened before the trace', async
 test('hooks, failed probes and signals are drawn at their times', () => {
   const small = createCluster({
     nodes: 1,
-    images: [{ image: 'app', exits: 'never', onTerm: 'ignored' }],
+    images: [{ image: 'app', exitAfter: 'never', ignoresTerm: true }],
   })
   const killed = recordTrace(small, () => {
     small.apply(`

@@ -118,7 +118,7 @@ describe.each(WAITS_WITH_WINDOW)('the window of %s', (_, check) => {
 
 describe('the window of a condition that sends requests', () => {
   const LONG = { timeout: '5s' } as const
-  const served = createCluster({ nodes: 1, images: [{ image: 'slow', requestMs: 2_000 }] })
+  const served = createCluster({ nodes: 1, images: [{ image: 'slow', requestTime: '2s' }] })
   for (const name of ['quick', 'slow']) served.kubectl(`run ${name} --image=${name} --port=80 --expose`)
   served.kubectl('run client --image=busybox -- sleep 99999')
   served.waitForReady({ stableFor: '5s' })

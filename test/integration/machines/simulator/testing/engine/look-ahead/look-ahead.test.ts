@@ -159,7 +159,7 @@ describe('a timer that repeats', () => {
   })
 
   test('is followed while an autoscaler removes one replica after another', () => {
-    const options = { nodes: 1, metricsServer: true, images: [{ image: 'nginx*', cpuMillis: 10 }] }
+    const options = { nodes: 1, metricsServer: true, images: [{ image: 'nginx*', cpu: '10m' }] }
     const { failures } = runOn(options, ({ apply, waitForReady, always }) => {
       apply(webDeployment('resources: {requests: {cpu: 200m}}').replace('replicas: 1', 'replicas: 5'))
       apply(`{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: web},
