@@ -32,7 +32,7 @@ apiVersion: v1
 kind: Service
 metadata: { name: api }
 spec: { selector: { app: api }, ports: [{ port: 80, targetPort: 8080 }] }`,
-  newProgram: '{ "image": "shop/api:2", "exits": "never" }',
+  newProgram: '{ "image": "shop/api:2", "exitAfter": "never" }',
   release: 'set image deployment/api api=shop/api:2',
   rollBack: 'rollout undo deployment/api',
 }
@@ -96,7 +96,7 @@ const MISTAKES: readonly Mistake<keyof typeof SOURCES>[] = [
   },
   {
     name: 'new version crashes after 20 minutes',
-    edit: ['newProgram', '"never"', '{ "afterMs": 1200000, "code": 1 }'],
+    edit: ['newProgram', '"never"', '"20m", "exitCode": 1'],
     effect: 'Requests fail long after the release.',
     symptom: /no request fails|crash/,
   },

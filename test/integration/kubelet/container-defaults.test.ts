@@ -189,7 +189,7 @@ test("a profile takes precedence over a script's ports and shutdown", () => {
 })
 
 test.each([
-  [{ image: 'a', readyAfter: '5s' }, 'images[0].readyAfterMs: expected'],
+  [{ image: 'a', readyAfter: 'soon' }, 'images[0].readyAfter: expected'],
   [{ image: 'a', ports: [80] }, 'images[0].ports: unknown field'],
   [{}, 'images[0].image: is required'],
 ])('rejects the profile %j', (profile, message) => {

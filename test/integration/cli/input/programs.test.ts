@@ -95,7 +95,7 @@ const writeScenario = (name: string, images: string, body: string) =>
 
 test("--program adds to a scenario's profiles", async () => {
   const body = "run('8s'); assert.deepEqual(cluster.options.images.map(({ image }) => image), ['nginx', 'other'])"
-  const scenario = writeScenario('profiles.mjs', "[{ image: 'other', pullMs: 1 }]", body)
+  const scenario = writeScenario('profiles.mjs', "[{ image: 'other', pullTime: 1 }]", body)
   const flags = ['--seeds=1', '--faults=none', '--program', idleFlag]
   expect((await runCliCommand(testCommand(), scenario, manifest, ...flags)).out).toContain('PASS')
 })

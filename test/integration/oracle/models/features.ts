@@ -196,10 +196,10 @@ function createRelease({ bug, delayMs }: FeatureOf<'release'>): Region {
       return rolledOut && object?.spec.template.spec?.containers[0]?.image === image
     },
   })
-  const exits = bug === 'crashes' ? { afterMs: delayMs, code: 1 } : 'never'
+  const exit = bug === 'crashes' ? { exitAfter: delayMs, exitCode: 1 } : { exitAfter: 'never' }
   return {
     chart: createToggle('old', 'upgrade', 'new', 'downgrade'),
-    images: [{ image: 'web:2', readyAfter: '2s', exits }],
+    images: [{ image: 'web:2', readyAfter: '2s', ...exit }],
     setup(cluster) {
       target = cluster
       deploy(cluster, 'web', bug === 'recreates' ? 'Recreate' : 'RollingUpdate')

@@ -5,29 +5,43 @@ import { configSchema, type OrreryConfig, parseConfig } from '#cluster/options/c
 import { resolveClusterOptions } from '#cluster-core/options/options'
 import { InvalidOptionsError, type OptionPath } from '#runtime/base/options/invalid-options-error'
 
-const PROFILE: Required<Omit<ImageBehaviour, 'program'>> = {
+/** The keys that contradict one of `PROFILE`. */
+const OTHER_PROFILE = {
+  image: '*',
+  oomAfter: 1,
+  ignoresTerm: true,
+  failsAfter: 1,
+  hangsAfter: 1,
+  refusesAfter: 1,
+  recoversAfter: 1,
+  log: 'a',
+}
+
+const PROFILE: Required<Omit<ImageBehaviour, 'program' | Exclude<keyof typeof OTHER_PROFILE, 'image'>>> = {
   image: 'shop/*',
   command: '*',
-  dependsOn: ['http://api', { url: '$(DB)', paths: ['/'], atStart: true, timeoutMs: 1 }],
-  sizeBytes: 1,
-  pullMs: 1,
+  dependsOn: ['http://api', { url: '$(DB)', paths: ['/'], atStart: true, timeout: 1 }],
+  size: '1M',
+  pullTime: 1,
   pull: 'flaky',
   preloaded: true,
   user: 1,
   entrypoint: ['sh'],
   toolsOnly: false,
-  startMs: 1,
-  readyAfterMs: 1,
-  exits: { afterMs: 1, code: 1, oomKilled: true },
-  logs: [{ afterMs: 1, text: 'a', stream: 'stderr' }],
+  startAfter: 1,
+  readyAfter: 1,
+  exitAfter: 1,
+  exitCode: 1,
+  logs: [{ after: 1, text: 'a', stream: 'stderr' }],
   serves: [{ port: 80, status: 200, paths: { '/healthz': 503 } }],
-  onTerm: { afterMs: 1, code: 0 },
-  health: [{ afterMs: 1, is: 'failing' }],
-  memoryBytes: 1,
-  diskBytes: 1,
-  cpuMillis: 1,
-  requestMs: 1,
-  requestCpuMs: 1,
+  termAfter: 1,
+  termCode: 0,
+  health: [{ after: 1, is: 'failing' }],
+  memory: '1Mi',
+  disk: '1Mi',
+  cpu: '1m',
+  requestTime: 1,
+  cpuPerRequest: 1,
   closesOnTerm: true,
   standIn: true,
   assumesPartialCluster: true,
@@ -51,7 +65,7 @@ const CONFIG: OrreryConfig = {
     },
   ],
   labels: { 'node-1': { tier: 'a' } },
-  images: [PROFILE],
+  images: [PROFILE, OTHER_PROFILE],
   proxySettings: { masqueradeAll: true, masqueradeBit: 1, localhostNodePorts: true, nodePortAddresses: ['10.0.0.0/8'] },
   staticPods: { 'node-1': [] },
   disabledAdmissionPlugins: ['ServiceAccount'],
@@ -87,10 +101,10 @@ const CONFIG: OrreryConfig = {
 }
 
 /** The numbers that may have a fraction. */
-const AMOUNT = /(Ms|Bytes|Millis|Time|epoch|base|jitter|Factor|perSecond)$/
+const AMOUNT = /([aA]fter|Time|timeout|PerRequest|epoch|base|jitter|Factor|perSecond)$/
 /** The strings that may be any text. */
 const FREE_TEXT =
-  /(image|command|entrypoint.0|text|machine|apiVersion|kind|metadata.name|object|cause|reason|Columns.0.name|jsonPath)$/
+  /(image|command|entrypoint.0|text|log|machine|apiVersion|kind|metadata.name|object|cause|reason|Columns.0.name|jsonPath)$/
 /** The objects that may have any field, which the API server or the user's machine then reads. */
 const OPEN_OBJECT = /^objects|creates|input$/
 

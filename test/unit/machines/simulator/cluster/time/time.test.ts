@@ -28,8 +28,8 @@ test.each(['', '10', 'ten', '5 m', '3x', 'm'])('rejects "%s" and shows valid exa
 
 test("the simulator's annotation accepts days, and the Go durations of Kubernetes do not", () => {
   expect(parseBehaviourAnnotation('readyAfter: 1d12h; exitAfter: 30d')).toEqual({
-    readyAfter: '1d12h',
-    exitAfter: '30d',
+    readyAfterMs: 129_600_000,
+    exits: { afterMs: 2_592_000_000, code: 0 },
   })
   expect(parseDuration('30d')).toBeUndefined()
 })
