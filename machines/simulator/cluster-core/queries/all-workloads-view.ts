@@ -1,6 +1,7 @@
 /** The view of all workloads of a namespace or a cluster. */
 import type { ApiObject } from '#protocol/objects'
 import { withoutReportingReads } from '#runtime/handles/reads'
+import { parseNamespaceOption } from '../names/selection.ts'
 import { createCheckedView, type ViewSource } from './checked-view.ts'
 import { memoizeReadiness } from './memoize-readiness.ts'
 import { getId } from './pod-templates.ts'
@@ -10,8 +11,8 @@ import { assessClusterWorkloads, listRemovals } from './workload-coverage.ts'
 import type { Workload } from './workloads.ts'
 
 /**
- * A summary of all workloads, apart from the cluster's own components. Like the other views, it does not update: reading
- * a field whose value has changed since the view was made throws a `UsageError`.
+ * A summary of all workloads, apart from the cluster's own components. Like the other summaries, it does not update:
+ * reading a field whose value has changed since the summary was made throws a `UsageError`.
  */
 export interface WorkloadsView {
   /**
@@ -54,7 +55,7 @@ const assess = memoizeReadiness((source, namespace: string | undefined): Assessm
 
 const assessmentsByView = new WeakMap<WorkloadsView, Assessment>()
 
-function readWorkloads(source: ViewSource, namespace: string | undefined): WorkloadsView {
+export function readWorkloads(source: ViewSource, namespace: string | undefined): WorkloadsView {
   const assessment = assess(source, namespace)
   // These queries tell the test whether the namespace exists, and which statuses it depends on. A report names the last.
   withoutReportingReads(() => {
@@ -67,11 +68,13 @@ function readWorkloads(source: ViewSource, namespace: string | undefined): Workl
   return view
 }
 
-export function createWorkloadsView(source: ViewSource, namespace: string | undefined): WorkloadsView {
-  return createCheckedView(source, {
-    formatQuery: () => (namespace === undefined ? 'cluster.workloads()' : `cluster.workloads('${namespace}')`),
+/** Implements `Cluster.workloads`. */
+export function createWorkloadsView(source: ViewSource, options: unknown): WorkloadsView {
+  const namespace = parseNamespaceOption('cluster.workloads', options)
+  return createCheckedView<WorkloadsView>(source, {
+    formatQuery: () => `cluster.workloads(${namespace === undefined ? '' : `{ namespace: '${namespace}' }`})`,
     read: (tested) => readWorkloads(tested, namespace),
-    report(system, view, field, value) {
+    report({ system }, view, field, value) {
       const { assessed, unready, isEmpty } = assessmentsByView.get(view) as Assessment
       const target = { resource: WORKLOADS_RESOURCE, namespace, name: '', isKnown: true, sources: unready }
       if (isEmpty) reportFieldRead(system, { target, field: 'found', value: 'none' })

@@ -1,38 +1,51 @@
-/** Makes a view answer truly or throw: it refuses the fields that it lacks, and those that have changed since it was made. */
-
+/**
+ * Makes a view answer truly or throw: it refuses the fields that it lacks, and those that have changed since it was made.
+ * Messages and documentation call a view a summary.
+ */
 import { deepEqual } from '#base/collections/equality'
 import type { ApiObject } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { isProbedName } from '#runtime/base/options/members'
 import { UsageError } from '#runtime/base/options/usage-error'
-import { createSystemResolver, getEvaluation } from '#runtime/handles/reads'
+import { getEvaluation, reportRead } from '#runtime/handles/reads'
 import type { ReadableCluster } from './object-reader.ts'
-import { getObjectCondition } from './views.ts'
 
 /** The part of `Cluster` that views need. */
 export interface ViewSource extends ReadableCluster {
-  readonly queries: { find(resource: string, name: string, namespace: string): ApiObject | undefined }
+  readonly queries: {
+    find(resource: string, name: string, namespace: string): ApiObject | undefined
+    list(resource: string, namespace?: string): ApiObject[]
+  }
 }
 
-interface ViewDefinition<View> {
+/** The fields behind a view. A list of summaries holds their API objects here, which is what reports need. */
+export type ViewFields<View> = {
+  readonly [Field in keyof View]: View[Field] extends readonly { readonly object: infer T }[]
+    ? readonly T[]
+    : View[Field]
+}
+
+export interface ViewDefinition<Fields> {
   /** Returns the expression that makes the view, such as `cluster.pod('web')`. */
   formatQuery(): string
   /** Queries the present values of the fields. */
-  read(source: ViewSource): View
-  /** Tells the running test that a field of a result of `read` is used, and returns the value that the test receives. */
-  report(system: ActorSystem, fields: View, field: string, value: unknown): unknown
+  read(source: ViewSource): Fields
+  /**
+   * Tells the running test that a field of a result of `read` is used, and returns the value that the test receives.
+   *
+   * @param isListed Whether the running condition has got the view from a list, which was reported as a whole.
+   */
+  report(source: ViewSource, fields: Fields, field: string, value: unknown, isListed: boolean): unknown
+  /** Whether the earlier value of a field stays readable, although the present one differs. */
+  outlasts?(field: string, earlier: Fields, present: Fields): boolean
 }
 
 const API_OBJECT_FIELDS = ['metadata', 'spec', 'status']
+/** These cannot go out of date, or are documented to describe the moment at which the view was made. */
+const UNCHECKED_FIELDS = ['name', 'namespace', 'object']
 
-/** The key under which a view gives its `Requery`. */
-const REQUERY = Symbol('requery')
-interface Requery<View> {
-  /** The fields as they were when the view was made. Reading them is not reported. */
-  readonly fields: View
-  formatQuery(): string
-  read(): View
-}
+/** The key under which a view gives its `CheckedView`. */
+const HANDLER = Symbol('handler')
 
 const sourcesBySystem = new WeakMap<ActorSystem, ViewSource>()
 
@@ -40,51 +53,132 @@ const sourcesBySystem = new WeakMap<ActorSystem, ViewSource>()
 export const registerViewSource = (system: ActorSystem, source: ViewSource): void =>
   void sourcesBySystem.set(system, source)
 
-export function createCheckedView<View extends object>(source: ViewSource, definition: ViewDefinition<View>): View {
-  const { system } = source
-  const madeIn = getEvaluation()
-  const findTestedSystem = createSystemResolver(system)
-  const readPresent = (): View => {
-    const tested = findTestedSystem()
-    return definition.read(tested === system ? source : (sourcesBySystem.get(tested) ?? source))
+/** The handler of a view's proxy. */
+class CheckedView<Fields extends object> implements ProxyHandler<Fields> {
+  readonly proxy: Fields
+  /** The fields as they were when the view was made. Reading them is not reported. */
+  readonly fields: Fields
+  readonly definition: ViewDefinition<Fields>
+  private readonly source: ViewSource
+  private readonly system: ActorSystem
+  private readonly findTestedSystem: () => ActorSystem
+  /** The evaluations of a condition in which a query has last returned the view: by its name, and in a list. */
+  private namedIn: object | undefined
+  private listedIn: object | undefined
+
+  constructor(source: ViewSource, definition: ViewDefinition<Fields>, fields: Fields) {
+    this.source = source
+    this.system = source.system
+    this.definition = definition
+    this.fields = fields
+    this.findTestedSystem = this.system.lineage.createResolver()
+    this.proxy = new Proxy(fields, this)
   }
-  return new Proxy(definition.read(source), {
-    get(fields, field) {
-      if (field === REQUERY)
-        return { fields, formatQuery: definition.formatQuery, read: readPresent } satisfies Requery<View>
-      const value: unknown = Reflect.get(fields, field)
-      if (typeof field === 'symbol' || isProbedName(field)) return value
-      if (!(field in fields)) throw createUnknownFieldError(definition.formatQuery(), field, fields)
-      if (!Object.hasOwn(fields, field) || field === 'actor') return value
-      // A condition that blocks may outlast its own view, but its next evaluation makes a new one.
-      const isOfThisEvaluation = madeIn !== undefined && madeIn === getEvaluation()
-      if (isOfThisEvaluation) return definition.report(system, fields, field, value)
-      if (field === 'object') return value
-      // This is a query like any other, so a condition that reads the view is evaluated again after each write.
-      const present = readPresent()
-      const presentValue: unknown = Reflect.get(present, field)
-      if (typeof presentValue === 'function') return presentValue
-      if (!deepEqual(value, presentValue))
-        throw createChangedFieldError(definition.formatQuery(), field, value, presentValue)
-      // The proxy of a frozen view must return its own list, and not an equal one.
-      return definition.report(findTestedSystem(), present, field, value)
-    },
-  })
+
+  /** Whether the view now describes a fork of its cluster, which is under test. */
+  get followsFork(): boolean {
+    return this.findTestedSystem() !== this.system
+  }
+
+  /** Whether the running condition has got the view only from a list. */
+  get isListed(): boolean {
+    const evaluation = getEvaluation()
+    return evaluation !== undefined && evaluation === this.listedIn && evaluation !== this.namedIn
+  }
+
+  noteQuery(isListed: boolean): void {
+    if (isListed) this.listedIn = getEvaluation()
+    else this.namedIn = getEvaluation()
+  }
+
+  findTestedSource(): ViewSource {
+    const tested = reportRead(this.findTestedSystem())
+    return tested === this.system ? this.source : (sourcesBySystem.get(tested) ?? this.source)
+  }
+
+  get(fields: Fields, field: string | symbol, proxy: object): unknown {
+    if (field === HANDLER) return this
+    const { definition } = this
+    const value: unknown = Reflect.get(fields, field, proxy)
+    if (typeof field === 'symbol' || isProbedName(field) || field in Object.prototype) return value
+    if (value === undefined && !(field in fields)) throw this.createUnknownFieldError(field)
+    if (field === 'actor') return value
+    // A condition that blocks may outlast its own view, but its next evaluation queries again.
+    const evaluation = getEvaluation()
+    const isOfThisEvaluation = evaluation !== undefined && (evaluation === this.namedIn || evaluation === this.listedIn)
+    if (isOfThisEvaluation) return definition.report(this.source, fields, field, value, evaluation !== this.namedIn)
+    if (UNCHECKED_FIELDS.includes(field)) return value
+    // This is a query like any other, so a condition that reads the view is evaluated again after each write.
+    const tested = this.findTestedSource()
+    const present = definition.read(tested)
+    const presentValue: unknown = Reflect.get(present, field, proxy)
+    if (typeof presentValue === 'function') return presentValue
+    if (deepEqual(value, presentValue)) return definition.report(tested, present, field, value, false)
+    if (definition.outlasts?.(field, fields, present)) return value
+    throw createChangedFieldError(definition.formatQuery(), field, value, presentValue)
+  }
+
+  has(fields: Fields, field: string | symbol): boolean {
+    this.rejectApiObjectField(field)
+    return field in fields
+  }
+
+  getOwnPropertyDescriptor(fields: Fields, field: string | symbol): PropertyDescriptor | undefined {
+    this.rejectApiObjectField(field)
+    return Reflect.getOwnPropertyDescriptor(fields, field)
+  }
+
+  // Queries share a view, so no edit may reach it. `Object.freeze` changes no value, and is allowed.
+  defineProperty(fields: Fields, field: string | symbol, descriptor: PropertyDescriptor): boolean {
+    return !('value' in descriptor || 'get' in descriptor) && Reflect.defineProperty(fields, field, descriptor)
+  }
+
+  deleteProperty(): boolean {
+    return false
+  }
+
+  /** Matchers such as `toMatchObject` ask whether a field exists, so with `.not` they would pass without reading it. */
+  private rejectApiObjectField(field: string | symbol): void {
+    if (typeof field === 'string' && API_OBJECT_FIELDS.includes(field) && !(field in this.fields))
+      throw this.createUnknownFieldError(field)
+  }
+
+  private createUnknownFieldError(field: string): UsageError {
+    const { fields } = this
+    const problem = `the summary ${this.definition.formatQuery()} has no field "${field}"`
+    if (field === 'status' && 'statusText' in fields)
+      return new UsageError(`${problem}. Use "statusText" for the STATUS column of kubectl, or "object?.status".`)
+    if ('object' in fields && API_OBJECT_FIELDS.includes(field))
+      return new UsageError(`${problem}. Use "object?.${field}".`)
+    if (field === 'node' && 'nodeName' in fields) return new UsageError(`${problem}. Use "nodeName".`)
+    // The nearest name is not suggested, because it may mean the opposite, as for `unavailableReplicas`.
+    return new UsageError(`${problem}. Its fields are: ${Object.getOwnPropertyNames(fields).join(', ')}.`)
+  }
 }
 
-/**
- * Returns the object of a view, or else `value` itself, for a check of a status condition.
- *
- * @throws {UsageError} When that condition's status has changed since the view was made.
- */
-export function toObjectWithCondition(value: unknown, type: string): ApiObject | undefined {
-  if (Reflect.get(Object(value), REQUERY) === undefined) return value as ApiObject | undefined
-  const view = value as ViewOf<ApiObject>
-  requireUnchangedPart(view, `the condition ${type}`, (object) => getObjectCondition(object, type)?.status)
-  return view.object
+/** Equal queries give the very same view while they share their fields, so `includes` and `toContain` find it. */
+const viewsByFields = new WeakMap<object, object>()
+
+/** @param listedFields The present fields, if the view is an item of a list. */
+export function createCheckedView<View extends object>(
+  source: ViewSource,
+  definition: ViewDefinition<ViewFields<View>>,
+  listedFields?: ViewFields<View>,
+): View {
+  const fields = listedFields ?? definition.read(source)
+  let view = viewsByFields.get(fields) as CheckedView<ViewFields<View>> | undefined
+  if (view === undefined || view.followsFork) {
+    view = new CheckedView(source, definition, fields)
+    // The fields of a view without an object are never shared.
+    if ('object' in fields) viewsByFields.set(fields, view)
+  }
+  view.noteQuery(listedFields !== undefined)
+  return view.proxy as View
 }
 
-interface ViewOf<T> {
+export const isView = (value: unknown): boolean => Reflect.get(Object(value), HANDLER) !== undefined
+
+export interface ViewOf<T> {
   readonly object: T | undefined
 }
 
@@ -99,25 +193,21 @@ export function requireUnchangedPart<T>(
   description: string,
   select: (object: T | undefined) => unknown,
 ): T | undefined {
-  const requery: Requery<ViewOf<T>> = Reflect.get(view, REQUERY)
-  const present = requery.read().object
-  if (deepEqual(select(requery.fields.object), select(present))) return present
-  throw new UsageError(`${description} has changed since this view was made. Query again: ${requery.formatQuery()}`)
-}
-
-function createUnknownFieldError(query: string, field: string, fields: object): UsageError {
-  const problem = `the view ${query} has no field "${field}"`
-  if ('object' in fields && API_OBJECT_FIELDS.includes(field))
-    return new UsageError(`${problem}. Use "object?.${field}".`)
-  // The nearest name is not suggested, because it may mean the opposite, as for `unavailableReplicas`.
-  return new UsageError(`${problem}. Its fields are: ${Object.getOwnPropertyNames(fields).join(', ')}.`)
+  const handler: CheckedView<ViewOf<T>> = Reflect.get(view, HANDLER)
+  const { fields, definition } = handler
+  if (handler.isListed) return fields.object
+  const present = definition.read(handler.findTestedSource()).object
+  if (deepEqual(select(fields.object), select(present))) return present
+  throw new UsageError(
+    `${description} has changed since this summary was made. Query again: ${definition.formatQuery()}`,
+  )
 }
 
 function createChangedFieldError(query: string, field: string, earlier: unknown, present: unknown): UsageError {
   let change = 'has changed'
-  if (!Array.isArray(present)) change += ` from ${String(earlier)} to ${String(present)}`
+  if (typeof present !== 'object') change += ` from ${String(earlier)} to ${String(present)}`
   return new UsageError(
-    `"${field}" ${change} since this view was made. For the present value, query again: ${query}.${field}. ` +
+    `"${field}" ${change} since this summary was made. For the present value, query again: ${query}.${field}. ` +
       `For the earlier value, copy it at that time: const { ${field} } = ${query}`,
   )
 }

@@ -19,8 +19,8 @@ export interface CloudLoadBalancerView {
   readonly nodes: Readonly<Record<string, LoadBalancerTarget['health']>>
 }
 /**
- * What the cloud's console would show. It can differ from what Kubernetes reports. As with the view of an object,
- * reading a field that has changed since the view was made throws a `UsageError`.
+ * What the cloud's console would show. It can differ from what Kubernetes reports. As with the summary of an object,
+ * reading a field that has changed since the summary was made throws a `UsageError`.
  */
 export interface CloudView {
   readonly instances: readonly CloudInstance[]
@@ -29,10 +29,10 @@ export interface CloudView {
 }
 
 export const createCloudView = (source: ViewSource): CloudView =>
-  createCheckedView(source, {
+  createCheckedView<CloudView>(source, {
     formatQuery: () => 'cluster.cloud',
     read: ({ system }) => readCloud(system),
-    report(system, _view, field, list) {
+    report({ system }, _view, field, list) {
       const { length } = list as readonly unknown[]
       reportOtherRead(system, `cloud ${field}`, () => `the cloud: ${field}.length = ${length}`)
       return list

@@ -11,7 +11,7 @@ const UNNAMED_VALUE_PATH = /\]\.value$|\.(args|command)\[\d+\]$/
 /** All other fields of the built-in kinds are Kubernetes' own. */
 const USER_MAP_PATH = new RegExp(String.raw`(^|\.)(${USER_MAP_FIELDS.join('|')})\b`)
 /** A report names the object anyway, so these are shown only if nothing else was read. */
-const NAME_PATHS = ['metadata.name', 'metadata.namespace']
+const NAME_PATHS = ['metadata.name', 'metadata.namespace', 'name', 'namespace']
 
 export interface TracedFields {
   /** Such as `data.mode = "fast"`. */
@@ -55,6 +55,24 @@ export class FieldTrace {
     return { text: [...omitted, ...fields.slice(-MAX_FIELDS)].join(', '), isOnlyName }
   }
 
+  /** Records the read of a field of the data's summary, such as a pod's `restarts`, and returns its stand-in. */
+  readSummaryField(field: string, value: unknown): unknown {
+    return this.readField('', field, value, false)
+  }
+
+  private readField(path: string, key: string, value: unknown, isSecret: boolean): unknown {
+    const fieldPath = appendKey(path, key)
+    const isChosenByUser = !this.isOfBuiltInKind || USER_MAP_PATH.test(path)
+    const isSensitive = isSecret || (isChosenByUser && isCredentialName(key))
+    this.onRead()
+    if (typeof value === 'object' && value !== null) {
+      this.lastCollection = `${fieldPath} = ${Array.isArray(value) ? '[…]' : '{…}'}`
+      return this.wrap(value, fieldPath, isSensitive)
+    }
+    this.addValue(fieldPath, value, isSensitive && isChosenByUser)
+    return value
+  }
+
   private addValue(path: string, value: unknown, isSensitive: boolean): void {
     this.values.delete(path)
     this.values.set(path, { value, isSensitive })
@@ -76,16 +94,7 @@ export class FieldTrace {
       get: (target, key) => {
         const value: unknown = Reflect.get(target, key)
         if (typeof key === 'symbol' || typeof value === 'function' || key === 'toJSON') return value
-        const fieldPath = appendKey(path, key)
-        const isChosenByUser = !this.isOfBuiltInKind || USER_MAP_PATH.test(path)
-        const isSensitive = isSecret || (isChosenByUser && isCredentialName(key))
-        this.onRead()
-        if (typeof value === 'object' && value !== null) {
-          this.lastCollection = `${fieldPath} = ${Array.isArray(value) ? '[…]' : '{…}'}`
-          return this.wrap(value, fieldPath, isSensitive)
-        }
-        this.addValue(fieldPath, value, isSensitive && isChosenByUser)
-        return value
+        return this.readField(path, key, value, isSecret)
       },
     })
     this.proxies.set(path, proxy)

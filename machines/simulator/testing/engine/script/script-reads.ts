@@ -18,7 +18,7 @@ import {
   type TrafficCounter,
 } from '#cluster-core/queries/reads'
 import { type ListFailedRequests, RequestReads } from '#cluster-core/queries/request-reads'
-import { createView } from '#cluster-core/queries/workload-views'
+import { readViewFields } from '#cluster-core/queries/view-fields'
 import type { TrafficContext } from '#node/workload/network/traffic'
 import type { ApiObject, Service } from '#protocol/objects'
 import type { Address } from '#runtime/actor/contract'
@@ -237,7 +237,7 @@ export function readAgain(cluster: Cluster, read: Omit<ObjectRead, 'value'>): un
   if (name === undefined) return filterBySelector(reader.list(resource, namespace), selector)
   if (field === 'object') return reader.find(resource, name, namespace)
   const source = { system, options, reader, queries: reader }
-  return Reflect.get(createView(source, resource, name, namespace), field)
+  return Reflect.get(readViewFields(source, { resource, name, namespace }), field)
 }
 
 /** Finds the write that gave a value its present content, by reading it again at each recent revision. */

@@ -105,9 +105,10 @@ function findUnchangedField(fork: Cluster, action: StateBeforeAction, read: Obje
  */
 function toVersion(value: unknown): unknown {
   if (typeof value !== 'object') return value
-  return [value as ApiObject | ApiObject[]]
+  // A view also has lists of other things, such as `endpoints`.
+  return [value as Partial<ApiObject> | Partial<ApiObject>[]]
     .flat()
-    .map(({ metadata }) => metadata.resourceVersion)
+    .map((item) => item.metadata?.resourceVersion ?? JSON.stringify(item))
     .join()
 }
 

@@ -1,0 +1,144 @@
+/** The summary of a pod, and the lists of pods in other summaries. */
+import { summarizePod } from '#api/printers/pod-row'
+import { isPodActive } from '#client/controller/pod-utils'
+import type { podWorkerMachine } from '#node/kubelet/pod-worker'
+import { type core, objectKey, type Pod } from '#protocol/objects'
+import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import { UsageError } from '#runtime/base/options/usage-error'
+import { requireUnchangedPart, type ViewOf, type ViewSource } from './checked-view.ts'
+import { ObjectReader } from './object-reader.ts'
+import {
+  createHandle,
+  type ListSource,
+  type NamespacedView,
+  type OwnFields,
+  type QueriedObject,
+  toViews,
+  type ViewKind,
+  type ViewWithActor,
+} from './object-view.ts'
+import { findProgramActor, type ProgramActorSnapshot } from './programs.ts'
+import { isReady } from './views.ts'
+import { getContainerStatuses } from './workloads.ts'
+
+export interface PodView extends NamespacedView<Pod>, ViewWithActor<typeof podWorkerMachine> {
+  /** Undefined until the pod is scheduled. Once it is set, it stays readable after the pod has gone. */
+  readonly nodeName: string | undefined
+  /** `status.podIP`. Once it is set, it stays readable after the pod has gone. */
+  readonly ip: string | undefined
+  /** The image of the first container, as the pod's spec gives it. */
+  readonly image: string | undefined
+  readonly phase: string | undefined
+  /** The STATUS column of `kubectl get pods`, such as `CrashLoopBackOff`. It is empty for a missing pod. */
+  readonly statusText: string
+  readonly ready: boolean
+  /** The sum over all containers. */
+  readonly restarts: number
+  /**
+   * Returns the status of one container: a regular or init container, a sidecar or an ephemeral container. It is
+   * undefined if the pod does not exist, or if its kubelet has not reported the container yet.
+   *
+   * @throws {UsageError} When the pod has no such container, or the status has changed since the summary was made.
+   * @example
+   * cluster.runUntil((c) => c.pod('api-0').container('migrate')?.state?.terminated?.exitCode === 0)
+   */
+  container(name: string): core.ContainerStatus | undefined
+  /**
+   * Returns the present snapshot of an XState actor inside one of the pod's Node.js programs, or undefined if no running
+   * program has started such an actor. Conditions see every step of it.
+   *
+   * @param id The ID of the actor, or of its machine. Of several that match, it is the one that took a step last.
+   * @example
+   * cluster.runUntil((c) => c.pod('api-0').machine('checkout')?.matches('paying'))
+   */
+  machine(id: string): ProgramActorSnapshot | undefined
+}
+
+/** The summary of a pod in a list. Such a pod exists. */
+export interface ListedPodView extends PodView {
+  readonly object: Pod
+  readonly image: string
+  readonly phase: string
+}
+
+function findContainerStatus(pod: Pod | undefined, name: string): core.ContainerStatus | undefined {
+  const statuses = pod && [...getContainerStatuses(pod), ...(pod.status?.ephemeralContainerStatuses ?? [])]
+  return statuses?.find((status) => status.name === name)
+}
+
+/** A misspelt name would otherwise pass for a container that is not running. */
+function requireContainer(pod: Pod, name: string): void {
+  const { initContainers = [], containers, ephemeralContainers = [] } = pod.spec
+  const names = [...initContainers, ...containers, ...ephemeralContainers].map((container) => container.name)
+  if (names.includes(name)) return
+  throw new UsageError(`the pod ${objectKey(pod)} has no container "${name}". Its containers are: ${names.join(', ')}.`)
+}
+
+function readContainer(view: ViewOf<Pod>, name: string): core.ContainerStatus | undefined {
+  const findStatus = (pod: Pod | undefined) => findContainerStatus(pod, name)
+  const present = requireUnchangedPart(view, `the status of the container ${name}`, findStatus)
+  if (present !== undefined) requireContainer(present, name)
+  // The read goes through the view, so that a failure shows the fields that a condition has used.
+  return findStatus(view.object)
+}
+
+function readPod(source: ViewSource, { name, namespace, object }: QueriedObject<Pod>): OwnFields<PodView> {
+  const getPod = () => source.queries.find('pods', name, namespace) as Pod | undefined
+  const findPodIn = (fork: ActorSystem) =>
+    new ObjectReader(fork, source.options).find('pods', name, namespace) as Pod | undefined
+  return {
+    nodeName: object?.spec.nodeName,
+    ip: object?.status?.podIP,
+    image: object?.spec.containers[0]?.image,
+    phase: object?.status?.phase,
+    statusText: object === undefined ? '' : summarizePod(object).reason,
+    ready: isReady(object),
+    restarts: (object ? getContainerStatuses(object) : []).reduce((sum, { restartCount }) => sum + restartCount, 0),
+    get actor() {
+      let node = object?.spec.nodeName
+      return createHandle<typeof podWorkerMachine>(source, 'pod-worker', (system) => {
+        const pod = system === source.system ? getPod() : findPodIn(system)
+        node = pod?.spec.nodeName ?? node
+        return `${node ?? 'unscheduled'}/${namespace}/${name}`
+      })
+    },
+    // In a getter, `this` is the view even if the test destructures the method.
+    get container() {
+      return (containerName: string) => readContainer(this as PodView, containerName)
+    },
+    machine(id) {
+      source.reader.mirror?.refuse('pod().machine')
+      const pod = getPod()
+      return pod && findProgramActor(source.system, pod, id)
+    },
+  }
+}
+
+export const POD_VIEW: ViewKind<PodView> = {
+  method: 'pod',
+  resource: 'pods',
+  isSelfContained: true,
+  summarize: readPod,
+  // A test keeps a pod in order to delete it, and then asks where it was. A StatefulSet's next pod has the same name.
+  outlasts(field, earlier, present) {
+    if (field !== 'nodeName' && field !== 'ip') return false
+    const hasGone = present.object?.metadata.uid !== earlier.object?.metadata.uid
+    return earlier[field] !== undefined && hasGone
+  },
+}
+
+/** The `lists` of a kind of summary that has `pods` and `activePods`. */
+export const POD_LISTS = { pods: POD_VIEW, activePods: POD_VIEW }
+
+/** Adds the fields `pods` and `activePods`, which call `listPods` only when they are read. */
+export function withPodLists<Fields extends object>(fields: Fields, listPods: () => readonly Pod[]) {
+  const field = { enumerable: true, configurable: true }
+  return Object.defineProperties(fields, {
+    pods: { ...field, get: () => listPods().slice() },
+    activePods: { ...field, get: () => listPods().filter(isPodActive) },
+  }) as Fields & { readonly pods: readonly Pod[]; readonly activePods: readonly Pod[] }
+}
+
+/** Implements `Cluster.pods`. */
+export const listPodViews = (source: ListSource, options: unknown): ListedPodView[] =>
+  toViews(source, POD_VIEW, source.queries.select('cluster.pods', 'pods', options)) as ListedPodView[]

@@ -1,0 +1,48 @@
+/** The public checks of status conditions. Unlike those that the simulator uses, they also take summaries. */
+import type { ApiObject, Node, Pod } from '#protocol/objects'
+import { isView, requireUnchangedPart, type ViewOf } from './checked-view.ts'
+import type { NodeView } from './node-view.ts'
+import type { ObjectView } from './object-view.ts'
+import type { PodView } from './pod-view.ts'
+import * as objects from './views.ts'
+
+/**
+ * Returns the object of a view, or else `value` itself, for a check of a status condition.
+ *
+ * @param select The part of the condition that the check depends on. Default: its status.
+ * @throws {UsageError} When that part has changed since the view was made.
+ */
+export function toObjectWithCondition(
+  value: unknown,
+  type: string,
+  select = (condition: objects.Condition | undefined): unknown => condition?.status,
+): ApiObject | undefined {
+  if (!isView(value)) return value as ApiObject | undefined
+  const view = value as ViewOf<ApiObject>
+  requireUnchangedPart(view, `the condition ${type}`, (object) => select(objects.getObjectCondition(object, type)))
+  return view.object
+}
+
+/**
+ * Returns the status condition of a Kubernetes object or a summary, or undefined if the object or condition is missing.
+ *
+ * @param type Such as `Ready` or `Progressing`.
+ * @throws {UsageError} When the condition has changed since the summary was made.
+ */
+export function getObjectCondition(
+  object: ApiObject | ObjectView<ApiObject> | undefined,
+  type: string,
+): objects.Condition | undefined {
+  const withCondition = toObjectWithCondition(object, type, (condition) => condition)
+  return objects.getObjectCondition(withCondition, type)
+}
+
+/**
+ * Whether a Pod or Node exists and its Ready condition is True. It takes the Kubernetes object or its summary.
+ *
+ * @throws {UsageError} When the readiness has changed since the summary was made, or the summary has no `ready`.
+ */
+export function isReady(object: Pod | Node | PodView | NodeView | undefined): boolean {
+  if (isView(object)) return (object as PodView | NodeView).ready
+  return objects.isReady(object as Pod | Node | undefined)
+}
