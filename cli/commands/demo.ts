@@ -60,7 +60,7 @@ function runDemo(cluster: Cluster, announce: (milestone: string) => void): void 
   const folder = join(PACKAGE_ROOT, EXAMPLE_SHOP_FOLDER)
   const isRolledOut = () =>
     ['cart', 'api', 'web']
-      .map((name) => cluster.deployment(name, 'shop'))
+      .map((name) => cluster.deployment(name, { namespace: 'shop' }))
       .every(({ available, rolledOut }) => available && rolledOut)
   announce(`The control plane and three nodes are ready. Applying ${EXAMPLE_SHOP_FOLDER}.`)
   applyManifestInput(cluster, loadManifestPaths([folder], cluster.reader.profile))

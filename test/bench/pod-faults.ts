@@ -13,7 +13,10 @@ export function measurePodFaults(seeds: number): number {
   let firedCount = 0
   const shop = scenario('the shop under pod faults', { nodes: 3 }, ({ apply, run, always, faults }) => {
     apply(manifests.join('---\n'))
-    const check = always('at most one cart pod is ready', (c) => c.deployment('cart', 'shop').readyReplicas <= 1)
+    const check = always(
+      'at most one cart pod is ready',
+      (c) => c.deployment('cart', { namespace: 'shop' }).readyReplicas <= 1,
+    )
     run('2m')
     // Without an active condition, the run ends here instead of looking ahead.
     check.stop()

@@ -18,7 +18,7 @@ test('a Pending StatefulSet pod gets its deleted claim back', () => {
   const cluster = base.fork()
   cluster.apply(buildWorkload('StatefulSet', `volumeClaimTemplates: [{metadata: {name: data}, ${CLAIM_SPEC}}]`))
   cluster.waitForReady()
-  cluster.kubectl(`drain ${cluster.pod('db-0').node}`)
+  cluster.kubectl(`drain ${cluster.pod('db-0').nodeName}`)
   cluster.run('30s')
   expect(cluster.pod('db-0').phase).toBe('Pending')
   cluster.kubectl('delete pvc data-db-0 --wait=false')

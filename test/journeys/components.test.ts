@@ -14,7 +14,8 @@ const canFetch = (cluster: Cluster, host: string | undefined): boolean =>
 const getServiceIp = (cluster: Cluster, name: string) => cluster.get('services', name)?.spec?.clusterIP
 
 const getWebPod = (cluster: Cluster, node: string) =>
-  cluster.deployment('web').pods.find(({ spec }) => spec.nodeName === node) ?? expect.fail(`${node} has no pod of web`)
+  cluster.deployment('web').pods.find(({ object: { spec } }) => spec.nodeName === node) ??
+  expect.fail(`${node} has no pod of web`)
 
 test('kubectl rolls out an image, and undoes that', () => {
   const { kubectl } = serving.fork()
@@ -95,7 +96,9 @@ test('kube-proxy makes a new Service reachable, but only while it runs', () => {
 test("netfilter spreads connections over a Service's pods", () => {
   const cluster = serving.fork()
   const responders = Array.from({ length: 20 }, () => cluster.request('http://web').pod)
-  expect(new Set(responders)).toEqual(new Set(cluster.deployment('web').pods.map(({ metadata }) => metadata.name)))
+  expect(new Set(responders)).toEqual(
+    new Set(cluster.deployment('web').pods.map(({ object: { metadata } }) => metadata.name)),
+  )
 })
 
 test('the pod network connects pods on different nodes, unless those are partitioned', () => {

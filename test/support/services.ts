@@ -44,4 +44,4 @@ export function deployServices(options: ClusterOptions, ...services: ReturnType<
 export const countRestarts = (cluster: Cluster, deployment: string): number =>
   cluster
     .deployment(deployment)
-    .pods.reduce((sum, { status }) => sum + (status?.containerStatuses?.[0]?.restartCount ?? 0), 0)
+    .pods.reduce((sum, { object: { status } }) => sum + (status?.containerStatuses?.[0]?.restartCount ?? 0), 0)

@@ -51,7 +51,7 @@ const measureTakeover = (failLeader: (c: Cluster) => unknown) => (c: Cluster) =>
   c.run('1s')
   const before = readLease(c)
   c.kubectl('run web --image=nginx')
-  c.runUntil(() => c.pod('web').node !== undefined, { within: '1m' })
+  c.runUntil(() => c.pod('web').nodeName !== undefined, { within: '1m' })
   const after = readLease(c)
   c.kubectl('delete pod web --force --grace-period=0')
   assert.equal(after.leaseTransitions, (before.leaseTransitions ?? 0) + 1, 'a takeover is one transition')

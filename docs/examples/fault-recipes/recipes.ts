@@ -14,7 +14,7 @@ const recipe = (name: string, body: (context: ScenarioContext) => void) => (sett
   })
 
 const countRestarts = (cluster: Cluster): number =>
-  cluster.deployment('web').pods.reduce((sum, { metadata }) => sum + cluster.pod(metadata.name).restarts, 0)
+  cluster.deployment('web').pods.reduce((sum, { object: { metadata } }) => sum + cluster.pod(metadata.name).restarts, 0)
 
 export const hang = recipe('the liveness probe catches a hang', ({ faults, eventually }) => {
   faults.inject({ kind: 'pause', pods: 'deployment/web' })
@@ -46,7 +46,7 @@ export const crash = recipe('a crash costs few requests', ({ faults, traffic, al
 
 export const brokenReplica = recipe('a broken replica leaves the Service', ({ cluster, faults, traffic, always }) => {
   const requests = traffic('http://web', { perSecond: 5, requests: 150 })
-  const pods = `pod/${cluster.deployment('web').activePods[0]?.metadata.name}`
+  const pods = `pod/${cluster.deployment('web').activePods[0]?.name}`
   faults.inject({ kind: 'fail-http', pods, status: 503 })
   faults.inject({ kind: 'fail-probe', pods, probe: 'readiness' })
   always('at most 25 requests fail', () => requests.failed <= 25)

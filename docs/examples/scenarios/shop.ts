@@ -44,9 +44,9 @@ const getApiImages = (cluster: Cluster): ReadonlySet<string | undefined> =>
   new Set(listRunningPods(cluster, 'api').map(({ spec }) => spec.containers[0]?.image))
 
 const isAvailable = (cluster: Cluster): boolean =>
-  DEPLOYMENTS.every((name) => cluster.deployment(name, 'shop').available)
+  DEPLOYMENTS.every((name) => cluster.deployment(name, { namespace: 'shop' }).available)
 
 const isRolledOut = (cluster: Cluster): boolean => {
-  const { rolledOut, image } = cluster.deployment('api', 'shop')
+  const { rolledOut, image } = cluster.deployment('api', { namespace: 'shop' })
   return rolledOut && image === NEW_API_IMAGE
 }

@@ -77,7 +77,7 @@ function createModel(sources: typeof SOURCES): ModelTest<typeof machine, { clust
       normal: ({ cluster }) => cluster.get('nodes').every((node) => !node.spec?.unschedulable),
       drained: ({ cluster }, { context }) =>
         cluster.node(context.node).object?.spec?.unschedulable === true &&
-        cluster.deployment('web').pods.every((pod) => pod.spec.nodeName !== context.node),
+        cluster.deployment('web').pods.every((pod) => pod.nodeName !== context.node),
     },
     always: { 'no request fails': ({ requests }) => requests.failed === 0 },
   }

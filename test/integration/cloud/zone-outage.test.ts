@@ -46,7 +46,7 @@ test.each(['aws', 'gcp', 'azure'] as const)(
     expect(cluster.cloud.loadBalancers[0]?.nodes[name]).toBe('unhealthy')
 
     // The stateless pods move to other zones, but the cart has to wait for the zone of its disk.
-    cluster.runUntil((c) => c.deployment('web', namespace).object?.status?.readyReplicas === 3, { within: '6m' })
+    cluster.runUntil((c) => c.deployment('web', { namespace }).object?.status?.readyReplicas === 3, { within: '6m' })
     expect(getCart()?.status?.conditions?.[0]?.message).toContain('volume node affinity conflict')
 
     zoneFault.stop()

@@ -27,7 +27,7 @@ test.each([
     })
     const cluster = deployServices({ images, skipIdle, nodes: 1 }, database, API)
     cluster.run(FAILURE_AT_MS + 600_000)
-    const [status] = cluster.deployment('api').pods[0]?.status?.containerStatuses ?? []
+    const [status] = cluster.deployment('api').pods[0]?.object.status?.containerStatuses ?? []
     const restartMs = Date.parse(status?.lastState?.terminated?.finishedAt ?? '')
     return { restarts: status?.restartCount, restartMs, skippedMs: cluster.system.idle.skippedMs }
   })

@@ -46,4 +46,4 @@ export function runShopScenario(
 }
 
 export const isShopAvailable = (cluster: Cluster): boolean =>
-  DEPLOYMENTS.every((name) => cluster.deployment(name, 'shop').available)
+  DEPLOYMENTS.every((name) => cluster.deployment(name, { namespace: 'shop' }).available)

@@ -118,7 +118,7 @@ function runShopScenario(cluster: Cluster): void {
   for (const name of readdirSync(SHOP).sort()) cluster.apply(readFileSync(new URL(name, SHOP), 'utf8'), { file: name })
   addOtherWorkloads(cluster, { jobNamespace: 'shop' })
   const isShopAvailable = (c: Cluster): boolean =>
-    ['cart', 'api', 'web'].every((name) => c.deployment(name, 'shop').available)
+    ['cart', 'api', 'web'].every((name) => c.deployment(name, { namespace: 'shop' }).available)
   cluster.runUntil(isShopAvailable, { within: '5m' })
   startHttpClient(cluster)
   requestPodSubresources(cluster)

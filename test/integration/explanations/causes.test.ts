@@ -111,7 +111,7 @@ test('a change that is found by its object is not tied to whatever last happened
   const cluster = forkCluster()
   cluster.apply(POD)
   cluster.run('5s')
-  const { node = '' } = cluster.pod('p')
+  const { nodeName: node = '' } = cluster.pod('p')
   cluster.faults.powerOff(node)
   cluster.run('60s')
   const taints = [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }]
@@ -140,7 +140,7 @@ test('pressure and its eviction are caused by the resource that ran out', () => 
   const cluster = forkCluster()
   cluster.apply(POD)
   cluster.run('10s')
-  const { node: host = '' } = cluster.pod('p')
+  const { nodeName: host = '' } = cluster.pod('p')
   cluster.faults.inject({ kind: 'consume-disk', host, quantity: '1Mi' })
   cluster.faults.inject({ kind: 'consume-memory', host, quantity: '1000Gi' })
   cluster.run('1s')

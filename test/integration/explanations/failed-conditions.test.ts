@@ -89,8 +89,10 @@ test.each<[string, ScenarioBody, RegExp]>([
   [
     'the pod of a view at which every has stopped',
     ({ always, kubectl, cluster }) => {
-      always('no label', (c) => c.deployment('web').pods.every((pod) => pod.metadata.labels?.['a'] === undefined))
-      kubectl.label(`pod/${cluster.deployment('web').pods[1]?.metadata.name}`, { a: 'b' })
+      always('no label', (c) =>
+        c.deployment('web').pods.every((pod) => pod.object.metadata.labels?.['a'] === undefined),
+      )
+      kubectl.label(`pod/${cluster.deployment('web').pods[1]?.name}`, { a: 'b' })
     },
     /pods.length = 2\n +Pod default\/web-\S+: metadata.labels.a = undefined\n +Pod default\/web-\S+: metadata.labels.a = "b"\n/,
   ],
@@ -271,7 +273,7 @@ test('a failed request is no traffic whose counters were never read', () => {
 test('harm that is reported after an outage is traced to its start', () => {
   const result = run(({ always, cluster, faults }) => {
     always('two ready', (c) => c.deployment('web').readyReplicas === 2)
-    faults.inject({ kind: 'power', host: cluster.deployment('web').pods[0]?.spec.nodeName ?? '', duration: '1s' })
+    faults.inject({ kind: 'power', host: cluster.deployment('web').pods[0]?.nodeName ?? '', duration: '1s' })
     cluster.run('30s')
   })
   expect(formatDiagnostics(result)).toMatch(/Because: +node-\d lost power\n +node-\d was powered on/)
@@ -292,7 +294,7 @@ test('a condition that advances time is not called again for its report', () => 
 
 test('a finished pod stays in pods but not in activePods, and a failure counts it', () => {
   const verdict = run(({ cluster, faults, eventually }) => {
-    faults.inject({ kind: 'shutdown', host: cluster.deployment('web').pods[0]?.spec.nodeName ?? '', duration: '30s' })
+    faults.inject({ kind: 'shutdown', host: cluster.deployment('web').pods[0]?.nodeName ?? '', duration: '30s' })
     cluster.run('1m')
     eventually('two active pods', (c) => c.deployment('web').activePods.length === 2)
     eventually('two pods', (c) => c.deployment('web').pods.length === 2, { within })
@@ -302,7 +304,7 @@ test('a finished pod stays in pods but not in activePods, and a failure counts i
 
 test('a terminating pod is not active', () => {
   const cluster = base.fork()
-  const name = cluster.deployment('web').pods[0]?.metadata.name
+  const name = cluster.deployment('web').pods[0]?.name
   cluster.kubectl(`delete pod ${name} --wait=false`)
   const { pods, activePods } = cluster.deployment('web')
   expect(pods.filter((pod) => !activePods.includes(pod))).toMatchObject([{ metadata: { name } }])

@@ -53,7 +53,7 @@ test.each<[string, (cluster: Cluster) => boolean, string | undefined]>([
         .every(isNew),
     'web-1',
   ],
-  ['an index', (c) => c.statefulSet('web').pods[1]?.spec.nodeName === 'node-2', 'web-1'],
+  ['an index', (c) => c.statefulSet('web').pods[1]?.nodeName === 'node-2', 'web-1'],
   ['a name', (c) => c.pod('web-1').restarts === 1, 'web-1'],
   ['a filter that keeps one pod', (c) => c.get('pods').filter(isOld).length === 3, undefined],
   ['a filter that keeps all pods', (c) => c.get('pods').filter(Boolean).length === 4, undefined],

@@ -64,10 +64,10 @@ test.each([
 ])('after SIGTERM, the profile "%s" finishes its requests, and a new one has the error %s', (behaviour, error) => {
   const cluster = deploy(`${behaviour}; requestTime: 2s`)
   const [pod] = cluster.deployment('web').pods
-  const url = `http://${pod?.status?.podIP}`
+  const url = `http://${pod?.object.status?.podIP}`
   const inProgress = cluster.traffic(url, { requests: 1, timeout: '5s' })
   cluster.run('100ms')
-  cluster.kubectl.delete(`pod/${pod?.metadata.name}`, { wait: false })
+  cluster.kubectl.delete(`pod/${pod?.name}`, { wait: false })
   cluster.run('1s')
   expect(cluster.request(url, { timeout: '5s' }).failure?.error).toBe(error)
   cluster.run('2s')

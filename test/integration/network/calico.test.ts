@@ -70,7 +70,7 @@ describe.each(['kindnet', 'calico'] as const)('NetworkPolicy with %s', (cni) => 
       }),
     )
     cluster.run('20s')
-    expect(cluster.pod('once', namespace).object?.status?.phase).toBe(phase)
+    expect(cluster.pod('once', { namespace }).object?.status?.phase).toBe(phase)
   })
 
   test("a denial spares established connections and the pod's own node", () => {

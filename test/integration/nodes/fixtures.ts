@@ -9,4 +9,4 @@ export const createScriptPod = (name: string, script: string): Pod =>
   })
 
 export const getContainerStatus = (cluster: Cluster, pod: string, namespace = 'default') =>
-  cluster.pod(pod, namespace).object?.status?.containerStatuses?.[0]
+  cluster.pod(pod, { namespace }).object?.status?.containerStatuses?.[0]

@@ -50,7 +50,7 @@ describe('pod.machine', () => {
       undefined,
     ])
     const fork = cluster.fork()
-    fork.faults.powerOff(fork.pod('checkout').node ?? '')
+    fork.faults.powerOff(fork.pod('checkout').nodeName ?? '')
     expect(readCheckout(fork)).toBeUndefined()
   })
 })

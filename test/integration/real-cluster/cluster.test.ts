@@ -105,7 +105,7 @@ describe('queries', () => {
   })
 
   test.each([undefined, 'default'])('give the readiness of all workloads (namespace: %s)', (namespace) => {
-    const wait = () => play((s) => s.eventually('ready', (c) => c.workloads(namespace).ready))
+    const wait = () => play((s) => s.eventually('ready', (c) => c.workloads({ namespace }).ready))
     server.write({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'default' } })
     server.write(pod('False'))
     writeAt(25_000, pod('True'))
@@ -400,7 +400,7 @@ describe('refusals', () => {
     ['pod().machine', (s) => s.pod('web').machine('a')],
     ['the namespace "shop"', (s) => s.exists('pod', 'web', { namespace: 'shop' })],
     ['the namespace "kube-system"', (s) => s.exists('namespace', 'kube-system')],
-    ['the namespace "other"', (s) => s.workloads('other')],
+    ['the namespace "other"', (s) => s.workloads({ namespace: 'other' })],
     ['componentstatuses cannot be queried', (s) => s.get('componentstatuses')],
     ['cluster.state', (s) => s.eventually('runs', (c) => c.state('kubelet/node-1') === 'running')],
     [

@@ -253,7 +253,7 @@ kind: EndpointSlice
 metadata: {name: manual, labels: {kubernetes.io/service-name: manual}}
 addressType: IPv4
 ports: [{name: '', port: 8443}]
-endpoints: [{addresses: [${pod?.status?.podIP}]}]`)
+endpoints: [{addresses: [${pod?.object.status?.podIP}]}]`)
   const clientConfig = { service: { namespace: 'default', name: 'manual' } }
   register(cluster, 'Validating', { guard: { clientConfig, timeoutSeconds: 3 } })
   expect(createConfigMap(cluster, 'a').code).toBe(201)

@@ -35,7 +35,7 @@ export function forbidRestarts(s: ScenarioContext): void {
 export function getFirstPodName(s: ScenarioContext): string {
   const [first] = s.deployment('web').pods
   if (first === undefined) throw new Error('the Deployment web has no pod')
-  return first.metadata.name
+  return first.name
 }
 
 export function findContainerStatus(c: Pick<Cluster, 'pod'>, name = 'main') {

@@ -13,7 +13,7 @@ for (const file of ['databases.yaml', 'visits.yaml']) {
   deployed.apply(await loadManifests(locate(file)))
   deployed.waitForReady()
 }
-const pods = deployed.deployment('visits').activePods.map(({ metadata, status }) => ({
+const pods = deployed.deployment('visits').activePods.map(({ object: { metadata, status } }) => ({
   name: metadata.name,
   url: `http://${status?.podIP}:8080`,
 }))
@@ -32,7 +32,7 @@ test('both keep their data on a volume', () => {
   const cluster = deployed.fork()
   cluster.request('http://visits', { method: 'POST' })
   cluster.kubectl.rolloutRestart('deployment/redis')
-  cluster.faults.crash(`pod/${cluster.deployment('postgres').activePods[0]?.metadata.name}`)
+  cluster.faults.crash(`pod/${cluster.deployment('postgres').activePods[0]?.name}`)
   cluster.run('1m')
 
   expect(cluster.request('http://visits', { method: 'POST' }).body).toBe('{"number":2}')
@@ -42,7 +42,7 @@ test('both keep their data on a volume', () => {
 test('after Redis has lost its counter in a crash, PostgreSQL rejects the repeated number', () => {
   const cluster = deployed.fork()
   expect(cluster.request('http://visits', { method: 'POST' }).body).toBe('{"number":1}')
-  cluster.faults.crash(`pod/${cluster.deployment('redis').activePods[0]?.metadata.name}`)
+  cluster.faults.crash(`pod/${cluster.deployment('redis').activePods[0]?.name}`)
   cluster.run('30s')
 
   const { status, body } = cluster.request('http://visits', { method: 'POST' })

@@ -95,7 +95,7 @@ function runJob(run: ExperimentRun, cronJob: CronJob): TrialJobResult {
   const { exitCode, stderr } = cluster.kubectl.attempt('create -f -', { stdin: job })
   if (exitCode !== 0) throw new CannotActError(`the API rejected a Job from its template: ${stderr.trim()}`)
   const startMs = cluster.now
-  const getView = () => cluster.job(metadata.name, metadata.namespace)
+  const getView = () => cluster.job(metadata.name, { namespace: metadata.namespace })
   const findWorkMs = () => listWorkloads(cluster, id).map((workload) => findRemainingWorkMs(cluster, workload))[0]
   const deadlineMs = 1_000 * (cronJob.spec.jobTemplate.spec?.activeDeadlineSeconds ?? Infinity)
   const { timeoutMs } = run.deployed
@@ -140,9 +140,9 @@ export function followLongJob(run: ExperimentRun, id: string, job: Workload): vo
   const cluster = run.cluster.fork()
   // Scheduled runs would use up the steps, and the look-ahead of the deployment already covers them.
   for (const cronJob of listCronJobs(deployed)) suspendIfAllowed(cluster, cronJob)
-  const hasFinished = (): boolean => cluster.job(name, namespace).finished === true
+  const hasFinished = (): boolean => cluster.job(name, { namespace }).finished === true
   lookAhead(cluster, { limit: deployed.settings.lookAhead, isDone: hasFinished })
-  if (cluster.job(name, namespace).complete) return
+  if (cluster.job(name, { namespace }).complete) return
   const [current = job] = listWorkloads(cluster, job.id)
   const lookAheadMs = Math.round(cluster.now - deployed.cluster.now)
   const elapsed = formatVirtualTime(lookAheadMs)

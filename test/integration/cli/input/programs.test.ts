@@ -124,7 +124,7 @@ test('the replay of a failed model judges the present code of its program', asyn
        setup: async () => createCluster({ nodes: 1, images: [{ image: 'nginx', program: await loadProgram(${JSON.stringify(program)}) }] }),
        events: { deploy: (c) => c.apply(${JSON.stringify(WEB_DEPLOYMENT_YAML)}) },
        states: { a: (c) => c.node('node-1').ready, b: (c) => c.deployment('web').available },
-       assertions: { b(c) { if (c.logs(c.deployment('web').pods[0].metadata.name) !== 'good\\n') throw new Error('wrong greeting') } },
+       assertions: { b(c) { if (c.logs(c.deployment('web').pods[0].name) !== 'good\\n') throw new Error('wrong greeting') } },
        stableFor: '1s',
      }`,
   )

@@ -15,7 +15,7 @@ function evictFirstPod(s: ScenarioContext): void {
 function drainUnderBudget(s: ScenarioContext, minAvailable: number): void {
   deploy(s, deployment(), disruptionBudget({ minAvailable }))
   requireAvailable(s, 1)
-  const { node = '' } = s.pod(getFirstPodName(s))
+  const { nodeName: node = '' } = s.pod(getFirstPodName(s))
   s.kubectl.drain(node, { ignoreDaemonsets: true, timeout: '40s' })
   expectRollout(s)
 }

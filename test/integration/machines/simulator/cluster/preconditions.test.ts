@@ -53,7 +53,9 @@ test.each<[string, (cluster: Cluster) => unknown]>([
   expect(() => call(crashed)).not.toThrow()
   const unscheduled = base.fork()
   unscheduled.faults.inject({ kind: 'pause', process: 'kube-scheduler/cp-1', duration: '8s' }, { owner: 'generated' })
-  for (const { metadata } of base.deployment('web').pods)
+  for (const {
+    object: { metadata },
+  } of base.deployment('web').pods)
     unscheduled.kubectl.delete(`pod/${metadata.name}`, { force: true })
   expect(() => call(unscheduled)).not.toThrow()
 })

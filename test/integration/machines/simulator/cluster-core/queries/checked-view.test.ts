@@ -11,7 +11,7 @@ import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scen
 import { deployed, runBody } from '../../testing/engine/fixtures.ts'
 
 const CHANGED = 'since this view was made'
-const podName = deployed.deployment('web').pods[0]?.metadata.name ?? ''
+const podName = deployed.deployment('web').pods[0]?.name ?? ''
 const scale = ({ kubectl }: Pick<Cluster, 'kubectl'>, replicas: number) => kubectl.scale('deployment/web', replicas)
 const play = (body: ScenarioBody) =>
   runScenario(scenario('test', {}, body), { cluster: deployed.fork(), within: '10s', stableFor: '2s', lookAhead: 0 })
@@ -22,12 +22,12 @@ describe('a field that has changed since its view was made', () => {
   const pod = cluster.pod(podName)
   const node = cluster.node('node-1')
   const job = cluster.job('task')
-  const cronJob = cluster.cronJob('report', 'kube-public')
+  const cronJob = cluster.cronJob('report', { namespace: 'kube-public' })
   const { availableReplicas } = web
   scale(cluster, 0)
   cluster.kubectl('create job task --image=busybox -- echo')
   cluster.kubectl("create cronjob report -n kube-public --image=busybox --schedule='* * * * *' -- sleep 999")
-  cluster.runUntil((c) => c.job('task').complete && c.cronJob('report', 'kube-public').active === 1)
+  cluster.runUntil((c) => c.job('task').complete && c.cronJob('report', { namespace: 'kube-public' }).active === 1)
   cluster.kubectl('cordon node-1')
 
   test('is a usage error that shows both cures', () => {

@@ -123,7 +123,7 @@ describe('a dump', () => {
 describe('a cluster restored from a dump', () => {
   const cluster = createCluster({ objects: DUMP })
   cluster.run('40s')
-  const getNodeName = (name: string) => cluster.pod(name, 'shop').object?.spec.nodeName
+  const getNodeName = (name: string) => cluster.pod(name, { namespace: 'shop' }).object?.spec.nodeName
 
   test('has the dumped nodes with their allocatable resources and taints', () => {
     const nodes = cluster.get<Node>('nodes')
@@ -132,7 +132,10 @@ describe('a cluster restored from a dump', () => {
     expect(nodes[1]?.spec?.taints).toEqual(taints)
   })
   test('runs bound pods on their original nodes', () => {
-    expect([getNodeName('web'), cluster.pod('web', 'shop').ready]).toEqual(['ip-10-0-0-1.internal', true])
+    expect([getNodeName('web'), cluster.pod('web', { namespace: 'shop' }).ready]).toEqual([
+      'ip-10-0-0-1.internal',
+      true,
+    ])
   })
   test('schedules the pending pods that fit', () => {
     expect([getNodeName('db'), getNodeName('waiting')]).toEqual(['ip-10-0-0-2.internal', undefined])

@@ -307,7 +307,7 @@ describe('the target of a request', () => {
 
   test('is the pod that an Eviction names', () => {
     const cluster = base.fork()
-    const name = cluster.deployment('web').pods[0]?.metadata.name ?? ''
+    const name = cluster.deployment('web').pods[0]?.name ?? ''
     const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } }
     cluster.kubectl.request({ verb: 'create', resource: 'po', subresource: 'eviction', apiVersion: 'policy/v1', body })
     expect(cluster.get('pods', name)?.metadata.deletionTimestamp).toBeDefined()
@@ -327,5 +327,5 @@ test('create binds a pod with a Binding', () => {
   cluster.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' }, spec })
   const stdin = '{apiVersion: v1, kind: Binding, metadata: {name: a}, target: {kind: Node, name: node-2}}'
   cluster.kubectl('create -f -', { stdin })
-  expect(cluster.pod('a').node).toBe('node-2')
+  expect(cluster.pod('a').nodeName).toBe('node-2')
 })

@@ -313,7 +313,7 @@ describe('eventually', () => {
       )
       s.runUntil((c) => c.deployment('slow').available)
       const isUntouched = (c: Cluster) =>
-        c.deployment('slow').pods[0]?.status?.containerStatuses?.[0]?.restartCount === 0
+        c.deployment('slow').pods[0]?.object.status?.containerStatuses?.[0]?.restartCount === 0
       s.eventually('x', isUntouched, { within: '1s' })
     })
     expect(status).toBe('failed')

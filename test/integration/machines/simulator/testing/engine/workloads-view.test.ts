@@ -9,12 +9,12 @@ const BREAK = 'create deployment api --image=registry.invalid/api'
 
 test('the view follows the workloads of its namespace', () => {
   const verdict = play((s) => {
-    s.always('default is ready', (c) => c.workloads('default').ready)
+    s.always('default is ready', (c) => c.workloads({ namespace: 'default' }).ready)
     s.assert.ok(s.workloads().ready)
     s.kubectl('create namespace shop')
     s.kubectl('create deployment api --image=nginx -n shop')
-    s.assert.ok(!s.workloads().ready && !s.workloads('shop').ready)
-    s.eventually('all are ready', (c) => c.workloads().ready && c.workloads('shop').ready)
+    s.assert.ok(!s.workloads().ready && !s.workloads({ namespace: 'shop' }).ready)
+    s.eventually('all are ready', (c) => c.workloads().ready && c.workloads({ namespace: 'shop' }).ready)
   })
   expect(verdict).toMatchObject({ status: 'passed', warnings: [] })
 })
@@ -36,7 +36,7 @@ test.each<[string, ScenarioBody]>([
 
 test('a failed always names the write that has made a workload unready', () => {
   const verdict = play((s) => {
-    s.always('ready', (c) => c.workloads('default').ready)
+    s.always('ready', (c) => c.workloads({ namespace: 'default' }).ready)
     s.kubectl(BREAK)
   })
   const object = 'Deployment/default/api'
@@ -44,15 +44,17 @@ test('a failed always names the write that has made a workload unready', () => {
 })
 
 test('an empty namespace is not ready, unlike one with only a CronJob', () => {
-  const verdict = play((s) => s.eventually('ready', (c) => c.workloads('kube-public').ready))
+  const verdict = play((s) => s.eventually('ready', (c) => c.workloads({ namespace: 'kube-public' }).ready))
   expect(formatDiagnostics(verdict)).toContain('the workloads in kube-public: found = none, ready = false')
   const cluster = deployed.fork()
   cluster.kubectl('create cronjob report --image=report --schedule=@yearly -n kube-public')
-  expect(cluster.workloads('kube-public').ready).toBe(true)
+  expect(cluster.workloads({ namespace: 'kube-public' }).ready).toBe(true)
 })
 
 test.each([true, false])('a misspelled namespace does not pass for ready = %s', (expected) => {
-  const verdict = play((s) => s.eventually('as expected', (c) => c.workloads('defualt').ready === expected))
+  const verdict = play((s) =>
+    s.eventually('as expected', (c) => c.workloads({ namespace: 'defualt' }).ready === expected),
+  )
   expect(verdict.status).not.toBe('passed')
   expect(formatDiagnostics(verdict)).toContain('Did you mean Namespace/default?')
 })
@@ -64,18 +66,18 @@ test('a failed Job counts in its namespace after it has expired', () => {
     template: {spec: {restartPolicy: Never, containers: [{name: main, image: busybox, command: ['false']}]}}}}`)
   cluster.run('1m')
   expect(cluster.get('jobs')).toEqual([])
-  expect(cluster.workloads('default').ready).toBe(true)
+  expect(cluster.workloads({ namespace: 'default' }).ready).toBe(true)
   expect(() => view.ready).toThrow(/from true to false.*cluster.workloads\(\).ready/)
   expect(() => cluster.runUntil((c) => c.workloads().ready, { within: '1s' })).toThrow('Job/kube-public/task')
 })
 
 const CONDITIONS = {
-  shop: (c) => c.workloads('shop').ready,
-  default: (c) => c.workloads('default').ready,
-  both: (c) => c.workloads('shop').ready && c.workloads('default').ready,
-  either: (c) => c.workloads('shop').ready || c.workloads('default').ready,
-  'a negation': (c) => !(c.workloads('shop').ready && c.deployment('web').availableReplicas === 0),
-  'a command and shop': (c) => c.kubectl('get namespace shop') !== '' && c.workloads('shop').ready,
+  shop: (c) => c.workloads({ namespace: 'shop' }).ready,
+  default: (c) => c.workloads({ namespace: 'default' }).ready,
+  both: (c) => c.workloads({ namespace: 'shop' }).ready && c.workloads({ namespace: 'default' }).ready,
+  either: (c) => c.workloads({ namespace: 'shop' }).ready || c.workloads({ namespace: 'default' }).ready,
+  'a negation': (c) => !(c.workloads({ namespace: 'shop' }).ready && c.deployment('web').availableReplicas === 0),
+  'a command and shop': (c) => c.kubectl('get namespace shop') !== '' && c.workloads({ namespace: 'shop' }).ready,
 } satisfies Record<string, ClusterPredicate>
 
 test.each([

@@ -99,7 +99,7 @@ describe('a correct scenario passes without a warning beside', () => {
   const CLAIM = `{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data},
     spec: {storageClassName: missing, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}`
   const losingTheSpareNode: ScenarioBody = ({ cluster, faults }) =>
-    void faults.powerOff(cluster.deployment('web').pods[0]?.spec.nodeName === 'node-1' ? 'node-2' : 'node-1')
+    void faults.powerOff(cluster.deployment('web').pods[0]?.nodeName === 'node-1' ? 'node-2' : 'node-1')
   const sendingTraffic: ScenarioBody = ({ apply, run, traffic, always }) => {
     apply(service('web'))
     run('5s')

@@ -192,7 +192,7 @@ describe('the warning of an early assertion', () => {
     [
       'the object has been written',
       (t) => {
-        const name = t.deployment('web').pods[0]?.metadata.name ?? ''
+        const name = t.deployment('web').pods[0]?.name ?? ''
         t.kubectl.delete(`pod/${name}`, { wait: false })
         expect(t.get('pods', name)?.metadata.deletionTimestamp).toBeDefined()
       },

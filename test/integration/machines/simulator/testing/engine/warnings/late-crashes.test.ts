@@ -112,7 +112,7 @@ test("a model's look-ahead warns too", async () => {
 describe('a kill by a liveness probe in a stability window', () => {
   const breakProbe: ScenarioBody = (s) => s.apply(webDeployment('livenessProbe: {httpGet: {port: 81}}'))
   const isRolledOut = (c: Cluster): boolean => c.deployment('web').rolledOut
-  const countRestarts = (c: Cluster) => c.deployment('web').pods[0]?.status?.containerStatuses?.[0]?.restartCount
+  const countRestarts = (c: Cluster) => c.deployment('web').pods[0]?.object.status?.containerStatuses?.[0]?.restartCount
 
   test('is reported with the failure of the probe, also if the script then tidies up', () => {
     const { status, warnings } = runBody((s) => {
