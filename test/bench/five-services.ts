@@ -39,7 +39,7 @@ const shopMachine = createMachine({
 
 function runsApi(cluster: Cluster, image: string): boolean {
   const { rolledOut, pods } = cluster.deployment('api')
-  return rolledOut && pods.every((pod) => pod.object.spec.containers[0]?.image === image)
+  return rolledOut && pods.every((pod) => pod.image === image)
 }
 
 /** @param hasBug Whether a release while `web` is scaled up names a missing image. The paths are then random. */

@@ -20,20 +20,20 @@ for (let i = 0; i < ${tests}; i++)
   })
 `
 
-const expectRollout = "eventually('it is rolled out', (c) => c.deployment(app, 'shop').rolledOut)"
-const keepAvailable = "always('it is available', (c) => c.deployment(app, 'shop').availableReplicas >= 1)"
+const expectRollout = "eventually('it is rolled out', (c) => c.deployment(app, inShop).rolledOut)"
+const keepAvailable = "always('it is available', (c) => c.deployment(app, inShop).availableReplicas >= 1)"
 
 /** Ordinary tests of the example shop, by subject. Each is one file, and runs for two of its applications. */
 const SHOP_TESTS = {
-  start: "expect(cluster.deployment(app, 'shop').availableReplicas).toBe(3)",
+  start: 'expect(cluster.deployment(app, inShop).availableReplicas).toBe(3)',
   request: "expect(cluster.request('http://' + app + '.shop').status).toBe(200)",
   scale: `kubectl.scale(target, 5, inShop); ${expectRollout}`,
   release: `${keepAvailable}; kubectl.setImage(target, { [container]: app + ':2' }, inShop); ${expectRollout}`,
   restart: `${keepAvailable}; kubectl.rolloutRestart(target, inShop); ${expectRollout}`,
-  deletion: `kubectl.delete('pod/' + cluster.deployment(app, 'shop').pods[0].metadata.name, inShop); ${expectRollout}`,
+  deletion: `kubectl.delete('pod/' + cluster.deployment(app, inShop).pods[0].name, inShop); ${expectRollout}`,
   drain: `${keepAvailable}; kubectl.drain(node); ${expectRollout}`,
   power: `faults.powerOff(node); run('2m'); faults.powerOn(node); ${expectRollout}`,
-  stop: "kubectl.scale(target, 0, inShop); eventually('no pod is left', (c) => c.deployment(app, 'shop').pods.length === 0)",
+  stop: "kubectl.scale(target, 0, inShop); eventually('no pod is left', (c) => c.deployment(app, inShop).pods.length === 0)",
   traffic:
     "const requests = cluster.traffic('http://' + app + '.shop'); kubectl.scale(target, 4, inShop); run('30s'); expect(requests.failed).toBe(0)",
 }

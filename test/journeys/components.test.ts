@@ -14,8 +14,7 @@ const canFetch = (cluster: Cluster, host: string | undefined): boolean =>
 const getServiceIp = (cluster: Cluster, name: string) => cluster.get('services', name)?.spec?.clusterIP
 
 const getWebPod = (cluster: Cluster, node: string) =>
-  cluster.deployment('web').pods.find(({ object: { spec } }) => spec.nodeName === node) ??
-  expect.fail(`${node} has no pod of web`)
+  cluster.deployment('web').pods.find(({ nodeName }) => nodeName === node) ?? expect.fail(`${node} has no pod of web`)
 
 test('kubectl rolls out an image, and undoes that', () => {
   const { kubectl } = serving.fork()
@@ -59,7 +58,7 @@ test('kube-scheduler leaves a pod pending until a node can take it', () => {
 test('kube-controller-manager replaces a deleted pod, but only while it runs', () => {
   const cluster = serving.fork()
   cluster.faults.stop('kube-controller-manager/cp-1')
-  cluster.kubectl(`delete pod ${getWebPod(cluster, 'node-1').metadata.name}`)
+  cluster.kubectl(`delete pod ${getWebPod(cluster, 'node-1').name}`)
   cluster.run('10s')
   expect(cluster.deployment('web').pods).toHaveLength(1)
   cluster.faults.start('kube-controller-manager/cp-1')
@@ -96,14 +95,12 @@ test('kube-proxy makes a new Service reachable, but only while it runs', () => {
 test("netfilter spreads connections over a Service's pods", () => {
   const cluster = serving.fork()
   const responders = Array.from({ length: 20 }, () => cluster.request('http://web').pod)
-  expect(new Set(responders)).toEqual(
-    new Set(cluster.deployment('web').pods.map(({ object: { metadata } }) => metadata.name)),
-  )
+  expect(new Set(responders)).toEqual(new Set(cluster.deployment('web').pods.map(({ name }) => name)))
 })
 
 test('the pod network connects pods on different nodes, unless those are partitioned', () => {
   const cluster = serving.fork()
-  const address = getWebPod(cluster, 'node-2').status?.podIP
+  const address = getWebPod(cluster, 'node-2').ip
   expect(canFetch(cluster, address)).toBe(true)
   cluster.faults.partition('node-1', 'node-2')
   expect(canFetch(cluster, address)).toBe(false)

@@ -44,8 +44,8 @@ export const runJob = scenario(
   'a Job runs once',
   { kubernetesVersion: '1.32', nodes: 1 },
   ({ apply, always, eventually }) => {
-    always('the Job has at most one pod', (c) => c.get('pods', { namespace: 'default' }).length <= 1)
+    always('the Job has at most one pod', (c) => c.pods({ namespace: 'default' }).length <= 1)
     apply(JOB)
-    eventually('the pod succeeds', (c) => c.get('pods', { namespace: 'default' })[0]?.status?.phase === 'Succeeded')
+    eventually('the pod succeeds', (c) => c.pods({ namespace: 'default' })[0]?.phase === 'Succeeded')
   },
 )

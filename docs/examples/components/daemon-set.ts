@@ -1,5 +1,5 @@
 /** What the DaemonSet controller promises as nodes come, change and go. Two nodes stay, and events act on a third. */
-import { type Cluster, type ClusterOptions, createCluster, isReady } from 'kube-orrery'
+import { type Cluster, type ClusterOptions, createCluster } from 'kube-orrery'
 import type { ModelTest } from 'kube-orrery/testing'
 import { createMachine } from 'xstate'
 
@@ -56,10 +56,10 @@ spec:
         - { name: agent, image: '${OLD_IMAGE}', readinessProbe: { tcpSocket: { port: 80 }, initialDelaySeconds: 2 } }`
 
 const listPods = (c: Cluster) =>
-  c.get('pods', { namespace: 'default' }).filter(({ metadata }) => !metadata.deletionTimestamp)
-const listReadyPods = (c: Cluster) => listPods(c).filter(isReady)
-const countServedNodes = (c: Cluster) => new Set(listReadyPods(c).map(({ spec }) => spec.nodeName)).size
-const findPod = (c: Cluster) => listPods(c).find(({ spec }) => spec.nodeName === NODE)
+  c.pods({ namespace: 'default' }).filter(({ object }) => !object.metadata.deletionTimestamp)
+const listReadyPods = (c: Cluster) => listPods(c).filter(({ ready }) => ready)
+const countServedNodes = (c: Cluster) => new Set(listReadyPods(c).map(({ nodeName }) => nodeName)).size
+const findPod = (c: Cluster) => listPods(c).find(({ nodeName }) => nodeName === NODE)
 const setImage = (image: string) => (c: Cluster) => c.kubectl(`set image daemonset/agent agent=${image}`)
 const readLimits = (c: Cluster) => c.daemonSet('agent').object?.spec.updateStrategy?.rollingUpdate
 
@@ -72,14 +72,14 @@ const update = (image: string, maxUnavailable: number, maxSurge: number) => (c: 
 }
 
 function deletePod(c: Cluster): string {
-  c.kubectl(`delete pod ${findPod(c)?.metadata.name}`)
+  c.kubectl(`delete pod ${findPod(c)?.name}`)
   c.run('5s')
   return findPod(c) === undefined ? 'not replaced' : 'replaced'
 }
 
 /** Returns a condition on the images of all pods. Those that work are ready, each on a node of its own. */
 const has = (images: string[]) => (c: Cluster) => {
-  const actual = listPods(c).map(({ spec }) => spec.containers[0]?.image)
+  const actual = listPods(c).map(({ image }) => image)
   const working = images.filter((image) => image === OLD_IMAGE || image === NEW_IMAGE)
   return actual.sort().join() === images.join() && countServedNodes(c) === working.length
 }

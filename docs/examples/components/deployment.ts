@@ -2,7 +2,7 @@
  * What the Deployment controller promises about a rollout. With 4 replicas, a maxSurge of 30% is rounded up to 2 pods,
  * and a maxUnavailable of 30% is rounded down to 1.
  */
-import { type Cluster, type ClusterOptions, createCluster, getObjectCondition, isReady } from 'kube-orrery'
+import { type Cluster, type ClusterOptions, createCluster, getObjectCondition } from 'kube-orrery'
 import type { ModelTest } from 'kube-orrery/testing'
 import { createMachine } from 'xstate'
 
@@ -57,7 +57,7 @@ const deploy =
   }
 
 const readDeployment = (c: Cluster) => c.deployment('web').object
-const listPods = (c: Cluster) => c.get('pods', { namespace: 'default' })
+const listPods = (c: Cluster) => c.pods({ namespace: 'default' })
 const listReplicaSets = (c: Cluster) => c.get('replicasets', { namespace: 'default' })
 const usesRecreate = (c: Cluster) => readDeployment(c)?.spec.strategy?.type === 'Recreate'
 
@@ -73,7 +73,7 @@ const hasStatus = (reason: string, expected: string[]) => (c: Cluster) => {
 
 /** Adds two pods, scales back once they are ready, and answers with the pods that have had to go. */
 function scaleUpAndDown(c: Cluster): string {
-  const oldest = listPods(c).map(({ metadata }) => metadata.name)
+  const oldest = listPods(c).map(({ name }) => name)
   c.kubectl.scale('deployment/web', 6)
   c.runUntil(() => c.deployment('web').availableReplicas === 6)
   c.kubectl.scale('deployment/web', 4)
@@ -113,11 +113,11 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
       listReplicaSets(c).reduce((sum, { spec }) => sum + (spec.replicas ?? 0), 0) <= 6,
     'a rolling update keeps 3 pods ready': (c) => {
       if (listReplicaSets(c).length < 2 || usesRecreate(c)) return true
-      return listPods(c).filter((pod) => isReady(pod) && !pod.metadata.deletionTimestamp).length >= 3
+      return listPods(c).filter((pod) => pod.ready && pod.statusText !== 'Terminating').length >= 3
     },
     'Recreate never runs two versions': (c) => {
-      const unfinished = listPods(c).filter(({ status }) => status?.phase === 'Pending' || status?.phase === 'Running')
-      return !usesRecreate(c) || new Set(unfinished.map(({ spec }) => spec.containers[0]?.image)).size <= 1
+      const unfinished = listPods(c).filter(({ phase }) => phase === 'Pending' || phase === 'Running')
+      return !usesRecreate(c) || new Set(unfinished.map(({ image }) => image)).size <= 1
     },
   },
   within: '2m',

@@ -1,5 +1,5 @@
 /** What the Job controller promises about a Job that needs 3 successes, runs 2 pods at a time, and retries twice. */
-import { type Cluster, type ClusterOptions, createCluster, getObjectCondition, isReady } from 'kube-orrery'
+import { type Cluster, type ClusterOptions, createCluster, getObjectCondition } from 'kube-orrery'
 import type { ModelTest } from 'kube-orrery/testing'
 import { createMachine } from 'xstate'
 
@@ -61,13 +61,11 @@ spec:
         - { name: last, image: 'busybox:1.37', command: ${COMMAND} }`
 
 const listUnfinishedPods = (c: Cluster) =>
-  c
-    .get('pods', { namespace: 'default' })
-    .filter(({ status }) => status?.phase !== 'Succeeded' && status?.phase !== 'Failed')
+  c.pods({ namespace: 'default' }).filter(({ phase }) => phase !== 'Succeeded' && phase !== 'Failed')
 
 /** Makes the two containers of a running pod exit with these codes, and returns the pod's name. */
 function exitPod(c: Cluster, first: number, last: number): string {
-  const name = listUnfinishedPods(c)[0]?.metadata.name ?? ''
+  const name = listUnfinishedPods(c)[0]?.name ?? ''
   c.kubectl(`exec ${name} -c first -- sh -c 'echo ${first} > /tmp/code'`)
   c.kubectl(`exec ${name} -c last -- sh -c 'echo ${last} > /tmp/code'`)
   return name
@@ -76,9 +74,9 @@ function exitPod(c: Cluster, first: number, last: number): string {
 /** Fails the only running pod, and answers with the time from its end to the creation of the next one. */
 function failPod(c: Cluster, first: number, last: number): string {
   const name = exitPod(c, first, last)
-  const findRetry = () => listUnfinishedPods(c).find(({ metadata }) => metadata.name !== name)
+  const findRetry = () => listUnfinishedPods(c).find((pod) => pod.name !== name)
   c.runUntil(() => findRetry() !== undefined || c.job('work').finished)
-  const createdAt = findRetry()?.metadata.creationTimestamp
+  const createdAt = findRetry()?.object.metadata.creationTimestamp
   if (createdAt === undefined) return 'no retry'
   const statuses = c.pod(name).object?.status?.containerStatuses ?? []
   const failedAt = Math.max(...statuses.map(({ state }) => Date.parse(state?.terminated?.finishedAt ?? '')))
@@ -97,7 +95,7 @@ const has = (expected: { active: number; succeeded: number; failed: number; reas
     job.failed === expected.failed &&
     job.active === expected.active &&
     listUnfinishedPods(c).length === expected.active &&
-    listUnfinishedPods(c).every(isReady)
+    listUnfinishedPods(c).every(({ ready }) => ready)
   )
 }
 

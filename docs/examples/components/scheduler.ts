@@ -122,7 +122,7 @@ export const createModel = (clusterOptions: ClusterOptions = {}): ModelTest<type
     lowPodEnds: (c) => endPod(c, 'low-b'),
   },
   states: {
-    empty: (c) => c.get('pods', { namespace: 'default' }).length === 0,
+    empty: (c) => c.pods({ namespace: 'default' }).length === 0,
     gated: has({ web: 'SchedulingGated' }),
     stillGated: (c) => has({ web: 'SchedulingGated' })(c) && c.pod('web').object?.spec.schedulingGates?.length === 1,
     tainted: (c) => c.node(NODE).object?.spec?.taints?.some(({ key }) => key === 'team'),

@@ -1,5 +1,5 @@
 /** What the StatefulSet controller promises about the order of its pods, and about their claims. */
-import { type Cluster, type ClusterOptions, createCluster, isReady, type Pod } from 'kube-orrery'
+import { type Cluster, type ClusterOptions, createCluster, type PodView } from 'kube-orrery'
 import type { ModelTest } from 'kube-orrery/testing'
 import { createMachine } from 'xstate'
 
@@ -63,9 +63,9 @@ spec:
     - metadata: { name: data }
       spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Mi } } }`
 
-const listPods = (c: Cluster) => c.get('pods', { namespace: 'default' })
+const listPods = (c: Cluster) => c.pods({ namespace: 'default' })
 const listClaims = (c: Cluster) => c.get('persistentvolumeclaims', { namespace: 'default' })
-const isServing = (pod: Pod) => isReady(pod) && !pod.metadata.deletionTimestamp
+const isServing = (pod: PodView) => pod.ready && pod.statusText !== 'Terminating'
 const isSettled = (c: Cluster) => c.statefulSet('db').rolledOut && listPods(c).every(isServing)
 const patch = (spec: object) => (c: Cluster) => c.kubectl.patch('statefulset/db', { spec })
 const withPartition = (partition: number) => ({ updateStrategy: { rollingUpdate: { partition } } })

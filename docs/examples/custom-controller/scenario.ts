@@ -14,10 +14,10 @@ const createLighthouseScenario = (title: string, naming: PodNamingStrategy): Sce
     ({ apply, run, always, eventually, sometimes, cluster }) => {
       const listKeepers = (name: string) =>
         cluster
-          .get('pods')
-          .filter(isPodActive)
-          .filter(({ metadata }) => metadata.ownerReferences?.[0]?.name === name)
-      const isLit = (name: string) => cluster.get<Lighthouse>(LIGHTHOUSE_RESOURCE_NAME, name)?.status?.phase === 'Lit'
+          .pods()
+          .filter(({ object }) => isPodActive(object) && object.metadata.ownerReferences?.[0]?.name === name)
+      const isLit = (name: string) =>
+        cluster.get<Lighthouse>(LIGHTHOUSE_RESOURCE_NAME, name)?.status?.phase === 'Lit'
 
       always('no lighthouse has two keepers', () => NAMES.every((name) => listKeepers(name).length <= 1))
       sometimes('a keeper pod is starting', () => NAMES.some((name) => listKeepers(name).length === 1 && !isLit(name)))

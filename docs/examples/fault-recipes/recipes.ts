@@ -14,7 +14,7 @@ const recipe = (name: string, body: (context: ScenarioContext) => void) => (sett
   })
 
 const countRestarts = (cluster: Cluster): number =>
-  cluster.deployment('web').pods.reduce((sum, { object: { metadata } }) => sum + cluster.pod(metadata.name).restarts, 0)
+  cluster.deployment('web').pods.reduce((sum, pod) => sum + pod.restarts, 0)
 
 export const hang = recipe('the liveness probe catches a hang', ({ faults, eventually }) => {
   faults.inject({ kind: 'pause', pods: 'deployment/web' })

@@ -16,7 +16,7 @@ export default scenario('a restore of etcd', { nodes: 1 }, ({ cluster, apply, ru
     `The write gets revision ${cluster.revision}. No watch reports so old a revision, and no controller acts.`,
   )
   run('1m')
-  assert.equal(cluster.get('pods', { namespace: 'default' }).length, 1)
+  assert.equal(cluster.pods({ namespace: 'default' }).length, 1)
   cluster.note('The repair: restore with a revision bump. Every watch fails, and every cache is filled again.')
   cluster.etcd.restore(backup, { bumpRevision: 1_000_000_000 })
   run('5s')

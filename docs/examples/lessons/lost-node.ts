@@ -20,6 +20,6 @@ export default scenario('a lost node', { nodes: 3 }, ({ cluster, faults, apply, 
   runUntil(() => cluster.deployment('web').availableReplicas === 3, { within: '6m' })
   run('1s')
   cluster.note('The evicted pod stays Terminating, because the kubelet of node-2 cannot confirm that it has ended.')
-  assert.ok(cluster.get('pods').some(({ metadata }) => metadata.deletionTimestamp !== undefined))
+  assert.ok(cluster.pods().some(({ statusText }) => statusText === 'Terminating'))
   assert.ok(failed > 0)
 })

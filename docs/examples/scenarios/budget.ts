@@ -1,5 +1,5 @@
 /** A PodDisruptionBudget for the `web` Deployment, and a check that evictions respect it. */
-import { type Cluster, getObjectCondition, isReady, type Pod, type PodDisruptionBudget } from 'kube-orrery'
+import { type Cluster, getObjectCondition, type PodDisruptionBudget, type PodView } from 'kube-orrery'
 
 export const createWebDisruptionBudget = (spec: { readonly maxUnavailable: number }): PodDisruptionBudget => ({
   apiVersion: 'policy/v1',
@@ -29,10 +29,11 @@ export function createEvictionBudgetCheck(): (cluster: Cluster) => boolean {
     for (const name of newlyDisrupted) granted.add(name)
     previouslyDisrupted = Object.keys(status?.disruptedPods ?? {})
     allowed = status?.disruptionsAllowed ?? 0
-    const newlyEvicted = cluster.get<Pod>('pods').filter((pod) => isEvicted(pod) && !evicted.has(pod.metadata.name))
-    for (const { metadata } of newlyEvicted) evicted.add(metadata.name)
-    return isWithinBudget && newlyEvicted.every((pod) => granted.has(pod.metadata.name) || !isReady(pod))
+    const newlyEvicted = cluster.pods().filter((pod) => isEvicted(pod) && !evicted.has(pod.name))
+    for (const { name } of newlyEvicted) evicted.add(name)
+    return isWithinBudget && newlyEvicted.every((pod) => granted.has(pod.name) || !pod.ready)
   }
 }
 
-const isEvicted = (pod: Pod): boolean => getObjectCondition(pod, 'DisruptionTarget')?.reason === 'EvictionByEvictionAPI'
+const isEvicted = (pod: PodView): boolean =>
+  getObjectCondition(pod, 'DisruptionTarget')?.reason === 'EvictionByEvictionAPI'

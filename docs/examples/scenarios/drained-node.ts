@@ -3,7 +3,7 @@
  * and are replaced on other nodes.
  */
 
-import { type Cluster, isReady, type Node, type Pod, scenario } from 'kube-orrery'
+import { type Cluster, isReady, type Node, scenario } from 'kube-orrery'
 import { createEvictionBudgetCheck, createWebDisruptionBudget, getDisruptionsAllowed } from './budget.ts'
 import { createWebDeployment } from './web.ts'
 
@@ -11,8 +11,7 @@ export const nodeDrainScenario = scenario(
   'a node is drained and uncordoned',
   { nodes: 3, controlPlanes: 1 },
   ({ cluster, kubectl, apply, run, runUntil, always, eventually, sometimes }) => {
-    const listPodsOn = (node: string): readonly Pod[] =>
-      cluster.get<Pod>('pods').filter(({ spec }) => spec.nodeName === node)
+    const listPodsOn = (node: string) => cluster.node(node).pods
     const isAvailable = (c: Cluster): boolean => c.deployment('web').available
 
     apply([createWebDeployment({ replicas: 6, image: 'nginx:1.27' }), createWebDisruptionBudget({ maxUnavailable: 1 })])
@@ -20,16 +19,16 @@ export const nodeDrainScenario = scenario(
     runUntil(isAvailable, { within: '5m' })
     const podsBeforeCordon = new Set<string>()
     always('no new pod is scheduled to the node once the scheduler sees the cordon', () => {
-      if (!schedulerSeesCordon(cluster))
-        for (const { metadata } of cluster.get<Pod>('pods')) podsBeforeCordon.add(metadata.name)
-      return listPodsOn('node-1').every(({ metadata }) => podsBeforeCordon.has(metadata.name))
+      if (!schedulerSeesCordon(cluster)) for (const { name } of cluster.pods()) podsBeforeCordon.add(name)
+      return listPodsOn('node-1').every(({ name }) => podsBeforeCordon.has(name))
     })
     sometimes('a pod on the node is terminating', () =>
-      listPodsOn('node-1').some(({ metadata }) => metadata.deletionTimestamp !== undefined),
+      listPodsOn('node-1').some(({ statusText }) => statusText === 'Terminating'),
     )
     sometimes('the disruption budget blocks an eviction', () =>
       listPodsOn('node-1').some(
-        ({ metadata }) => isCordoned(cluster) && getDisruptionsAllowed(cluster) === 0 && !metadata.deletionTimestamp,
+        ({ object }) =>
+          isCordoned(cluster) && getDisruptionsAllowed(cluster) === 0 && !object.metadata.deletionTimestamp,
       ),
     )
     const drain = (): void => {
@@ -48,7 +47,7 @@ export const nodeDrainScenario = scenario(
     let wasUnschedulable = false
     const areScheduled = (): boolean => {
       wasUnschedulable ||= !isSchedulable(cluster)
-      return cluster.get<Pod>('pods').filter(({ spec }) => spec.nodeName !== undefined).length >= 9
+      return cluster.pods().filter(({ nodeName }) => nodeName !== undefined).length >= 9
     }
     runUntil(areScheduled, { within: '10m' })
     eventually(
@@ -58,7 +57,7 @@ export const nodeDrainScenario = scenario(
   },
 )
 
-const isCordoned = (cluster: Cluster): boolean => isUnschedulable(cluster.node('node-1').object)
+const isCordoned = (cluster: Cluster): boolean => cluster.node('node-1').unschedulable
 const isUnschedulable = (node: Node | undefined): boolean => node?.spec?.unschedulable === true
 
 /** Returns the node from the scheduler's informer cache, which can lag after an API server crash. */

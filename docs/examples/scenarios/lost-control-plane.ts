@@ -1,7 +1,7 @@
 /**
  * The host of the leading controller manager loses power during a rollout. Another instance takes over and finishes it.
  */
-import { type ApiObject, type Cluster, type Pod, type ReplicaSet, scenario } from 'kube-orrery'
+import { type ApiObject, type Cluster, type ReplicaSet, scenario } from 'kube-orrery'
 import { createWebDeployment } from './web.ts'
 
 const OLD_IMAGE = 'nginx:1.27'
@@ -22,7 +22,7 @@ export const controlPlaneLossScenario = scenario(
       'active pods stay within maxSurge once the ReplicaSets have scaled down',
       () => listActivePods(cluster).length <= 5 || listReplicaSets(cluster).some(mayHaveSurplusPods),
     )
-    sometimes('both versions are running', () => new Set(listActivePods(cluster).map(getImage)).size === 2)
+    sometimes('both versions are running', () => new Set(listActivePods(cluster).map((pod) => pod.image)).size === 2)
     sometimes('another controller manager becomes leader', () => lostHost !== '' && getLeaderHost(cluster) !== lostHost)
 
     kubectl.setImage('deployment/web', { web: NEW_IMAGE })
@@ -34,7 +34,7 @@ export const controlPlaneLossScenario = scenario(
     run('1m')
     eventually(
       'only the new version is running',
-      () => isRolledOut(cluster) && listActivePods(cluster).every((pod) => getImage(pod) === NEW_IMAGE),
+      () => isRolledOut(cluster) && listActivePods(cluster).every((pod) => pod.image === NEW_IMAGE),
     )
   },
 )
@@ -59,7 +59,7 @@ const listReplicaSets = (cluster: Cluster): readonly ReplicaSet[] => cluster.get
 const mayHaveSurplusPods = ({ metadata, spec, status }: ReplicaSet): boolean =>
   (status?.observedGeneration ?? 0) < (metadata.generation ?? 0) || (status?.replicas ?? 0) > (spec.replicas ?? 1)
 
-const listActivePods = (cluster: Cluster): readonly Pod[] =>
-  cluster.get<Pod>('pods').filter(({ metadata, status }) => metadata.deletionTimestamp === undefined && isLive(status))
-const isLive = (status: Pod['status']): boolean => status?.phase !== 'Failed' && status?.phase !== 'Succeeded'
-const getImage = ({ spec }: Pod): string | undefined => spec.containers[0]?.image
+const listActivePods = (cluster: Cluster) =>
+  cluster
+    .pods()
+    .filter(({ phase, statusText }) => ['Pending', 'Running'].includes(phase) && statusText !== 'Terminating')

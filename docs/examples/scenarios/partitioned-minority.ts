@@ -2,7 +2,7 @@
  * One of three etcd members is partitioned while objects are deleted. Its API server keeps serving stale data, but no
  * controller may recreate a deleted object.
  */
-import { type Cluster, type Pod, scenario } from 'kube-orrery'
+import { type Cluster, scenario } from 'kube-orrery'
 import { createWebDeployment } from './web.ts'
 
 const CONFIG_MAP_NAMES = Array.from({ length: 12 }, (_, i) => `note-${i + 1}`)
@@ -46,7 +46,7 @@ export const partitionedEtcdMinorityScenario = scenario(
     faults.heal('cp-2', PARTITIONED_HOST)
     run('30s')
     eventually('all deleted objects and their dependents are gone', () => {
-      const isEmpty = cluster.get<Pod>('pods').length === 0 && cluster.get('replicasets').length === 0
+      const isEmpty = cluster.pods().length === 0 && cluster.get('replicasets').length === 0
       return isEmpty && CONFIG_MAP_NAMES.every((name) => cluster.get('cm', name) === undefined)
     })
     eventually(

@@ -2,7 +2,7 @@
  * A new version crashes at start-up. The rollout stalls at its first pod while the old pods keep serving, and is then
  * undone.
  */
-import { type Cluster, type Pod, scenario } from 'kube-orrery'
+import { type Cluster, scenario } from 'kube-orrery'
 import { createWebDeployment } from './web.ts'
 
 export const rollbackScenario = scenario(
@@ -17,9 +17,7 @@ export const rollbackScenario = scenario(
     runUntil(() => cluster.deployment('web').rolledOut, { within: '5m' })
     always('pods of the old version remain', () => listPodsWithImage(cluster, 'nginx:1.27').length > 0)
     sometimes('the new version is in a crash loop', () =>
-      listPodsWithImage(cluster, 'nginx:1.28').some(
-        ({ status }) => (status?.containerStatuses?.[0]?.restartCount ?? 0) > 1,
-      ),
+      listPodsWithImage(cluster, 'nginx:1.28').some(({ restarts }) => restarts > 1),
     )
     kubectl.setImage('deployment/web', { web: 'nginx:1.28' })
     run('40s')
@@ -31,5 +29,4 @@ export const rollbackScenario = scenario(
   },
 )
 
-const listPodsWithImage = (cluster: Cluster, image: string): readonly Pod[] =>
-  cluster.get<Pod>('pods').filter(({ spec }) => spec.containers[0]?.image === image)
+const listPodsWithImage = (cluster: Cluster, image: string) => cluster.pods().filter((pod) => pod.image === image)

@@ -4,7 +4,7 @@
  */
 
 import { readdirSync, readFileSync } from 'node:fs'
-import { type Cluster, type Pod, scenario } from 'kube-orrery'
+import { type Cluster, scenario } from 'kube-orrery'
 
 const MANIFESTS = new URL('../shop/', import.meta.url)
 const DEPLOYMENTS = ['cart', 'api', 'web']
@@ -34,14 +34,13 @@ export const shopDemoScenario = scenario(
 )
 
 /** Returns an app's pods that are Running and not terminating. */
-const listRunningPods = (cluster: Cluster, app: string): readonly Pod[] =>
+const listRunningPods = (cluster: Cluster, app: string) =>
   cluster
-    .get<Pod>('pods', { namespace: 'shop' })
-    .filter((pod) => pod.metadata.labels?.['app'] === app)
-    .filter((pod) => pod.status?.phase === 'Running' && pod.metadata.deletionTimestamp === undefined)
+    .pods({ namespace: 'shop', labelSelector: `app=${app}` })
+    .filter((pod) => pod.phase === 'Running' && pod.statusText !== 'Terminating')
 
-const getApiImages = (cluster: Cluster): ReadonlySet<string | undefined> =>
-  new Set(listRunningPods(cluster, 'api').map(({ spec }) => spec.containers[0]?.image))
+const getApiImages = (cluster: Cluster): ReadonlySet<string> =>
+  new Set(listRunningPods(cluster, 'api').map(({ image }) => image))
 
 const isAvailable = (cluster: Cluster): boolean =>
   DEPLOYMENTS.every((name) => cluster.deployment(name, { namespace: 'shop' }).available)

@@ -26,9 +26,7 @@ spec: { selector: { app: shop }, ports: [{ port: 80 }] }`
 
 function runs(cluster: Cluster, image: string): boolean {
   const { rolledOut, activePods } = cluster.deployment('shop')
-  return (
-    rolledOut && activePods.length === 2 && activePods.every((pod) => pod.object.spec.containers[0]?.image === image)
-  )
+  return rolledOut && activePods.length === 2 && activePods.every((pod) => pod.image === image)
 }
 
 testModel({

@@ -7,7 +7,7 @@ import { type Database, databaseOperator, databaseResource } from './operator.ts
 import { spreadScheduler } from './scheduler.ts'
 
 const listPodNodes = (cluster: Cluster) =>
-  cluster.get('pods', { namespace: 'default' }).flatMap(({ spec }) => spec.nodeName ?? [])
+  cluster.pods({ namespace: 'default' }).flatMap(({ nodeName }) => nodeName ?? [])
 
 const scheduling = scenario('the scheduler spreads pods', { nodes: 2 }, ({ cluster, apply, eventually }) => {
   cluster.spawn(spreadScheduler)

@@ -45,7 +45,7 @@ const machine = createMachine({
 
 function runsImage(cluster: Cluster, image: string): boolean {
   const { rolledOut, pods } = cluster.deployment('api')
-  return rolledOut && pods.length === 2 && pods.every((pod) => pod.object.spec.containers[0]?.image === image)
+  return rolledOut && pods.length === 2 && pods.every((pod) => pod.image === image)
 }
 
 function createModel(sources: typeof SOURCES): ModelTest<typeof machine, { cluster: Cluster; requests: Traffic }> {

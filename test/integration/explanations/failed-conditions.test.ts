@@ -146,9 +146,7 @@ test.each<[string, ScenarioBody, RegExp]>([
     'no fields if proxies change the result',
     ({ always, cluster }) => {
       const [first] = cluster.deployment('web').pods
-      always('other', (c) =>
-        c.get('pods', { namespace: 'default' }).every((pod) => pod.metadata.name !== '' && pod !== first),
-      )
+      always('other', (c) => c.get('pods', { namespace: 'default' }).every((pod) => pod.metadata.name !== '' && pod !== first?.object))
     },
     /items.length = 2\n +The condition was never/,
   ],
@@ -307,7 +305,7 @@ test('a terminating pod is not active', () => {
   const name = cluster.deployment('web').pods[0]?.name
   cluster.kubectl(`delete pod ${name} --wait=false`)
   const { pods, activePods } = cluster.deployment('web')
-  expect(pods.filter((pod) => !activePods.includes(pod))).toMatchObject([{ metadata: { name } }])
+  expect(pods.filter((pod) => !activePods.includes(pod))).toMatchObject([{ name }])
 })
 
 test('an invariant about the active pods of a deleted workload is inconclusive', () => {

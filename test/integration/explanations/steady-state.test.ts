@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
+import type { PodView } from '#cluster-core/queries/pod-view'
 import { listChanges } from '#inspection/changes/changes'
 import { recordTrace } from '#inspection/recording/recorder'
 import type { Pod } from '#protocol/objects'
@@ -38,11 +39,16 @@ const report = (body: ScenarioBody): string =>
 const within = '1s'
 const isOld = ({ metadata }: Pick<Pod, 'metadata'>): boolean => metadata.labels?.['old'] === 'true'
 const isNew = (pod: Pick<Pod, 'metadata'>): boolean => !isOld(pod)
+const hasOldLabel = ({ labels }: PodView): boolean => labels['old'] === 'true'
+const lacksOldLabel = (pod: PodView): boolean => !hasOldLabel(pod)
 const findExplainedPod = (text: string) => /How did Pod default\/(\S+), .*scheduler/s.exec(text)?.[1]
 
 test.each<[string, (cluster: Cluster) => boolean, string | undefined]>([
-  ['every', (c) => c.statefulSet('web').pods.every(isNew), 'web-1'],
-  ['some', (c) => !c.statefulSet('web').activePods.some(isOld), 'web-1'],
+  ['every', (c) => c.statefulSet('web').pods.every(lacksOldLabel), 'web-1'],
+  ['every of pods()', (c) => c.pods().every(lacksOldLabel), 'web-1'],
+  ['the pods of a node', (c) => c.nodes().every((node) => node.pods.every(lacksOldLabel)), 'web-1'],
+  ['the object of a summary', (c) => c.pods().every(({ object }) => isNew(object)), 'web-1'],
+  ['some', (c) => !c.statefulSet('web').activePods.some(hasOldLabel), 'web-1'],
   ['find', (c) => c.get('pods').find(isOld)?.spec.nodeName === 'node-2', 'web-1'],
   [
     'filter and every',
@@ -57,7 +63,7 @@ test.each<[string, (cluster: Cluster) => boolean, string | undefined]>([
   ['a name', (c) => c.pod('web-1').restarts === 1, 'web-1'],
   ['a filter that keeps one pod', (c) => c.get('pods').filter(isOld).length === 3, undefined],
   ['a filter that keeps all pods', (c) => c.get('pods').filter(Boolean).length === 4, undefined],
-  ['a filter that keeps most pods', (c) => c.statefulSet('web').pods.filter(isNew).length === 3, undefined],
+  ['a filter that keeps most pods', (c) => c.statefulSet('web').pods.filter(lacksOldLabel).length === 3, undefined],
   ['a search without a match', (c) => c.get('pods').some(({ metadata }) => metadata.name === 'db'), undefined],
   ['map', (c) => !c.get('pods').map(isOld).includes(true), undefined],
   ['a later query', (c) => c.get('pods').some(isOld) && c.statefulSet('web').replicas === 1, undefined],

@@ -18,7 +18,6 @@ test.each([
   ['deployment', 'Deployment'],
   ['statefulSet', 'StatefulSet'],
   ['daemonSet', 'DaemonSet'],
-  ['replicaSet', 'ReplicaSet'],
 ] as const)('%s gives plain numbers, pods and an actor', (view, kind) => {
   const cluster = base.fork()
   expect(cluster[view]('web')).toMatchObject({
@@ -35,7 +34,7 @@ test.each([
     desiredReplicas: 1,
     readyReplicas: 1,
     updatedReplicas: 1,
-    pods: [{ kind: 'Pod' }],
+    pods: [{ object: { kind: 'Pod' } }],
   })
   expect(cluster[view]('web').actor.getSnapshot().status).toBe('active')
 })

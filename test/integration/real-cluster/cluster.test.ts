@@ -88,6 +88,23 @@ describe('queries', () => {
     expect(server.watches.has('Widget')).toBe(false)
   })
 
+  test('list summaries, and count a control plane that accepts every pod as a worker', () => {
+    const role = 'node-role.kubernetes.io/control-plane'
+    const controlPlane = (name: string, taints: object[]) => ({
+      apiVersion: 'v1',
+      kind: 'Node',
+      metadata: { name, labels: { [role]: '' } },
+      spec: { taints },
+    })
+    server.write(controlPlane('open', []))
+    server.write(controlPlane('tainted', [{ key: role, effect: 'NoSchedule' }]))
+    server.write(pod('True'))
+    expect(cluster.nodes()).toMatchObject([{ name: 'open', pods: [] }])
+    writeAt(500, pod('False'))
+    expect(play((s) => s.always('ready', (c) => c.pods().every(({ ready }) => ready)))).toMatch(/^failed/)
+    expect(cluster.pods()).toContain(cluster.pod('web'))
+  })
+
   test('know a Job that has failed and expired', () => {
     const time = '2027-01-15T08:00:00Z'
     const status = { conditions: [{ type: 'Failed', status: 'True', lastTransitionTime: time }] }

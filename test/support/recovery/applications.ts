@@ -109,7 +109,7 @@ const AUTOSCALER = createObject('autoscaling/v2', 'HorizontalPodAutoscaler', 'we
  * (kubernetes/kubernetes#141298). This deletes them, as an administrator must.
  */
 function hasScaledTo(cluster: Cluster, replicas: number): boolean {
-  if (cluster.deployment('web').pods.some(({ object: { status } }) => status?.phase === 'Succeeded'))
+  if (cluster.deployment('web').pods.some(({ phase }) => phase === 'Succeeded'))
     cluster.kubectl('delete pods --field-selector status.phase=Succeeded --wait=false')
   return hasWebPods(cluster, replicas)
 }

@@ -13,10 +13,7 @@ for (const file of ['databases.yaml', 'visits.yaml']) {
   deployed.apply(await loadManifests(locate(file)))
   deployed.waitForReady()
 }
-const pods = deployed.deployment('visits').activePods.map(({ object: { metadata, status } }) => ({
-  name: metadata.name,
-  url: `http://${status?.podIP}:8080`,
-}))
+const pods = deployed.deployment('visits').activePods.map(({ name, ip }) => ({ name, url: `http://${ip}:8080` }))
 
 test('two pods share a counter in Redis and a table in PostgreSQL', () => {
   const cluster = deployed.fork()

@@ -66,7 +66,7 @@ export interface ViewKind<View extends AnyObjectView> {
   /** The kinds of the summaries in its list fields, by field. */
   readonly lists?: Readonly<Record<string, ViewKind<AnyObjectView>>>
   /** Returns a new object. A field that reads other objects is a getter, because few conditions use it. */
-  summarize(source: ViewSource, queried: QueriedObject<View['object']>): OwnFields<View>
+  summarize(source: ViewSource, queried: QueriedObject<NonNullable<View['object']>>): OwnFields<View>
   /** Whether the fields of a summary without an `object` are known all the same, and are not mere defaults. */
   isKnown?(fields: OwnFields<View>): boolean
   /** Is called when a test reads a field. Returns the objects that explain its value, if there are several. */

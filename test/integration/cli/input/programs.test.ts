@@ -105,7 +105,7 @@ test("the replay of a scenario judges the program of --program in place of the s
   const scenario = writeScenario(
     'replaced.mjs',
     images,
-    "run('8s'); assert(cluster.deployment('web').pods[0].status.containerStatuses[0].restartCount === 0)",
+    "run('8s'); assert(cluster.deployment('web').pods[0].restarts === 0)",
   )
   const failed = await runCliCommand(runCommand(), scenario, manifest)
   const { code, out } = await runCliCommand(replayCommand(), ...findReplayArguments(failed.out), '--program', idleFlag)

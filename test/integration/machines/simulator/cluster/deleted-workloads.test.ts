@@ -23,7 +23,7 @@ const jobSpec = { template: toTemplate('job', 'Never') }
 
 const base = createCluster({ nodes: 1 })
 for (const manifest of [
-  ...['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'].map((kind) => toReplicated(kind, kind.toLowerCase())),
+  ...['Deployment', 'StatefulSet', 'DaemonSet'].map((kind) => toReplicated(kind, kind.toLowerCase())),
   toReplicated('Deployment', 'deployment-2'),
   toBatch('Job', 'job', jobSpec),
   toBatch('CronJob', 'cronjob', { schedule: '* * * * *', concurrencyPolicy: 'Forbid', jobTemplate: { spec: jobSpec } }),
@@ -31,11 +31,11 @@ for (const manifest of [
   base.apply(JSON.stringify(manifest))
 base.run('70s')
 
-test.each(['deployment', 'statefulSet', 'daemonSet', 'replicaSet', 'job', 'cronJob'] as const)(
+test.each(['deployment', 'statefulSet', 'daemonSet', 'job', 'cronJob'] as const)(
   'a deleted %s lists its pods until they are gone',
   (view) => {
     const name = view.toLowerCase()
-    const listPods = (c: Cluster) => c[view](name).pods.map(({ metadata }) => metadata.name)
+    const listPods = (c: Cluster) => c[view](name).pods.map((pod) => pod.name)
     const cluster = base.fork()
     const before = listPods(cluster)
     expect(before).toHaveLength(1)

@@ -10,7 +10,7 @@ import { runModel } from '#testing/model/run-model'
 import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
 import { deployed, runBody } from '../../testing/engine/fixtures.ts'
 
-const CHANGED = 'since this view was made'
+const CHANGED = 'since this summary was made'
 const podName = deployed.deployment('web').pods[0]?.name ?? ''
 const scale = ({ kubectl }: Pick<Cluster, 'kubectl'>, replicas: number) => kubectl.scale('deployment/web', replicas)
 const play = (body: ScenarioBody) =>
@@ -33,7 +33,7 @@ describe('a field that has changed since its view was made', () => {
   test('is a usage error that shows both cures', () => {
     expect(() => web.availableReplicas).toThrow(
       new UsageError(
-        '"availableReplicas" has changed from 1 to 0 since this view was made. ' +
+        '"availableReplicas" has changed from 1 to 0 since this summary was made. ' +
           "For the present value, query again: cluster.deployment('web').availableReplicas. " +
           "For the earlier value, copy it at that time: const { availableReplicas } = cluster.deployment('web')",
       ),
@@ -47,7 +47,7 @@ describe('a field that has changed since its view was made', () => {
     ["cluster.node('node-1').unschedulable", () => node.unschedulable],
     ["cluster.job('task').complete", () => job.complete],
     ["cluster.job('task').pods", () => job.pods],
-    ["cluster.cronJob('report', 'kube-public').active", () => cronJob.active],
+    ["cluster.cronJob('report', { namespace: 'kube-public' }).active", () => cronJob.active],
   ])('names the query %s', (query, read) => expect(read).toThrow(`query again: ${query}.`))
 
   test.each<[string, () => unknown]>([
@@ -179,9 +179,9 @@ test('a view that a test makes on another cluster stays with that cluster', () =
 describe('a field that a view lacks', () => {
   const view = deployed.pod(podName)
 
-  test.each(['nodeName', 'restartCount', 'length', 'x'])('is refused: %s', (field) => {
+  test.each(['podIP', 'restartCount', 'length', 'x'])('is refused: %s', (field) => {
     expect(() => Reflect.get(view, field)).toThrow(
-      `the view cluster.pod('${podName}') has no field "${field}". Its fields are: object, node, ready, phase, restarts, actor, container, machine.`,
+      `the summary cluster.pod('${podName}') has no field "${field}". Its fields are: name, namespace, labels, nodeName, ip, image, phase, statusText, ready, restarts, actor, container, machine, object.`,
     )
   })
 

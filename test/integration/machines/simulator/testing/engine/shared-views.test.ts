@@ -51,7 +51,7 @@ test('the pods of a view follow a write that leaves the Deployment alone', () =>
   let lastLabel: string | undefined
   judge(({ always, run, kubectl }) => {
     const check = always('looks', (c) => {
-      lastLabel = c.deployment('web').pods[0]?.object.metadata.labels?.['tier']
+      lastLabel = c.deployment('web').pods[0]?.labels['tier']
       return true
     })
     run('3s')

@@ -133,7 +133,7 @@ describe('the counts of a removed object', () => {
   test('include its pods in an always, and are noticed after a compaction', () => {
     const verdict = runAfterRemoval((s) => {
       s.run('11m')
-      s.always('x', (c) => c.deployment('web').pods.every(({ object: { status } }) => status?.phase === 'Running'))
+      s.always('x', (c) => c.deployment('web').pods.every(({ phase }) => phase === 'Running'))
     })
     expect(verdict).toMatchObject(inconclusive('use cluster.exists'))
   })

@@ -124,7 +124,9 @@ describe('a failed assertion', () => {
 test('the script receives the stored objects themselves', () => {
   const body: Body = (t) => {
     expect(t.deployment('web').object).toBe(healthy.get('deploy', 'web'))
-    expect(structuredClone(t.deployment('web').pods)).toStrictEqual(t.get('pods', { namespace: 'default' }))
+    expect(structuredClone(t.deployment('web').pods.map(({ object }) => object))).toStrictEqual(
+      t.get('pods', { namespace: 'default' }),
+    )
     expect(t.deployment('web')).toEqual(healthy.deployment('web'))
   }
   expect(report(body)).toBe('')

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
-import type { NodeView } from '#cluster-core/queries/workload-views'
+import type { NodeView } from '#cluster-core/queries/node-view'
 import type { Fault } from '#faults/kinds'
 import type { ScenarioContext } from '#testing/scenario/context'
 import type { ScenarioBody } from '#testing/scenario/scenario'

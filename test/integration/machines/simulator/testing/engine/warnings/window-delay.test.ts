@@ -63,9 +63,7 @@ describe('a workload that changes while an action waits', () => {
   test.each(['nginx:2', 'registry.invalid/web:2'])("is not reported for the test's own rollout of %s", (image) => {
     const verdict = runBody((s) => {
       s.kubectl(`set image deployment/web web=${image}`)
-      s.eventually('x', (c) =>
-        c.deployment('web').pods.some(({ object: { spec } }) => spec.containers[0]?.image === image),
-      )
+      s.eventually('x', (c) => c.deployment('web').pods.some((pod) => pod.image === image))
       s.apply(configMap('a'))
     })
     expect(verdict.failures).toEqual([])
