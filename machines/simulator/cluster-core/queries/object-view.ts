@@ -80,6 +80,8 @@ export interface ListSource extends ViewSource {
   readonly queries: ViewSource['queries'] & { select(call: string, resource: string, options?: unknown): ApiObject[] }
 }
 
+/** Without it, the message of a failed `expect` shortens a summary to `{ …(14) }`. Diffs still show the fields. */
+const CHAI_INSPECT = Symbol.for('chai/inspect')
 const NO_LABELS = Object.freeze({})
 /** These would bury the other fields in assertion diffs and JSON. */
 const HIDDEN_FIELDS = ['object', 'actor', 'container', 'machine']
@@ -170,12 +172,14 @@ export function computeFields(
 ): Fields {
   const { name, namespace, object } = queried
   const kindAndName = `${kind.method.toLowerCase()}/${name}`
+  const fullName = namespace === '' ? kindAndName : `${namespace}/${kindAndName}`
   const fields = { name, namespace: namespace || undefined, labels: object?.metadata.labels ?? NO_LABELS }
   const own = Object.getOwnPropertyDescriptors(kind.summarize(source, queried))
   const descriptors: PropertyDescriptorMap = {
     ...own,
     object: { value: object, configurable: true },
-    [FULL_NAME]: { value: namespace === '' ? kindAndName : `${namespace}/${kindAndName}` },
+    [FULL_NAME]: { value: fullName },
+    [CHAI_INSPECT]: { value: () => fullName },
   }
   for (const field of HIDDEN_FIELDS) if (descriptors[field]) descriptors[field].enumerable = false
   Object.defineProperties(fields, descriptors)

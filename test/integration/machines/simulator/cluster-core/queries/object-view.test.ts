@@ -190,9 +190,9 @@ describe('a list', () => {
     expect(cluster.deployment('web', inShop).pods).not.toContain(pod)
   })
 
-  test('fails an assertion with a diff of its summaries, and not with a usage error', () => {
+  test('fails an assertion with the names of its summaries, and has no whole objects in JSON', () => {
     const check = () => expect(base.pods({ labelSelector: 'app=db' })).toEqual([])
-    expect(check).toThrow(expect.objectContaining({ name: 'AssertionError' }))
+    expect(check).toThrow('expected [ shop/pod/db-0 ] to deeply equal []')
     expect(JSON.stringify(base.nodes())).not.toContain('resourceVersion')
   })
 
@@ -255,7 +255,11 @@ describe('a verdict', () => {
     ['isReady', (c) => c.pods().every(isReady), /Pod shop\/db-0: ready = false/],
     ['a node', (c) => c.node('node-1').pods.every((pod) => pod.ready), /Pod shop\/db-0: ready = false/],
     ['a Service', (c) => c.service('db', inShop).endpoints.length > 0, /Service shop\/db: endpoints.length = 0/],
-    ['passes', passes((c) => expect(c.pods().filter((pod) => !pod.ready)).toEqual([])), /db-0: .*ready = false/],
+    [
+      'passes',
+      passes((c) => expect(c.pods().filter((pod) => !pod.ready)).toEqual([])),
+      /expected \[ shop\/pod\/db-0 \] to deeply equal/,
+    ],
   ])('says what a condition has read from %s', (_, condition, expected) => {
     const outcome = play((s) => {
       s.always('x', condition)
@@ -267,7 +271,7 @@ describe('a verdict', () => {
 
   test.each<[string, (c: Cluster) => boolean, string]>([
     ['labels', (c) => c.pod(DB).labels['app'] === 'web', 'Pod shop/db-0: labels.app = "db"'],
-    ['taints', (c) => c.node('node-1').taints.length > 0, 'Node node-1: taints.length = 0\n'],
+    ['taints', (c) => c.node('node-1').taints.length > 0, 'Node node-1: taints.length = 0'],
     ['nodes', (c) => c.nodes().some((node) => node.zone === 'b'), 'Node node-1: zone = "a"'],
     ['jobs', (c) => c.cronJob('report', inShop).jobs.every((job) => job.complete), ': complete = false'],
   ])('says what a wait has read from %s', (_, condition, expected) => {

@@ -25,6 +25,8 @@ const BROKEN_IMAGE = 'registry.invalid/web'
 test('follows the latest revision and the workloads of its own release', () => {
   const cluster = empty.fork()
   expect({ ...cluster.release('shop') }).toEqual({
+    name: 'shop',
+    namespace: 'default',
     status: undefined,
     revision: 0,
     ready: false,
