@@ -16,8 +16,7 @@ const createLighthouseScenario = (title: string, naming: PodNamingStrategy): Sce
         cluster
           .pods()
           .filter(({ object }) => isPodActive(object) && object.metadata.ownerReferences?.[0]?.name === name)
-      const isLit = (name: string) =>
-        cluster.get<Lighthouse>(LIGHTHOUSE_RESOURCE_NAME, name)?.status?.phase === 'Lit'
+      const isLit = (name: string) => cluster.get<Lighthouse>(LIGHTHOUSE_RESOURCE_NAME, name)?.status?.phase === 'Lit'
 
       always('no lighthouse has two keepers', () => NAMES.every((name) => listKeepers(name).length <= 1))
       sometimes('a keeper pod is starting', () => NAMES.some((name) => listKeepers(name).length === 1 && !isLit(name)))

@@ -146,7 +146,9 @@ test.each<[string, ScenarioBody, RegExp]>([
     'no fields if proxies change the result',
     ({ always, cluster }) => {
       const [first] = cluster.deployment('web').pods
-      always('other', (c) => c.get('pods', { namespace: 'default' }).every((pod) => pod.metadata.name !== '' && pod !== first?.object))
+      always('other', (c) =>
+        c.get('pods', { namespace: 'default' }).every((pod) => pod.metadata.name !== '' && pod !== first?.object),
+      )
     },
     /items.length = 2\n +The condition was never/,
   ],

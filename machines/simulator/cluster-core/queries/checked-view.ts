@@ -12,10 +12,7 @@ import type { ReadableCluster } from './object-reader.ts'
 
 /** The part of `Cluster` that views need. */
 export interface ViewSource extends ReadableCluster {
-  readonly queries: {
-    find(resource: string, name: string, namespace: string): ApiObject | undefined
-    list(resource: string, namespace?: string): ApiObject[]
-  }
+  readonly queries: { find(resource: string, name: string, namespace: string): ApiObject | undefined }
 }
 
 /** The fields behind a view. A list of summaries holds their API objects here, which is what reports need. */

@@ -57,10 +57,13 @@ export const SERVICE_VIEW: ViewKind<ServiceView> = {
       },
     }
   },
-  trackSources({ queries }, { namespace, object }, field) {
+  trackSources({ reader, queries }, { namespace, object }, field) {
     if (field !== 'endpoints' || object === undefined) return undefined
-    // This query tells the test that it depends on kube-controller-manager, which maintains the slices.
-    const slices = withoutReportingReads(() => queries.list(SLICES, namespace))
-    return [...selectSlices(slices, object), object]
+    const slices = selectSlices(reader.list(SLICES, namespace), object)
+    // These queries tell the test that it depends on kube-controller-manager, which maintains the slices.
+    withoutReportingReads(() => {
+      for (const { metadata } of slices) queries.find(SLICES, metadata.name, namespace)
+    })
+    return [...slices, object]
   },
 }
