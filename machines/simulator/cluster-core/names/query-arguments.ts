@@ -81,7 +81,8 @@ export function parseNameOptions(call: string, options: unknown): string | undef
   return parseOptions(nameOptionsSchema, options, call).namespace
 }
 
-function parseNamedQuery(
+/** Parses `(name, options?)`, and fills in the default namespace. With `givenResource`, the kind is implied. */
+export function parseNamedQuery(
   call: string,
   reference: unknown,
   options: unknown,

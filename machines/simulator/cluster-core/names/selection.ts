@@ -77,20 +77,6 @@ const listOptionsSchema = closedObject(
   { ...SELECTOR_CURES, allNamespaces: 'a list covers all namespaces unless you name one, so leave it out' },
 )
 
-const namespaceOptionsSchema = closedObject({ namespace: v.optional(namespaceSchema) })
-
-/**
- * Returns the namespace in the `NamespaceOptions` of a call, if there is one.
- *
- * @throws {UsageError} For an unknown key, and for a namespace that is given in place of the options.
- */
-export function parseNamespaceOption(call: string, options: unknown): string | undefined {
-  if (options === undefined) return undefined
-  if (typeof options === 'string')
-    throw new UsageError(`${call}: expected options, but got the text "${options}". Write { namespace: '${options}' }.`)
-  return parseOptions(namespaceOptionsSchema, options, call).namespace
-}
-
 const SELECT_ALL: Selection = { namespace: undefined, selector: undefined }
 
 /**

@@ -1,7 +1,7 @@
 /** The view of all workloads of a namespace or a cluster. */
 import type { ApiObject } from '#protocol/objects'
 import { withoutReportingReads } from '#runtime/handles/reads'
-import { parseNamespaceOption } from '../names/selection.ts'
+import { parseNameOptions } from '../names/query-arguments.ts'
 import { createCheckedView, type ViewSource } from './checked-view.ts'
 import { memoizeReadiness } from './memoize-readiness.ts'
 import { getId } from './pod-templates.ts'
@@ -70,7 +70,7 @@ export function readWorkloads(source: ViewSource, namespace: string | undefined)
 
 /** Implements `Cluster.workloads`. */
 export function createWorkloadsView(source: ViewSource, options: unknown): WorkloadsView {
-  const namespace = parseNamespaceOption('cluster.workloads', options)
+  const namespace = parseNameOptions('cluster.workloads', options)
   return createCheckedView<WorkloadsView>(source, {
     formatQuery: () => `cluster.workloads(${namespace === undefined ? '' : `{ namespace: '${namespace}' }`})`,
     read: (tested) => readWorkloads(tested, namespace),

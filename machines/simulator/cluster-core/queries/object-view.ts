@@ -5,8 +5,8 @@ import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { ActorHandle } from '#runtime/handles/actor-handle'
 import { getEvaluation } from '#runtime/handles/reads'
 import { getDefaultNamespace } from '../names/default-namespace.ts'
-import { FULL_NAME, type NamedSummary, parseObjectName } from '../names/object-name.ts'
-import { parseNamespaceOption } from '../names/selection.ts'
+import { FULL_NAME, type NamedSummary } from '../names/object-name.ts'
+import { parseNamedQuery } from '../names/query-arguments.ts'
 import { createCheckedView, type ViewDefinition, type ViewFields, type ViewSource } from './checked-view.ts'
 import type { ObjectMirror } from './object-mirror.ts'
 import { reportFieldRead, toQueryResult, toSummaryList, traceSummaryField } from './reads.ts'
@@ -212,18 +212,15 @@ export function queryView<View extends AnyObjectView>(
 ): View {
   const call = `cluster.${kind.method}`
   const resource = source.reader.resolve(kind.resource)
-  const parsed = parseObjectName(reference, {
-    call,
-    profile: source.reader.profile,
-    namespace: parseNamespaceOption(call, options),
-    defaultResource: resource,
-    allowedResources: [resource],
-  })
-  const namespace = resource.namespaced ? (parsed.namespace ?? getDefaultNamespace(source.system)) : ''
-  return createCheckedView<AnyObjectView>(
-    source,
-    new ObjectViewDefinition(kind, source, parsed.name, namespace),
-  ) as View
+  const { name, namespace = '' } = parseNamedQuery(call, reference, options, source, resource)
+  if (name.includes('=')) {
+    const list =
+      kind.resource === 'pods' || kind.resource === 'nodes' ? `${kind.resource}(` : `get('${resource.plural}', `
+    throw new UsageError(
+      `${call}: "${name}" is not a name. To select by labels, write ${list}{ labelSelector: '${name}' }).`,
+    )
+  }
+  return createCheckedView<AnyObjectView>(source, new ObjectViewDefinition(kind, source, name, namespace)) as View
 }
 
 /** Returns the summaries of objects that a query has just listed. */

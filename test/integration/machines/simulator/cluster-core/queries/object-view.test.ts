@@ -71,6 +71,7 @@ describe.each([
     ['a positional namespace', [name, 'shop'], "Write { namespace: 'shop' }"],
     ['a namespace in place of the kind', [`shop/${name}`], 'the API has no kind "shop"'],
     ['another kind', ['secret/a'], 'has the kind Secret'],
+    ['a selector', ['app=web'], "{ labelSelector: 'app=web' })"],
     ['no name', [undefined], 'expected a name'],
     ['an unknown key', [name, { namspace: 'shop' }], 'did you mean "namespace"'],
     ['an extra argument', [name, inShop, 1], 'would ignore argument 3'],
@@ -101,6 +102,12 @@ test.each<[string, unknown[], string]>([
   ['release', ['shop/web'], "release('web', { namespace: 'shop' })"],
   ['replicaSet', ['web'], "Write get('replicaset', name)"],
 ])('%s refuses %j', (method, args, message) => expect(() => call(method, ...args)).toThrow(message))
+
+test('a bare name is in the default namespace of the cluster', () => {
+  const cluster = createCluster({ nodes: 0, namespace: 'shop' })
+  const summaries = [cluster.pod('a'), cluster.service('a'), cluster.release('a')]
+  expect(summaries.map(({ namespace }) => namespace)).toEqual(['shop', 'shop', 'shop'])
+})
 
 describe('the fields', () => {
   const pod = base.pod(DB)
