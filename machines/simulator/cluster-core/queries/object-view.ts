@@ -2,6 +2,7 @@
 import type { AnyStateMachine } from 'xstate'
 import type { ApiObject } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import { UsageError } from '#runtime/base/options/usage-error'
 import { ActorHandle } from '#runtime/handles/actor-handle'
 import { getEvaluation } from '#runtime/handles/reads'
 import { getDefaultNamespace } from '../names/default-namespace.ts'

@@ -3,7 +3,9 @@ import { describe, expect, test } from 'vitest'
 import { matchers } from '#cli/library/vitest/matchers'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
+import type { ObjectView } from '#cluster-core/queries/object-view'
 import { getObjectCondition, isReady } from '#cluster-core/queries/status-conditions'
+import type { ApiObject } from '#protocol/objects'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { passes } from '#testing/engine/evaluation/passes'
 import { formatDiagnostics } from '#testing/engine/verdict'
@@ -33,10 +35,11 @@ base.runUntil((c) => c.cronJob('shop/cronjob/report').pods[0]?.ready === true)
 
 const DB = 'shop/pod/db-0'
 const listNames = (summaries: readonly { readonly name: string }[]) => summaries.map(({ name }) => name)
-const call = (method: string, ...args: unknown[]) => Reflect.apply(Reflect.get(base, method), base, args)
+const call = (method: string, ...args: unknown[]): ObjectView<ApiObject> =>
+  Reflect.apply(Reflect.get(base, method), base, args)
 
 function play(body: ScenarioBody): string {
-  const options = { cluster: base.fork(), within: '10s', stableFor: '2s', lookAhead: 0 }
+  const options = { cluster: base.fork(), within: '10s', stableFor: '2s', lookAhead: 0 } as const
   const verdict = runScenario(scenario('test', {}, body), options)
   return `${verdict.status} ${formatDiagnostics(verdict)}`.trim()
 }
@@ -64,7 +67,7 @@ describe.each([
   ])('takes %s', (_, args) => {
     const summary = call(method, ...args)
     expect(summary).toMatchObject({ name, namespace: object?.metadata.namespace })
-    expect([summary.object.kind, summary.labels]).toEqual([object?.kind, object?.metadata.labels ?? {}])
+    expect([summary.object?.kind, summary.labels]).toEqual([object?.kind, object?.metadata.labels ?? {}])
   })
 
   test.each<[string, unknown[], string]>([
@@ -83,7 +86,7 @@ describe.each([
   test.each(['status', 'spec', 'metadata'])('has no %s', (field) => {
     const summary = call(method, name, inShop)
     const cure = `"object?.${field}"`
-    expect(() => summary[field]).toThrow(cure)
+    expect(() => Reflect.get(summary, field)).toThrow(cure)
     expect(() => field in summary).toThrow(cure)
     expect(() => expect(summary).not.toMatchObject({ [field]: {} })).toThrow(cure)
   })
@@ -100,7 +103,7 @@ test.each<[string, unknown[], string]>([
   ['workloads', ['shop'], "Write { namespace: 'shop' }"],
   ['release', ['web', 'shop'], "Write { namespace: 'shop' }"],
   ['release', ['shop/web'], "release('web', { namespace: 'shop' })"],
-  ['replicaSet', ['web'], "Write get('replicaset', name)"],
+  ['replicaSet', ['web'], "Write cluster.get('replicaset', name)"],
 ])('%s refuses %j', (method, args, message) => expect(() => call(method, ...args)).toThrow(message))
 
 test('a bare name is in the default namespace of the cluster', () => {
