@@ -1,8 +1,8 @@
 /** Traces a model's live system. A replay would call the user's machines twice, which could change the next step. */
 import type { Cluster } from '#cluster/cluster'
-import { MAX_TRACE_STEPS } from '#cluster/control/live-session'
 import { createdClusters } from '#cluster/create'
 import { TraceRecorder } from '#inspection/recording/recorder'
+import { MAX_TRACE_STEPS } from '#inspection/recording/replay'
 import { findLastAtMost, type TraceChunk, type TracedModelStep } from '#inspection/trace/trace'
 import { createSimulation, type Simulation } from '#runtime/simulation/simulation'
 import type { RecordedModelStep } from '../runs/types.ts'

@@ -1,6 +1,6 @@
 /** Pages that show all views of a statechart, with tables of its states and transitions. */
 import type { AnyStateMachine } from 'xstate'
-import { drawComponent, findOriginalMachine, getComponentMachine } from '#cluster/statecharts/draw-component'
+import { drawStatechart, findOriginalMachine, getComponentMachine } from '#cluster/statecharts/draw-component'
 import { createGenericMachine, GENERIC_MACHINES, listInstances } from '#cluster/statecharts/generic-machines'
 import type { MachineCatalogEntry } from '#machines/catalogue'
 import { findComponent } from '#machines/components'
@@ -58,7 +58,7 @@ export async function renderComponentHtml(name: string, theme: DiagramTheme | un
   const body = [
     // The address selects what is shown, so the browser's Back button works without a script.
     '<style>section:not(:target,:has(:target)),body:has(:target) main{display:none}</style>',
-    `<main>${await drawComponent(name, { theme, linkTo })}<p>Click a box to open its statechart.</p></main>`,
+    `<main>${await drawStatechart(name, { theme, linkTo })}<p>Click a box to open its statechart.</p></main>`,
   ]
   for (const id of linked) {
     const views = await renderMachine(getComponentMachine(id), { theme }, `${id}.`)
@@ -154,7 +154,7 @@ export async function renderStatechartReference(layOut = layoutAllStatechartView
     ])
   }
   for (const { component } of groups)
-    if (findComponent(component) !== undefined) files.set(toPictureFile(component), await drawComponent(component))
+    if (findComponent(component) !== undefined) files.set(toPictureFile(component), await drawStatechart(component))
   const sections = groups.map(({ component, entries, instances }) =>
     [
       `\n## ${component}\n`,

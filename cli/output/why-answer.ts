@@ -1,4 +1,5 @@
 /** Computes the answer of `orrery why` as JSON data, in the CLI or in the server that it asks. */
+
 import type { Cluster } from '#cluster/cluster'
 import { type PodSchedulingAttempt, SchedulingAttemptRecorder } from '#cluster-core/queries/explain-scheduling'
 import type { SchedulingExplanation } from '#control-plane/kube-scheduler/explain'
@@ -6,6 +7,7 @@ import type { Explanation } from '#inspection/changes/types'
 import { explainObject } from '#inspection/explanations/explain'
 import { type CausalMessage, listCausalMessages } from '#inspection/explanations/messages'
 import { traceRecording } from '#inspection/recording/replay'
+import { findNamedActor } from '#inspection/trace/component-actor'
 import { resolveObjectKey } from '#inspection/trace/object-reference'
 import type { ClusterTrace } from '#inspection/trace/trace'
 import type { Recording } from '#runtime/actor-system/replay/record'
@@ -51,7 +53,7 @@ function listMessages(run: RecordedRun, target: string): MessagesAnswer {
   const recorder = new SchedulingAttemptRecorder(run.cluster.system, (key) => key.endsWith(`/${name}`))
   const trace = traceRun(run)
   const chain = listCausalMessages(trace, target)
-  const isActor = trace.findActor(target, Infinity) >= 0
+  const isActor = findNamedActor(trace, target, Infinity) >= 0
   const [resource, namespace = ''] = isActor ? [] : resolveObjectKey(trace, target).split('/')
   if (resource !== 'pods') return { chain }
   const attempts = recorder.attempts.filter(({ explanation }) => explanation.pod === `${namespace}/${name}`)

@@ -1,6 +1,6 @@
 /** Rejects asynchronous scenarios, whose checks could run after the result has been reported, or never. */
 import { createHook } from 'node:async_hooks'
-import { assertSynchronousResult } from '#cluster-core/condition'
+import { assertSynchronousResult, PLAIN_TEST_ADVICE } from '#cluster-core/condition'
 import { UsageError } from '#runtime/base/options/usage-error'
 import type { ScenarioBody } from '#testing/scenario/scenario'
 
@@ -8,7 +8,7 @@ const ASYNC_RESOURCE_TYPES: ReadonlySet<string> = new Set(['PROMISE', 'Timeout',
 
 const createDeferredWorkError = (): UsageError =>
   new UsageError(
-    'a scenario cannot start async functions, promises or timers: they would finish after the verdict. Use run() or runUntil() to wait.',
+    `a scenario cannot start async functions, promises or timers: they would finish after the verdict. Use run() or runUntil() to wait.${PLAIN_TEST_ADVICE}`,
   )
 
 /**
@@ -26,7 +26,7 @@ export const requireSynchronous =
     }).enable()
     try {
       const result = body(context)
-      assertSynchronousResult(result, 'a scenario')
+      assertSynchronousResult(result, 'a scenario', PLAIN_TEST_ADVICE)
       if (error !== undefined) throw error
       return result
     } finally {

@@ -2,8 +2,8 @@
 
 import { deepEqual } from '#base/collections/equality'
 import type { Cluster } from '#cluster/cluster'
-import { MAX_TRACE_STEPS } from '#cluster/control/live-session'
 import { TraceRecorder } from '#inspection/recording/recorder'
+import { MAX_TRACE_STEPS } from '#inspection/recording/replay'
 import type { TraceChunk } from '#inspection/trace/trace'
 import { createRecording, type Recording } from '#runtime/actor-system/replay/record'
 import { rewindSimulation, type Simulation } from '#runtime/simulation/simulation'

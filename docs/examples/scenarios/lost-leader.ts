@@ -4,8 +4,6 @@
  */
 import { type Cluster, scenario } from 'kube-orrery'
 
-const MEMBERS = ['etcd/cp-1', 'etcd/cp-2', 'etcd/cp-3']
-
 export const etcdLeaderLossScenario = scenario(
   'the etcd leader loses power during writes',
   { nodes: 1, controlPlanes: 3 },
@@ -35,14 +33,20 @@ export const etcdLeaderLossScenario = scenario(
     faults.powerOn(host)
     write(10)
     eventually('every acknowledged write is stored', () => written.every((name) => cluster.get('cm', name)))
-    eventually('all etcd members are running', () =>
-      MEMBERS.every((member) => /leader|follower/.test(cluster.state(member) ?? '')),
+    eventually(
+      'all etcd members are running',
+      () => listLeaders(cluster).length + listMembers(cluster, 'follower').length === 3,
     )
   },
 )
 
-const listLeaders = (cluster: Cluster): readonly string[] =>
-  MEMBERS.filter((member) => /role\.leader/.test(cluster.state(member) ?? ''))
+const listMembers = (cluster: Cluster, role: string): readonly string[] =>
+  cluster
+    .actors('etcd')
+    .filter((member) => member.getSnapshot().matches(`serving.role.${role}`))
+    .map(({ id }) => id)
+
+const listLeaders = (cluster: Cluster): readonly string[] => listMembers(cluster, 'leader')
 
 const getTerm = (cluster: Cluster, member: string): number | undefined =>
   (cluster.system.snapshot(member)?.context as { readonly term?: number } | undefined)?.term

@@ -12,7 +12,7 @@ export const isProgrammingError = (error: unknown): boolean =>
   isAssertionError(error) || PROGRAMMING_ERRORS.some((type) => error instanceof type)
 
 /** @throws {UsageError} When `result` came from an async function or a generator, whose body has not finished. */
-export function assertSynchronousResult(result: unknown, label: string): void {
+export function assertSynchronousResult(result: unknown, label: string, advice = ''): void {
   // A body may return a Chai assertion, which throws when an unknown property is read.
   const [then, next] = ['then', 'next'].map(
     (name): unknown => name in Object(result) && Reflect.get(Object(result), name),
@@ -21,9 +21,19 @@ export function assertSynchronousResult(result: unknown, label: string): void {
   // The abandoned function may fail later, which must not hide this error behind an unhandled rejection.
   if (typeof then === 'function') then.call(result, undefined, () => undefined)
   throw new UsageError(
-    `${label} cannot be async or a generator: virtual time advances synchronously. Remove async and await, and load data beforehand.`,
+    `${label} cannot be async or a generator: virtual time advances synchronously. Remove async and await, and load data beforehand.${advice}`,
   )
 }
+
+/** Drawing is the only part of the library that a scenario's author needs to await. */
+export const PLAIN_TEST_ADVICE = `
+To draw a diagram, or to await anything else, write a plain test:
+
+  test('draws the shop', async () => {
+    const cluster = createCluster({ manifests: 'k8s/' })
+    cluster.waitForReady()
+    const svg = await drawArchitecture(cluster)
+  })`
 
 /**
  * Calls a condition. `undefined`, as from optional chaining, means that the object it reads does not exist.

@@ -7,6 +7,8 @@ export interface FaultAnnouncement {
   readonly faultId: number
   readonly isEnd?: boolean
   readonly text: string
+  /** The address of a controller that is stopped, or with `isEnd` started, while its process goes on. */
+  readonly controller?: string
 }
 
 /** Returns undefined for any other event. */

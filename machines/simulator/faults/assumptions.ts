@@ -2,14 +2,14 @@
 
 import { recordSimulatorAssumption, type SimulationGapOccurrence } from '#api/assumptions/assumption'
 import { type Feature, isEnabled, resolveFeatures } from '#api/versions/features'
-import { kubeControllerManagerActor, type leadingProcessMachine } from '#client/leader-election/leader-elected-process'
+import { kubeControllerManagerActor } from '#client/leader-election/leader-elected-process'
+import { isLeader } from '#cluster-core/names/component-instances'
+import { getRole } from '#cluster-core/names/component-name'
 import { readContext } from '#cluster-core/queries/actor-context'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
-import { etcdMemberActor, isRaftLeader } from '#control-plane/etcd/context'
-import { isInState } from '#protocol/states'
 import { type Address, getAddressHost } from '#runtime/actor/contract'
 import { performAs } from '#runtime/actor-system/fault-operations'
-import { getRole, isRunning } from './targets.ts'
+import { isRunning } from './targets.ts'
 
 /** A replay injects the fault again, so its assumption must not become a recorded operation. */
 function record({ system }: ClusterHosts, actor: Address, use: SimulationGapOccurrence): void {
@@ -40,16 +40,10 @@ export function reportStaleController(cluster: ClusterHosts, watcher: Address): 
   }
 }
 
-function isLeader({ system }: ClusterHosts, role: string, host: string): boolean {
-  if (role !== 'etcd') return isInState<typeof leadingProcessMachine>(system.peek(`${role}/${host}`)?.value, 'leading')
-  const member = readContext(system, etcdMemberActor.at(host))
-  return member !== undefined && isRaftLeader(member)
-}
-
 /** @param host A host that is about to shut down gracefully. */
 export function reportMissingHandover(cluster: ClusterHosts, host: string): void {
   for (const role of ['etcd', 'kube-scheduler']) {
-    if (!isLeader(cluster, role, host)) continue
+    if (!isLeader(cluster.system, `${role}/${host}`)) continue
     const hasSuccessor = cluster.system.hosts.some((other) => other !== host && isRunning(cluster, `${role}/${other}`))
     if (hasSuccessor)
       record(cluster, `${role}/${host}`, { feature: 'leader-handover', object: `Node/${host}`, field: role })

@@ -11,7 +11,7 @@ import type { ConcurrentAction } from './kinds/races.ts'
 import type { PodSelector } from './pod-selector.ts'
 
 interface ProcessFields {
-  /** The address of a process, such as `'kubelet/node-1'`. */
+  /** A component, such as `'scheduler'` or `'kubelet/node-1'`. Without a host, every instance at the fault's start. */
   process: string
 }
 
@@ -26,7 +26,7 @@ interface InstanceFields {
 }
 
 interface ActorFields {
-  /** The address of an actor, such as `'reflector/cp-1/kube-scheduler/pods'`. */
+  /** The address of an actor, such as `'reflector/cp-1/kube-scheduler/pods'`. `stale-cache` also takes `'apiserver'`. */
   address: string
 }
 
@@ -252,17 +252,17 @@ export interface FaultFieldsByKind {
   'stale-cache': ActorFields
   'missed-event': ActorFields
   'stale-restart': ProcessFields & {
-    /** The API server that is frozen, such as `'kube-apiserver/cp-3'`. */
+    /** The API server that is frozen, such as `'apiserver/cp-3'`. */
     apiserver: string
   }
   'duplicate-events': ProcessFields
   resync: {
-    /** The address of a controller. */
+    /** A controller, such as `'deployment-controller'`, or the address of another subscriber of an informer. */
     address: string
   }
   'crash-client': RequestFilterFields & CountFields
   downtime: RequestFilterFields & {
-    /** The address of the process that is stopped. Give either this or `client`. */
+    /** The component that is stopped, such as `'controller-manager'`. Give either this or `client`. */
     process?: string | undefined
     /** The user name of the external client that is stopped. */
     client?: string | undefined

@@ -2,6 +2,7 @@
 
 import * as v from 'valibot'
 import { closedObject } from '#base/schema'
+import { getRole, resolveComponentName } from '#cluster-core/names/component-name'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
 import { type Duration, formatElapsedTime, toMilliseconds } from '#runtime/base/options/duration'
 import { parseFaultFields, requireFaultKind } from '#runtime/base/options/faults'
@@ -27,7 +28,7 @@ import { PROCESS_FAULTS } from './kinds/processes.ts'
 import { RACE_FAULTS } from './kinds/races.ts'
 import { REQUEST_FAULTS } from './kinds/requests.ts'
 import { OPERATOR_CONTROLLER } from './senders.ts'
-import { checkRequestFilter, describeRequests, getRole } from './targets.ts'
+import { checkRequestFilter, describeRequests } from './targets.ts'
 
 export const FAULT_TABLE = {
   ...PROCESS_FAULTS,
@@ -52,8 +53,9 @@ export const FAULT_KINDS = Object.keys(FAULT_TABLE) as readonly FaultKind[]
 export interface RequestTrigger {
   readonly request: RequestFilter
   /**
-   * Counts only the requests of a controller, such as `job`, or of a program, such as `kubelet`. `operator` is
-   * any external client. A request that passes the load balancer starts the fault there.
+   * Counts only the requests of a component, such as `job-controller` or `kubelet/node-1`, or of your own program. Here
+   * the suffix `-controller` is optional. `operator` is any external client.
+   * A request that passes the load balancer starts the fault there.
    */
   readonly controller?: string | undefined
   /** Which matching request, counted from the injection. Default 1. */
@@ -154,7 +156,15 @@ export function parseFault(input: unknown): Fault {
     start: v.optional(startSchema),
     duration: v.optional(durationSchema),
   })
-  return parseFaultFields(input, FAULT_KINDS, getFields, FIELD_CURES) as Fault
+  return resolveComponentNames(parseFaultFields(input, FAULT_KINDS, getFields, FIELD_CURES) as Fault)
+}
+
+/** Spells components as their addresses do, so that reports and repairs see one name for each. */
+function resolveComponentNames(fault: Fault): Fault {
+  if (!('process' in fault) || fault.process === undefined) return fault
+  const process = resolveComponentName(fault.process)
+  if ('apiserver' in fault) return { ...fault, process, apiserver: resolveComponentName(fault.apiserver) }
+  return { ...fault, process }
 }
 
 function selectFields(kind: FaultKind, input: Fault): v.ObjectEntries {

@@ -112,7 +112,9 @@ test("a new node stays uninitialized while the API of a user's provider is throt
 
 test("another cloud-controller-manager takes over when the leader's zone fails", () => {
   const cluster = createCluster({ cloud: 'aws', zones: 3, controlPlanes: 3, nodes: 1 })
-  const leaders = [0, 1, 2].filter((i) => cluster.state(`service-lb-controller/cp-${i + 1}`) !== undefined)
+  const leaders = [0, 1, 2].filter(
+    (i) => cluster.actor(`service-lb-controller/cp-${i + 1}`).getSnapshot().status === 'active',
+  )
   expect(leaders).toHaveLength(1)
   cluster.faults.inject({ kind: 'zone-outage', zone: cluster.zones[leaders[0] ?? -1] ?? '' })
   cluster.run('20s')

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { getComponentMachine } from '#cluster/statecharts/draw-component'
 import { COMPONENTS, findComponent } from '#machines/components'
-import { drawComponent } from '#machines/diagrams'
+import { drawStatechart } from '#machines/diagrams'
 import { layoutComponentFlow, renderComponentSvg } from '#runtime/diagrams/component'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
 import { createTextSlideView } from '#runtime/diagrams/statechart/slide-layout'
@@ -27,18 +27,18 @@ test.each(
     'cri-dockerd': /^docker.*image-pull/,
   }),
 )('the picture of %s shows its work', async (name, work) => {
-  expect(readText(await drawComponent(name))).toMatch(work)
+  expect(readText(await drawStatechart(name))).toMatch(work)
 })
 
 test.each(COMPONENTS)('$name fits on one legible slide, with every purpose', async (component) => {
-  const slides = await drawComponent(component.name, { slide: true })
+  const slides = await drawStatechart(component.name, { slide: true })
   expect(slides.map(findSlideDefects)).toEqual([[]])
   const purposes = component.groups ? Object.values(component.groups) : component.parts.map(({ purpose }) => purpose)
   for (const text of [component.purpose, component.peers, ...purposes]) expect(readText(slides.join())).toContain(text)
 })
 
 test.each(COMPONENTS)('$name says whom it talks to, and has no command-line help', async ({ name, peers }) => {
-  const text = readText(await drawComponent(name))
+  const text = readText(await drawStatechart(name))
   expect(text).toContain(peers)
   expect(text).not.toContain('orrery')
 })
@@ -57,7 +57,7 @@ test.each(COMPONENTS)('the aliases and regions of $name are its own', (component
 })
 
 test.each(['mermaid', 'dot', 'plantuml'] as const)('%s has the flow without the boxes', async (format) => {
-  const text = await drawComponent('kubelet', { format })
+  const text = await drawStatechart('kubelet', { format })
   for (const part of ['Mount volumes', 'deleted, evicted or finished', 'Talks to the API server'])
     expect(text).toContain(part)
   expect(text).not.toContain('probe-worker')
@@ -75,7 +75,7 @@ test('a narrow picture keeps to its width, and marks a troubled box', async () =
 })
 
 test('an unknown name is rejected with the nearest one', async () => {
-  await expect(drawComponent('kublet')).rejects.toMatchObject({
+  await expect(drawStatechart('kublet')).rejects.toMatchObject({
     name: 'DiagramOptionsError',
     message: expect.stringContaining('did you mean kubelet?'),
   })

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import { builtInMachines as machines } from '#machines/catalogue'
-import { drawComponent, drawStatechart, type SlideMeta } from '#machines/diagrams'
+import { drawStatechart, type SlideMeta } from '#machines/diagrams'
 import { describeStatechart } from '#runtime/diagrams/statechart/model'
 import { createSelectedStepsView } from '#runtime/diagrams/statechart/slide'
 import { createTextSlideView, layoutStatechartSlides } from '#runtime/diagrams/statechart/slide-layout'
@@ -180,7 +180,7 @@ test('no arrow of an overview or a slide names a hidden state, or is its bare el
 })
 
 test('the picture in the guide is current', { tags: 'update' }, async () => {
-  const [svg] = await drawComponent('scheduler', { slide: true })
+  const [svg] = await drawStatechart('scheduler', { slide: true })
   await expect(svg).toMatchFileSnapshot('../../../docs/guides/pictures/scheduler-slide.svg')
 })
 

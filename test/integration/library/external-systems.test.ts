@@ -172,7 +172,7 @@ test('concurrent calls each take the latency', () => {
   const cluster = createCluster({ nodes: 0, controllers: [controller], externalSystems: [slow] })
   cluster.apply([bucket('a'), bucket('b')])
   cluster.runUntil((c) => c.external(slow).state === 2)
-  const observe = () => [cluster.state('external-slow/external'), cluster.events('bucket/a').length]
+  const observe = () => [cluster.actor('external-slow').getSnapshot().value, cluster.events('bucket/a').length]
   cluster.run('2500ms')
   expect(observe()).toEqual(['handlingCalls', 0])
   cluster.run('1s')

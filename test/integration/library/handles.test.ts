@@ -185,7 +185,7 @@ test('microsteps, counts and children do not change a run', () => {
 
 test.each(['crash', 'pause'] as const)('a %s of an actor inside a process names that process', (verb) => {
   const cluster = createCluster({ nodes: 1 })
-  const fault = { kind: verb, process: getScheduler(cluster).id } as Fault
+  const fault = { kind: verb, process: 'leader-elector/cp-1/kube-scheduler' } as Fault
   expect(() => cluster.faults.inject(fault)).toThrow(`${verb} its process, kube-scheduler/cp-1`)
 })
 
@@ -194,7 +194,6 @@ test("the scheduler's count goes on under a new leader, but each etcd member has
   const scheduler = getScheduler(cluster)
   const starts = ['cp-1', 'cp-2'].map((host) => cluster.actor(`etcd/${host}`).countEntries('starting'))
   const failures = scheduler.countEntries(FAILED)
-  expect(() => cluster.faults.stop('scheduler')).toThrow('did you mean "kube-scheduler/cp-')
   cluster.faults.stop(`kube-${scheduler.id}`)
   cluster.faults.crash('etcd/cp-1')
   cluster.run('1m')

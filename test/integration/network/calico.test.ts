@@ -158,5 +158,5 @@ test('a full node claims a second block, a new node learns both, and a removed n
   cluster.removeNode(added)
   cluster.run('1m')
   expect(cluster.get('ipamblocks')).toHaveLength(2)
-  expect(cluster.state(`bgp-session/node-1/${added}`)).toBeUndefined()
+  expect(cluster.system.peek(`bgp-session/node-1/${added}`)).toBeUndefined()
 })

@@ -19,7 +19,7 @@ function findFailedHop(cluster: Cluster, pod = 'web') {
 
 test('without a policy, no agent runs, and the run is the same as with Flannel', () => {
   const flannel = deploy(createCluster({ cni: 'flannel' }))
-  expect(base.state(POLICY_AGENT_ADDRESS)).toBeUndefined()
+  expect(base.system.peek(POLICY_AGENT_ADDRESS)).toBeUndefined()
   expect([base.now, base.get('pods')]).toEqual([flannel.now, flannel.get('pods')])
 })
 

@@ -65,8 +65,8 @@ test('deleting a DaemonSet or a static pod manifest stops its component', () => 
   cluster.staticPods.remove('cp-1', 'kube-scheduler', { namespace })
   cluster.run('40s')
   for (const process of ['kube-proxy/node-1', 'kube-scheduler/cp-1']) {
-    expect(base.state(process)).toBeDefined()
-    expect(cluster.state(process)).toBeUndefined()
+    expect(base.system.peek(process)).toBeDefined()
+    expect(cluster.system.peek(process)).toBeUndefined()
   }
 })
 

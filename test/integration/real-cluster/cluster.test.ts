@@ -419,7 +419,7 @@ describe('refusals', () => {
     ['the namespace "kube-system"', (s) => s.exists('namespace', 'kube-system')],
     ['the namespace "other"', (s) => s.workloads({ namespace: 'other' })],
     ['componentstatuses cannot be queried', (s) => s.get('componentstatuses')],
-    ['cluster.state', (s) => s.eventually('runs', (c) => c.state('kubelet/node-1') === 'running')],
+    ['cluster.actor', (s) => s.eventually('runs', (c) => c.actor('kubelet/node-1').getSnapshot().value === 'running')],
     [
       'the cluster does not serve Gadget',
       (s) => s.apply(JSON.stringify({ ...widget, apiVersion: 'other.io/v1', kind: 'Gadget' })),

@@ -59,16 +59,12 @@ function misspellQueries(cluster: Cluster, selects: Selector): void {
   const spell = (kind: string, name: string): string => (selects(`${kind} ${name}`, kind) ? `${name}x` : name)
   const find = cluster.queries.find.bind(cluster.queries)
   const get = cluster.queries.get.bind(cluster.queries)
-  const state = cluster.state.bind(cluster)
   cluster.queries.find = (resource, name, namespace) => find(resource, spell(resource, name), namespace)
   cluster.queries.get = (args) => {
     const [kind, options] = args as [string, ListOptions | undefined]
     if (options?.namespace === undefined) return get(args)
     return get([kind, { ...options, namespace: spell('namespace', options.namespace) }])
   }
-  Object.assign(cluster, {
-    state: (address: string) => state(spell('actor', address)),
-  })
 }
 
 test('the scenarios of the starter project are found', () => expect(starterScenarios).toHaveLength(2))

@@ -97,7 +97,7 @@ function replaySteps(records: readonly ElectionRecord[], seed: number): readonly
     }
     cluster.run(100)
     const t = (tick + 1) / 10
-    for (const process of [...running].filter((name) => cluster.state(getAddress(name)) === undefined)) {
+    for (const process of [...running].filter((name) => cluster.system.peek(getAddress(name)) === undefined)) {
       observed.push({ k: 'exit', t, process, code: 1 })
       // The recorded processes had no init system to restart them.
       faults.stop(getAddress(process))

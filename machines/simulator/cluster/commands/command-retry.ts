@@ -193,7 +193,7 @@ function isolatesWorkstation(fault: Fault, controlPlanes: readonly string[]): bo
 /** Whether a fault acts on an API server, an etcd member, or the hosts and connections that they need. */
 function strikesApi(fault: Fault, controlPlanes: readonly string[]): boolean {
   const isOnPath = (host = '*'): boolean => ['*', 'workstation', ...controlPlanes].includes(host)
-  if ('process' in fault) return /^(etcd|kube-apiserver)\//.test(fault.process ?? '')
+  if ('process' in fault) return /^(etcd|kube-apiserver)(\/|$)/.test(fault.process ?? '')
   if ('host' in fault) return isOnPath(fault.host)
   return 'from' in fault && isOnPath(fault.from) && isOnPath(fault.to)
 }

@@ -3,6 +3,7 @@
 import * as v from 'valibot'
 import { getOwnProperty } from '#base/collections/own-property'
 import { closedObject } from '#base/schema'
+import { findController, listInstances } from '#cluster-core/names/component-instances'
 import { parseNodeName } from '#cluster-core/names/node-name'
 import {
   checkFault,
@@ -56,10 +57,7 @@ const SHORTHANDS: Readonly<Record<string, Shorthand>> = {
     usage: '<process>',
     summary: 'Ends stop.',
     run(cluster, process) {
-      const isStopping = cluster.faults
-        .list()
-        .some(({ fault, status }) => status === 'active' && fault.kind === 'stop' && fault.process === process)
-      if (isRunning(cluster, process) && !isStopping) throw new UsageError(`${process} is already running`)
+      if (isAlreadyRunning(cluster, process)) throw new UsageError(`${process} is already running`)
       cluster.faults.start(process)
     },
   },
@@ -101,6 +99,20 @@ const SHORTHANDS: Readonly<Record<string, Shorthand>> = {
     summary: 'Removes a node without draining it.',
     run: (cluster, node) => cluster.removeNode(node, { drain: false }),
   },
+}
+
+function isAlreadyRunning(cluster: Cluster, component: string): boolean {
+  const { system, faults } = cluster
+  const instances = listInstances(system, component)
+  // The request to stop a process takes a moment to reach its unit.
+  const stopping = faults
+    .list()
+    .flatMap(({ fault, status }) =>
+      status === 'active' && fault.kind === 'stop' ? listInstances(system, fault.process) : [],
+    )
+  const isUp = (instance: string): boolean =>
+    !stopping.includes(instance) && isRunning(cluster, findController(system, instance)?.manager ?? instance)
+  return instances.length > 0 && instances.every(isUp)
 }
 
 const TIMING_FIELDS = {

@@ -2,6 +2,7 @@
 
 import { describeFault } from '#faults/kinds'
 import { TraceRecorder } from '#inspection/recording/recorder'
+import { MAX_TRACE_STEPS } from '#inspection/recording/replay'
 import { redactCommandLine } from '#inspection/redaction/redact-command-line'
 import type { TraceChunk } from '#inspection/trace/trace'
 import { CommandLineError } from '#machines/kubectl/command-line'
@@ -44,9 +45,6 @@ export interface TerminalEntry {
 
 /** The number of command lines whose output is kept, beside those that still run. */
 const MAX_TERMINAL_ENTRIES = 20
-
-/** Bounds the memory of a trace. A live trace restarts at this size, and a report keeps the end of a longer run. */
-export const MAX_TRACE_STEPS = 300_000
 
 export class LiveSession {
   private readonly cluster: Cluster

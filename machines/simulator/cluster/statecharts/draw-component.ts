@@ -1,8 +1,16 @@
 /** Draws a Kubernetes component or a controller from the table of components and the built-in machines. */
+
 import type { AnyStateMachine } from 'xstate'
+import {
+  type ComponentName,
+  getRole,
+  isBuiltInComponent,
+  resolveComponentName,
+} from '#cluster-core/names/component-name'
 import { CONTROL_LOOP, CONTROL_LOOP_BOX, createPartBox, toRegionBox } from '#inspection/pictures/component-boxes'
 import { builtInMachines } from '#machines/catalogue'
 import { type Component, type ComponentPart, findComponent, findControllerWorker } from '#machines/components'
+import { rejectExtraArguments } from '#runtime/base/options/arguments'
 import { UsageError } from '#runtime/base/options/usage-error'
 import {
   type ComponentBox,
@@ -24,30 +32,21 @@ import { findBuiltInMachine } from './machine-name.ts'
 
 const MAX_NAMES_PER_GROUP = 4
 
-export interface DrawComponentOptions<Slide = boolean | undefined> extends PageOptions<Slide> {
-  /** Default `'svg'`. `'json'` lists the machines with their purposes and numbers. `'html'` needs `slide`. */
-  readonly format?: 'svg' | 'mermaid' | 'dot' | 'plantuml' | 'json' | 'html' | undefined
-  /** Returns the URL of a machine's statechart, given its id. Without it, the boxes are not links. */
-  readonly linkTo?: ((machineId: string) => string) | undefined
-}
+/** A component's picture has boxes in place of states, so any of these options asks for its statechart. */
+const STATECHART_OPTIONS = ['statechart', 'focus', 'depth', 'detail', 'overlay'] as const
+
+type ComponentOptions<Slide = boolean | undefined> = PageOptions<Slide> &
+  Pick<DrawStatechartOptions, 'format' | 'linkTo'>
 
 /**
  * Draws what a Kubernetes component does: the flow of its main machine, and a box for each of its other machines,
  * with its purpose and its number. Reflectors, API clients and event recorders are left out. A controller manager
  * has a box for each group of controllers, unless `linkTo` is given. Mermaid, DOT and PlantUML have only the flow.
- *
- * @param name Such as `kubelet`, `kube-apiserver`, `scheduler`, `kcm` or `cri-o`, in any case. Any other built-in
- *   name that `orrery draw` takes, such as `job-controller`, `hpa` or `pod-worker`, draws the same machine as there.
- * @throws {DiagramOptionsError} When the name is unknown, or an option does not apply.
- * @example
- * const [svg] = await drawComponent('kubelet', { slide: true })
  */
-export async function drawComponent<Slide extends boolean | undefined = undefined>(
-  name: string,
-  options: DrawComponentOptions<Slide> = {},
+async function drawComponent<Slide extends boolean | undefined>(
+  component: Component,
+  options: ComponentOptions<Slide>,
 ): Promise<Drawing<Slide>> {
-  const component = findComponent(String(name))
-  if (component === undefined) return drawMachine(findMachineToDraw(String(name)), { ...options, linkTo: undefined })
   checkDiagramOptions('machine', 'component', options)
   const { format = 'svg', slide } = options
   if (format === 'json') return `${JSON.stringify(component, undefined, 2)}\n` as Drawing<Slide>
@@ -63,27 +62,55 @@ export async function drawComponent<Slide extends boolean | undefined = undefine
 }
 
 /**
- * Draws any XState 5 machine: its main flow, if its `meta.slide` selects one. Otherwise, or with `statechart`, your
+ * Draws a component, a built-in statechart or any XState 5 machine.
+ *
+ * A component such as `'kubelet'` is drawn as the flow of its main machine, with a box for each of its other machines.
+ * `linkTo` then gets the id of each machine, and the format `'json'` lists the machines. With `statechart`, `focus`,
+ * `depth`, `detail` or `overlay`, the component's own statechart is drawn.
+ *
+ * A machine is drawn as its main flow, if its `meta.slide` selects one. Otherwise, or with `statechart`, your
  * machine is drawn whole if it has up to 30 states. Any other is an overview; use `focus` or `depth` to see more.
  * A slide without a main flow has all states or, if they do not fit, all but `meta.slide.sidePaths`.
  *
  * The picture of a built-in controller shows the machine that does its work, so `jobControllerMachine` draws
  * `jobMachine`. An overlay and the format `'json'` always describe the given machine.
  *
- * @throws {DiagramOptionsError} When an option is invalid or does not apply to the format.
+ * @param subject A machine, a component such as `'scheduler'` or `'job-controller'`, or any other built-in name that
+ *   `orrery draw` takes, such as the statechart `'pod-worker'`.
+ * @throws {DiagramOptionsError} When the name is unknown, or an option is invalid or does not apply to the format.
  * @throws {UsageError} When `overlay.activeStates` is a state value that the machine lacks.
  * @example
+ * const [slide] = await drawStatechart('kubelet', { slide: true })
  * const svg = await drawStatechart(machine, { focus: 'rolling', theme: 'light' })
  */
-export function drawStatechart<Slide extends boolean | undefined = undefined>(
-  machine: AnyStateMachine,
+export async function drawStatechart<Slide extends boolean | undefined = undefined>(
+  subject: AnyStateMachine | ComponentName,
   options: DrawStatechartOptions<Slide> = {},
 ): Promise<Drawing<Slide>> {
+  rejectExtraArguments('drawStatechart(subject, options)', arguments)
+  if (typeof subject === 'string') return drawByName(subject, options)
+  if (subject?.root === undefined)
+    throw new DiagramOptionsError(
+      "drawStatechart takes the result of createMachine, or the name of a component such as 'deployment-controller'",
+    )
+  const machine = subject
   if (options.overlay !== undefined || options.format === 'json') return drawMachine(machine, options)
   const builtIn = findOriginalMachine(machine)
   const worker = builtIn && findControllerWorker(builtIn.id)
   if (worker === undefined || worker === machine.id) return drawMachine(machine, options)
   return drawMachine(getComponentMachine(worker), options)
+}
+
+function drawByName<Slide extends boolean | undefined>(
+  given: string,
+  options: DrawStatechartOptions<Slide>,
+): Promise<Drawing<Slide>> {
+  // All instances of a component run the same machines.
+  const name = isBuiltInComponent(given) ? getRole(given) : given
+  const component = findComponent(resolveComponentName(name))
+  const needsStatechart = STATECHART_OPTIONS.some((option) => (options[option] ?? false) !== false)
+  if (component !== undefined && !needsStatechart) return drawComponent(component, options)
+  return drawMachine(findMachineToDraw(name), options)
 }
 
 /** The result of `provide` shares the configuration of a built-in machine, whereas a user's own may only share the id. */
@@ -117,7 +144,7 @@ function createFlow({ main }: Component): StatechartView {
   return createTextSlideView(describeStatechart(getComponentMachine(main.machine)), {})
 }
 
-async function createPicture(component: Component, options: DrawComponentOptions): Promise<ComponentPicture> {
+async function createPicture(component: Component, options: ComponentOptions): Promise<ComponentPicture> {
   const { name, purpose, peers, main, parts, groups, regions = {} } = component
   // A link needs a box for each controller, for which a slide has no room.
   const showsGroups = groups !== undefined && (options.linkTo === undefined || options.slide)
@@ -135,7 +162,7 @@ function listGroupBoxes({ groups = {}, parts }: Component): ComponentBox[] {
   })
 }
 
-function toBox(component: Component, part: ComponentPart, { slide, linkTo }: DrawComponentOptions): ComponentBox {
+function toBox(component: Component, part: ComponentPart, { slide, linkTo }: ComponentOptions): ComponentBox {
   const { machine, worker } = part
   const status = worker && !slide ? `Runs ${worker.machine}, ${worker.count}` : undefined
   // Most controllers share the statechart of a work queue, so the worker's says more.

@@ -1,13 +1,15 @@
 /** Looks up a built-in state machine by its ID, its export name, a resource or a component. */
+
 import type { AnyStateMachine } from 'xstate'
 import { type ApiProfile, findResourceByAlias, type ResourceInfo } from '#api/schema/schema'
 import { resolveFeatures } from '#api/versions/features'
 import { getApiProfile } from '#api/versions/profile'
-import { findNearestName } from '#base/collections/nearest'
+import { resolveComponentName } from '#cluster-core/names/component-name'
 import { resolveClusterOptions } from '#cluster-core/options/options'
 import { findLifecycleMachine, lifecycleMachines } from '#inspection/lifecycle/machines'
 import { builtInMachines, machineCatalog } from '#machines/catalogue'
 import { COMPONENTS, CONTROLLER_ALIASES, findComponent, findControllerWorker } from '#machines/components'
+import { findSimilarName } from '#runtime/base/nearest'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { GENERIC_MACHINES, listInstances } from './generic-machines.ts'
 
@@ -32,7 +34,9 @@ export function findBuiltInMachine(
   const group = listMachinesOfComponent(name)
   const exact = [
     prefersLifecycle ? lifecycle : undefined,
-    findWorker(name) ?? findById(name) ?? MACHINES.find(({ id }) => id === findComponent(name)?.process),
+    findWorker(resolveComponentName(name)) ??
+      findById(name) ??
+      MACHINES.find(({ id }) => id === findComponent(name)?.process),
     MACHINES.find(({ id }) => id === GENERIC_MACHINES.find((generic) => generic.id === name)?.example),
     ...(resource === undefined ? [findController(name)] : listMachinesForResource(resource)),
     group.length === 1 ? group[0] : undefined,
@@ -107,8 +111,9 @@ function describeUnknownName(name: string, resource: ResourceInfo | undefined, p
   ]
   // Anagrams are suggested too, because edit distance ranks swapped letters poorly in short names.
   const swapped = known.filter((each) => sortLetters(each) === sortLetters(name))
-  const nearest = new Set([...swapped, findNearestName(name.toLowerCase(), known)])
-  return `no machine "${name}"; did you mean ${[...nearest].join(' or ')}? orrery draw --list shows them`
+  const similar = new Set([...swapped, findSimilarName(name.toLowerCase(), known) ?? []].flat())
+  const suggestion = similar.size === 0 ? '' : ` did you mean ${[...similar].join(' or ')}?`
+  return `no machine "${name}";${suggestion} orrery draw --list shows them`
 }
 
 const sortLetters = (text: string): string => [...text.toLowerCase()].sort().join('')

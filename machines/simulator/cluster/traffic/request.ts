@@ -3,6 +3,7 @@
 import { deepFreeze } from '#base/collections/deep-freeze'
 import { createLiveReader, type DiagnosedCluster } from '#cluster-core/diagnosis/live-reader'
 import { findUnsyncedService, PROXY_LAG_HINT } from '#cluster-core/diagnosis/proxy-lag'
+import { listInstances } from '#cluster-core/names/component-instances'
 import { readContext } from '#cluster-core/queries/actor-context'
 import { listCurrentControlPlanes } from '#cluster-core/topology/control-planes'
 import { listHostsWithNetwork } from '#cluster-core/topology/node-membership'
@@ -139,7 +140,8 @@ function listDisturbingFaults({ system, options }: RequestCluster): readonly Fau
   const controlPlanes = listCurrentControlPlanes(system, options)
   return listFiredGeneratedFaults(system).filter(({ fault, pods, endsAtMs, startedAtMs = 0 }) => {
     const process = 'process' in fault && pods === undefined ? fault.process : undefined
-    const isOffDataPath = process !== undefined && controlPlanes.includes(getAddressHost(process))
+    const hosts = process === undefined ? [] : listInstances(system, process).map(getAddressHost)
+    const isOffDataPath = hosts.length > 0 && hosts.every((host) => controlPlanes.includes(host))
     return !isOffDataPath && (endsAtMs ?? startedAtMs) > lastOwnMs
   })
 }

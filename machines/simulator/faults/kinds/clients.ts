@@ -13,9 +13,9 @@ import {
   REQUEST_FILTER_FIELDS,
   WATCH_FILTER_FIELDS,
 } from '../definition.ts'
-import { checkRequestFilter, describeRequests, matchesRequest, requireUnitProcess } from '../targets.ts'
+import { checkRequestFilter, describeRequests, matchesRequest, requireStoppable } from '../targets.ts'
 import { THAW_AFTER_RESTART_MS } from './caches.ts'
-import { planStop, stopAtOnce } from './processes.ts'
+import { planImmediateStop } from './processes.ts'
 import { COUNT_FIELDS, FILTERED, findRevision, followResponses } from './requests.ts'
 
 interface ClientCrash extends FaultAnnouncement {
@@ -96,13 +96,12 @@ export const CLIENT_FAULTS = {
         checkRequestFilter(fault, cluster)
         if ((fault.process === undefined) === (fault.client === undefined))
           throw new UsageError('downtime: give either process or client')
-        if (fault.process !== undefined) requireUnitProcess(cluster, fault.process)
+        if (fault.process !== undefined) requireStoppable(cluster, fault.process)
       },
-      plan: ({ process, client = '' }) => [
-        process === undefined
-          ? { target: `client ${client}`, apply: ({ system, faultId }) => crashClient(system, faultId, client) }
-          : { ...planStop(process), apply: (context) => stopAtOnce(context, process) },
-      ],
+      plan({ process, client = '' }, context) {
+        if (process !== undefined) return planImmediateStop({ process }, context)
+        return [{ target: `client ${client}`, apply: ({ system, faultId }) => crashClient(system, faultId, client) }]
+      },
       interceptor: {
         types: ['api.request'],
         matches: (filter, request: ApiRequest) => matchesRequest(filter, request),

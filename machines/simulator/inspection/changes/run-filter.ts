@@ -1,6 +1,12 @@
 /** The filter step of a picture of a run, which is the same for every view. */
 
-import { findNearestName } from '#runtime/base/nearest'
+import {
+  adviseOnComponentName,
+  getRole,
+  isControllerRole,
+  resolveComponentName,
+} from '#cluster-core/names/component-name'
+import { findComponentOfMachine } from '#machines/components'
 import { type Duration, toMilliseconds } from '#runtime/base/options/duration'
 import { DiagramOptionsError } from '#runtime/diagrams/errors'
 import { resolveObjectKey } from '../trace/object-reference.ts'
@@ -14,15 +20,13 @@ export interface RunFilter {
    * and what led to their changes.
    */
   readonly object?: string | undefined
-  /** Keeps what these actors did or received: components such as `kubelet`, or replicas such as `etcd/cp-1`. */
+  /** Keeps what these actors did or received: components such as `scheduler`, or instances such as `etcd/cp-1`. */
   readonly actors?: readonly string[] | undefined
   /** The virtual time since power-on at which the picture begins, such as `'90s'` or a value of `cluster.now`. */
   readonly since?: Duration | undefined
   /** The virtual time since power-on at which the picture ends. Default: the end of the trace. */
   readonly until?: Duration | undefined
 }
-
-const MAX_SUGGESTIONS = 3
 
 export const getSinceMs = ({ since = 0 }: RunFilter): number => toMilliseconds(since)
 export const getUntilMs = ({ until = Infinity }: RunFilter): number => toMilliseconds(until)
@@ -33,13 +37,28 @@ export const isInRange = (atMs: number, filter: RunFilter): boolean =>
 /** The name of a component stands for all its replicas. */
 export const matchesActor = (lane: string, actor: string): boolean => lane === actor || lane.startsWith(`${actor}/`)
 
-/** Adds the components that run in the named programs, such as the controllers of `kube-controller-manager`. */
-export function expandActors(trace: ClusterTrace, actors: RunFilter['actors']): RunFilter['actors'] {
+/** Resolves the names of components, and adds those that run in them, such as the controllers of `controller-manager`. */
+export function expandActors(trace: ClusterTrace, names: RunFilter['actors']): RunFilter['actors'] {
+  if (names === undefined) return undefined
+  if (!Array.isArray(names) || names.some((name) => typeof name !== 'string'))
+    throw new DiagramOptionsError("the option actors must be a list of components, such as ['scheduler', 'etcd/cp-1']")
+  const actors = trace.isCluster ? names.map((name) => resolveLane(trace, name)) : names
   const listComponents = (actor: string) =>
     trace.actors
       .filter(({ process, component }) => matchesActor(process, actor) && !matchesActor(process, component))
       .map(({ component, host }) => (actor.includes('/') ? `${component}/${host}` : component))
-  return actors && [...new Set([...actors, ...actors.flatMap(listComponents)])]
+  return [...new Set([...actors, ...actors.flatMap(listComponents)])]
+}
+
+/** @throws {DiagramOptionsError} For a controller that has no lane, because its process is drawn as a whole. */
+function resolveLane(trace: ClusterTrace, name: string): string {
+  const resolved = resolveComponentName(name)
+  const role = getRole(resolved)
+  const program = findComponentOfMachine(role)?.name
+  const isHiddenController = isControllerRole(role) && program !== undefined && program !== 'kube-controller-manager'
+  if (isHiddenController && !trace.actors.some(({ component }) => component === role))
+    throw new DiagramOptionsError(`diagrams show ${role} as a part of ${program}; name ${program} in its place`)
+  return resolved
 }
 
 /** @throws {DiagramOptionsError} When one of `actors` is neither an actor of the trace nor one of `otherLanes`. */
@@ -48,10 +67,9 @@ export function assertKnownActors(trace: ClusterTrace, actors: readonly string[]
   const lanes = [...otherLanes, ...replicas]
   const unknown = actors.find((actor) => !lanes.some((lane) => matchesActor(lane, actor)))
   if (unknown === undefined) return
-  const names = [...new Set(lanes.map((lane) => (unknown.includes('/') ? lane : (lane.split('/')[0] ?? ''))))]
-  const containing = names.filter((name) => name.includes(unknown)).slice(0, MAX_SUGGESTIONS)
-  const nearest = containing.join(' or ') || findNearestName(unknown, names)
-  throw new DiagramOptionsError(`the run has no actor "${unknown}"; did you mean ${nearest}?`)
+  // The diagrams' errors put no quotes around a suggestion.
+  const advice = adviseOnComponentName(unknown, lanes).replaceAll('"', '')
+  throw new DiagramOptionsError(`the run has no actor "${unknown}"; ${advice}`)
 }
 
 /** Returns the writes to an object and its related objects, and the steps that led to each since the write before. */

@@ -1,11 +1,13 @@
 /** Answers why something happened to an object, or why it is not happening. */
 
 import { describeUndeclaredPorts } from '#cluster-core/diagnosis/workloads'
+import { getRole } from '#cluster-core/names/component-name'
 import { askAboutPodStatus, describePodState } from '#cluster-core/queries/pod-state'
 import type { ApiObject, Pod, Service } from '#protocol/objects'
 import { formatVirtualTime } from '#runtime/base/options/duration'
 import { findOrigin, formatObjectKey, listChanges } from '../changes/changes.ts'
 import type { Change, Explanation, ExplanationLine } from '../changes/types.ts'
+import { findNamedActor, rejectMisspeltComponent } from '../trace/component-actor.ts'
 import { resolveObjectKey } from '../trace/object-reference.ts'
 import { parseRevision } from '../trace/objects.ts'
 import { getStateLabel } from '../trace/state-names.ts'
@@ -27,14 +29,15 @@ const MAX_LINE_LENGTH = 400
 /**
  * Explains the state of an object at a step: what keeps it from its goal or, if nothing does, how it got there.
  *
- * @param reference `deployment/web`, `shop/deployment/web`, an object key or the address of an actor.
+ * @param reference `deployment/web`, `shop/deployment/web`, an object key, a component or the address of an actor.
  * @param step Default: the last one.
  * @throws {UsageError} When the run has no such object; names the nearest one.
  */
 export function explainObject(trace: ClusterTrace, reference: string, step = Infinity): Explanation {
   const snapshot = new TraceSnapshot(trace, step)
-  const actor = trace.findActor(reference, snapshot.step)
+  const actor = findNamedActor(trace, reference, snapshot.step)
   if (actor >= 0) return render(snapshot, '', diagnoseActor(snapshot, actor))
+  rejectMisspeltComponent(trace, reference)
   const key = resolveObjectKey(trace, reference)
   const object = snapshot.read(key)
   const diagnosis = (object && diagnoseWithHistory(snapshot, object)) ?? describeHistory(snapshot, key)
@@ -182,7 +185,10 @@ export function findLastTransition(trace: ClusterTrace, actor: number, step = In
 function diagnoseActor(snapshot: TraceSnapshot, actor: number): Diagnosis {
   const { trace } = snapshot
   const { address = '', process = '', host, stoppedAt = Infinity } = trace.actors[actor] ?? {}
-  const outages = snapshot.findOutages([process.split('/')[0] ?? ''], host)
+  const outages = [
+    ...snapshot.findOutages([getRole(process)], host),
+    ...snapshot.findControllerStops([getRole(address)], host),
+  ]
   if (stoppedAt <= snapshot.step) {
     const changes = outages.length > 0 ? outages : [findOrigin(trace, stoppedAt)]
     return { question: `Why is ${address} not running?`, changes, notes: [`${address} has stopped`] }

@@ -200,7 +200,8 @@ function traceWorkload(snapshot: TraceSnapshot, object: ApiObject, pod: Pod | un
   const intent = snapshot.findChange(object, isIntent)
   const report = snapshot.findChange(object, ({ topic, isFailure }) => topic === 'readiness' || isFailure === true)
   const setback = report?.isFailure && report.id > (intent?.id ?? -1) ? report : undefined
-  const outage = snapshot.blameControlPlane(CONTROLLER_MANAGER)
+  const stops = snapshot.findControllerStops(controllers.map(({ kind }) => `${kind?.toLowerCase()}-controller`))
+  const outage = stops.length > 0 ? { changes: stops, notes: [] } : snapshot.blameControlPlane(CONTROLLER_MANAGER)
   const specs = awaitControllerManager(controllers.map((each) => snapshot.findChange(each, isIntent)))
   const { controller, change: rejection } = snapshot.findRejection(controllers) ?? {}
   if (rejection !== undefined)

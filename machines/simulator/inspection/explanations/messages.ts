@@ -1,6 +1,8 @@
 /** The messages behind an explanation. */
+
 import { findOrigin, listChanges } from '../changes/changes.ts'
 import type { Change } from '../changes/types.ts'
+import { findNamedActor } from '../trace/component-actor.ts'
 import type { ClusterTrace } from '../trace/trace.ts'
 import { explainObject, findLastTransition } from './explain.ts'
 
@@ -32,7 +34,7 @@ const getSourceStep = ({ revision, step }: Change): number => revision?.cause ??
  */
 export function listCausalMessages(trace: ClusterTrace, reference: string): CausalMessage[] {
   const changes = listChanges(trace)
-  const actor = trace.findActor(reference, Infinity)
+  const actor = findNamedActor(trace, reference, Infinity)
   const last =
     changes[explainObject(trace, reference).lines.findLast((line) => line.change !== undefined)?.change ?? -1]
   const steps: number[] = []

@@ -3,6 +3,7 @@
 import { deepEqual } from '#base/collections/equality'
 import { getControllerOf } from '#client/controller/owner-references'
 import { type DiagnosisReader, keepIfOverdue, type ObjectOf } from '#cluster-core/diagnosis/blocker'
+import { getRole, isControllerRole } from '#cluster-core/names/component-name'
 import { isReady } from '#cluster-core/queries/views'
 import { assessWorkloadReadiness, WORKLOAD_RESOURCES, type Workload } from '#cluster-core/queries/workloads'
 import type { FailedConnection, PendingConnection } from '#node/workload/network/types'
@@ -330,6 +331,16 @@ export class TraceSnapshot implements DiagnosisReader {
       else if (!active.has(getOutageKey(outage))) active.set(getOutageKey(outage), change)
     }
     return [...active.values()]
+  }
+
+  /** Finds the faults that keep one of the controllers, such as `job-controller`, down while its manager runs. */
+  findControllerStops(controllers: readonly string[], host = this.findLeaderHost(CONTROLLER_MANAGER)): Change[] {
+    return [...new Set(controllers)].filter(isControllerRole).flatMap((controller) => {
+      const isAboutController = ({ outage }: Change): boolean =>
+        getRole(outage?.process ?? '') === controller && (host === undefined || outage?.hosts[0] === host)
+      const last = this.changes.findLast(isAboutController)
+      return last?.outage?.isOver === false && last.outage.kind === 'stop' ? last : []
+    })
   }
 
   /** Lists the starts and ends of the outages that affect one of the programs. */

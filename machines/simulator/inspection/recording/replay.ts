@@ -10,6 +10,9 @@ import { type RecordedCluster, TraceRecorder } from './recorder.ts'
 /** Without the contexts of actors a step is small, so an explanation can look further back than the inspector. */
 const MAX_EXPLAINED_STEPS = 2_000_000
 
+/** How many steps a trace with contexts and payloads holds. */
+export const MAX_TRACE_STEPS = 300_000
+
 /**
  * Replays a recording, and returns a trace without the contexts of actors. It is for diagnoses, and is not redacted.
  *
@@ -22,9 +25,29 @@ export function traceRecording(
   recording: Recording,
   redactor?: SecretRedactor,
 ): ClusterTrace {
-  const { system } = cluster
   const startRecorder = () => new TraceRecorder(cluster, { payloads: false, redactor })
-  const isNearEnd = () => recording.end.count - system.counts.count <= MAX_EXPLAINED_STEPS
+  const recorder = recordLastSteps(cluster, recording, MAX_EXPLAINED_STEPS, startRecorder)
+  recorder.mark('note', 'Run ends')
+  return new ClusterTrace().append(recorder.takeUnredactedChunk())
+}
+
+/** Like `traceRecording`, but returns the trace that `recordTrace` would have made: redacted, and with payloads. */
+export function traceRecordingInFull(
+  cluster: RecordedCluster,
+  recording: Recording,
+  redactor: SecretRedactor,
+): ClusterTrace {
+  const recorder = recordLastSteps(cluster, recording, MAX_TRACE_STEPS, () => new TraceRecorder(cluster, { redactor }))
+  return new ClusterTrace().append(recorder.takeChunk())
+}
+
+function recordLastSteps(
+  { system }: RecordedCluster,
+  recording: Recording,
+  maxSteps: number,
+  startRecorder: () => TraceRecorder,
+): TraceRecorder {
+  const isNearEnd = () => recording.end.count - system.counts.count <= maxSteps
   const isRecordedFailure = (error: unknown) => error instanceof MachineCrashedError || isAssertionError(error)
   let recorder = isNearEnd() ? startRecorder() : undefined
   try {
@@ -42,7 +65,6 @@ export function traceRecording(
     if (!isRecordedFailure(error)) throw error
   }
   recorder ??= startRecorder()
-  recorder.mark('note', 'Run ends')
   recorder.stop()
-  return new ClusterTrace().append(recorder.takeUnredactedChunk())
+  return recorder
 }

@@ -10,7 +10,7 @@ export interface Outage {
   readonly kind: 'power' | 'partition' | 'stop' | 'pause' | 'crash' | 'alarm' | 'restore'
   /** One host, or both ends of a link. An alarm or a restore concerns all of etcd, and has none. */
   readonly hosts: readonly string[]
-  /** The address of a stopped, paused or crashed process. */
+  /** The address of a stopped, paused or crashed process, or of a stopped controller. */
   readonly process?: string
   /** Whether this ends the outage. Always true for a crash, after which the process restarts. */
   readonly isOver: boolean
@@ -54,6 +54,10 @@ export function toOutage(operation: ExternalOperation): Outage | undefined {
         isOver: true,
         ...(!invalidatesCaches && { cachedRevision: previousRevision }),
       }
+    }
+    case 'fault': {
+      const { controller, isEnd = false } = getAnnouncement(operation.event) ?? {}
+      return controller === undefined ? undefined : toProcessOutage('stop', controller, isEnd)
     }
     case 'send': {
       const { type } = operation.event

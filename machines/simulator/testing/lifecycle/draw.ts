@@ -2,7 +2,8 @@
 
 import type { RunFilter } from '#inspection/changes/run-filter'
 import type { StateFunction } from '#inspection/lifecycle/states'
-import type { ClusterTrace } from '#inspection/trace/trace'
+import { type RunSource, toTrace } from '#inspection/recording/diagram-source'
+import { rejectExtraArguments } from '#runtime/base/options/arguments'
 import { type DrawStatechartOptions, drawStatechart } from '#runtime/diagrams/statechart/draw'
 import { checkDiagramOptions, type Drawing, type PageOptions } from '#runtime/diagrams/steps'
 import { loadTracedLifecycle } from './load.ts'
@@ -22,11 +23,13 @@ export interface DrawLifecycleOptions<Slide = boolean | undefined>
  * @throws {DiagramOptionsError} When an option does not apply, or no such object changed its state.
  */
 export async function drawLifecycle<Slide extends boolean | undefined = undefined>(
-  trace: ClusterTrace,
+  source: RunSource,
   resource: string,
   options: DrawLifecycleOptions<Slide> = {},
 ): Promise<Drawing<Slide>> {
+  rejectExtraArguments('drawLifecycle(cluster, resource, options)', arguments)
   checkDiagramOptions('run', 'lifecycle', options)
+  const trace = toTrace(source, 'drawLifecycle')
   const { object, actors, since, until, state, ...page } = options
   const lifecycle = loadTracedLifecycle(trace, resource, { object, actors, since, until }, state)
   return drawStatechart(lifecycle.machine, page)

@@ -11,7 +11,7 @@ import { setUpCluster } from '#cluster/install/set-up'
 import { mergeWarningLevels } from '#cluster/options/warnings'
 import { listTrafficWithOperations } from '#cluster/traffic/traffic'
 import { DEFAULT_WITHIN } from '#cluster/waits/waiting'
-import { assertSynchronousResult } from '#cluster-core/condition'
+import { assertSynchronousResult, PLAIN_TEST_ADVICE } from '#cluster-core/condition'
 import { type ClusterOptions, omitSetupOptions } from '#cluster-core/options/options'
 import { type Fault, getTrigger } from '#faults/kinds'
 import type { FaultProfile } from '#faults/random'
@@ -231,7 +231,7 @@ function playScenario(scenario: Scenario, run: TestRun, options: RunScenarioOpti
     // An assertion that fails is a check too.
     if (run.assertions.count > 0) run.diagnostics.countCheck('assertions')
   }
-  assertSynchronousResult(result, 'a scenario')
+  assertSynchronousResult(result, 'a scenario', PLAIN_TEST_ADVICE)
   if (result === false)
     throw new UsageError(
       'the scenario returned false, which is not a check. Use always(), eventually() or an assertion.',

@@ -5,7 +5,7 @@ import { drawCommand } from '#cli/commands/draw'
 import { whyCommand } from '#cli/commands/why'
 import { listInstances, WORK_QUEUE } from '#cluster/statecharts/generic-machines'
 import { builtInMachines as machines } from '#machines/catalogue'
-import { drawComponent } from '#machines/diagrams'
+import { drawStatechart } from '#machines/diagrams'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
 
 const directory = createTempDirectory()
@@ -51,7 +51,7 @@ test.each([
   'kcm',
 ])('the name %s leads to the same picture in the library', async (name) => {
   const { out } = await draw(`${name} --format mermaid`)
-  expect(out.trim()).toBe((await drawComponent(name, { format: 'mermaid' })).trim())
+  expect(out.trim()).toBe((await drawStatechart(name, { format: 'mermaid' })).trim())
 })
 
 test.each([

@@ -22,7 +22,6 @@ import { describeFault, type Fault, getFaultBehaviour, getTrigger } from '#fault
 import type { FaultState } from '#faults/schedule'
 import { PROGRAM_START_TOPIC } from '#node/workload/node-process/observation'
 import { type ApiObject, type Secret, toNamespacedKey } from '#protocol/objects'
-import type { Address } from '#runtime/actor/contract'
 import { Emitter } from '#runtime/actor-system/observers'
 import { findSimilarName } from '#runtime/base/nearest'
 import { USED_STUB_TOPIC } from '#runtime/engines/xstate/stub'
@@ -49,13 +48,12 @@ export interface CoverageCheck {
   readonly problem: RequirementProblem | undefined
 }
 
-/** The names that a finished run has used, and the objects and actors that existed during the run. */
+/** The names that a finished run has used, and the objects that existed during the run. */
 export interface RunNames {
   readonly checks: readonly CoverageCheck[]
   readonly missingObjects: readonly NamedObject[]
   /** The etcd key of every object that ever existed. */
   readonly objectKeys: readonly string[]
-  readonly finishedActors: readonly Address[]
 }
 
 const WEBHOOK_CONFIGURATIONS = ['mutatingwebhookconfigurations', 'validatingwebhookconfigurations']
@@ -76,7 +74,6 @@ export class NameTracker implements QueryListener<Cluster> {
   private readonly lastQueries = new Map<string, NamedObject & { readonly id: string }>()
   /** The same for label selectors. The value becomes `undefined` once a query finds an object. */
   private readonly selectors = new Map<string, { resource: ResourceInfo; selection: Selection } | undefined>()
-  private readonly addresses = new Map<Address, boolean>()
   /** For each scripted fault or repair, why its target was not found, or `undefined` if it was found. */
   private readonly faultTargetProblems = new Map<string, string | undefined>()
   /** The etcd store before each compaction, kept so that every past version of every object can be looked up. */
@@ -172,12 +169,6 @@ export class NameTracker implements QueryListener<Cluster> {
     return id
   }
 
-  /** Notes that the test has asked for the actor at an address, so that `checkQueries` can report a misspelled one. */
-  onActorQuery(address: Address, isRunning: boolean): void {
-    if (this.outer !== undefined) return this.outer.onActorQuery(address, isRunning)
-    this.addresses.set(address, isRunning || this.addresses.get(address) === true)
-  }
-
   /** Notes a fault of the script for `checkFaults`. `problem` says why its target, such as a node, was not found. */
   onFaultNames(fault: Fault, problem: string | undefined): void {
     if (this.outer !== undefined) return this.outer.onFaultNames(fault, problem)
@@ -192,7 +183,6 @@ export class NameTracker implements QueryListener<Cluster> {
       checks: [...this.checkQueries(), ...this.checkDeclarations()],
       missingObjects: [...this.objects.values()].filter((missing) => missing !== undefined),
       objectKeys: [...objectKeys],
-      finishedActors: this.clusters.flatMap(({ system }) => [...system.internals.finalSnapshots.keys()]),
     }
   }
 
@@ -200,7 +190,7 @@ export class NameTracker implements QueryListener<Cluster> {
     for (const cleanup of this.cleanups.splice(0)) cleanup()
   }
 
-  /** Checks that each object, label and actor that the test has asked for has existed at some time of the run. */
+  /** Checks that each object and label that the test has asked for has existed at some time of the run. */
   checkQueries(): CoverageCheck[] {
     return [
       ...[...this.objects].map(([id, missing]) => this.checkObject(id, missing)),
@@ -210,7 +200,6 @@ export class NameTracker implements QueryListener<Cluster> {
         const problem = describeUnmatchedSelector(resource, selection, this.listVersions(resource))
         return createNameCheck(id, problem?.message, { mayBeUnreached: problem?.mayBeUnreached === true })
       }),
-      ...[...this.addresses].map(([address, wasRunning]) => this.checkAddress(address, wasRunning)),
     ]
   }
 
@@ -251,16 +240,6 @@ export class NameTracker implements QueryListener<Cluster> {
       formatId({ resource, name: metadata.name, namespace: namespace && metadata.namespace }),
     )
     return checkObjectExisted(id, ids)
-  }
-
-  /** Checks that an actor has run at a queried address, or has finished there. */
-  private checkAddress(address: Address, wasRunning: boolean): CoverageCheck {
-    const id = formatActorId(address)
-    if (wasRunning || this.clusters.some(({ system }) => system.peekFinal(address))) return createNameCheck(id)
-    return createNameCheck(
-      id,
-      `no state machine ever ran at the address ${address}. ${suggestName(address, this.cluster.system.addresses)}`,
-    )
   }
 
   /** Checks that the target of each of the script's faults has existed, and that each such fault has fired. */
@@ -406,7 +385,7 @@ export class NameTracker implements QueryListener<Cluster> {
   }
 }
 
-/** Combines the names used by the paths of a model. A name is valid if it matches an object or actor in any path. */
+/** Combines the names used by the paths of a model. A name is valid if it matches an object in any path. */
 export function mergeNames(runs: readonly RunNames[]): CoverageCheck[] {
   const keys = [...new Set(runs.flatMap(({ objectKeys }) => objectKeys))]
   const missing = new Map(runs.flatMap(({ missingObjects }) => missingObjects).map((each) => [formatId(each), each]))
@@ -418,11 +397,8 @@ export function mergeNames(runs: readonly RunNames[]): CoverageCheck[] {
     }
     return checkObjectExisted(id, keys.filter((key) => key.startsWith(prefix)).map(toId))
   })
-  const actors = runs
-    .flatMap(({ finishedActors }) => finishedActors)
-    .map((address) => createNameCheck(formatActorId(address)))
   // `judge` reports the first problem with a name. The last run is the longest, so it has the best suggestions.
-  return [...objects, ...actors, ...runs.toReversed().flatMap(({ checks }) => checks)]
+  return [...objects, ...runs.toReversed().flatMap(({ checks }) => checks)]
 }
 
 /**
@@ -455,8 +431,6 @@ function hasSimilarName(id: string, existingIds: readonly string[]): boolean {
   const names = existingIds.map(getName)
   return names.includes(getName(id)) || findSimilarName(getName(id), names) !== undefined
 }
-
-const formatActorId = (address: Address): string => `actor ${address}`
 
 /** Returns the check of a name, which has failed if there is a `message`. */
 const createNameCheck = (

@@ -1,7 +1,7 @@
 /** What a systematic search has covered, and what it could not test. */
 
+import { findSimilarRole } from '#cluster-core/names/component-name'
 import type { Fault } from '#faults/kinds'
-import { findSimilarName } from '#runtime/base/nearest'
 import { rejectArgumentsBeyondIndex } from '#runtime/base/options/arguments'
 import { parseOptions } from '#runtime/base/options/parse'
 import { openObject } from '#runtime/base/options/schema'
@@ -75,6 +75,8 @@ export interface WriteFindings {
   readonly referenceRun?: {
     /** The names of the controllers under test. */
     readonly chosen: readonly string[]
+    /** The names in the option `controllers` that have selected a writer. */
+    readonly matchedNames?: readonly string[]
     /** The addresses of the spawned actors that have written, except for stand-ins. */
     readonly actors?: readonly string[]
     /** For each write by a controller under test, the name of that controller. */
@@ -172,8 +174,9 @@ export function summarizeSearch(
   if (!hasStarted) return { coverage }
   const writers = [...new Set(referenceRuns.flatMap((referenceRun) => referenceRun.writers))].sort()
   const mustWrite = request.controllers ?? (singles.total === 0 ? [...writes.keys()] : [])
+  const matchedNames = referenceRuns.flatMap((referenceRun) => referenceRun.matchedNames ?? [])
   const idle = mustWrite
-    .filter((name) => !writers.includes(name))
+    .filter((name) => !writers.includes(name) && !matchedNames.includes(name))
     .map((name) => createIdleControllerDiagnostic(name, writers, request))
   const reason =
     writers.length === 0 ? 'no controller sends an API write. Apply or change an object.' : skipped.join('; ')
@@ -301,7 +304,7 @@ function createIdleControllerDiagnostic(
   writers: readonly string[],
   { controllers }: SearchRequest,
 ): Diagnostic {
-  const similar = controllers && findSimilarName(name, writers)
+  const similar = controllers === undefined ? undefined : findSimilarRole(name, writers)
   const suggestion = similar === undefined ? '' : `Did you mean ${similar}? `
   const hint =
     writers.length === 0

@@ -49,9 +49,9 @@ describe('queries', () => {
     )
   })
 
-  test('state returns the state path of an actor, or undefined for an unknown address', () => {
-    expect(forkCluster().state('deployment-controller/cp-1')).toBe('running')
-    expect(forkCluster().state('kubelet/node-9')).toBeUndefined()
+  test('actor gives the state of an actor, and refuses an unknown address', () => {
+    expect(forkCluster().actor('deployment-controller/cp-1').getSnapshot().value).toBe('running')
+    expect(() => forkCluster().actor('kubelet/node-9')).toThrow('no actor is running at "kubelet/node-9"')
   })
 
   test('object reflects the latest write', () => {

@@ -34,7 +34,7 @@ test('custom machines can be spawned', () => {
   })
   const cluster = createCluster({ nodes: 0, machines: [customMachine] })
   cluster.system.operate({ op: 'spawn', address: 'own/workstation', machine: 'own', input: undefined })
-  expect(cluster.state('own/workstation')).toBe('resting')
+  expect(cluster.actor('own/workstation').getSnapshot().value).toBe('resting')
 })
 
 test('rejects labels for a node that does not exist', () => {

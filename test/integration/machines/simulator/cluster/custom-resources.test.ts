@@ -136,17 +136,19 @@ const reflector = `reflector/cp-1/garbage-collector/${WIDGETS}`
 test('a restarted garbage collector watches existing custom resources', () => {
   const cluster = forkWithCrd()
   cluster.faults.crash('kube-controller-manager/cp-1')
-  cluster.runUntil((c) => c.state('garbage-collector-controller/cp-1') === 'collecting', { within: '1m' })
-  expect(cluster.state(reflector)).toBe('watching')
+  cluster.runUntil((c) => c.actor('garbage-collector-controller/cp-1').getSnapshot().value === 'collecting', {
+    within: '1m',
+  })
+  expect(cluster.actor(reflector).getSnapshot().value).toBe('watching')
 })
 
 test('the garbage collector stops watching a resource after its CRD is deleted', () => {
   const cluster = forkWithCrd()
   cluster.run('30s')
-  expect(cluster.state(reflector)).toBe('watching')
+  expect(cluster.actor(reflector).getSnapshot().value).toBe('watching')
   cluster.kubectl.delete(`crd/${WIDGETS}`)
   cluster.run('30s')
-  expect(cluster.state(reflector)).toBeUndefined()
+  expect(cluster.system.peek(reflector)).toBeUndefined()
 })
 
 describe('namespace deletion', () => {

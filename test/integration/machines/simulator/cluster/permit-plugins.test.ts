@@ -49,7 +49,7 @@ test('pods wait on permit until their gang is complete', () => {
   cluster.run('20s')
   const getNodeName = (name: string) => cluster.pod(name).object?.spec.nodeName
   expect(['a', 'b'].map(getNodeName)).toEqual([undefined, undefined])
-  expect(cluster.state('binding-cycle/cp-1/default/a')).toBe('waitingOnPermit')
+  expect(cluster.actor('binding-cycle/cp-1/default/a').getSnapshot().value).toBe('waitingOnPermit')
   cluster.apply(pod('c'))
   cluster.runUntil(() => ['a', 'b', 'c'].every((name) => cluster.pod(name).ready), { within: '30s' })
 })

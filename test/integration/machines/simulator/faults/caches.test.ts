@@ -106,13 +106,15 @@ test('stale-restart restarts a process against the frozen API server, and then r
   cluster.faults.inject({ kind: 'stale-restart', process: MANAGER, apiserver, duration: '2s' })
   const read = () => [
     [...cluster.system.internals.heldStreams.keys()],
-    ['cp-1', 'cp-2', 'cp-3'].filter((host) => cluster.state(`kube-controller-manager/${host}`) !== undefined),
+    ['cp-1', 'cp-2', 'cp-3'].filter(
+      (host) => cluster.actor(`kube-controller-manager/${host}`).getSnapshot().status === 'active',
+    ),
   ]
   cluster.run('1s')
   expect(read()).toEqual([[apiserver], ['cp-1', 'cp-2', 'cp-3']])
   cluster.run('40s')
   expect(read()).toEqual([[apiserver], ['cp-3']])
-  expect(cluster.state('kube-controller-manager/cp-3')).toBe('leading')
+  expect(cluster.actor('kube-controller-manager/cp-3').getSnapshot().value).toBe('leading')
   cluster.run('3s')
   expect(read()).toEqual([[], ['cp-1', 'cp-2', 'cp-3']])
 })

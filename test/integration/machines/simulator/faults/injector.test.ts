@@ -14,9 +14,9 @@ function observeOperations({ system }: typeof base) {
 test('the host restarts a crashed process', () => {
   const cluster = base.fork()
   cluster.faults.crash('kube-scheduler/cp-1')
-  expect(cluster.state('kube-scheduler/cp-1')).toBeUndefined()
+  expect(cluster.system.peek('kube-scheduler/cp-1')).toBeUndefined()
   cluster.run('30s')
-  expect(cluster.state('kube-scheduler/cp-1')).toBe('leading')
+  expect(cluster.system.peek('kube-scheduler/cp-1')?.value).toBe('leading')
 })
 
 test.each<[string, unknown[]]>([
@@ -71,7 +71,7 @@ test('a stopped process stays down until it is started', () => {
   const cluster = base.fork()
   cluster.faults.stop('kubelet/node-1')
   cluster.run('1m')
-  expect(cluster.state('kubelet/node-1')).toBeUndefined()
+  expect(cluster.actor('kubelet/node-1').getSnapshot().status).toBe('stopped')
   expect(cluster.node('node-1').ready).toBe(false)
   cluster.faults.start('kubelet/node-1')
   cluster.runUntil((c) => c.node('node-1').ready, { within: '1m' })

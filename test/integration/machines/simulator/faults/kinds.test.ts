@@ -29,7 +29,12 @@ function callCloud(cluster: Cluster, call = 'InstanceExists', target = 'node-1',
 
 /** A fault, its description, a probe, and what the probe reads during the fault. */
 const LASTING: [Fault, string, (cluster: Cluster) => unknown, unknown][] = [
-  [{ kind: 'stop', process: KUBELET }, 'stop kubelet/node-1', (c) => c.state(KUBELET) === undefined, true],
+  [
+    { kind: 'stop', process: KUBELET },
+    'stop kubelet/node-1',
+    (c) => c.actor(KUBELET).getSnapshot().status === 'stopped',
+    true,
+  ],
   [
     { kind: 'pause', process: KUBELET },
     'pause kubelet/node-1',
@@ -139,7 +144,7 @@ test.each([
   expect(fault).toMatchObject({ status: 'ended', injected: 1, endsAtMs: cluster.now })
   expect(describeFault(fault.fault)).toBe(`${kind} ${KUBELET}`)
   cluster.run(50)
-  expect(cluster.state('unit/node-1/kubelet')).toBe(unitState)
+  expect(cluster.actor('unit/node-1/kubelet').getSnapshot().value).toBe(unitState)
   cluster.run('15s')
   expect(getIncarnation(cluster, KUBELET)).toBeGreaterThan(before as number)
 })
@@ -167,7 +172,7 @@ test.each([
   const cluster = forkCloudCluster()
   cluster.faults.inject({ kind, node: host })
   cluster.run(100)
-  expect(cluster.state('cloud-instance/cloud/node-1')).toBe(state)
+  expect(cluster.system.peek('cloud-instance/cloud/node-1')?.value).toBe(state)
   expect(cluster.system.hosts.includes(host)).toBe(kind === 'interrupt-spot')
 })
 

@@ -108,7 +108,12 @@ describe('composition', () => {
       ({ faults }) => faults.resume(process),
       (c) => c.system.internals.paused.has(process),
     ],
-    ['start', { kind: 'stop', process }, ({ faults }) => faults.start(process), (c) => c.state(process) === undefined],
+    [
+      'start',
+      { kind: 'stop', process },
+      ({ faults }) => faults.start(process),
+      (c) => c.actor(process).getSnapshot().status === 'stopped',
+    ],
     ['stop', { kind: 'fill-disk', host }, ({ faults }) => faults.list()[0]?.stop(), (c) => getHost(c)?.diskFull],
     [
       'stop',
@@ -237,7 +242,7 @@ describe('composition', () => {
     cluster.faults.pause('containerd/node-1')
     cluster.faults.inject({ ...POWER, start: { after: 100 }, duration: 100 }, GENERATED)
     cluster.run(150)
-    while (cluster.state('unit/node-1/kubelet') !== 'inactive') {
+    while (cluster.system.peek('unit/node-1/kubelet')?.value !== 'inactive') {
       cluster.system.step()
       expect(getIncarnation(cluster, process)).toBeUndefined()
     }

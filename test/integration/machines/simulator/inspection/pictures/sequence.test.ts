@@ -141,7 +141,7 @@ test('actors select lanes, by component or by replica', () => {
 
 test.each([
   ['kublet', 'no actor "kublet"; did you mean kubelet?'],
-  ['scheduler', 'did you mean kube-scheduler?'],
+  ['sheduler', 'did you mean scheduler?'],
   ['etcd', 'the run has no changes that involve etcd'],
 ])('the actor %s gives a clear message', (actor, message) => {
   expect(() => drawSequence(trace, { actors: [actor] })).toThrow(message)

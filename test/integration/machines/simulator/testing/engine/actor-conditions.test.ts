@@ -16,7 +16,6 @@ describe('a state that lasts only between two writes', () => {
   test.each<[string, (cluster: Cluster) => boolean]>([
     ['the handle of a view', isBackingOff],
     ['a list', (c) => c.actors({ machine: 'deployment' }).some((each) => each.getSnapshot().matches('backingOff'))],
-    ['an address', (c) => c.state('deployment-controller/cp-1/default/api') === 'backingOff'],
   ])('violates an always that reads %s, although the actor starts later', (_, isInState) => {
     const { failures } = runBody((s) => {
       s.always('never backs off', (c) => !isInState(c))

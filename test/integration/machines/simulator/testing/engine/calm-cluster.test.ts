@@ -73,7 +73,7 @@ const SOURCES: Readonly<Record<string, (script: Script, setFlag: SetFlag) => unk
     const pulse = createPulse(setFlag, cluster)
     always('pulses', (c) => {
       pulse()
-      return c.state('leader-elector/cp-1/kube-scheduler') !== undefined
+      return c.actor('leader-elector/cp-1/kube-scheduler').getSnapshot().status === 'active'
     })
   },
   'the script, between two waits': ({ run }, setFlag) => {

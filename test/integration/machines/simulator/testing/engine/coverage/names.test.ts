@@ -18,7 +18,6 @@ test.each<[string, (cluster: Cluster, name: string) => unknown, string, string]>
   ['Namespace/kube-system', (c, name) => c.get('pods', { namespace: name }), 'kube-system', 'kube-sytem'],
   ['Deployment/web', (c, name) => c.events(`deploy/${name}`), 'web', 'wbe'],
   ['Namespace/default', (c, name) => c.events(`ns/${name}`), 'default', 'defualt'],
-  ['kubelet/node-1', (c, name) => c.state(name), 'kubelet/node-1', 'kublet/node-1'],
 ])('a query for %s is inconclusive only if it is misspelled', (nearest, query, right, wrong) => {
   expect(runQuery((c) => query(c, right)).status).toBe('passed')
   expect(runQuery((c) => query(c, wrong))).toMatchObject({
@@ -35,6 +34,11 @@ test('a misspelled name counts beside a correct one, in a wait and in the body',
     'Nothing of this kind existed',
   )
   expect(runQuickly((s) => expect(s.get('cm', 'a')).toBeUndefined()).status).toBe('inconclusive')
+})
+
+test('a misspelled component is an error', () => {
+  expect(runQuery((c) => c.actor('kubelet/node-1')).status).toBe('passed')
+  expect(() => runQuery((c) => c.actor('kublet/node-1'))).toThrow('did you mean "kubelet/node-1"?')
 })
 
 test('an unknown host is an error', () => {
@@ -87,7 +91,7 @@ test('a process that has stopped matches, even if it still runs on a fork', () =
   const { status } = runQuickly((s) => {
     s.fork()
     s.faults.powerOff('node-1')
-    s.runUntil((c) => c.state('kubelet/node-1') === undefined)
+    s.runUntil((c) => c.actor('kubelet/node-1').getSnapshot().status === 'stopped')
   })
   expect(status).toBe('passed')
 })

@@ -27,7 +27,7 @@ describe('fault scenarios', () => {
       expect(handles.filter(({ injected }) => injected === 0).map(({ fault }) => fault)).toEqual([])
       const { heldStreams, paused } = cluster.system.internals
       expect([heldStreams.size, paused.size]).toEqual([0, 0])
-      expect(cluster.state('good-controller/manager')).toBe('running')
+      expect(cluster.actor('good-controller/manager').getSnapshot().value).toBe('running')
       expect(script.isConverged).toBe(true)
     },
   )

@@ -17,7 +17,7 @@ describe('the script of a convergence test', () => {
   test('starts only the controller under test and converges', () => {
     const script = ConvergenceScript.create(convergenceTest).startController()
     script.cluster.run(30_000)
-    expect(script.cluster.state(CONTROLLER_MANAGER_ADDRESS)).toBe('leading')
+    expect(script.cluster.actor(CONTROLLER_MANAGER_ADDRESS).getSnapshot().value).toBe('leading')
     const controllers = script.cluster.system.addresses.filter((address) => address.endsWith('-controller/manager'))
     expect(controllers).toEqual(['good-controller/manager'])
     expect([script.isConverged, names(script)]).toEqual([true, 'kept'])
