@@ -36,7 +36,7 @@ import {
   type WorkerEvent,
 } from './protocol.ts'
 import { createGuardError, throwIfDependentsRefused, throwIfRefused } from './refusals.ts'
-import { listAmbiguousHosts, restoreDefault } from './rename.ts'
+import { listAmbiguousHosts, restoreNamespace } from './rename.ts'
 import { describeRequest, toApiResponse, toRestRequest } from './requests.ts'
 import { WorkerClient } from './worker-client.ts'
 
@@ -50,12 +50,13 @@ export interface SandboxConnection extends RealConnection {
  *
  * @param report Receives lines for the user: the context, before the first write; the namespaces of other runs;
  *   interruptions; and what the cleanup could not do.
+ * @param options.alias What the test calls its namespace. Default `'default'`.
  * @throws {RealClusterError} When the cluster cannot be reached, is not marked for tests, or cannot confine a test.
  */
 export function connectToRealCluster(
   context: string,
   report: (line: string) => void,
-  limits: Partial<ConnectionLimits> = {},
+  { alias = 'default', ...limits }: Partial<ConnectionLimits> & { readonly alias?: string | undefined } = {},
 ): SandboxConnection {
   // kubectl takes an empty name for the current context.
   if (context.trim() === '')
@@ -68,7 +69,7 @@ export function connectToRealCluster(
     )
   const createName = (): string => `orrery-${randomBytes(5).toString('hex')}`
   const folder = resolve(tmpdir(), createName())
-  const options = { ...DEFAULT_LIMITS, ...limits, context, namespace: createName(), folder }
+  const options = { ...DEFAULT_LIMITS, ...limits, context, namespace: createName(), alias, folder }
   const client = new WorkerClient(options)
   try {
     return new Connection(client, options, report)
@@ -81,6 +82,7 @@ export function connectToRealCluster(
 class Connection implements SandboxConnection {
   readonly kubeconfig: string
   readonly server: RealServer
+  readonly namespace: string
   readonly epochMs: number
   readonly resources: readonly DiscoveredResource[]
   private readonly client: WorkerClient
@@ -103,6 +105,7 @@ class Connection implements SandboxConnection {
     report(`Using the context "${context}" (Kubernetes ${version}), in the new namespace ${namespace}.`)
     for (const note of notes) report(note)
     this.kubeconfig = client.call('createSandbox')
+    this.namespace = options.alias
     this.server = { context, version }
     this.resources = resources
     this.epochMs = Math.floor(readClock())
@@ -133,20 +136,20 @@ class Connection implements SandboxConnection {
   }
 
   start(id: number, line: KubectlCommandLine, { streams = false, isEncoded = false }: StartOptions = {}): void {
-    const command = prepareCommand(line, this.options.namespace, join(this.options.folder, `command-${id}`))
+    const command = prepareCommand(line, this.options, join(this.options.folder, `command-${id}`))
     if (!isEncoded) this.checkAmbiguousHosts([command.argv, command.stdin, command.files.map(({ content }) => content)])
     this.commands.set(id, command)
     this.client.call('start', id, command, { streams, isEncoded })
   }
 
   startHelm(id: number, args: readonly string[]): void {
-    const command = prepareHelm(args, this.options.namespace, join(this.options.folder, `command-${id}`))
+    const command = prepareHelm(args, this.options, join(this.options.folder, `command-${id}`))
     this.commands.set(id, command)
     this.client.call('start', id, command, {})
   }
 
-  restoreDefault(text: string): string {
-    return restoreDefault(text, this.options.namespace)
+  restoreNamespace(text: string): string {
+    return restoreNamespace(text, this.options)
   }
 
   interrupt(id: number): void {
@@ -154,7 +157,7 @@ class Connection implements SandboxConnection {
   }
 
   send(id: number, resource: ResourceReference, request: AdminRequest): void {
-    const restRequest = toRestRequest(resource, request, this.options.namespace)
+    const restRequest = toRestRequest(resource, request, this.options)
     this.checkAmbiguousHosts(restRequest.body)
     this.client.call('send', id, restRequest)
     this.requestTitles.set(id, describeRequest(request))
@@ -204,15 +207,15 @@ class Connection implements SandboxConnection {
    * @param plannedServices The names of the Services that are about to be created.
    */
   private checkAmbiguousHosts(sent?: unknown, plannedServices: readonly string[] = []): void {
-    for (const name of listAmbiguousHosts(sent)) this.ambiguousHosts.add(name)
+    for (const name of listAmbiguousHosts(sent, this.namespace)) this.ambiguousHosts.add(name)
     if (this.ambiguousHosts.size === 0) return
     const services = [...plannedServices, ...this.client.call('listServiceNames')]
     const name = services.find((each) => this.ambiguousHosts.has(each))
     if (name === undefined) return
     this.ambiguousHosts.delete(name)
     throw createGuardError(
-      `The text "${name}.default"`,
-      `as a host name it would lead outside the test's namespace, unlike "${name}" or "${name}.default.svc"`,
+      `The text "${name}.${this.namespace}"`,
+      `as a host name it would lead outside the test's namespace, unlike "${name}" or "${name}.${this.namespace}.svc"`,
     )
   }
 
@@ -258,10 +261,10 @@ class Connection implements SandboxConnection {
 
   /** Returns Helm's plan as the test sees it, unless its objects are refused. */
   private acceptPlan(plan: string): string {
-    const objects = checkHelmPlan(plan, this.options.namespace, this.resources)
+    const objects = checkHelmPlan(plan, this.options, this.resources)
     const services = objects.filter(({ kind }) => kind === 'Service').map(({ metadata }) => metadata?.name)
     this.checkAmbiguousHosts(objects, services)
-    return this.restoreDefault(plan)
+    return this.restoreNamespace(plan)
   }
 
   private failWithoutResult(title: string, cause: string): RealClusterError {

@@ -7,6 +7,7 @@ import { isRecord } from '#base/collections/records'
 import type { Release } from '#cluster/helm/storage'
 import type { DiscoveredResource } from '#cluster/real-connection/connection'
 import type { ApiObject } from '#protocol/objects'
+import type { NamespaceNames } from './protocol.ts'
 import { createGuardError, requireOwnNamespace } from './refusals.ts'
 import { renameInValue } from './rename.ts'
 import { readDocument } from './rename-yaml.ts'
@@ -15,9 +16,13 @@ import { readDocument } from './rename-yaml.ts'
  * Returns the objects and hooks of a dry run.
  *
  * @param plan Helm's output in JSON, with the real name of the namespace.
- * @throws {RealClusterError} When an object is outside the namespace, or names the namespace `default`.
+ * @throws {RealClusterError} When an object is outside the namespace, or names the namespace by its alias.
  */
-export function checkHelmPlan(plan: string, namespace: string, resources: readonly DiscoveredResource[]): ApiObject[] {
+export function checkHelmPlan(
+  plan: string,
+  names: NamespaceNames,
+  resources: readonly DiscoveredResource[],
+): ApiObject[] {
   const { manifest = '', hooks = [] }: Release = JSON.parse(plan)
   const objects = [manifest, ...hooks.map((hook) => hook.manifest)].flatMap(parseObjects)
   for (const object of objects) {
@@ -26,12 +31,12 @@ export function checkHelmPlan(plan: string, namespace: string, resources: readon
     const group = String(apiVersion).split('/').at(-2) ?? ''
     if (resources.some((each) => each.group === group && each.kind === kind && !each.namespaced))
       throw createGuardError(subject, 'a test is confined to the objects in its namespace', 'Turn it off in the values')
-    if (metadata?.namespace !== namespace) requireOwnNamespace(subject, metadata?.namespace)
-    const path = findChangedPath(object, renameInValue(object, namespace))
+    if (metadata?.namespace !== names.namespace) requireOwnNamespace(subject, metadata?.namespace, names.alias)
+    const path = findChangedPath(object, renameInValue(object, names))
     if (path !== undefined)
       throw createGuardError(
         subject,
-        `${path.join('.')} names the namespace "default", which is not the test's there`,
+        `${path.join('.')} names the namespace "${names.alias}", which is not the test's there`,
         'Make the chart use .Release.Namespace, or a host name without a namespace',
       )
   }

@@ -8,7 +8,7 @@ import { FLAGS, type Flag, type FlagName, type Flags, formatFlagName } from '#ma
 import type { KubectlCommandLine, KubectlFile } from '#protocol/kubectl'
 import { mapValues } from '#runtime/base/collections'
 import { excludeHidden } from './names.ts'
-import type { PreparedCommand } from './protocol.ts'
+import type { NamespaceNames, PreparedCommand } from './protocol.ts'
 import { createGuardError, requireOwnNamespace } from './refusals.ts'
 import { renameInComparison, renameInText } from './rename.ts'
 import { renameInYaml } from './rename-yaml.ts'
@@ -22,35 +22,35 @@ const NODE_VERBS = ['cordon', 'uncordon', 'drain', 'taint']
  * @param folder Where the command's files will be written.
  * @throws {RealClusterError} When the command is refused.
  */
-export function prepareCommand(line: KubectlCommandLine, namespace: string, folder: string): PreparedCommand {
+export function prepareCommand(line: KubectlCommandLine, names: NamespaceNames, folder: string): PreparedCommand {
   const parsed = parse(line.argv)
-  requireOwnNamespace(`kubectl ${parsed.name}`, parsed.flags.namespace ?? line.namespace)
-  checkCommand(parsed)
+  requireOwnNamespace(`kubectl ${parsed.name}`, parsed.flags.namespace ?? line.namespace, names.alias)
+  checkCommand(parsed, names.alias)
   const files: PreparedCommand['files'][number][] = []
   const formatValue = (name: FlagName, value: string): string => {
     const flag: Flag = FLAGS[name]
     if (flag.type === 'duration') return `${value}ms`
-    if (!flag.isPath || value === '-') return renameFlag(name, value, namespace)
+    if (!flag.isPath || value === '-') return renameFlag(name, value, names)
     const key = name === 'fromFile' ? value.slice(0, value.indexOf('=') + 1) : ''
     const originalPath = value.slice(key.length)
     // The name of a file becomes a key of a ConfigMap.
     const path = join(folder, String(files.length), basename(originalPath).replace(/^\.{0,2}$/, 'folder'))
-    const content = mapFile(line.files?.[originalPath], (text) => renameFlag(name, text, namespace))
+    const content = mapFile(line.files?.[originalPath], (text) => renameFlag(name, text, names))
     files.push({ path, originalPath, content })
     return key + path
   }
   // The parser has folded these two into `filename` and `output`.
   const { kustomize, template, ...flags } = hideOwnObjects(parsed)
-  const argv = [...parsed.name.split(' '), ...renameOperands(parsed, namespace)]
+  const argv = [...parsed.name.split(' '), ...renameOperands(parsed, names)]
   for (const [name, values] of Object.entries(flags))
     for (const value of [values].flat())
       argv.push(`${formatFlagName(name)}=${formatValue(name as FlagName, String(value))}`)
   // As in the simulator, a workload without pods is an error at once, which a wait may retry.
   if (['exec', 'logs'].includes(parsed.name)) argv.push('--pod-running-timeout=1s')
-  if (parsed.command.length > 0) argv.push('--', ...parsed.command.map((word) => renameInText(word, namespace)))
+  if (parsed.command.length > 0) argv.push('--', ...parsed.command.map((word) => renameInText(word, names)))
   const renameStdin = flags.filename?.includes('-') ? renameInYaml : renameInText
   const isEndless = parsed.name === 'get' && Boolean(flags.watch || flags.watchOnly)
-  return { verb: parsed.name, isEndless, argv, files, stdin: line.stdin && renameStdin(line.stdin, namespace) }
+  return { verb: parsed.name, isEndless, argv, files, stdin: line.stdin && renameStdin(line.stdin, names) }
 }
 
 function parse(argv: readonly string[]): ParsedCommandLine {
@@ -63,14 +63,14 @@ function parse(argv: readonly string[]): ParsedCommandLine {
   }
 }
 
-function checkCommand({ name, flags, operands }: ParsedCommandLine): void {
+function checkCommand({ name, flags, operands }: ParsedCommandLine, alias: string): void {
   const title = `kubectl ${name}`
   if (name.startsWith('config')) throw createGuardError(title, 'a test cannot change its context')
   if (NODE_VERBS.includes(name)) throw createGuardError(title, "nodes are outside the test's namespace")
   if (flags.allNamespaces && name !== 'auth can-i')
     throw createGuardError(`${title} --all-namespaces`, 'a test has only its own namespace')
   // The test's own ServiceAccounts have only rights that it has granted, and it can grant only those that it has.
-  const isOtherUser = flags.as !== undefined && !/^system:serviceaccount:default:[^:]+$/.test(flags.as)
+  const isOtherUser = flags.as !== undefined && !new RegExp(`^system:serviceaccount:${alias}:[^:]+$`).test(flags.as)
   if (isOtherUser || flags.asGroup !== undefined)
     throw createGuardError(
       `${title} with --as or --as-group`,
@@ -95,23 +95,23 @@ function hideOwnObjects({ name, verb, flags, operands }: ParsedCommandLine): Fla
   return flags
 }
 
-function renameOperands({ name, operands }: ParsedCommandLine, namespace: string): string[] {
+function renameOperands({ name, operands }: ParsedCommandLine, names: NamespaceNames): string[] {
   const areNamespaces = /^(?:ns|namespaces?)$/i.test(operands[0] ?? '')
   return operands.map((operand) => {
-    if (areNamespaces && operand === 'default') return namespace
-    if (/^(?:ns|namespaces?)\/default$/i.test(operand)) return `namespace/${namespace}`
-    return name === 'label' ? operand : renameInText(operand, namespace)
+    if (areNamespaces && operand === names.alias) return names.namespace
+    if (new RegExp(`^(?:ns|namespaces?)/${names.alias}$`, 'i').test(operand)) return `namespace/${names.namespace}`
+    return name === 'label' ? operand : renameInText(operand, names)
   })
 }
 
 /** Renames the value of a flag, or the content of the file that it names. */
-function renameFlag(name: FlagName, text: string, namespace: string): string {
-  if (name === 'namespace') return namespace
-  if (name === 'serviceaccount') return text.replace(/(?<=^|,)default(?=:)/g, namespace)
+function renameFlag(name: FlagName, text: string, names: NamespaceNames): string {
+  if (name === 'namespace') return names.namespace
+  if (name === 'serviceaccount') return text.replace(new RegExp(`(?<=^|,)${names.alias}(?=:)`, 'g'), names.namespace)
   if (LABEL_FLAGS.includes(name)) return text
-  if (YAML_FLAGS.includes(name)) return renameInYaml(text, namespace)
-  if (COMPARISON_FLAGS.includes(name)) return renameInText(renameInComparison(text, namespace), namespace)
-  return renameInText(text, namespace)
+  if (YAML_FLAGS.includes(name)) return renameInYaml(text, names)
+  if (COMPARISON_FLAGS.includes(name)) return renameInText(renameInComparison(text, names), names)
+  return renameInText(text, names)
 }
 
 function mapFile(file: KubectlFile | undefined, change: (text: string) => string): KubectlFile | undefined {

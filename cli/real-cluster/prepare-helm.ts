@@ -4,7 +4,7 @@ import { requireAllowedCommand } from '../helm/allowed-flags.ts'
 import { createHelmEnvironment } from '../helm/process.ts'
 import { listInputFiles, listSchemaFlags } from '../helm/program.ts'
 import { copySafeChart } from '../helm/render.ts'
-import type { PreparedCommand } from './protocol.ts'
+import type { NamespaceNames, PreparedCommand } from './protocol.ts'
 import { createGuardError, requireOwnNamespace } from './refusals.ts'
 
 const NAMESPACE_FLAG = '--namespace='
@@ -14,11 +14,15 @@ const NAMESPACE_FLAG = '--namespace='
  * @throws {RealClusterError} When the command names another namespace.
  * @throws {UsageError} When a simulation would refuse an argument too.
  */
-export function prepareHelm(args: readonly string[], namespace: string, folder: string): PreparedCommand {
+export function prepareHelm(
+  args: readonly string[],
+  { namespace, alias }: NamespaceNames,
+  folder: string,
+): PreparedCommand {
   const command = requireAllowedCommand(args, { mayAct: true })
   const { verb, operands, flags, chart } = command
   for (const flag of flags) {
-    if (flag.startsWith(NAMESPACE_FLAG)) requireOwnNamespace(`helm ${verb}`, flag.slice(NAMESPACE_FLAG.length))
+    if (flag.startsWith(NAMESPACE_FLAG)) requireOwnNamespace(`helm ${verb}`, flag.slice(NAMESPACE_FLAG.length), alias)
     if (flag.startsWith('--all-namespaces'))
       throw createGuardError(`helm ${verb} --all-namespaces`, 'a test has only its own namespace')
   }

@@ -32,9 +32,14 @@ export interface SessionOptions extends ConnectionLimits {
   readonly context: string
   /** The real name of the namespace to create. */
   readonly namespace: string
+  /** What the test calls that namespace: the cluster option `namespace`, or `default`. */
+  readonly alias: string
   /** The path of the private folder to create. */
   readonly folder: string
 }
+
+/** The two names of the test's namespace. */
+export type NamespaceNames = Pick<SessionOptions, 'namespace' | 'alias'>
 
 export interface PreparedCommand {
   /** Such as `rollout status`. */
@@ -85,7 +90,7 @@ export interface SessionCalls {
   createSandbox(): string
   watch(resource: ResourceReference): ApiObject[]
   list(resource: ResourceReference): ApiObject[]
-  /** Returns the names of the Services in the test's namespace and in the real `default`. */
+  /** Returns the names of the Services in the test's namespace and in the real namespace that has the name of its alias. */
   listServiceNames(): string[]
   /** Waits until the server answers and all watches are connected. Returns whether events may have been delayed. */
   confirm(): boolean
@@ -109,7 +114,7 @@ export interface CommandExit {
   readonly hadOutage: boolean
 }
 
-/** Events call the namespace `default`. The test's thread interprets output and responses. */
+/** Events call the namespace by its alias. The test's thread interprets output and responses. */
 export type WorkerEvent =
   | Exclude<RealEvent, { type: 'exit' | 'response' }>
   | CommandExit

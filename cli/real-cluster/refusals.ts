@@ -8,17 +8,20 @@ const createRefusal = (statement: string, why: string, advice = 'Change the test
 export const createGuardError = (what: string, why: string, advice?: string): RealClusterError =>
   createRefusal(`${what} is refused`, why, advice)
 
-/** @param subject The object, command or request that names the namespace. */
-export function requireOwnNamespace(subject: string, namespace: string | undefined): void {
-  if (namespace && namespace !== 'default')
+/**
+ * @param subject The object, command or request that names the namespace.
+ * @param alias What the test calls its own namespace.
+ */
+export function requireOwnNamespace(subject: string, namespace: string | undefined, alias: string): void {
+  if (namespace && namespace !== alias)
     throw createGuardError(
       `${subject} in the namespace "${namespace}"`,
       'a test has only its own namespace',
-      'Make the test name "default" or no namespace',
+      `Make the test name "${alias}" or no namespace`,
     )
 }
 
-const ACCOUNT = `[Uu]ser "system:serviceaccount:default:${ACCOUNT_NAME}"`
+const ACCOUNT = `[Uu]ser "system:serviceaccount:[^:"]+:${ACCOUNT_NAME}"`
 const DEFINITION_DENIAL = new RegExp(`${ACCOUNT} cannot (?:create|patch|update) resource "customresourcedefinitions"`)
 const DENIED_OBJECT = /(?<!\S)(\w+)(?:\.\S+)? "([^"]+)" is forbidden: .*$/
 const DENIALS: readonly (readonly [pattern: RegExp, explanation: string, advice?: string])[] = [

@@ -2,6 +2,7 @@
 import { type Document, isAlias, isMap, isScalar, isSeq, parseAllDocuments } from 'yaml'
 import { isRecord } from '#base/collections/records'
 import { tryCall } from '#runtime/base/try-call'
+import type { NamespaceNames } from './protocol.ts'
 import { requireOwnNamespace } from './refusals.ts'
 import { renameInValue } from './rename.ts'
 
@@ -17,11 +18,11 @@ interface Edit {
  *
  * @throws {RealClusterError} When an object is in another namespace.
  */
-export function renameInYaml(text: string, namespace: string): string {
+export function renameInYaml(text: string, names: NamespaceNames): string {
   const edits = parseAllDocuments(text, { uniqueKeys: false, logLevel: 'silent' }).flatMap((document) => {
     const value = readDocument(document)
-    checkNamespaces(value)
-    return listEdits(document.contents, renameInValue(value, namespace), namespace)
+    checkNamespaces(value, names.alias)
+    return listEdits(document.contents, renameInValue(value, names), names)
   })
   let result = text
   for (const { start, end, value } of edits.reverse()) {
@@ -40,24 +41,24 @@ export function readDocument(document: Document): unknown {
 }
 
 /** The server would refuse such an object too, but only after kubectl has applied the others. */
-function checkNamespaces(value: unknown): void {
+function checkNamespaces(value: unknown, alias: string): void {
   if (!isRecord(value)) return
   const { kind, metadata, items } = value
   if (isRecord(metadata) && typeof metadata['namespace'] === 'string') {
     // A patch has neither a kind nor a name.
     const subject = kind && metadata['name'] ? `${kind} "${metadata['name']}"` : 'An object'
-    requireOwnNamespace(subject, metadata['namespace'])
+    requireOwnNamespace(subject, metadata['namespace'], alias)
   }
-  if (Array.isArray(items)) for (const item of items) checkNamespaces(item)
+  if (Array.isArray(items)) for (const item of items) checkNamespaces(item, alias)
 }
 
-function listEdits(node: unknown, value: unknown, namespace: string): Edit[] {
-  if (isSeq(node) && Array.isArray(value)) return node.items.flatMap((item, i) => listEdits(item, value[i], namespace))
+function listEdits(node: unknown, value: unknown, names: NamespaceNames): Edit[] {
+  if (isSeq(node) && Array.isArray(value)) return node.items.flatMap((item, i) => listEdits(item, value[i], names))
   if (isMap(node) && isRecord(value))
-    return node.items.flatMap((pair) => listEdits(pair.value, value[String(pair.key)], namespace))
+    return node.items.flatMap((pair) => listEdits(pair.value, value[String(pair.key)], names))
   if (typeof value !== 'string' || !(isAlias(node) || isScalar(node)) || !node.range) return []
   if (isScalar(node) && (typeof node.value !== 'string' || node.value === value)) return []
   // An alias and its anchor may be renamed differently, so an alias that is concerned is written out.
-  if (isAlias(node) && !value.includes('default') && !value.includes(namespace)) return []
+  if (isAlias(node) && !value.includes(names.alias) && !value.includes(names.namespace)) return []
   return [{ start: node.range[0], end: node.range[1], value }]
 }

@@ -6,7 +6,7 @@ import { type ApiObject, objectKey } from '#protocol/objects'
 import { SortedMap } from '#runtime/base/sorted-map'
 import { excludeHidden } from './names.ts'
 import { isNamespaceResource, toCollectionPath } from './paths.ts'
-import type { RestRequest, RestResponse } from './protocol.ts'
+import type { NamespaceNames, RestRequest, RestResponse } from './protocol.ts'
 import { createGuardError, requireOwnNamespace } from './refusals.ts'
 import { renameInComparison, renameInValue } from './rename.ts'
 
@@ -31,15 +31,16 @@ export const describeRequest = ({ verb, resource, name, subresource }: AdminRequ
   `The request to ${verb} ${[resource, name, subresource].filter(Boolean).join('/')}`
 
 /** @throws {RealClusterError} When the request is refused. */
-export function toRestRequest(resource: ResourceReference, request: AdminRequest, namespace: string): RestRequest {
+export function toRestRequest(resource: ResourceReference, request: AdminRequest, names: NamespaceNames): RestRequest {
+  const { namespace, alias } = names
   const { verb, subresource } = request
   if (verb === 'watch' || STREAMING_SUBRESOURCES.includes(subresource))
     throw createGuardError(describeRequest(request), 'only a kubectl command can read a stream')
-  if (resource.namespaced) requireOwnNamespace(describeRequest(request), request.namespace)
+  if (resource.namespaced) requireOwnNamespace(describeRequest(request), request.namespace, alias)
   const { dryRun, gracePeriodSeconds, propagationPolicy, preconditions, ...parameters } = request.options ?? {}
   const query = new URLSearchParams()
   for (const [key, value] of Object.entries(parameters)) if (value !== undefined) query.set(key, String(value))
-  if (parameters.fieldSelector) query.set('fieldSelector', renameInComparison(parameters.fieldSelector, namespace))
+  if (parameters.fieldSelector) query.set('fieldSelector', renameInComparison(parameters.fieldSelector, names))
   if (dryRun) query.set('dryRun', 'All')
 
   let path = toCollectionPath(resource, namespace, request.apiVersion)
@@ -48,13 +49,13 @@ export function toRestRequest(resource: ResourceReference, request: AdminRequest
   else if (verb !== 'create' || subresource !== undefined) {
     // Without a name, a deletion would be one of the whole collection.
     if (!request.name) throw createGuardError(describeRequest(request), 'it names no object')
-    const isOwnNamespace = isNamespaceResource(resource) && request.name === 'default'
+    const isOwnNamespace = isNamespaceResource(resource) && request.name === alias
     path += `/${isOwnNamespace ? namespace : encodeURIComponent(request.name)}`
   }
   if (subresource !== undefined) path += `/${subresource}`
 
   const method = METHODS[verb]
-  let body = renameInValue(request.body, namespace)
+  let body = renameInValue(request.body, names)
   // The server ignores the query's `dryRun` when a deletion has a body.
   if (method === 'DELETE')
     body = { gracePeriodSeconds, propagationPolicy, preconditions, ...(dryRun && { dryRun: ['All'] }) }

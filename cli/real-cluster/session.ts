@@ -72,7 +72,7 @@ export class RealClusterSession {
   }: RealRunRequest<O>) {
     // Output and vitest's calls to its main process finish first. Vitest 3 fails a call that is open for a minute.
     if (this.connectionError === undefined) await new Promise((resolve) => setRealTimeout(resolve, PAUSE_BEFORE_RUN_MS))
-    const run = new RealRun(describePosition, () => this.connect())
+    const run = new RealRun(describePosition, (alias) => this.connect(alias))
     let outcome: Partial<O> = {}
     try {
       if (this.connectionError !== undefined) throw this.connectionError
@@ -104,9 +104,9 @@ export class RealClusterSession {
   }
 
   /** A failed attempt is not repeated, because each may wait for a timeout. */
-  private connect(): SandboxConnection {
+  private connect(alias: string | undefined): SandboxConnection {
     try {
-      return this.openConnection(this.context, (line) => this.report(line))
+      return this.openConnection(this.context, (line) => this.report(line), { alias })
     } catch (error) {
       this.connectionError = findRealClusterError(error)
       throw error
@@ -129,11 +129,11 @@ class RealRun {
   error: RealClusterError | undefined
   isClosed = false
   private readonly describePosition: () => string
-  private readonly connect: () => SandboxConnection
+  private readonly connect: (alias: string | undefined) => SandboxConnection
   private readonly userKubeconfig = process.env['KUBECONFIG']
   private connection: SandboxConnection | undefined
 
-  constructor(describePosition: () => string, connect: () => SandboxConnection) {
+  constructor(describePosition: () => string, connect: RealRun['connect']) {
     this.describePosition = describePosition
     this.connect = connect
     setKubeconfig(devNull)
@@ -144,7 +144,7 @@ class RealRun {
     if (this.connection !== undefined)
       this.refuse('the test creates a second cluster, but a real run has only one; run this test in the simulator')
     try {
-      const connection = this.openConnection()
+      const connection = this.openConnection(options.namespace)
       const clientImage = process.env['ORRERY_CLIENT_IMAGE'] || undefined
       // Create it outside the run, because `checkUse` would reject its first queries.
       this.cluster = currentRun.run(undefined, () => createRealCluster(connection, options, { clientImage }))
@@ -191,10 +191,10 @@ class RealRun {
   }
 
   /** The connection's thread copies the environment when it starts, and so keeps the user's kubeconfig. */
-  private openConnection(): SandboxConnection {
+  private openConnection(alias: string | undefined): SandboxConnection {
     setKubeconfig(this.userKubeconfig)
     try {
-      this.connection = this.connect()
+      this.connection = this.connect(alias)
       return this.connection
     } finally {
       setKubeconfig(this.connection?.kubeconfig ?? devNull)

@@ -2,6 +2,7 @@
 
 import type { AnyMachineSnapshot, AnyStateMachine, EventObject, StateValue } from 'xstate'
 import type { Effect } from '../actor/contract.ts'
+import type { SortedMap } from '../base/sorted-map.ts'
 import type { TakenMicrostep } from '../statechart/taken-microstep.ts'
 import type { CallStack } from './call-stack.ts'
 import { type CompiledMachine, type CompiledSnapshot, compileMachine } from './compile/compile.ts'
@@ -36,6 +37,8 @@ export interface StepEnvironment {
   readonly now?: number
   /** The number of the delivery. */
   readonly count?: number
+  /** The notes that operations and steps have recorded, by topic and key. */
+  readonly notes?: SortedMap<SortedMap<object>>
   readonly callStacks?: ReadonlyMap<string, CallStack>
   logics: ReadonlyMap<string, MachineLogic>
   readonly options?: { readonly systemIds?: ReadonlyMap<string, string> }

@@ -11,6 +11,7 @@ import type {
   AnyTransitionDefinition,
   EventObject,
 } from 'xstate'
+import type { SortedMap } from '../base/sorted-map.ts'
 import { tryCall } from '../base/try-call.ts'
 import type { TakenMicrostep } from './taken-microstep.ts'
 
@@ -117,6 +118,8 @@ export interface ScopeHost<Reference> {
   createChild?(child: AnnouncedChild): void
   findActor?(systemId: string): Reference | undefined
   listActors?(): Record<string, Reference>
+  /** Returns what `findNotes` gives to the logic. XState itself never asks for it. */
+  findNotes?(): Notes | undefined
   /** Called for the public methods of the system that are not imitated. */
   rejectSystemMethod?(name: string): never
   relay?(to: Reference, event: EventObject): void
@@ -138,6 +141,13 @@ interface Inspection {
 
 const ignore = (): undefined => undefined
 
+type Notes = SortedMap<SortedMap<object>>
+const FIND_NOTES = Symbol('findNotes')
+
+/** Returns the notes of the actor system in which a logic is taking a step, or undefined if XState itself runs it. */
+export const findNotes = ({ system }: AnyActorScope): Notes | undefined =>
+  (system as { [FIND_NOTES]?(): Notes | undefined })[FIND_NOTES]?.()
+
 /**
  * Imitates the scope that an XState actor passes to its logic. The public `transition` function uses an inert scope,
  * which has no parent, no other actors and no microsteps. The caller must make `host.self.system` the scope's system.
@@ -146,6 +156,7 @@ export function createActorScope<Reference>(host: ScopeHost<Reference>): AnyActo
   const system = {
     get: (systemId: string) => host.findActor?.(systemId),
     getAll: () => host.listActors?.() ?? {},
+    [FIND_NOTES]: () => host.findNotes?.(),
     getSnapshot: () => host.rejectSystemMethod?.('getSnapshot'),
     inspect: () => host.rejectSystemMethod?.('inspect'),
     scheduler: {

@@ -28,6 +28,7 @@ const SUCCESS: KubectlResult = { exitCode: 0, stdout: '', stderr: '', warnings: 
 
 export class ScriptedConnection implements RealConnection {
   server = { context: 'scripted', version: 'v1.34.3' }
+  readonly namespace: string
   readonly kubeconfig = '/sandbox/kubeconfig'
   readonly epochMs = 1_800_000_000_000
   readonly resources: readonly DiscoveredResource[] = [
@@ -48,13 +49,14 @@ export class ScriptedConnection implements RealConnection {
   private readonly timers: { readonly atMs: number; readonly action: () => void }[] = []
   private version = 7_000
 
-  constructor() {
+  constructor(namespace = 'default') {
+    this.namespace = namespace
     const beat = (): void => {
       this.emit({ type: 'heartbeat' })
       this.at(this.elapsedMs + 2_000, beat)
     }
     this.at(2_000, beat)
-    this.write({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'default' } })
+    this.write({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } })
   }
 
   at(atMs: number, action: () => void): void {
@@ -120,7 +122,7 @@ export class ScriptedConnection implements RealConnection {
     throw new Error('the script has no Helm')
   }
 
-  restoreDefault(text: string): string {
+  restoreNamespace(text: string): string {
     return text.replaceAll('orrery-scripted', 'default')
   }
 

@@ -6,7 +6,7 @@ import type { ApiObject } from '#protocol/objects'
 import { excludeHidden } from '../names.ts'
 import { isNamespaceResource, toApiVersion, toCollectionPath } from '../paths.ts'
 import type { WorkerEvent } from '../protocol.ts'
-import { restoreDefault } from '../rename.ts'
+import { restoreNamespace } from '../rename.ts'
 import type { ApiClient } from './api-client.ts'
 import { poll } from './waiting.ts'
 
@@ -43,7 +43,7 @@ export async function listObjects(
   const { namespace } = api.options
   const path = toListPath(resource, namespace)
   const body = api.requireSuccess(await api.send({ method: 'GET', path, headers: { accept } }), path)
-  const { metadata, items }: ObjectList = JSON.parse(restoreDefault(body, namespace))
+  const { metadata, items }: ObjectList = JSON.parse(restoreNamespace(body, api.options))
   const type = { apiVersion: toApiVersion(resource), kind: resource.kind }
   return { metadata, items: (items ?? []).map((item) => ({ ...type, ...item })) }
 }
@@ -129,7 +129,7 @@ export class ResourceWatch {
       const lines = `${partial}${chunk}`.split('\n')
       partial = lines.pop() ?? ''
       for (const line of lines) {
-        const event: WatchEvent = JSON.parse(restoreDefault(line, namespace))
+        const event: WatchEvent = JSON.parse(restoreNamespace(line, this.api.options))
         if (event.type === 'ERROR') return event.object.code
         this.version = getVersion(event.object)
         if (event.type !== 'BOOKMARK') this.report(event.object, event.type === 'DELETED')

@@ -13,7 +13,7 @@ import {
   type SessionOptions,
   type WorkerEvent,
 } from '../protocol.ts'
-import { restoreDefault } from '../rename.ts'
+import { restoreNamespace } from '../rename.ts'
 import { ApiClient } from './api-client.ts'
 import { EventQueue } from './event-queue.ts'
 import { listGuards, NAMESPACE_LABELS } from './guards.ts'
@@ -100,7 +100,7 @@ export class Session implements AsyncCalls {
     const { user, options } = this
     const list = (namespace: string) =>
       user.retry(() => user.get<{ items: ApiObject[] }>(`${NAMESPACES_PATH}/${namespace}/services`))
-    const lists = await Promise.all([options.namespace, 'default'].map(list))
+    const lists = await Promise.all([options.namespace, options.alias].map(list))
     return lists.flatMap(({ items }) => items.map(({ metadata }) => metadata.name))
   }
 
@@ -185,6 +185,6 @@ export class Session implements AsyncCalls {
   }
 
   private restore(text: string): string {
-    return restoreDefault(text, this.options.namespace)
+    return restoreNamespace(text, this.options)
   }
 }

@@ -295,6 +295,25 @@ describe('guards', () => {
     expect(runOwnKubectl('get configmap precious -o name').stdout).toBe('configmap/precious\n')
   })
 
+  test("the option namespace stands for the test's own, and default is then another", async () => {
+    const manifests = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' }, data: { host: 'db.shop.svc' } }
+    const { result } = await new RealClusterSession('test').run({
+      describePosition: () => 'namespace',
+      ignored: [],
+      execute() {
+        const cluster = createCluster({ namespace: 'shop', manifests })
+        expect(cluster.get('configmap/a')).toMatchObject({ metadata: { namespace: 'shop' }, data: manifests.data })
+        expect(cluster.kubectl('get configmap a -n shop -o jsonpath={.metadata.namespace}')).toBe('shop')
+        const stored = plane.admin('get configmaps -A --field-selector=metadata.name=a -o jsonpath={..host}')
+        expect(stored).toMatch(/^db\.orrery-\w+\.svc$/)
+        cluster.kubectl('delete configmap a')
+        cluster.get('configmaps', { namespace: 'default' })
+        return { result: createRunResult({}) }
+      },
+    })
+    expect(result.inconclusive).toMatchObject([{ message: expect.stringContaining('the namespace "default"') }])
+  })
+
   test('a test with fake nodes is inconclusive, and its namespace is deleted', async () => {
     const before = listActiveRuns()
     const { result } = await new RealClusterSession('test').run({

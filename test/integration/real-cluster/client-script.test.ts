@@ -36,7 +36,7 @@ async function runShell(script: string): Promise<string> {
 function createPlan(url: string, options: TrafficOptions = {}) {
   const parsed = parseTrafficOptions(url, { timeout: '20s', requests: 1, ...options })
   const message = parsed.payload.kind === 'http' ? formatHttpRequest(parsed.payload) : undefined
-  return { ...parsed, ...parsed.target, message, directory: join(root, 'requests') }
+  return { ...parsed, ...parsed.target, namespace: 'default', message, directory: join(root, 'requests') }
 }
 
 async function send(url: string, options: TrafficOptions = {}) {

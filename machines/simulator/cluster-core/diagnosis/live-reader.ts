@@ -30,7 +30,7 @@ export function createLiveReader({ system, reader, options, now }: DiagnosedClus
     nowMs: options.epoch + now,
     get,
     list,
-    isHidden: (namespace) => reader.mirror !== undefined && namespace !== 'default',
+    isHidden: (namespace) => reader.mirror !== undefined && namespace !== reader.mirror.namespace,
     listAll: (namespace) =>
       (reader.mirror?.resources ?? reader.profile.resources)
         .filter(({ name, namespaced }) => !name.startsWith('events') && (namespaced || namespace === undefined))

@@ -5,6 +5,8 @@ import type { MvccStore } from '#control-plane/etcd/mvcc/store'
 /** Each `RealClusterError` that a method throws also ends the running test, so that a `catch` cannot hide it. */
 export interface ObjectMirror {
   readonly profile: ApiProfile
+  /** What the test calls the only namespace that is mirrored. */
+  readonly namespace: string
   /** Its revisions count the writes that have arrived. They are unrelated to the objects' `resourceVersion`. */
   readonly store: MvccStore
   /** The resources that are mirrored so far. */

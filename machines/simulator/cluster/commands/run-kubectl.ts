@@ -1,5 +1,6 @@
 /** The actor logic with which a user's machine calls Kubernetes. Its child runs kubectl's own statechart. */
 import type { AnyActorScope, Snapshot } from 'xstate'
+import { getDefaultNamespace } from '#cluster-core/names/default-namespace'
 import type { Manifests } from '#cluster-core/queries/resource-types'
 import { getRedactor } from '#inspection/redaction/cluster-redactor'
 import { redactCommandLine } from '#inspection/redaction/redact-command-line'
@@ -8,6 +9,7 @@ import { listSentSecrets } from '#machines/kubectl/secret-data'
 import { getChildCommandAddress, type KubectlCommandLine, type KubectlFinished } from '#protocol/kubectl'
 import { spawn } from '#runtime/actor/contract'
 import { withLogicKind } from '#runtime/engines/xstate/actor-kind'
+import { findNotes } from '#runtime/statechart/xstate-internals'
 import { type ClientLogic, createRefusal, getConnection, hideSecrets } from './actor-connection.ts'
 import { createCommandLine } from './kubectl-line.ts'
 import { createCommandError, toResult } from './kubectl-result.ts'
@@ -25,7 +27,7 @@ type CommandSnapshot = Snapshot<string> & { readonly command: KubectlCommandLine
  * non-zero exit code reaches `onError` as a `KubectlError`. Leaving the state stops the command.
  *
  * The requests leave from the actor's host as the user `orrery:actor`, who may do everything. They are not retried.
- * The default namespace is `default`.
+ * The default namespace is the cluster option `namespace`, or else `default`.
  *
  * @throws {UsageError} From the call that advances time, when the command is malformed or not simulated, reads a file,
  *   follows logs or changes, or changes the kubeconfig.
@@ -34,7 +36,7 @@ type CommandSnapshot = Snapshot<string> & { readonly command: KubectlCommandLine
  */
 export const runKubectl = withLogicKind<ClientLogic<string, RunKubectlInput>>('kubectl', {
   getInitialSnapshot(scope, input): CommandSnapshot {
-    const command = parseInput(scope, input)
+    const command = withClusterNamespace(scope, parseInput(scope, input))
     getConnection('runKubectl', scope)
     hideSecrets(scope, listSentSecrets(command))
     return { status: 'active', output: undefined, error: undefined, command }
@@ -77,6 +79,12 @@ function parseInput(scope: AnyActorScope, input: RunKubectlInput): KubectlComman
     scope,
     `cannot run "${redactCommandLine(command)}": an actor gets the output only at the end, and has no kubeconfig. Use "wait" in place of following, and --namespace in place of a context`,
   )
+}
+
+function withClusterNamespace(scope: AnyActorScope, command: KubectlCommandLine): KubectlCommandLine {
+  const notes = findNotes(scope)
+  const namespace = notes && getDefaultNamespace({ notes })
+  return namespace === undefined || namespace === 'default' ? command : { ...command, namespace }
 }
 
 function startCommand(scope: AnyActorScope, command: KubectlCommandLine): void {

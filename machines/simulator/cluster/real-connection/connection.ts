@@ -1,6 +1,7 @@
 /**
  * The boundary between a `Cluster` and a real Kubernetes cluster. The simulator does no I/O, so an entry point for
- * Node.js supplies the connection. Everything that crosses this boundary calls the test's namespace `default`.
+ * Node.js supplies the connection. Everything that crosses this boundary calls the test's namespace by the test's own
+ * name for it, which is `RealConnection.namespace`.
  */
 import type { ApiResponse } from '#protocol/api'
 import type { KubectlCommandLine } from '#protocol/kubectl'
@@ -73,6 +74,8 @@ export interface StartOptions {
  */
 export interface RealConnection {
   readonly server: RealServer
+  /** What the test calls its namespace: the cluster option `namespace`, or `default`. The real name is random. */
+  readonly namespace: string
   /** The Unix time at which the namespace was ready, in milliseconds. */
   readonly epochMs: number
   readonly resources: readonly DiscoveredResource[]
@@ -91,8 +94,8 @@ export interface RealConnection {
    * `--dry-run=server --output=json` first: a plan that reaches outside the namespace is refused in place of its `exit`.
    */
   startHelm(id: number, args: readonly string[]): void
-  /** Replaces the real name of the namespace with `default`. */
-  restoreDefault(text: string): string
+  /** Replaces the real name of the namespace with the test's name for it. */
+  restoreNamespace(text: string): string
   /** Ends a command as Ctrl-C would. Its `exit` follows, with what it has printed. */
   interrupt(id: number): void
   /** Sends an API request with the test's ServiceAccount. */

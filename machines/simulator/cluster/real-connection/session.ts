@@ -47,6 +47,11 @@ export class RealSession implements RealTimePeer {
     this.lastHeartbeatMs = connection.elapsedMs
   }
 
+  /** What the test calls its namespace. */
+  get namespace(): string {
+    return this.connection.namespace
+  }
+
   get presentMs(): number {
     return this.connection.elapsedMs
   }

@@ -78,7 +78,8 @@ export function listIgnoredOptions(options: ClusterOptions): string[] {
   // `false` and 0 turn an option off.
   const refused = given.find((name) => OPTION_SUPPORT[name] === 'refused' && Boolean(options[name]))
   if (refused !== undefined) throw createRefusal(`the option ${refused}`)
-  if (options.namespace !== undefined && options.namespace !== 'default') throw createRefusal('the option namespace')
+  // The test's fresh namespace would lack what a simulation has in such a namespace.
+  if (options.namespace?.startsWith('kube-')) throw createRefusal(`the namespace "${options.namespace}"`)
   for (const { image, program } of options.images ?? [])
     if (program !== undefined) throw createRefusal(`the program for the image ${image}`)
   return given.filter((name) => OPTION_SUPPORT[name] === 'ignored')

@@ -46,6 +46,10 @@ export class WatchMirror implements ObjectMirror {
     session.objectEvents.subscribe((event) => this.handle(event))
   }
 
+  get namespace(): string {
+    return this.session.namespace
+  }
+
   get resources(): readonly ResourceInfo[] {
     return [...this.watches.values()].map(({ resource }) => resource)
   }
@@ -70,10 +74,10 @@ export class WatchMirror implements ObjectMirror {
     return this.session.refuse(feature, advice)
   }
 
-  prepareRead(requested: ResourceInfo, namespace = 'default', name = 'default'): number {
+  prepareRead(requested: ResourceInfo, namespace = this.namespace, name = this.namespace): number {
     const resource = getStorageResourceInfo(this.profile, requested)
-    if (resource.namespaced && namespace !== 'default') this.refuse(`the namespace "${namespace}"`)
-    if (resource.name === 'namespaces' && name !== 'default') this.refuse(`the namespace "${name}"`)
+    if (resource.namespaced && namespace !== this.namespace) this.refuse(`the namespace "${namespace}"`)
+    if (resource.name === 'namespaces' && name !== this.namespace) this.refuse(`the namespace "${name}"`)
     const watch = this.watches.get(resource.name) ?? this.startWatch(resource)
     this.reads?.add(resource.name)
     if (this.refreshed === undefined) return watch.firstRevision
@@ -172,7 +176,7 @@ export class WatchMirror implements ObjectMirror {
     const transaction = beginTransaction(this.store, NO_ETCD_LEASES)
     for (const object of deleted) deleteKeyRange(transaction, { key: toEtcdKey(resource, objectKey(object)) })
     for (const object of written) {
-      if (resource.name === 'namespaces' && object.metadata.name !== 'default') continue
+      if (resource.name === 'namespaces' && object.metadata.name !== this.namespace) continue
       if (isClientPodEvent(object)) continue
       // The output filter learns the values of Secrets here.
       notifyStorageWriteListeners(object)

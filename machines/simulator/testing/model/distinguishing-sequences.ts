@@ -24,7 +24,7 @@ import {
   removeRepeatedPaths,
 } from './path.ts'
 import { hasConditionOrAssertion, type ParsedModelTest } from './test-options.ts'
-import { hasTimers } from './timers.ts'
+import { hasTimers } from './timed-step.ts'
 
 /** The limits on pairs of snapshots: in one search, and in all the fruitless searches for one type of event. */
 const MAX_PAIRS = 2_000

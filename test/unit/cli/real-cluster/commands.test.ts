@@ -12,9 +12,15 @@ test('the environment cannot add flags or choose a server', () => {
 })
 
 test('a deletion needs a name, and keeps its dry run', () => {
-  expect(() => toRestRequest(PODS, { verb: 'delete', resource: 'pods' }, 'ns')).toThrow('names no object')
+  expect(() =>
+    toRestRequest(PODS, { verb: 'delete', resource: 'pods' }, { namespace: 'ns', alias: 'default' }),
+  ).toThrow('names no object')
   expect(
-    toRestRequest(PODS, { verb: 'delete', resource: 'pods', name: '../a', options: { dryRun: true } }, 'ns'),
+    toRestRequest(
+      PODS,
+      { verb: 'delete', resource: 'pods', name: '../a', options: { dryRun: true } },
+      { namespace: 'ns', alias: 'default' },
+    ),
   ).toMatchObject({ path: '/api/v1/namespaces/ns/pods/..%2Fa?dryRun=All', body: '{"dryRun":["All"]}' })
 })
 

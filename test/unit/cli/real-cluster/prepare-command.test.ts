@@ -4,7 +4,11 @@ import type { KubectlCommandLine } from '#protocol/kubectl'
 
 const HIDE = '--selector=!kube-orrery/client'
 const prepare = (text: string, input?: Partial<KubectlCommandLine>) =>
-  prepareCommand({ command: 'line', argv: text.split(' '), text, ...input }, 'ns', 'folder')
+  prepareCommand(
+    { command: 'line', argv: text.split(' '), text, ...input },
+    { namespace: 'ns', alias: 'default' },
+    'folder',
+  )
 const format = (text: string): string => prepare(text).argv.join(' ').replaceAll('\\', '/')
 
 test.each([
@@ -89,3 +93,15 @@ test('only a get that watches is endless', () => {
 })
 
 test('each word of a verb is an argument', () => expect(prepare('top node').argv).toEqual(['top', 'node']))
+
+test('the cluster option namespace is translated in place of default', () => {
+  const translate = (text: string): string =>
+    prepareCommand({ command: 'line', argv: text.split(' '), text }, { namespace: 'ns', alias: 'shop' }, '').argv.join(
+      ' ',
+    )
+  expect(translate('get ns/shop -n shop --as=system:serviceaccount:shop:a')).toBe(
+    'get namespace/ns --namespace=ns --as=system:serviceaccount:ns:a',
+  )
+  expect(() => translate('get pods -n default')).toThrow('in the namespace "default" is refused')
+  expect(() => translate('get pods --as=system:serviceaccount:default:a')).toThrow('is refused')
+})

@@ -4,11 +4,12 @@ import {
   renameInComparison,
   renameInText,
   renameInValue,
-  restoreDefault,
+  restoreNamespace,
 } from '#cli/real-cluster/rename'
 import { renameInYaml } from '#cli/real-cluster/rename-yaml'
 
 const NS = 'orrery-0123456789'
+const NAMES = { namespace: NS, alias: 'default' }
 const NAME_LABEL = 'kubernetes.io/metadata.name'
 
 // Each case is the expected result, from which the input is restored.
@@ -32,7 +33,7 @@ test.each([
   '{timeout.default:30}',
   'config.default.svc_name',
   'namespace: default',
-])('text: %s', (text) => expect(renameInText(restoreDefault(text, NS), NS)).toBe(text))
+])('text: %s', (text) => expect(renameInText(restoreNamespace(text, NAMES), NAMES)).toBe(text))
 
 test.each([
   ['--peer=web.default:80', 'web'],
@@ -43,8 +44,8 @@ test.each([
   ['wget -qO- web.default/ready', 'web'],
   ['until nc -z db.default 5432', 'db'],
 ])('%s is not renamed, but may be a host', (text, name) => {
-  expect(renameInText(text, NS)).toBe(text)
-  expect(listAmbiguousHosts(text)).toEqual([name])
+  expect(renameInText(text, NAMES)).toBe(text)
+  expect(listAmbiguousHosts(text, 'default')).toEqual([name])
 })
 
 test.each<{ value: unknown }>([
@@ -100,12 +101,12 @@ test.each<{ value: unknown }>([
     'options',
   ].map((map) => ({ value: { spec: { [map]: { namespace: 'default' } } } })),
 ])('object %#', ({ value }) => {
-  const written = JSON.parse(restoreDefault(JSON.stringify(value), NS))
-  expect(renameInValue(written, NS)).toEqual(value)
+  const written = JSON.parse(restoreNamespace(JSON.stringify(value), NAMES))
+  expect(renameInValue(written, NAMES)).toEqual(value)
 })
 
 test('a comparison is renamed only for a namespace', () => {
-  expect(renameInComparison('metadata.namespace=default,metadata.name=default', NS)).toBe(
+  expect(renameInComparison('metadata.namespace=default,metadata.name=default', NAMES)).toBe(
     `metadata.namespace=${NS},metadata.name=default`,
   )
 })
@@ -133,11 +134,11 @@ test.each([
     'a: [b]\na: c',
     'metadata: {namespace: 1}',
   ].map((text) => [text, text]),
-])('YAML keeps all other bytes: %j', (text, expected) => expect(renameInYaml(text, NS)).toBe(expected))
+])('YAML keeps all other bytes: %j', (text, expected) => expect(renameInYaml(text, NAMES)).toBe(expected))
 
 test('a token is not restored, because it is signed', () => {
   const token = `header.${btoa(`{"namespace":"${NS}"}`)}.signature`
-  expect(restoreDefault(token, NS)).toBe(token)
+  expect(restoreNamespace(token, NAMES)).toBe(token)
 })
 
 test.each([
@@ -146,28 +147,42 @@ test.each([
   `@.metadata.namespace != "${NS}"`,
   'metadata.namespace=default-2',
 ])('comparison: %s', (text) => {
-  expect(renameInComparison(restoreDefault(text, NS), NS)).toBe(text)
+  expect(renameInComparison(restoreNamespace(text, NAMES), NAMES)).toBe(text)
 })
 
 test.each([
   ['metadata: {namespace: shop}', 'An object'],
   ['items: [{kind: Pod, metadata: {name: web, namespace: shop}}]', 'Pod "web"'],
 ])('%s is refused', (text, subject) => {
-  expect(() => renameInYaml(text, NS)).toThrow(`${subject} in the namespace "shop" is refused`)
+  expect(() => renameInYaml(text, NAMES)).toThrow(`${subject} in the namespace "shop" is refused`)
 })
 
 test('the name is restored in text and in base64', () => {
-  expect(restoreDefault(`${NS} "${btoa(NS)}" ${btoa(`a.${NS}`)}`, NS)).toBe(
+  expect(restoreNamespace(`${NS} "${btoa(NS)}" ${btoa(`a.${NS}`)}`, NAMES)).toBe(
     `default "${btoa('default')}" ${btoa('a.default')}`,
   )
 })
 
 test('the names that may be hosts are listed', () => {
   const hosts = ['db-0.db.default,peer.default', { text: 'a\\nweb.default/b' }, btoa('cache-1.default'), undefined]
-  expect(listAmbiguousHosts(hosts)).toEqual(['db', 'peer', 'web', 'cache-1'])
-  expect(listAmbiguousHosts('kubernetes.default /etc/site.default a.defaults a.default.b')).toEqual([])
+  expect(listAmbiguousHosts(hosts, 'default')).toEqual(['db', 'peer', 'web', 'cache-1'])
+  expect(listAmbiguousHosts('kubernetes.default /etc/site.default a.defaults a.default.b', 'default')).toEqual([])
 })
 
 test('a document with many aliases is renamed', () => {
-  expect(renameInYaml(`a: &a b\nc: [${'*a,'.repeat(200)}]\nnamespace: default`, NS)).toContain(NS)
+  expect(renameInYaml(`a: &a b\nc: [${'*a,'.repeat(200)}]\nnamespace: default`, NAMES)).toContain(NS)
+})
+
+test('the cluster option namespace is translated in place of default', () => {
+  const names = { namespace: NS, alias: 'shop' }
+  const create = (name: string) => ({
+    metadata: { name: 'shop', namespace: name },
+    subjects: [{ namespace: 'default' }, { namespace: name }],
+    args: [`http://api.${name}/shop`, `db.${name}.svc`, 'db.default.svc', `system:serviceaccount:${name}:shop`],
+  })
+  expect(renameInValue(create('shop'), names)).toEqual(create(NS))
+  expect(JSON.parse(restoreNamespace(JSON.stringify(create(NS)), names))).toEqual(create('shop'))
+  expect(renameInComparison('metadata.namespace=shop', names)).toBe(`metadata.namespace=${NS}`)
+  expect(listAmbiguousHosts('a.shop b.default', 'shop')).toEqual(['a'])
+  expect(() => renameInYaml('metadata: { namespace: default }', names)).toThrow('Make the test name "shop"')
 })

@@ -8,7 +8,7 @@ import { EventQueue } from '#cli/real-cluster/worker/event-queue'
 import { ResourceWatch } from '#cli/real-cluster/worker/resource-watch'
 import { verifySandbox } from '#cli/real-cluster/worker/sandbox'
 
-const options = { ...DEFAULT_LIMITS, context: 'test', namespace: 'ns', folder: '', timeoutMs: 0 }
+const options = { ...DEFAULT_LIMITS, context: 'test', namespace: 'ns', alias: 'default', folder: '', timeoutMs: 0 }
 const resource = { group: '', version: 'v1', kind: 'Pod', plural: 'pods', namespaced: true }
 
 test('a watch has caught up only when it has reported the writes and deletions that a list shows', async () => {

@@ -20,6 +20,7 @@ import {
   type TrafficOptions,
   toSingleRequest,
 } from '../../traffic/traffic.ts'
+import type { TrafficTransport } from '../../traffic/transport.ts'
 import { WaitTimeoutError } from '../../waits/checked-waits.ts'
 import { isObserving } from '../../waits/default-limits.ts'
 import { type LimitOptions, resolveLimit } from '../../waits/waiting.ts'
@@ -33,7 +34,7 @@ import {
   INTERFERING_RESOURCES,
 } from './pod.ts'
 import { RealTraffic, refuseUnknownFields } from './real-traffic.ts'
-import { NAMESPACE_SUFFIX } from './script.ts'
+import { matchNamespaceSuffix } from './script.ts'
 
 const DEFAULT_IMAGE = 'busybox:1.36'
 const START_TIMEOUT_MS = 120_000
@@ -43,12 +44,16 @@ const MAX_PER_SECOND = 50
 const MAX_IN_FLIGHT = 300
 
 /** Names the first thing that the client pod cannot do exactly as the simulator does. */
-function findUnsupported(options: TrafficOptions, parsed: ReturnType<typeof parseTrafficOptions>): string | undefined {
-  const { namespace = 'default', perSecond = 0, requests = Infinity } = options
+function findUnsupported(
+  options: TrafficOptions,
+  parsed: ReturnType<typeof parseTrafficOptions>,
+  ownNamespace: string,
+): string | undefined {
+  const { namespace = ownNamespace, perSecond = 0, requests = Infinity } = options
   const { target, timeoutMs, intervalMs } = parsed
   const option = (['from', 'keepAlive', 'operations'] as const).find((name) => options[name])
   if (option !== undefined) return `the request option ${option}`
-  if (namespace !== 'default') return `the namespace "${namespace}"`
+  if (namespace !== ownNamespace) return `the namespace "${namespace}"`
   if (target.scheme === 'https') return 'a request to an https:// URL'
   if (perSecond > MAX_PER_SECOND) return `perSecond above ${MAX_PER_SECOND}`
   if (Math.min(requests, timeoutMs / intervalMs) > MAX_IN_FLIGHT)
@@ -56,7 +61,7 @@ function findUnsupported(options: TrafficOptions, parsed: ReturnType<typeof pars
   return undefined
 }
 
-export class RealClient {
+export class RealClient implements TrafficTransport {
   private readonly cluster: Cluster
   private readonly session: RealSession
   private readonly image: string
@@ -104,7 +109,7 @@ export class RealClient {
   private start(url: string, options: TrafficOptions): TrafficGenerator {
     const { session, cluster } = this
     const parsed = parseTrafficOptions(url, options)
-    const unsupported = findUnsupported(options, parsed)
+    const unsupported = findUnsupported(options, parsed, session.namespace)
     if (unsupported !== undefined) session.refuse(unsupported)
     const { target, payload } = parsed
     if (!this.isOwnHost(target.host)) session.refuse(`a request to ${target.host}, outside the test's namespace,`)
@@ -112,7 +117,15 @@ export class RealClient {
     for (const resource of INTERFERING_RESOURCES) this.rejectInterference(cluster.reader.list(resource))
     this.ensurePod()
     const directory = `/tmp/requests-${++this.scriptCount}`
-    const plan = { ...parsed, host: target.host, port: target.port, message, directory, pod: this.podName }
+    const plan = {
+      ...parsed,
+      host: target.host,
+      port: target.port,
+      namespace: session.namespace,
+      message,
+      directory,
+      pod: this.podName,
+    }
     const generator = new TrafficGenerator(session, cluster.clock, plan)
     this.generators.push(generator)
     return generator
@@ -120,14 +133,16 @@ export class RealClient {
 
   /** In a simulation, any other name leads to an Ingress or a stand-in. Here it could be a site in production. */
   private isOwnHost(host: string): boolean {
-    const [name = '', subdomain, ...rest] = host.replace(NAMESPACE_SUFFIX, '').split('.')
+    const { namespace } = this.session
+    const suffix = matchNamespaceSuffix(namespace)
+    const [name = '', subdomain, ...rest] = host.replace(suffix, '').split('.')
     if (name === 'kubernetes' || !/^\w/.test(name)) return false
-    if (subdomain === undefined || NAMESPACE_SUFFIX.test(host) || parseIpv4(host) !== undefined) return true
-    return rest.length === 0 && this.cluster.reader.find('services', subdomain) !== undefined
+    if (subdomain === undefined || suffix.test(host) || parseIpv4(host) !== undefined) return true
+    return rest.length === 0 && this.cluster.reader.find('services', subdomain, namespace) !== undefined
   }
 
   private rejectInterference(objects: readonly ApiObject[]): void {
-    const labels = this.cluster.reader.find('namespaces', 'default')?.metadata.labels ?? {}
+    const labels = this.cluster.reader.find('namespaces', this.session.namespace)?.metadata.labels ?? {}
     const reason = objects.map((object) => describeInterference(object, labels)).find((each) => each !== undefined)
     if (reason === undefined) return
     const message = `on a real cluster, requests come from a pod in the test's namespace, and ${reason}; leave that object out, or run this test in the simulator`
@@ -166,7 +181,7 @@ export class RealClient {
     const pods = this.cluster.reader.resolve('pods')
     const response = this.session.request(
       pods,
-      { ...request, resource: 'pods', namespace: 'default' },
+      { ...request, resource: 'pods', namespace: this.session.namespace },
       START_TIMEOUT_MS,
     )
     return response ?? this.failToStart('the API server did not respond')

@@ -95,7 +95,7 @@ export class TrafficGenerator {
   private createContext(): TrafficContext {
     const { host, port, payload, timeoutMs, intervalMs, limit } = this.plan
     const { now } = this.clock
-    const request = { host, port, payload, timeoutMs, resolver: createClusterResolverConfig('default') }
+    const request = { host, port, payload, timeoutMs, resolver: createClusterResolverConfig(this.plan.namespace) }
     return createTrafficContext({ request, sources: [], intervalMs, limit, startMs: now, firstId: 0 }, now)
   }
 
@@ -115,7 +115,7 @@ export class TrafficGenerator {
     }
     const received = toRequestResult(this.plan.payload, line, decodeBase64(request.base64).bytes)
     const result: typeof received = JSON.parse(
-      this.session.use((connection) => connection.restoreDefault(JSON.stringify(received))),
+      this.session.use((connection) => connection.restoreNamespace(JSON.stringify(received))),
     )
     const hasStalled = this.lastLateIndex >= line.index || line.durationMs > this.plan.timeoutMs + MAX_STALL_MS
     if (hasStalled && result.failure?.error === 'timeout')

@@ -10,6 +10,8 @@ export interface ClientPlan {
   readonly directory: string
   readonly host: string
   readonly port: number
+  /** What the test calls its namespace, which may end `host`. */
+  readonly namespace: string
   /** What to send. Without it, each connection is only opened. */
   readonly message: string | undefined
   readonly timeoutMs: number
@@ -36,14 +38,15 @@ export interface ConnectionEnd {
 export const EXIT_CODES = { timeout: 138, responseTooLarge: 153 } as const
 export const MAX_RESPONSE_MEBIBYTES = 1
 
-/** The variable that holds the real name of the namespace that a test calls `default`. */
+/** The variable that holds the real name of the test's namespace. */
 export const NAMESPACE_VARIABLE = 'POD_NAMESPACE'
 
-/** Matches the end of a DNS name in the namespace `default`. */
-export const NAMESPACE_SUFFIX = /\.default(\.(?:svc|pod)(?:\.cluster\.local\.?)?)?$/
+/** Matches the end of a DNS name in a namespace. */
+export const matchNamespaceSuffix = (namespace: string): RegExp =>
+  new RegExp(String.raw`\.${namespace}(\.(?:svc|pod)(?:\.cluster\.local\.?)?)?$`)
 
-function quoteHost(host: string): string {
-  const [name = '', suffix = ''] = host.split(NAMESPACE_SUFFIX)
+function quoteHost({ host, namespace }: ClientPlan): string {
+  const [name = '', suffix = ''] = host.split(matchNamespaceSuffix(namespace))
   if (name === host) return quotePosix(host)
   return `${quotePosix(name)}."$${NAMESPACE_VARIABLE}"${quotePosix(suffix)}`
 }
@@ -72,7 +75,7 @@ ulimit -f ${MAX_RESPONSE_MEBIBYTES * 2_048}
 
 send() {
   began=\${EPOCHREALTIME/./}
-  nc $verbose ${quoteHost(plan.host)} ${plan.port} -e sh -c '${exchange}' $1.out >/dev/null 2>$1.err &
+  nc $verbose ${quoteHost(plan)} ${plan.port} -e sh -c '${exchange}' $1.out >/dev/null 2>$1.err &
   client=$!
   # The timeout tool counts whole seconds.
   { read -t ${(Math.ceil(plan.timeoutMs) / 1_000).toFixed(3)} <>silence; kill -USR1 $client; } >/dev/null 2>&1 &

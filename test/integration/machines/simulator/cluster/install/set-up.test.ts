@@ -13,6 +13,7 @@ import { readManifestsOfPaths } from '#cli/input/test-manifests'
 import { loadManifests } from '#cli/library/node'
 import { isModel } from '#cli/test-files/model-scenarios'
 import type { Cluster } from '#cluster/cluster'
+import { runKubectl } from '#cluster/commands/run-kubectl'
 import { createCluster } from '#cluster/create'
 import { findManifestPaths, setManifestReader } from '#cluster/install/manifest-paths'
 import { InvalidManifestError } from '#cluster/install/read-manifests'
@@ -187,6 +188,15 @@ describe('the option namespace', () => {
   const CALLS: Record<string, (cluster: Cluster) => unknown> = {
     'a command line': (cluster) => cluster.kubectl('apply -f -', { stdin: toObject('a') }),
     'kubectl.request': (cluster) => cluster.kubectl.request({ verb: 'create', resource: 'cm', body: toObject('a') }),
+    runKubectl: (cluster) => {
+      cluster.spawn(
+        createMachine({
+          id: 'own',
+          invoke: { src: runKubectl, input: { command: 'apply -f -', stdin: toObject('a') } },
+        }),
+      )
+      cluster.run('1s')
+    },
     "the inspector's editor": (cluster) => {
       cluster.kubectl.runner.start({ command: 'apply', objects: cluster.read(toYaml('a')) })
       cluster.run('1s')

@@ -27,13 +27,15 @@ const CLIENT_ADDRESS: Address = 'client/workstation'
 
 const toAddress = (commandId: number) => kubectlActor.at('workstation', commandId)
 
-export class ActorKubectl implements KubectlTransport {
+export class SimulatedKubectl implements KubectlTransport {
+  readonly results = new Map<number, KubectlResult>()
   private readonly cluster: ObservedControlPlane
 
-  constructor(cluster: ObservedControlPlane, results: Map<number, KubectlResult>) {
+  constructor(cluster: ObservedControlPlane) {
     this.cluster = cluster
     cluster.system.bindExternal(SHELL_ADDRESS, ({ from, event }) => {
-      results.set(Number(from.slice(from.lastIndexOf('/') + 1)), toResult(event as KubectlFinished))
+      const commandId = Number(from.slice(from.lastIndexOf('/') + 1))
+      this.results.set(commandId, toResult(event as KubectlFinished))
     })
   }
 
@@ -43,10 +45,11 @@ export class ActorKubectl implements KubectlTransport {
 
   inspect(commandId: number): CommandState {
     const process = toAddress(commandId)
-    const [root, child] = [process, getFlowAddress(process)].map(
-      (address) => this.cluster.system.peek(address)?.context as CommandContext | undefined,
-    )
-    return { ...(child ?? root), ...appendOutput(root ?? { output: NO_OUTPUT }, child?.output ?? {}) }
+    const readContext = (address: Address) => this.cluster.system.peek(address)?.context as CommandContext | undefined
+    const root = readContext(process)
+    // A command line runs a wait or a drain in a child, which hands its output to the root only when it ends.
+    const flow = readContext(getFlowAddress(process))
+    return { ...(flow ?? root), ...appendOutput(root ?? { output: NO_OUTPUT }, flow?.output ?? {}) }
   }
 
   findFollowing(commandId: number): Progress['follows'] {
@@ -82,6 +85,7 @@ export class ActorKubectl implements KubectlTransport {
   }
 }
 
+/** Returns the operation that starts a command. A real cluster only announces it to the running test. */
 export function toStartOperation(
   { system, options }: ObservedControlPlane,
   commandId: number,
@@ -100,5 +104,6 @@ export function toStartOperation(
   return { op: 'spawn', ...describeActor(toAddress(commandId), getKubectlMachineId(command), input) }
 }
 
+/** Returns the operation that sends a request. A real cluster only announces it to the running test. */
 export const toCallOperation = ({ options }: ObservedControlPlane, event: ApiRequest) =>
   ({ op: 'call', to: getControlPlaneEndpoint(options), event, from: CLIENT_ADDRESS }) as const

@@ -6,7 +6,7 @@ import { toMilliseconds } from '#runtime/base/options/duration'
 import { isEvaluatingCondition } from '#runtime/handles/reads'
 import { formatStatePath, listStateNodes } from '#runtime/statechart/coverage'
 import { getActiveStates } from '#runtime/statechart/xstate-internals'
-import { RunEndedError } from '../engine/errors.ts'
+import type { RunEndedError } from '../engine/errors.ts'
 import type { TestRun } from '../engine/run.ts'
 import type { EventuallyRequest } from '../engine/run-conditions.ts'
 import { observeActions } from '../engine/script/actions.ts'
@@ -19,8 +19,9 @@ import {
   createOverrunError,
   getLowerBoundMs,
   getUpperBoundMs,
-  MIN_DEFAULT_TOLERANCE_MS,
-  selectOwn,
+  isAfterUpperBound,
+  resolveToleranceMs,
+  selectOwnConditions,
   type Timer,
 } from './timer-bounds.ts'
 
@@ -38,7 +39,10 @@ type ListConditions = (snapshot: AnyMachineSnapshot) => readonly EventuallyReque
 export const hasTimers = (machine: AnyStateMachine): boolean =>
   listStateNodes(machine).some(({ after }) => after.length > 0)
 
-/** One step of a model that has timers. Call `begin`, run the event's action, and then call `awaitState`. */
+/**
+ * One step of a model that has timers. Call `begin`, run the event's action, and then call `awaitState`. This class
+ * follows the timers and watches the conditions. `BoundedStep` and `DisturbedStep` decide what the times mean.
+ */
 export abstract class TimedStep {
   protected readonly run: TestRun
   private readonly test: ParsedModelTest
@@ -48,7 +52,9 @@ export abstract class TimedStep {
   protected readonly startMs: number
   /** The timer whose event this step takes. It is cleared if the event's action issues a command. */
   protected due: Timer | undefined
+  /** The conditions of the state that the step leaves. */
   protected readonly sources: readonly ConditionWatch[]
+  /** The conditions of the state that the step enters. */
   protected readonly targets: readonly ConditionWatch[]
   private readonly cleanups: (() => void)[] = []
 
@@ -80,13 +86,13 @@ export abstract class TimedStep {
     const { run, due } = this
     const overrun = this.previous?.timers.find((timer) => timer !== due && this.hasFired(timer, this.sources))
     if (overrun !== undefined) {
-      this.reportOverrun?.(createOverrunError(overrun))
+      this.reportOverrun(createOverrunError(overrun))
       return false
     }
     if (due === undefined) return true
     for (const target of this.targets) target.setDeadline(this.getDeadlineMs(due, target.name))
     const hasAction = Object.hasOwn(this.test.events, due.event.type)
-    const stopWatching = this.watch(this.targets, { sources: selectOwn(due, this.sources), hasAction })
+    const stopWatching = this.watch(this.targets, { sources: selectOwnConditions(due, this.sources), hasAction })
     const stopObserving = observeActions(run.cluster, () => {
       if (isEvaluatingCondition()) return
       this.due = undefined
@@ -114,7 +120,7 @@ export abstract class TimedStep {
     // The wait may have ended between two samples of a condition that takes time.
     for (const target of this.targets) if (target.advancesTime) target.update()
     if (due !== undefined) {
-      this.requireUpperBound?.(due)
+      this.requireUpperBound(due)
       // Assertions are not retried, so they must not run before the change is certain.
       const mayAssertEarly = this.entersStateIn(this.test.assertions) && !this.hasSeenChange()
       if (requests.length === 0 || mayAssertEarly) this.advanceTo(getUpperBoundMs(due))
@@ -151,14 +157,15 @@ export abstract class TimedStep {
   isDelayConfirmed(): boolean | undefined {
     const { due } = this
     if (due === undefined) return undefined
-    const hasLeftSource = selectOwn(due, this.sources).some((watch) => watch.mayHaveEnded())
+    const hasLeftSource = selectOwnConditions(due, this.sources).some((watch) => watch.mayHaveEnded())
     return hasLeftSource || this.targets.some(({ reachedAtMs = Infinity }) => reachedAtMs > getLowerBoundMs(due))
   }
 
   /** Whether a generated fault has kept the run from seeing the state before one of its timers fired. */
   abstract hasMissedState(state: TimerState): boolean
 
-  protected reportOverrun?(error: RunEndedError): void
+  /** Is called when a timer has fired before the step could begin. If it returns, the rest of the path is skipped. */
+  protected abstract reportOverrun(error: RunEndedError): void
 
   /** Returns how the pending timers change the wait for the condition of a state. */
   protected abstract adaptRequest(key: string, timers: readonly Timer[]): Partial<EventuallyRequest>
@@ -166,7 +173,8 @@ export abstract class TimedStep {
   /** Returns the time from which the wait for the target of a timer counts. */
   protected abstract getWaitStartMs(due: Timer): number
 
-  protected requireUpperBound?(due: Timer): void
+  /** Judges when the targets of the timer became true, once all of them are. */
+  protected abstract requireUpperBound(due: Timer): void
 
   protected send(node: ModelNode, event: EventObject): ModelNode {
     return stepMachine(this.test.machine, node, { event, cause: `timer:${event.type}` })
@@ -183,6 +191,7 @@ export abstract class TimedStep {
     return hasLeftSource || this.targets.some(({ reachedAtMs }) => reachedAtMs !== this.startMs)
   }
 
+  /** Whether the timer was started by an earlier step, and this step has not restarted it. */
   protected wasPending(timer: Timer): boolean {
     return this.previous?.timers.includes(timer) === true
   }
@@ -203,7 +212,7 @@ export abstract class TimedStep {
         event,
         state: formatStatePath(source),
         delayMs,
-        toleranceMs: toMilliseconds(test.timerTolerance ?? Math.max(MIN_DEFAULT_TOLERANCE_MS, delayMs / 10)),
+        toleranceMs: resolveToleranceMs(delayMs, test.timerTolerance),
         earliestStartMs: due ? Math.max(due.earliestStartMs, getLowerBoundMs(due)) : this.startMs,
         latestStartMs: Infinity,
       }
@@ -243,8 +252,8 @@ export abstract class TimedStep {
   /** Whether the timer's state has ended at a time at which the timer may have been the reason. */
   protected hasFired(timer: Timer, watches: readonly ConditionWatch[]): boolean {
     const { now } = this.run.cluster
-    if (watches.length === 0) return now > getUpperBoundMs(timer)
-    return selectOwn(timer, watches).some((watch) => !watch.update())
+    if (watches.length === 0) return isAfterUpperBound(timer, now)
+    return selectOwnConditions(timer, watches).some((watch) => !watch.update())
   }
 
   private advanceTo(atMs: number, isDone = (): boolean => false): void {
@@ -252,14 +261,20 @@ export abstract class TimedStep {
     if (atMs > now) clock.advance(isDone, { withinMs: atMs - now, wakeAtMs: () => Infinity })
   }
 
+  /** Advances time until the timer may fire, or its state has ended. */
   protected awaitLowerBound(due: Timer): void {
-    const hasEnded = (): boolean => selectOwn(due, this.sources).some(({ end }) => end !== undefined)
+    const hasEnded = (): boolean => selectOwnConditions(due, this.sources).some(({ end }) => end !== undefined)
     this.advanceTo(getLowerBoundMs(due), hasEnded)
   }
 
-  protected getDeadlineMs(due: Timer, key: string): number {
+  /** Returns the `within` that the model gives the condition with this key in `states`, if any. */
+  protected findWithinMs(key: string): number | undefined {
     const within = this.test.states[key]?.within
-    return getUpperBoundMs(due, within === undefined ? undefined : toMilliseconds(within))
+    return within === undefined ? undefined : toMilliseconds(within)
+  }
+
+  private getDeadlineMs(due: Timer, key: string): number {
+    return getUpperBoundMs(due, this.findWithinMs(key))
   }
 
   private withTimerLimits(request: EventuallyRequest, timers: readonly Timer[]): EventuallyRequest {
