@@ -40,6 +40,7 @@ describe('names', () => {
     ['a plural kind with its group', ['deployments.apps/web', shop]],
     ['namespace/kind/name', ['shop/deployment/web']],
     ['an object', [web]],
+    ['a summary', [base.deployment('web', shop)]],
   ]
 
   test.each<[string, unknown[]]>([
@@ -47,6 +48,7 @@ describe('names', () => {
     ['a kind and a name', ['deployment', 'web', shop]],
     ['a capitalized kind and a name', ['Deployment', 'web', shop]],
     ['a kind and a full name', ['deployments', 'shop/deployment/web']],
+    ['a kind and a summary', ['deployment', base.deployment('web', shop)]],
     ['a kind and an object', ['deployment', web]],
   ])('get, exists and watch$ find one object by %s', (_, args) => {
     expect(call('get', args)).toEqual(web)
@@ -63,6 +65,13 @@ describe('names', () => {
     expect(getNames([base.get('cm/c') as ApiObject])).toEqual(['c'])
     expect([base.get('deployment/web'), base.exists('deployment', 'web')]).toEqual([undefined, false])
     expect(base.events('deployment/web', { namespace: 'default' })).toEqual([])
+  })
+
+  test('the cluster option namespace is the default for one object, and not for a list', () => {
+    const cluster = createCluster({ nodes: 0, namespace: 'shop' })
+    cluster.apply([configMap('shop', 'a', { app: 'web' }), configMap('default', 'c', { app: 'web' })])
+    expect([cluster.get('cm', 'a')?.metadata.namespace, cluster.exists('cm/c')]).toEqual(['shop', false])
+    expect(getNames(cluster.get('cm', { labelSelector: 'app=web' }))).toEqual(['c', 'a'])
   })
 
   test('events takes the bare name of a node', () => {
@@ -226,6 +235,8 @@ test('the type of a result follows from the kind', () => {
     expectTypeOf(c.get(`shop/pvc/${name}`)?.spec.volumeName).toEqualTypeOf<string | undefined>()
     expectTypeOf(c.get('pvc', { namespace: 'shop' })[0]?.status.phase).toEqualTypeOf<string | undefined>()
     expectTypeOf(c.get(c.get('pods')[0]!)?.spec.nodeName).toEqualTypeOf<string | undefined>()
+    expectTypeOf(c.get(c.pod(name))?.spec.nodeName).toEqualTypeOf<string | undefined>()
+    expectTypeOf(c.get('pod', c.pod(name))?.spec.nodeName).toEqualTypeOf<string | undefined>()
     expectTypeOf(c.get<Website>('website/blog')).toEqualTypeOf<Website | undefined>()
     expectTypeOf(c.get<Website>('website', 'blog')).toEqualTypeOf<Website | undefined>()
     expectTypeOf(c.get<Website>('websites', {})).toEqualTypeOf<Website[]>()
