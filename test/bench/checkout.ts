@@ -4,6 +4,8 @@ import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } fr
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 
+const BUILD_FILE = 'test/bench/build.ts'
+/** Older commits name the command that builds their workloads in this script. */
 const BUILD_SCRIPT = 'bench:build'
 const LOCK_FILE = 'package-lock.json'
 
@@ -19,10 +21,15 @@ export function buildCheckout(commit?: string): string {
   const hasSamePackages = readFileSync(join(directory, LOCK_FILE)).equals(readFileSync(LOCK_FILE))
   if (hasSamePackages) symlinkSync(resolve('node_modules'), join(directory, 'node_modules'))
   else execFileSync('npm', ['ci', '--ignore-scripts'], { cwd: directory, stdio: ['ignore', process.stderr, 'inherit'] })
-  const command = readBuildCommand(readFileSync(join(directory, 'package.json'))) ?? addOldestWorkloads(directory)
+  const command = findBuildCommand(directory)
   for (const script of ['npm run --silent build', command])
     execFileSync('npm', ['exec', '--call', script], { cwd: directory, stdio: ['ignore', process.stderr, 'inherit'] })
   return directory
+}
+
+function findBuildCommand(directory: string): string {
+  if (existsSync(join(directory, BUILD_FILE))) return `tsx ${BUILD_FILE}`
+  return readBuildCommand(readFileSync(join(directory, 'package.json'))) ?? addOldestWorkloads(directory)
 }
 
 /**

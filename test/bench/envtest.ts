@@ -1,5 +1,5 @@
 /**
- * `npm run bench:envtest`: compares the stand-ins of `orrery tools envtest` with the real kube-apiserver and etcd. Both get
+ * `npm run bench -- envtest`: compares the stand-ins of `orrery tools envtest` with the real kube-apiserver and etcd. Both get
  * envtest's flags and the same requests over one HTTP/2 connection. The rounds alternate between the two.
  */
 import assert from 'node:assert/strict'
@@ -81,7 +81,7 @@ async function measure(...args: Parameters<TestControlPlane['start']>): Promise<
   }
 }
 
-const command = new Command('bench:envtest')
+const command = new Command('npm run bench -- envtest')
   .option('--apiserver <file>', "the real binary, for example from conda-forge's kubernetes-server", 'kube-apiserver')
   .option('--etcd <file>', 'the real binary', 'etcd')
   .option('--rounds <n>', 'the median of this many rounds is reported', parseWholeNumberFlag, 3)

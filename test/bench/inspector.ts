@@ -1,5 +1,5 @@
 /**
- * `npm run bench:inspector [-- reports | clicks]`: the size of two reports, and how long Chromium takes to load them and
+ * `npm run bench -- inspector [reports | clicks]`: the size of two reports, and how long Chromium takes to load them and
  * to seek; and what a click on the README's model costs. `clicks` needs Linux, and fails if it exceeds its budget.
  *
  * `loadMs` ends with the first chart, and `firstChartMs` is its last part, in which the page is shown without the chart.

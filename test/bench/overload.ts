@@ -1,6 +1,6 @@
 /**
  * Compares the CPU queue with a real single-threaded server on loopback, at half, once and twice its capacity.
- * It takes about 40 s, and needs a free core. On a busy machine, run it as `chrt -f 1 npm run bench:overload`.
+ * It takes about 40 s, and needs a free core. On a busy machine, run it as `chrt -f 1 npm run bench -- overload`.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

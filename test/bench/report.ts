@@ -1,4 +1,4 @@
-/** `npm run bench:report`: the CPU time of tracing a finished run and rendering its report, by the number of Secret values. */
+/** `npm run bench -- report`: the CPU time of tracing a finished run and rendering its report, by the number of Secret values. */
 import { createHash } from 'node:crypto'
 import { renderReportPage } from '#cli/inspector/page'
 import { traceCluster } from '#cli/inspector/report'

@@ -16,6 +16,7 @@ import { measureFaultRuns } from './fault-search.ts'
 import { measureWarmScenarios } from './five-services.ts'
 import { generateApplication } from './manifest-check.ts'
 import { measureRandomPaths } from './models.ts'
+import { runPlatform } from './platform.ts'
 import { measurePodFaults } from './pod-faults.ts'
 import { measureProgramForks, measureProgramStarts, measureRequests, measureShutdown } from './programs.ts'
 import { expectCommittedCount } from './step-baseline.ts'
@@ -56,6 +57,7 @@ const SMALL_WORKLOADS: Readonly<Record<string, () => unknown>> = {
   'pods-250-service': () => measureRolloutBehindService(10),
   'pods-1000-service': () => measureRolloutBehindService(40),
   'deployments-1000': () => measureManyDeployments(24),
+  'platform-60': () => runPlatform(3),
   'nodes-5000': () => measureNodeRegistration(50),
   'idle-10': () => measureIdle({ nodes: 10 }, '5m'),
   'idle-10-ha': () => measureIdle({ nodes: 10, controlPlanes: 3 }, '2m'),

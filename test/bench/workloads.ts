@@ -28,6 +28,7 @@ import {
   measureReadmeModel,
 } from './models.ts'
 import { measureOperatorSearch } from './operator-search.ts'
+import { runPlatform } from './platform.ts'
 import { measurePodFaults } from './pod-faults.ts'
 import {
   measureProgramForks,
@@ -67,6 +68,7 @@ export const WORKLOADS = new Map<string, () => Measurement | Promise<Measurement
   ['pods-250-service', () => measureRolloutBehindService(250)],
   ['pods-1000-service', () => measureRolloutBehindService(1_000)],
   ['deployments-1000', () => measureManyDeployments(1_000)],
+  ['platform-60', () => measureCpu(() => runPlatform(60))],
   ['nodes-5000', () => measureNodeRegistration(5_000)],
   ['idle-10', () => measureIdle({ nodes: 10 }, '1h')],
   ['idle-10-ha', () => measureIdle({ nodes: 10, controlPlanes: 3 }, '1h')],

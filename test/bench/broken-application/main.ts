@@ -1,4 +1,4 @@
-/** `npm run bench:applications`: breaks one application in many ways, and prints what its test says, in Markdown. */
+/** `npm run bench -- applications`: breaks one application in many ways, and prints what its test says, in Markdown. */
 import { Command } from '@commander-js/extra-typings'
 import { printHeader, printRow } from '../table.ts'
 import { runTest, type TestResult } from './application.ts'
@@ -6,7 +6,7 @@ import { type Effect, VARIANTS } from './variants.ts'
 
 const OUTCOMES = ['fails', 'inconclusive', 'warns', 'passes'] as const
 
-const { only } = new Command('npm run bench:applications --')
+const { only } = new Command('npm run bench -- applications')
   .option('--only <pattern>', 'a regular expression for the names of the variants to run', '')
   .parse()
   .opts()

@@ -1,4 +1,4 @@
-/** Takes one mutant of each kind from `npm run bench:applications`, and every correct variant. */
+/** Takes one mutant of each kind from `npm run bench -- applications`, and every correct variant. */
 import assert from 'node:assert/strict'
 import { expect, test } from 'vitest'
 import { APPLICATION, runTest } from './application.ts'

@@ -1,11 +1,11 @@
-/** `npm run bench:bugs`: searches each bug of the catalogue, and prints a table in Markdown. */
+/** `npm run bench -- bugs`: searches each bug of the catalogue, and prints a table in Markdown. */
 import { Command, Option } from '@commander-js/extra-typings'
 import { median } from '../median.ts'
 import { printHeader, printRow } from '../table.ts'
 import { type Bug, CATALOGUE, hasRightCause, INDEPENDENT } from './catalogue.ts'
 import { searchBug, VERSIONS } from './search.ts'
 
-const program = new Command('npm run bench:bugs --')
+const program = new Command('npm run bench -- bugs')
   .argument('[flags...]', 'flags for orrery test, after another --')
   .option('--independent', 'search the independent bugs in place of the catalogue')
   .option('--only <bugs...>', 'the bugs to search')

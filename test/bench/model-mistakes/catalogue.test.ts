@@ -1,4 +1,4 @@
-/** Keeps `npm run bench:models` working, at a fraction of its cost. */
+/** Keeps `npm run bench -- models` working, at a fraction of its cost. */
 import assert from 'node:assert/strict'
 import type { ModelVerdict } from 'kube-orrery/testing'
 import { expect, test } from 'vitest'

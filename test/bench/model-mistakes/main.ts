@@ -1,11 +1,11 @@
-/** `npm run bench:models`: runs each sound model and each of its mistakes, and prints a table in Markdown. */
+/** `npm run bench -- models`: runs each sound model and each of its mistakes, and prints a table in Markdown. */
 import { Command, Option } from '@commander-js/extra-typings'
 import { formatDiagnostics } from 'kube-orrery/testing'
 import { printHeader, printRow } from '../table.ts'
 import { APPLICATIONS } from './catalogue.ts'
 import { runMistake } from './outcome.ts'
 
-const { only } = new Command('npm run bench:models --')
+const { only } = new Command('npm run bench -- models')
   .addOption(new Option('--only <models...>', 'the models to run').choices(APPLICATIONS.map(({ name }) => name)))
   .parse()
   .opts()

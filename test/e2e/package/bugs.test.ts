@@ -1,4 +1,4 @@
-/** Runs the installed `orrery test` on the catalogue of bugs. `npm run bench:bugs` also measures these searches. */
+/** Runs the installed `orrery test` on the catalogue of bugs. `npm run bench -- bugs` also measures these searches. */
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
