@@ -6,6 +6,7 @@ import {
   resolveResourceFieldRef,
 } from '#node/kubelet/pod/environment'
 import type { ApiObject, core } from '#protocol/objects'
+import { SortedMap } from '#runtime/base/sorted-map'
 import { makePendingPod } from '#test/support/fixtures/kubelet'
 
 const DOWNWARD_API = { podIPs: ['10.0.0.1'], hostIP: '192.168.1.1', capacity: { cpu: '4' } }
@@ -59,4 +60,41 @@ test('resolves downward API fields and resources', () => {
   expect(resolveEnv({ env: [{ name: 'N', valueFrom: { resourceFieldRef: { resource: 'limits.cpu' } } }] })).toEqual({
     variables: [{ key: 'N', value: '4' }],
   })
+})
+
+const createService = (namespace: string, name: string, clusterIP: string): [string, ApiObject] => [
+  `${namespace}/${name}`,
+  { apiVersion: 'v1', kind: 'Service', metadata: { namespace, name }, spec: { clusterIP } } as ApiObject,
+]
+const SERVICES = SortedMap.of([
+  createService('default', 'kubernetes', '10.96.0.1'),
+  createService('shop', 'api', '10.96.0.2'),
+  createService('shop', 'db', '10.96.0.3'),
+])
+
+function resolveWithServices(spec: Partial<core.PodSpec>, env: core.EnvVar[] = [], services = SERVICES) {
+  const pod = { ...testPod, metadata: { ...testPod.metadata, namespace: 'shop' }, spec: { ...testPod.spec, ...spec } }
+  const result = makeEnvironmentVariables(pod, { name: 'c', env }, {}, { ...DOWNWARD_API, services })
+  return 'error' in result ? expect.unreachable(result.error) : result.variables
+}
+
+test('the containers of a namespace share the variables of Services, until a Service changes', () => {
+  const first = resolveWithServices({})
+  const second = resolveWithServices({}, [{ name: 'OWN', value: '1' }])
+  expect(first.filter((variable) => second.includes(variable))).toHaveLength(3)
+  const changed = SERVICES.set(...createService('shop', 'db', '10.96.0.4'))
+  expect(resolveWithServices({}, [], changed).at(-1)).toEqual({ key: 'DB_SERVICE_HOST', value: '10.96.0.4' })
+})
+
+test.each<[string, Partial<core.PodSpec>, core.EnvVar[], string[]]>([
+  ['has no links', { enableServiceLinks: false }, [], ['10.96.0.1']],
+  [
+    'refers to a link',
+    {},
+    [{ name: 'URL', value: '$(DB_SERVICE_HOST):1' }],
+    ['10.96.0.1', '10.96.0.2', '10.96.0.3', '10.96.0.3:1'],
+  ],
+  ['overrides a link', {}, [{ name: 'API_SERVICE_HOST', value: 'own' }], ['10.96.0.1', 'own', '10.96.0.3']],
+])('a container that %s gets its variables in order', (_, spec, env, values) => {
+  expect(resolveWithServices(spec, env).map(({ value }) => value)).toEqual(values)
 })
