@@ -17,6 +17,9 @@ const CODE_OPTIONS: readonly (keyof ResolvedClusterOptions)[] = [
   'permitPlugins',
 ]
 
+/** The cluster options that a config file lacks. */
+const SETUP_OPTIONS = ['namespace', 'manifests']
+
 const SOURCES = [
   'machines/simulator/cluster/options/config.ts',
   'machines/simulator/cluster-core/options/schema.ts',
@@ -51,7 +54,8 @@ function readDocComment(node: ts.Node): string {
 
 /** Adds descriptions to an object schema from each source whose keys it contains. Sources with more keys win. */
 function addDescriptions({ properties = {} }: JsonSchema, sources: readonly Descriptions[]): void {
-  const matching = sources.filter((source) => [...source.keys()].every((key) => key in properties))
+  const isKnown = (key: string): boolean => key in properties || SETUP_OPTIONS.includes(key)
+  const matching = sources.filter((source) => [...source.keys()].every(isKnown))
   for (const source of matching.sort((a, b) => a.size - b.size))
     for (const [key, description] of source)
       if (description !== '') Object.assign(properties[key] ?? {}, { description })
