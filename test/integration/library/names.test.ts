@@ -16,10 +16,13 @@ import type { StaticPodManifests } from '#cluster-core/topology/static-pods'
 import type { FaultInjector } from '#faults/injector'
 import { describeFault, FAULT_KINDS, type FaultKind, getAllFaultFields, getFaultDefinition } from '#faults/kinds'
 import type { FaultInput } from '#faults/names'
+import type { RunFilter } from '#inspection/changes/run-filter'
+import { drawArchitecture, drawSequence, drawTimeline } from '#inspection/pictures/draw'
 import { resolveObjectKey, toTraceReference } from '#inspection/trace/object-reference'
 import type { ClusterTrace } from '#inspection/trace/trace'
 import type { ApiObject } from '#protocol/objects'
 import { UsageError } from '#runtime/base/options/usage-error'
+import { drawLifecycle } from '#testing/lifecycle/draw'
 
 const SHOP = { namespace: 'shop' }
 const MANIFESTS = `
@@ -360,6 +363,20 @@ test.each(['pod', 'deployment', 'node'] as const)('a recorded run finds a %s by 
     )
 })
 
+test.each<[string, (filter: RunFilter) => string | Promise<string>]>([
+  ['drawSequence', (filter) => drawSequence(getTrace(), { ...filter, format: 'mermaid' })],
+  ['drawTimeline', (filter) => drawTimeline(getTrace(), { ...filter, format: 'json' })],
+  ['drawArchitecture', (filter) => drawArchitecture(getTrace(), filter)],
+  ['drawLifecycle', (filter) => drawLifecycle(getTrace(), 'pods', { ...filter, format: 'mermaid' })],
+])('%s takes an object, and a namespace', async (_, draw) => {
+  const expected = await draw({ object: 'shop/pod/db' })
+  expect(await draw({ object: base.get('shop/pod/db') })).toBe(expected)
+  expect(await draw({ object: 'po/db', ...SHOP })).toBe(expected)
+  await expect(async () => draw({ object: 'pod/db', namespace: 'kube-system' })).rejects.toThrow(
+    /no such object|no pod/,
+  )
+})
+
 let trace: ClusterTrace | undefined
 /** Returns a run whose default namespace is `shop`, and in which `default` has objects of the same names. */
 function getTrace(): ClusterTrace {
@@ -405,6 +422,13 @@ test.each([
   ['pause', ['pods=app in (db)', 'namespace=shop'], { pods: { labelSelector: 'app in (db)' } }],
 ])('the command line %s %j takes the same names', (fault, args, expected) => {
   expect(runFaultCommand(base.fork(), { fault, args })?.fault).toMatchObject(expected)
+})
+
+test('the namespace default can be named while another is the default', () => {
+  const cluster = baseInShop.fork()
+  expect(() => cluster.kubectl.label('default/pod/db', { a: 'b' })).toThrow('"db" not found')
+  expect(() => cluster.logs('default/pod/db')).toThrow('"db" not found')
+  expect(() => cluster.faults.crash('default/pod/db')).toThrow('did you mean "shop/pod/db"?')
 })
 
 test('the names that faults and traffic return work in other calls', () => {

@@ -6,26 +6,40 @@ import {
   isControllerRole,
   resolveComponentName,
 } from '#cluster-core/names/component-name'
+import type { ObjectReference } from '#cluster-core/names/object-name'
 import { findComponentOfMachine } from '#machines/components'
 import { type Duration, toMilliseconds } from '#runtime/base/options/duration'
 import { DiagramOptionsError } from '#runtime/diagrams/errors'
-import { resolveObjectKey } from '../trace/object-reference.ts'
+import { resolveObjectKey, toTraceReference } from '../trace/object-reference.ts'
 import { listRelatedRevisions } from '../trace/objects.ts'
 import type { ClusterTrace, TracedActor } from '../trace/trace.ts'
 import { listChanges } from './changes.ts'
 
 export interface RunFilter {
   /**
-   * `deployment/web` or `shop/deployment/web`: keeps the object, what it owns, the claims and volumes that these use,
-   * and what led to their changes.
+   * An object, such as `'deployment/web'`, `'node-1'` or a summary. Keeps the object, what it owns, the claims and
+   * volumes that these use, and what led to their changes.
    */
-  readonly object?: string | undefined
+  readonly object?: ObjectReference | undefined
+  /** The namespace of `object`. Default: the only one with such an object, or else the cluster's default namespace. */
+  readonly namespace?: string | undefined
   /** Keeps what these actors did or received: components such as `scheduler`, or instances such as `etcd/cp-1`. */
   readonly actors?: readonly string[] | undefined
   /** The virtual time since power-on at which the picture begins, such as `'90s'` or a value of `cluster.now`. */
   readonly since?: Duration | undefined
   /** The virtual time since power-on at which the picture ends. Default: the end of the trace. */
   readonly until?: Duration | undefined
+}
+
+/** Returns the name of the filter's object as text, if it has one. */
+export function formatFilterObject({ object, namespace }: RunFilter): string | undefined {
+  return object === undefined ? undefined : toTraceReference('the option object', object, namespace)
+}
+
+/** @throws {UsageError} When the filter's object matches no object of the trace, or several. */
+export function findFilterKey(trace: ClusterTrace, filter: RunFilter): string | undefined {
+  const reference = formatFilterObject(filter)
+  return reference === undefined ? undefined : resolveObjectKey(trace, reference)
 }
 
 export const getSinceMs = ({ since = 0 }: RunFilter): number => toMilliseconds(since)
@@ -93,9 +107,8 @@ export function collectCauses(trace: ClusterTrace, key: string): Set<number> {
  * @throws {DiagramOptionsError} When one of `actors` is unknown.
  */
 export function applyRunFilter(trace: ClusterTrace, filter: RunFilter) {
-  const { object } = filter
   const actors = expandActors(trace, filter.actors)
-  const key = object === undefined ? undefined : resolveObjectKey(trace, object)
+  const key = findFilterKey(trace, filter)
   const keys = key === undefined ? undefined : new Set(listRelatedRevisions(trace, key).map((each) => each.key))
   const causes = key === undefined ? undefined : collectCauses(trace, key)
   const changes = actors === undefined ? [] : listChanges(trace)

@@ -147,7 +147,7 @@ function listFrames(trace: ClusterTrace, shownHosts: readonly string[], maxNodeF
 
 /** Lists the application's pods that are on a node at the end of the time range. */
 function listPods(trace: ClusterTrace, filter: RunFilter) {
-  const { hasObject } = applyRunFilter(trace, { object: filter.object })
+  const { hasObject } = applyRunFilter(trace, { object: filter.object, namespace: filter.namespace })
   const toMs = getUntilMs(filter)
   return listPodLanes(trace).flatMap(({ label, detail: host, object, isAddon, segments }) => {
     const state = segments.find(({ startMs, endMs }) => startMs <= toMs && toMs <= endMs)

@@ -27,7 +27,7 @@ import { listNodeLanes, listPodLanes, type PodLane } from './object-lanes.ts'
 import { getVerdictLabel } from './verdict-labels.ts'
 
 export interface TimelineFilter extends RunFilter {
-  /** Shows the pods of one namespace. Default: all but the pods of the cluster's own components. */
+  /** Shows the pods of one namespace, which is also that of `object`. Default: all but the pods of the cluster's own components. */
   readonly namespace?: string | undefined
 }
 

@@ -30,7 +30,7 @@ export async function drawLifecycle<Slide extends boolean | undefined = undefine
   rejectExtraArguments('drawLifecycle(cluster, resource, options)', arguments)
   checkDiagramOptions('run', 'lifecycle', options)
   const trace = toTrace(source, 'drawLifecycle')
-  const { object, actors, since, until, state, ...page } = options
-  const lifecycle = loadTracedLifecycle(trace, resource, { object, actors, since, until }, state)
+  const { object, namespace, actors, since, until, state, ...page } = options
+  const lifecycle = loadTracedLifecycle(trace, resource, { object, namespace, actors, since, until }, state)
   return drawStatechart(lifecycle.machine, page)
 }
