@@ -27,7 +27,7 @@ export const CLUSTER_CURES: MemberCures = {
   ...toCures(['advance', 'sleep', 'tick', 'wait'], () => "To let time pass, write cluster.run('30s')."),
   ...toCures(['waitFor', 'waitUntil'], () => 'Write cluster.runUntil((c) => …).'),
   ...toCures(['close', 'destroy', 'dispose', 'stop'], () => 'A simulated cluster needs no cleanup. Remove the call.'),
-  object: 'Write cluster.get(kind, name).',
+  object: "Write cluster.get('deployment', 'web'), with the namespace as { namespace: 'shop' }.",
   list: 'Write cluster.get(kind).',
   state: 'Write cluster.actor(name).getSnapshot().value.',
   explain: 'Write cluster.explainScheduling(pod), or cluster.why(name) for any object.',

@@ -65,15 +65,21 @@ export function refuseUnknownMembers<T extends object>(target: T, subject: strin
 
 /** Like `refuseUnknownMembers`, but only for the names in `cures`. It suits an object that other libraries examine. */
 export function refuseMembers(target: object, subject: string, cures: MemberCures): void {
-  guardMissingMembers(target, (name) => {
+  const onMissing = (name: string): void => {
     if (Object.hasOwn(cures, name)) throw createError(subject, name, cures[name])
-  })
+  }
+  guardMissingMembers(target, onMissing, Object.keys(cures))
 }
 
-function guardMissingMembers<T extends object>(target: T, onMissing: (name: string, receiver: object) => void): T {
+/** @param hiddenNames These count as missing even if `target` inherits them, as every function does `apply`. */
+function guardMissingMembers<T extends object>(
+  target: T,
+  onMissing: (name: string, receiver: object) => void,
+  hiddenNames: readonly string[] = [],
+): T {
   const guard = new Proxy(Object.create(Object.getPrototypeOf(target)), {
     get(inherited, name, receiver) {
-      if (typeof name === 'string' && !(name in inherited)) onMissing(name, receiver)
+      if (typeof name === 'string' && (!(name in inherited) || hiddenNames.includes(name))) onMissing(name, receiver)
       return Reflect.get(inherited, name, receiver)
     },
   })

@@ -1,17 +1,13 @@
 /** Every form of a name works in every call that takes one. */
 
 import { beforeAll, describe, expect, test } from 'vitest'
+import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import type { Kubectl } from '#cluster/commands/kubectl'
 import { runFaultCommand } from '#cluster/control/fault-commands'
 import { createCluster, listSchedulingAttempts } from '#cluster/create'
 import { setDefaultNamespace } from '#cluster-core/names/default-namespace'
-import {
-  FULL_NAME,
-  type NamedSummary,
-  type NamespaceOptions,
-  type ObjectReference,
-} from '#cluster-core/names/object-name'
+import { type NamedSummary, type NamespaceOptions, type ObjectReference } from '#cluster-core/names/object-name'
 import type { StaticPodManifests } from '#cluster-core/topology/static-pods'
 import type { FaultInjector } from '#faults/injector'
 import { describeFault, FAULT_KINDS, type FaultKind, getAllFaultFields, getFaultDefinition } from '#faults/kinds'
@@ -47,6 +43,38 @@ spec:
   nodeSelector: { kubernetes.io/hostname: node-1 }
   containers: [{ name: db, image: busybox, command: [sh, -c, 'echo starting; echo started; sleep 36000'] }]
 `
+/** Workloads that run no pods. */
+const IDLE_WORKLOADS = `
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: idle }
+spec:
+  replicas: 0
+  selector: { matchLabels: { app: idle } }
+  template: { metadata: { labels: { app: idle } }, spec: { containers: [{ name: a, image: nginx }] } }
+---
+apiVersion: apps/v1
+kind: DaemonSet
+metadata: { name: idle }
+spec:
+  selector: { matchLabels: { app: agent } }
+  template:
+    metadata: { labels: { app: agent } }
+    spec: { nodeSelector: { gpu: 'true' }, containers: [{ name: a, image: nginx }] }
+---
+apiVersion: batch/v1
+kind: Job
+metadata: { name: idle }
+spec: { suspend: true, template: { spec: { restartPolicy: Never, containers: [{ name: a, image: busybox }] } } }
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata: { name: idle }
+spec:
+  schedule: '@daily'
+  suspend: true
+  jobTemplate: { spec: { template: { spec: { restartPolicy: Never, containers: [{ name: a, image: busybox }] } } } }
+`
 const STATIC_POD =
   '{ apiVersion: v1, kind: Pod, metadata: { name: a }, spec: { containers: [{ name: a, image: nginx }] } }'
 
@@ -54,9 +82,25 @@ const STATIC_POD =
 const SUBJECTS = {
   pod: { name: 'db', namespace: 'shop', kinds: ['pod', 'po', 'pods', 'Pod'] },
   deployment: { name: 'web', namespace: 'shop', kinds: ['deployment', 'deploy', 'deployments.apps'] },
+  statefulset: { name: 'idle', namespace: 'shop', kinds: ['statefulset', 'sts'] },
+  daemonset: { name: 'idle', namespace: 'shop', kinds: ['daemonset', 'ds'] },
+  job: { name: 'idle', namespace: 'shop', kinds: ['job', 'jobs.batch'] },
+  cronjob: { name: 'idle', namespace: 'shop', kinds: ['cronjob', 'cj'] },
+  service: { name: 'web', namespace: 'shop', kinds: ['service', 'svc'] },
   node: { name: 'node-2', namespace: undefined, kinds: ['node', 'no', 'nodes'] },
 } as const
 type Subject = keyof typeof SUBJECTS
+
+const SUMMARIES: Readonly<Record<Subject, (cluster: Cluster) => ObjectReference>> = {
+  pod: (c) => c.pod('db', SHOP),
+  deployment: (c) => c.deployment('web', SHOP),
+  statefulset: (c) => c.statefulSet('idle', SHOP),
+  daemonset: (c) => c.daemonSet('idle', SHOP),
+  job: (c) => c.job('idle', SHOP),
+  cronjob: (c) => c.cronJob('idle', SHOP),
+  service: (c) => c.service('web', SHOP),
+  node: (c) => c.node('node-2'),
+}
 
 let base: Cluster
 /** The same cluster, whose default namespace is `shop`. */
@@ -66,6 +110,8 @@ beforeAll(() => {
   base.apply(MANIFESTS, SHOP)
   base.kubectl('set env deployment/web VERSION=2 -n shop')
   base.waitForReady({ stableFor: '5s' })
+  base.apply(IDLE_WORKLOADS, SHOP)
+  base.run('1s')
   baseInShop = base.fork()
   setDefaultNamespace(baseInShop.system, 'shop')
 })
@@ -85,7 +131,7 @@ function listForms(subject: Subject, impliesKind: boolean): Form[] {
   const object = base.reader.find(subject, name, namespace) as ApiObject
   const forms: Form[] = [
     ...texts.map((text) => ({ title: text, cluster: base, name: text, options: namespace ? { namespace } : {} })),
-    { title: 'a summary', cluster: base, name: { [FULL_NAME]: fullName }, options: {} },
+    { title: 'a summary', cluster: base, name: SUMMARIES[subject](base), options: {} },
     { title: 'a Kubernetes object', cluster: base, name: object, options: {} },
   ]
   if (namespace === undefined) return forms
@@ -138,8 +184,20 @@ const getSourceIp = (cluster: Cluster, from: ObjectReference, options: Namespace
 /** Where a bare name would be a kind, the types ask for a slash. */
 type FullName = `${string}/${string}`
 
-/** `traffic` and `request` take the name in an option. */
-const CLUSTER_CALLS: Table<Cluster, 'traffic' | 'request'> = {
+/** These calls take the name in an option. */
+type OptionCall = 'traffic' | 'request' | 'spawn' | 'actors'
+
+const CLUSTER_CALLS: Table<Cluster, OptionCall> = {
+  deployment: [useBare('deployment', (c, name, options) => c.deployment(name, options).available, true)],
+  statefulSet: [useBare('statefulset', (c, name, options) => c.statefulSet(name, options).object?.kind, 'StatefulSet')],
+  daemonSet: [useBare('daemonset', (c, name, options) => c.daemonSet(name, options).object?.kind, 'DaemonSet')],
+  job: [useBare('job', (c, name, options) => c.job(name, options).object?.kind, 'Job')],
+  cronJob: [useBare('cronjob', (c, name, options) => c.cronJob(name, options).object?.kind, 'CronJob')],
+  service: [useBare('service', (c, name, options) => c.service(name, options).endpoints.length, 1)],
+  pod: [useBare('pod', (c, name, options) => c.pod(name, options).ready, true)],
+  node: [use('node', (c, name) => c.node(name).object?.metadata.name, 'node-2')],
+  spawn: [use('node', (c, host) => c.spawn(createMachine({ id: 'pager' }), { host }).host, 'node-2')],
+  actors: [use('node', (c, host) => c.actors({ host, machine: 'kubelet' }).map(({ id }) => id), ['kubelet/node-2'])],
   get: [
     use('deployment', (c, name, options) => c.get(name as FullName, options)?.metadata.name, 'web'),
     useBare('pod', (c, name, options) => c.get('pod', name as string, options)?.metadata.name, 'db'),
@@ -348,7 +406,7 @@ test.each(FAULT_FIELDS)('the fault $kind records a $subject in $field as text', 
   }
 })
 
-test('why and listSchedulingAttempts take a summary, and a namespace', () => {
+test('why and listSchedulingAttempts take a namespace', () => {
   expect(base.why('deploy/web', SHOP).question).toContain('web')
   expect(listSchedulingAttempts(base, 'db', SHOP)).toHaveLength(1)
   expect(() => base.why('deploy/web', { namespace: 'default' })).toThrow('did you mean shop/deployment/web?')

@@ -225,7 +225,7 @@ test('a file server under a prefix needs a rewrite', () => {
   expect(get(cluster, 'shop.example.com/docs')).toBe(404)
   cluster.kubectl('annotate ingress docs nginx.ingress.kubernetes.io/rewrite-target=/')
   cluster.run('1s')
-  expect(get(cluster, 'shop.example.com/docs')).toBe('default/docs')
+  expect(get(cluster, 'shop.example.com/docs')).toBe('default/pod/docs')
 })
 
 function forkWithRedirect(): Cluster {

@@ -1,7 +1,9 @@
 /** Parses the name of a node, which needs no kind in any call. */
+
 import { type ApiProfile, findResourceByName, type ResourceInfo } from '#api/schema/schema'
+import { isRecord } from '#base/collections/records'
 import type { ReadableCluster } from '../queries/object-reader.ts'
-import { type NameContext, type ObjectName, parseObjectName } from './object-name.ts'
+import { type NameContext, type ObjectName, type ObjectReference, parseObjectName } from './object-name.ts'
 
 const getNodeResource = (profile: ApiProfile) => findResourceByName(profile, 'nodes') as ResourceInfo
 
@@ -13,6 +15,24 @@ const getNodeResource = (profile: ApiProfile) => findResourceByName(profile, 'no
 export function parseNodeName(reference: unknown, { call, profile }: Pick<NameContext, 'call' | 'profile'>): string {
   const nodes = getNodeResource(profile)
   return parseObjectName(reference, { call, profile, defaultResource: nodes, allowedResources: [nodes] }).name
+}
+
+/** Options in which `host` takes every form of a node's name. */
+export type WithHostReference<Options> = Omit<Options, 'host'> & {
+  /** A host, such as `'node-1'`, `'cp-1'` or the summary of a node. */
+  readonly host?: ObjectReference
+}
+
+/** Replaces the option `host` by its bare name. Other values are left to the schema of the call. */
+export function withHostName<Options>(
+  options: WithHostReference<Options>,
+  { reader }: Pick<ReadableCluster, 'reader'>,
+  call: string,
+): Options {
+  const host = isRecord(options) ? options.host : undefined
+  const needsParsing = typeof host === 'object' || (typeof host === 'string' && host.includes('/'))
+  if (!needsParsing) return options as Options
+  return { ...options, host: parseNodeName(host, { call: `${call}: host`, profile: reader.profile }) } as Options
 }
 
 /**

@@ -8,8 +8,8 @@ import { CommandLineError, takesNextArgument } from '#machines/kubectl/command-l
 import { type Flags, formatFlagName } from '#machines/kubectl/flags'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { Duration, DurationText } from '#runtime/base/options/duration'
+import { refuseMembers } from '#runtime/base/options/members'
 import { gracePeriodSchema, parseOptions, toGracePeriodSeconds } from '#runtime/base/options/parse'
-import { refuseRemovedMethods } from '#runtime/base/options/removed-members'
 import type { LimitOptions } from '../waits/waiting.ts'
 import { type CommandLine, createCommandLine, type Stdin } from './kubectl-line.ts'
 import type { KubectlResult } from './kubectl-result.ts'
@@ -179,10 +179,11 @@ export function createKubectl(runner: KubectlRunner, cluster: ReadableCluster): 
     request: (request, limit) => runner.requestForScript(request, limit),
   }
   const kubectl = (line: CommandLine, options?: CommandLineOptions) => runLine('run', line, options).stdout
-  return refuseRemovedMethods(Object.assign(kubectl, methods), 'kubectl', {
+  refuseMembers(kubectl, 'kubectl', {
     apply: "Write cluster.apply(manifests), or kubectl('apply -f -', { stdin: manifests }).",
     create: "Write kubectl('create -f -', { stdin: manifests }).",
   })
+  return Object.assign(kubectl, methods)
 }
 
 /** Refuses text that kubectl would read as a flag or as several words, such as a manifest. */

@@ -11,7 +11,7 @@ import { isObserving } from '#cluster/waits/default-limits'
 import { resolveWait, type WaitOptions } from '#cluster/waits/waiting'
 import { getClusterObservers, type LoadChange } from '#faults/observers'
 import { REQUEST_CPU_TOPIC } from '#node/workload/cpu/types'
-import { refuseRemovedMethods } from '#runtime/base/options/removed-members'
+import { refuseMembers } from '#runtime/base/options/members'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { rejectWaitInCondition } from '#runtime/handles/reads'
 import { type AlwaysHandle, type ClusterPredicate, Condition, throwIfViolated } from './evaluation/condition.ts'
@@ -126,7 +126,9 @@ export class RunConditions {
       this.actions.markLastActionChecked()
       this.run.guard(verify)()
     }
-    return refuseRemovedMethods({ stop }, 'the handle of always', { end: 'Write stop().' })
+    const handle = { stop }
+    refuseMembers(handle, 'the handle of always', { end: 'Write stop().' })
+    return handle
   }
 
   /**
