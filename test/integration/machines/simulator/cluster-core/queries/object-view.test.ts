@@ -316,6 +316,17 @@ describe('a verdict', () => {
     expect(outcome).toMatch(/^inconclusive.*had been removed/s)
   })
 
+  test.each([
+    ['endpoints', /^inconclusive.*no controller manager is leading/s],
+    ['pods', /^passed/],
+  ] as const)("judges a Service's %s without a controller manager", (field, expected) => {
+    const outcome = play((s) => {
+      s.faults.stop('kube-controller-manager/cp-1')
+      s.eventually('x', (c) => c.service('db', inShop)[field].length === 1, { stableFor: '1m', within: '2m' })
+    })
+    expect(outcome).toMatch(expected)
+  })
+
   test('warns of an assertion on endpoints that comes too early', () => {
     const outcome = play((s) => {
       s.kubectl('scale statefulset/db -n shop --replicas=0')

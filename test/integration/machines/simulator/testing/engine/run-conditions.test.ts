@@ -524,9 +524,12 @@ test.each<[string, (c: Cluster) => boolean, object]>([
     (c) => c.deployment('web').pods.length > 0,
     {
       status: 'inconclusive',
-      inconclusive: [{ message: expect.stringMatching(/no controller manager is leading.*with get\('pods'\)/) }],
+      inconclusive: [
+        { message: expect.stringMatching(/no controller manager is leading.*with pods\(\{ labelSelector \}\)/) },
+      ],
     },
   ],
+  ['pods() is decided', (c) => c.pods({ labelSelector: 'app=web' }).length > 0, { status: 'passed' }],
   ['pods is decided', (c) => c.get('pods', { namespace: 'default' }).length > 0, { status: 'passed' }],
 ])('without a controller manager, a condition on %s', (_, condition, verdict) => {
   const actual = runBody((s) => {
