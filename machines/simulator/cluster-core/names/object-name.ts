@@ -158,7 +158,7 @@ function describeMissingKind(text: string, { profile, defaultResource }: NameCon
     kind,
     profile.resources.map(({ singular }) => singular),
   )
-  const suggestion = similar === undefined ? '' : ` Did you mean '${parts.with(-2, similar).join('/')}'?`
+  const suggestion = similar === undefined ? '' : ` Did you mean '${parts.with(parts.length - 2, similar).join('/')}'?`
   if (parts.length === 3) return problem + suggestion
   const withNamespace = `${kind}/${defaultResource?.singular ?? 'KIND'}/${name}`
   return `${problem}${suggestion} If "${kind}" is a namespace, write '${withNamespace}', or pass { namespace: '${kind}' }.`
