@@ -1,8 +1,7 @@
 /** Adapts a user-defined experiment to `Experiment`, and reports errors in the user's code as usage errors. */
 
 import * as v from 'valibot'
-import { findNearestName } from '#base/collections/nearest'
-import { closedObject, listOf, oneOf, openObject, stringOf } from '#base/schema'
+import { callbackSchema, closedObject, listOf, oneOf, openObject, stringOf, stringSchema } from '#base/schema'
 import { KubectlError } from '#cluster/commands/kubectl-result'
 import type {
   CustomExperiment,
@@ -14,6 +13,8 @@ import { WaitTimeoutError } from '#cluster/waits/checked-waits'
 import { getId } from '#cluster-core/queries/pod-templates'
 import { isAssertionError } from '#runtime/actor/contract'
 import { getErrorMessage } from '#runtime/base/error-message'
+import { findSimilarName } from '#runtime/base/nearest'
+import { checkArguments, rejectExtraArguments } from '#runtime/base/options/arguments'
 import { parseOptions } from '#runtime/base/options/parse'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { isClusterError } from '#testing/engine/errors'
@@ -80,14 +81,16 @@ function planRuns(
     const known = [...workloads.map(({ id }) => id), ...objects.map(getId)]
     const unknown = plans.flatMap(({ affected }) => affected).find(({ id }) => !known.includes(id))
     if (unknown === undefined) return plans
-    throw new Error(`${unknown.id} is not in the input; did you mean ${findNearestName(unknown.id, known)}?`)
+    const similar = findSimilarName(unknown.id, known)
+    throw new Error(`${unknown.id} is not in the input${similar === undefined ? '' : `; did you mean ${similar}?`}`)
   })
 }
 
 /** Calls the user's `step`. A failed assertion or a timeout becomes a finding about the first affected workload. */
 function runStep(name: string, field: string, step: (run: ExperimentContext) => void, run: ExperimentRun): void {
   const { cluster, target, description, affected } = run
-  const report = (finding: ExperimentFinding): void => {
+  function report(finding: ExperimentFinding): void {
+    rejectExtraArguments('report(finding)', arguments)
     run.facts.push({ type: 'report', ...parseOptions(findingSchema, finding, 'report') })
   }
   const context: ExperimentContext = {
@@ -96,9 +99,18 @@ function runStep(name: string, field: string, step: (run: ExperimentContext) => 
     description,
     affected,
     report,
-    waitUntil: (isDone) => run.waitUntil(isDone),
-    measure: (object, message) => run.measure(object, message),
-    skip: (object, reason) => run.skip(object, reason),
+    waitUntil(isDone) {
+      checkArguments('waitUntil(isDone)', arguments, [callbackSchema])
+      run.waitUntil(isDone)
+    },
+    measure(object, message) {
+      checkArguments('measure(object, message)', arguments, [stringSchema, stringSchema])
+      run.measure(object, message)
+    },
+    skip(object, reason) {
+      checkArguments('skip(object, reason)', arguments, [stringSchema, stringSchema])
+      run.skip(object, reason)
+    },
   }
   try {
     const result: unknown = callUserCode(name, field, () => step(context))

@@ -1,15 +1,17 @@
 /** The client that a `reconcile` function receives. */
+
 import * as v from 'valibot'
 import { type ApiProfile, findResourceByName } from '#api/schema/schema'
-import { closedObject, oneOf, openObject, stringSchema } from '#base/schema'
+import { closedObject, expecting, oneOf, openObject, stringSchema } from '#base/schema'
 import { type AccessLog, matchesQuery } from '#cluster-core/diagnosis/missed-changes'
-import { isPlainObject } from '#cluster-core/external-systems/copy-data'
 import { parseSelector, rejectTextAsOptions, SELECTOR_CURES, selectorEntries } from '#cluster-core/names/selection'
 import { newFailureStatus } from '#control-plane/kube-apiserver/statuses'
 import { toApiObject } from '#manifests/typed-objects'
 import type { ApiRequest, ApiResponse, RequestOptions } from '#protocol/api'
 import type { InformerCaches } from '#protocol/cache'
 import { type ApiObject, objectKey, toNamespacedKey } from '#protocol/objects'
+import { checkArguments } from '#runtime/base/options/arguments'
+import { refuseUnknownMembers } from '#runtime/base/options/members'
 import { gracePeriodSchema, parseOptions, toGracePeriodSeconds } from '#runtime/base/options/parse'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { parseGetArguments, resolveObjectResource, resolveResourceName } from './resource-mapper.ts'
@@ -124,7 +126,7 @@ export function createControllerClient(clientOptions: ClientOptions): Controller
     const metadata = { name, namespace, ...(subresource === 'binding' && { uid }) }
     write(pod, { verb: 'create', subresource, body: { ...fields, metadata } })
   }
-  return rejectExtraOptions({
+  return withArgumentChecks({
     ...createReader(clientOptions, request),
     create: (body) => write(body as ApiObject, { verb: 'create', body }),
     apply: (body) =>
@@ -189,15 +191,39 @@ function parseDeleteOptions(options: DeleteOptions | undefined, method: string):
 
 const scaleSchema = openObject<Partial<Scale>>({ spec: closedObject({ replicas: v.optional(v.number()) }) })
 
-/** Plain JavaScript can pass options that a method does not have. */
-function rejectExtraOptions(client: ControllerClient): ControllerClient {
-  const methods = Object.entries(client).map(([name, method]) => [
+const objectSchema = v.custom((value) => typeof value === 'object' && value !== null, expecting('an object'))
+
+/** Each method with its parameters, and the schemas of those that the method does not parse. */
+const SIGNATURES: Readonly<Record<keyof ControllerClient, readonly [string, ...v.GenericSchema[]]>> = {
+  get: ['client.get(kind, name, options)'],
+  list: ['client.list(kind, options)', stringSchema],
+  create: ['client.create(object)', objectSchema],
+  apply: ['client.apply(object)', objectSchema],
+  update: ['client.update(object)', objectSchema],
+  updateStatus: ['client.updateStatus(object)', objectSchema],
+  resize: ['client.resize(pod)', objectSchema],
+  patch: ['client.patch(object, patch)', objectSchema, objectSchema],
+  delete: ['client.delete(object, options)', objectSchema],
+  evict: ['client.evict(pod, options)', objectSchema],
+  bind: ['client.bind(pod, node)', objectSchema],
+  getScale: ['client.getScale(object)', objectSchema],
+  updateScale: ['client.updateScale(object, scale)', objectSchema],
+  addFinalizer: ['client.addFinalizer(object, finalizer)', objectSchema, stringSchema],
+  removeFinalizer: ['client.removeFinalizer(object, finalizer)', objectSchema, stringSchema],
+}
+
+const CURES = {
+  status: 'Write client.updateStatus(object).',
+  watch: 'Use the option watches, or fromWatch in a machine.',
+}
+
+function withArgumentChecks(client: ControllerClient): ControllerClient {
+  const methods = Object.entries(SIGNATURES).map(([name, [signature, ...schemas]]) => [
     name,
     (...args: readonly unknown[]): unknown => {
-      const extra = args.slice(method.length).find(isPlainObject)
-      if (extra === undefined) return method(...args)
-      throw new UsageError(`client.${name}: unexpected argument ${JSON.stringify(extra)}; it has no such options`)
+      checkArguments(signature, args, schemas)
+      return Reflect.apply(Reflect.get(client, name), client, args)
     },
   ])
-  return Object.fromEntries(methods)
+  return refuseUnknownMembers(Object.fromEntries(methods), 'client', { cures: CURES })
 }
