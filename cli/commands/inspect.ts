@@ -105,7 +105,7 @@ async function inspectLiveCluster(
 ): Promise<InspectorServer> {
   const cluster = createCluster({ ...withConfig(options, flags.loadedConfig), strict: false })
   const inspector = new LiveInspector(cluster)
-  const input = loadManifestPaths(paths, cluster.profile, flags)
+  const input = loadManifestPaths(paths, cluster.reader.profile, flags)
   applyManifestInput(cluster, input)
   warnAboutMissingObjects(cluster, input)
   cluster.system.discardRecording()

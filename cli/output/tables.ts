@@ -22,7 +22,7 @@ export function formatResourceTables(cluster: Cluster, resources: readonly strin
 
 /** Formats a resource as `kubectl get` does. Returns undefined if it has no objects. */
 function formatResourceTable(cluster: Cluster, resource: string, namespace?: string): string | undefined {
-  const resourceInfo = findResourceByAlias(cluster.profile, resource)
+  const resourceInfo = findResourceByAlias(cluster.reader.profile, resource)
   const objects = cluster.get(resource, { namespace })
   if (resourceInfo === undefined || objects.length === 0) return undefined
   const now = readControlPlaneClock(cluster.system, cluster.options)

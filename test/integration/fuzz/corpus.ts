@@ -35,10 +35,10 @@ export function collectionPath({ group, apiVersion, namespaced, plural }: Resour
 export function createBaseCluster(): Cluster {
   const client = new Client(createCluster({ nodes: 2, metricsServer: true, strict: true, maxObjects: 2 ** 31 }))
   client.advance(5_000)
-  for (const template of listServedTemplates(client.cluster.profile)) {
+  for (const template of listServedTemplates(client.cluster.reader.profile)) {
     // The Binding is a dry run so that its pod stays available for the fuzzer's own bindings.
     const query = template.kind === 'Binding' ? '?dryRun=All' : ''
-    const path = collectionPath(findResource(client.cluster.profile, template)) + query
+    const path = collectionPath(findResource(client.cluster.reader.profile, template)) + query
     const { code, body } = client.send({ method: 'POST', path, body: instantiate(template) })
     if (code !== 201) throw new Error(`corpus.yaml: ${template.kind} was rejected: ${body}`)
     client.advance(300)

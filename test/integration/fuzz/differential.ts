@@ -129,8 +129,8 @@ export async function startSimulatedServer(kubernetesVersion: KubernetesVersion,
   const server = new ServerUnderTest(async (request) => client.send(request))
   const settle = async () => client.advance(5_000)
   await settle()
-  await server.install(() => client.cluster.profile, settle)
-  return { server, profile: client.cluster.profile }
+  await server.install(() => client.cluster.reader.profile, settle)
+  return { server, profile: client.cluster.reader.profile }
 }
 
 /** Starts a real server that is configured like the simulated one. The caller must be in a loopback-only namespace. */

@@ -27,15 +27,15 @@ function create(kind: string, fields: Readonly<Record<string, unknown>>) {
   if (template === undefined) throw new Error(`the corpus has no ${kind}`)
   const text = JSON.stringify(instantiate(template, '-2'))
   const body = JSON.parse(text, (key, value) => (Object.hasOwn(fields, key) ? fields[key] : value))
-  return send('POST', collectionPath(findResource(base.profile, template)), body)
+  return send('POST', collectionPath(findResource(base.reader.profile, template)), body)
 }
 
 const failure = (code: number, text: string) => ({ code, message: expect.stringContaining(text) })
 
 describe('the fuzzer', () => {
   test('has an object of every kind that can be created', () => {
-    const covered = new Set(listServedTemplates(base.profile).map((each) => findResource(base.profile, each)))
-    const missing = base.profile.resources.filter((each) => each.verbs.includes('create') && !covered.has(each))
+    const covered = new Set(listServedTemplates(base.reader.profile).map((each) => findResource(base.reader.profile, each)))
+    const missing = base.reader.profile.resources.filter((each) => each.verbs.includes('create') && !covered.has(each))
     expect(missing.map(({ name }) => name)).toEqual([])
   })
 

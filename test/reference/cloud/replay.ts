@@ -134,7 +134,7 @@ export class CloudReplay {
 
   private buildRequest(step: CloudStep): ApiRequest | undefined {
     const { op, name, subresource, gracePeriodSeconds, status } = step
-    const resource = this.cluster.profile.resources.find(({ kind }) => kind === step.kind)
+    const resource = this.cluster.reader.profile.resources.find(({ kind }) => kind === step.kind)
     if (resource === undefined) return undefined
     const namespace = resource.namespaced ? this.recording.namespace : undefined
     const target = { resource: resource.name, name, namespace, ...(subresource && { subresource }) }

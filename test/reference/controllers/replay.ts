@@ -291,7 +291,7 @@ export class ControllerTraceReplay {
 
   private buildRequest(step: TraceStep): ApiRequest | undefined {
     const resourceInfo =
-      this.resources.get(step.kind) ?? this.cluster.profile.resources.find(({ kind }) => kind === step.kind)
+      this.resources.get(step.kind) ?? this.cluster.reader.profile.resources.find(({ kind }) => kind === step.kind)
     if (resourceInfo === undefined) return undefined
     const namespace = resourceInfo.namespaced ? (step.namespace ?? this.trace.namespace) : undefined
     const target = { resource: resourceInfo.name, namespace, name: this.resolver.resolveName(step.name) }

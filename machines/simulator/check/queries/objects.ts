@@ -52,7 +52,7 @@ export function getControllerId(object: ApiObject): string | undefined {
 }
 
 export const getResource = (cluster: ClusterView, { apiVersion, kind }: ApiObject): string | undefined =>
-  findResourceByKind(cluster.profile, apiVersion, kind)?.name
+  findResourceByKind(cluster.reader.profile, apiVersion, kind)?.name
 /** Finds the stored version of a manifest's object. There is none if the cluster does not serve its kind. */
 export function findStored(cluster: ClusterView, object: ApiObject): ApiObject | undefined {
   const resource = getResource(cluster, object)

@@ -11,7 +11,7 @@ import type { ClusterView } from './objects.ts'
 export const listCustomResources = (cluster: ClusterView): ApiObject[] =>
   cluster
     .get('customresourcedefinitions')
-    .filter(({ metadata }) => findResourceByName(cluster.profile, metadata.name) !== undefined)
+    .filter(({ metadata }) => findResourceByName(cluster.reader.profile, metadata.name) !== undefined)
     .flatMap(({ metadata }) => cluster.reader.list(metadata.name))
 
 /** Lists the custom resources for which an operator may create pods. */

@@ -30,7 +30,7 @@ export const apiWarning = defineRule({
         // Without list indexes, a finding of the base stays the same finding when its item moves.
         detail: warning.replaceAll(/\[\d+\]/g, '[]'),
         message: `the API server warns: ${warning}`,
-        evidence: [`Kubernetes ${cluster.profile.features.release} accepts the object with this warning`],
+        evidence: [`Kubernetes ${cluster.reader.profile.features.release} accepts the object with this warning`],
       })),
     ),
   fix: 'Replace or remove what the warning names.',

@@ -81,7 +81,7 @@ export const portNotServed = defineRule({
       const hasName = ({ ports = [] }: core.Container) => ports.some(({ name }) => name === port.targetPort)
       const isInSidecar = initContainers.some((each) => each.restartPolicy === 'Always' && hasName(each))
       const isFound =
-        containers.some(hasName) || (isInSidecar && isEnabled(cluster.profile.features, 'SidecarNamedPorts'))
+        containers.some(hasName) || (isInSidecar && isEnabled(cluster.reader.profile.features, 'SidecarNamedPorts'))
       const lacksName = typeof port.targetPort === 'string' && !isFound
       const evidence = [describeFailure(fact), `The targetPort is ${port.targetPort}, and ${describePorts(backend)}`]
       if (lacksName && isInSidecar)

@@ -14,7 +14,7 @@ const NO_EXTERNAL_SERVICE_ASSUMPTION = 'The Service is not created outside the i
 const createLister =
   (cluster: ClusterView): ListObjects =>
   (resource) =>
-    findResourceByName(cluster.profile, resource) ? cluster.get(resource) : []
+    findResourceByName(cluster.reader.profile, resource) ? cluster.get(resource) : []
 
 export const detachedRoute = defineRule({
   id: 'detached-route',

@@ -94,7 +94,7 @@ export class ObjectRecorder {
   private toWrite(etcdKey: string, value: unknown, revision: number): ObjectWrite | undefined {
     const resource =
       this.resourcesByKey.get(etcdKey) ??
-      Object.values(this.cluster.profile.resources).find((info) =>
+      Object.values(this.cluster.reader.profile.resources).find((info) =>
         etcdKey.startsWith(`${ETCD_REGISTRY_PREFIX}${getStoragePrefix(info)}/`),
       )
     if (resource === undefined) return undefined

@@ -25,7 +25,7 @@ export function listReachedStates({ apiWrites, cluster }: WriteObserver): readon
   const states = new Map<string, ReachedState>()
   for (const { request, response } of apiWrites) {
     const object = response?.object
-    const resource = findResourceByName(cluster.profile, request.resource)
+    const resource = findResourceByName(cluster.reader.profile, request.resource)
     if (!resource?.custom || object?.kind !== resource.kind || object.metadata.deletionTimestamp) continue
     states.set(getId(object), readReachedState(object))
   }

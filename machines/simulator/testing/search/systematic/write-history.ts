@@ -118,7 +118,7 @@ export class WriteHistory {
 
   private getObjectId(write: ApiWrite): string {
     const { resource, namespace, name, body } = write.request
-    const kind = findResourceByName(this.observer.cluster.profile, resource)?.kind ?? resource
+    const kind = findResourceByName(this.observer.cluster.reader.profile, resource)?.kind ?? resource
     const metadata = getMetadata(write) ?? (body as Partial<ApiObject> | undefined)?.metadata
     return formatObjectId(kind, {
       name: name || metadata?.name || `${metadata?.generateName ?? ''}*`,
