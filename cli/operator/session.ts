@@ -244,7 +244,8 @@ export class OperatorSession implements RealTimePeer {
   /** Records a response or watch event, and returns it with its timestamps translated to real time. */
   private deliver(request: ApiRequest, event: EventObject): EventObject {
     const { verb, resource, subresource } = request
-    const { profile, options, now } = this.cluster
+    const { options, now } = this.cluster
+    const { profile } = this.cluster.reader
     const info = findResourceByName(profile, resource)
     const isHeartbeat = this.process.locks.noteDelivery(request, event)
     const hadFailedRequest = this.idleness.hasFailedRequest

@@ -40,8 +40,8 @@ function repair({ etcd }: Cluster): void {
   etcd.disarm()
 }
 
-function monitorInvariants({ system, profile, options }: Cluster): InvariantMonitor {
-  const monitor = new InvariantMonitor(system, profile, options)
+function monitorInvariants({ system, reader, options }: Cluster): InvariantMonitor {
+  const monitor = new InvariantMonitor(system, reader.profile, options)
   system.observers.trace.subscribe(monitor.sink)
   return monitor
 }

@@ -34,7 +34,9 @@ const failure = (code: number, text: string) => ({ code, message: expect.stringC
 
 describe('the fuzzer', () => {
   test('has an object of every kind that can be created', () => {
-    const covered = new Set(listServedTemplates(base.reader.profile).map((each) => findResource(base.reader.profile, each)))
+    const covered = new Set(
+      listServedTemplates(base.reader.profile).map((each) => findResource(base.reader.profile, each)),
+    )
     const missing = base.reader.profile.resources.filter((each) => each.verbs.includes('create') && !covered.has(each))
     expect(missing.map(({ name }) => name)).toEqual([])
   })

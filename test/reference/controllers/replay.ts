@@ -97,7 +97,8 @@ export class ControllerTraceReplay {
   constructor(trace: ControllerTrace, run: ReplayParameters) {
     this.trace = trace
     this.cluster = forkBootedCluster(trace, run)
-    const { system, profile } = this.cluster
+    const { system } = this.cluster
+    const { profile } = this.cluster.reader
     this.resources = new Map(profile.resources.toReversed().map((resourceInfo) => [resourceInfo.kind, resourceInfo]))
     const otherNamespaces = trace.objects.flatMap(({ namespace }) => namespace ?? [])
     this.namespaces = new Set([trace.namespace, ...otherNamespaces])

@@ -233,7 +233,7 @@ export class KubeletScenarioReplay {
   }
 }
 
-function made(object: ApiObject, { profile }: Cluster): ApiRequest {
+function made(object: ApiObject, { reader: { profile } }: Cluster): ApiRequest {
   const { name: resource } = findResourceByKind(profile, object.apiVersion, object.kind) ?? { name: '' }
   return buildCreateRequest(ADMIN_USER, { resource, namespace: NAMESPACE, name: object.metadata.name }, object)
 }

@@ -48,7 +48,8 @@ export class Client {
    * @throws When an actor or the HTTP layer throws, or the request gets no response.
    */
   send({ method, path, headers = {}, body }: Request): HttpResponse {
-    const { system, profile, options } = this.cluster
+    const { system, options } = this.cluster
+    const { profile } = this.cluster.reader
     const cache = findLatestWatchCache(system, listCurrentApiServers(system, options)) ?? EMPTY_WATCH_CACHE
     const bytes = body instanceof Uint8Array ? body : new TextEncoder().encode(JSON.stringify(body))
     const request = { method, path, headers, body: bytes }

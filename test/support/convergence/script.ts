@@ -172,7 +172,7 @@ export class ConvergenceScript {
 
   /** Creates an initial object and sets its status. Its owners must already exist. */
   private createInitialObject(manifest: ApiObject): void {
-    const { profile } = this.cluster
+    const { profile } = this.cluster.reader
     const resourceInfo = findResourceByKind(profile, manifest.apiVersion, manifest.kind)
     if (resourceInfo === undefined)
       throw new UsageError(`the API server does not serve kind ${manifest.kind} in ${manifest.apiVersion}`)

@@ -35,7 +35,6 @@ export type ClusterView = Pick<
   | 'node'
   | 'now'
   | 'options'
-  | 'profile'
   | 'revision'
   | 'system'
 > & {

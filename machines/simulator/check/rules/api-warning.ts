@@ -7,7 +7,8 @@ import type { ApiObject } from '#protocol/objects'
 import type { ClusterView } from '../queries/objects.ts'
 import { defineRule } from './rule.ts'
 
-function listWarnings({ profile, reader }: ClusterView, { apiVersion, kind, metadata }: ApiObject): string[] {
+function listWarnings({ reader }: ClusterView, { apiVersion, kind, metadata }: ApiObject): string[] {
+  const { profile } = reader
   const resource = findResourceByKind(profile, apiVersion, kind)
   // The only warnings for a Secret concern its data, which is often encrypted or a placeholder in the input.
   if (resource === undefined || resource.name === 'secrets') return []

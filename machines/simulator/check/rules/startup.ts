@@ -76,8 +76,8 @@ export const missingConfiguration = defineRule({
   fix: 'Correct the name, or add the object or key to the input. If it is created elsewhere, pass --assume-missing.',
 })
 
-const hasDisabledVolume = (pod: Pod, { profile }: ClusterView): boolean =>
-  getDisabledVolumeError({ pod }, profile.features) !== undefined
+const hasDisabledVolume = (pod: Pod, { reader }: ClusterView): boolean =>
+  getDisabledVolumeError({ pod }, reader.profile.features) !== undefined
 
 export const disabledVolume = defineRule({
   id: 'disabled-volume',

@@ -1,6 +1,7 @@
 /** Records the revisions of API objects as etcd applies them, each with the request that wrote it. */
 
 import type { ApiProfile, ResourceInfo } from '#api/schema/schema'
+import { ObjectReader } from '#cluster-core/queries/object-reader'
 import { findLatestEtcdStore } from '#cluster-core/queries/objects'
 import { listCurrentEtcdMembers } from '#cluster-core/topology/control-planes'
 import type { ClusterHosts } from '#cluster-core/topology/node-membership'
@@ -20,10 +21,9 @@ export interface ObjectWrite extends Omit<ObjectRevision, 'json' | 'step'> {
   readonly previous?: ApiObject | undefined
 }
 
-export type ClusterWithProfile = ClusterHosts & { readonly profile: ApiProfile }
-
 export class ObjectRecorder {
-  private readonly cluster: ClusterWithProfile
+  private readonly cluster: ClusterHosts
+  private readonly reader: ObjectReader
   /** The step of each pending write: a put by its value, a deletion by its key. */
   private readonly pendingWrites = new Map<unknown, number>()
   private readonly stepsByRevision = new Map<number, number>()
@@ -34,8 +34,14 @@ export class ObjectRecorder {
   /** The step at which etcd was last restored from a snapshot. */
   restoreStep = -1
 
-  constructor(cluster: ClusterWithProfile) {
+  constructor(cluster: ClusterHosts) {
     this.cluster = cluster
+    this.reader = new ObjectReader(cluster.system, cluster.options)
+  }
+
+  /** The resources that the API serves at present. */
+  get profile(): ApiProfile {
+    return this.reader.profile
   }
 
   private get members(): readonly string[] {
@@ -94,7 +100,7 @@ export class ObjectRecorder {
   private toWrite(etcdKey: string, value: unknown, revision: number): ObjectWrite | undefined {
     const resource =
       this.resourcesByKey.get(etcdKey) ??
-      Object.values(this.cluster.reader.profile.resources).find((info) =>
+      Object.values(this.profile.resources).find((info) =>
         etcdKey.startsWith(`${ETCD_REGISTRY_PREFIX}${getStoragePrefix(info)}/`),
       )
     if (resource === undefined) return undefined

@@ -3,7 +3,8 @@ import { findResourceByName } from '#api/schema/schema'
 import { createCluster } from '#cluster/create'
 import { findLatestEtcdStore, findLatestWatchCache, getStoredObject } from '#cluster-core/queries/objects'
 
-const { system, profile, reader } = createCluster({ nodes: 1 })
+const { system, reader } = createCluster({ nodes: 1 })
+const { profile } = reader
 const store = findLatestEtcdStore(system, ['etcd/cp-1'])
 const getResourceInfo = (name: string) =>
   findResourceByName(profile, name) as NonNullable<ReturnType<typeof findResourceByName>>

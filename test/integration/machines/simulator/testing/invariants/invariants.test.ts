@@ -20,8 +20,8 @@ type ObservedStep = readonly [TraceRecord, ActorStepSnapshots]
 /** Returns a falsified step, or undefined to leave the step unchanged. */
 type StepMutator = (record: TraceRecord, around: ActorStepSnapshots) => ObservedStep | undefined
 
-const createMonitor = ({ system, profile, options }: Cluster): InvariantMonitor =>
-  new InvariantMonitor(system, profile, options)
+const createMonitor = ({ system, reader, options }: Cluster): InvariantMonitor =>
+  new InvariantMonitor(system, reader.profile, options)
 
 /** Applies a Deployment and passes every step to an invariant monitor, falsifying one of them. */
 function runWithMutatedStep(
