@@ -1,7 +1,9 @@
 /** Reads the external systems of a cluster. Their state can be read during an outage too. */
+
 import { toExternalSystemAddress } from '#protocol/external-system'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { UsageError } from '#runtime/base/options/usage-error'
+import { createSystemResolver } from '#runtime/handles/reads'
 import type { ResolvedClusterOptions } from '../options/options.ts'
 import { copyData } from './copy-data.ts'
 import { STATE_DISK_KEY } from './machine.ts'
@@ -36,4 +38,20 @@ export function countExternalChanges(system: ActorSystem, { externalSystems }: R
   let count = 0
   for (const { name } of externalSystems) count += findDisk(system, name)?.writeCount ?? 0
   return count
+}
+
+/** Returns the result of `cluster.external`, which follows a fork while that is under test. */
+export function createExternalView<State>(
+  system: ActorSystem,
+  options: ResolvedClusterOptions,
+  external: ExternalSystem<State, unknown>,
+): { readonly state: State } {
+  const getSystem = createSystemResolver(system)
+  const names = options.externalSystems.map(({ name }) => name)
+  requireExternalSystem(names, external)
+  return {
+    get state() {
+      return readExternalState(getSystem(), options, external.name) as State
+    },
+  }
 }

@@ -44,7 +44,7 @@ export const listSimulatorAssumptions = ({ notes }: Pick<ActorSystem, 'notes'>):
     .filter(({ feature, object }) => feature !== 'request-cpu' || notes.get(CPU_AUTOSCALER_TOPIC)?.has(object))
 
 /** Lists the assumptions that follow from the cluster's options: the release, feature gates, a dump and static pods. */
-export const listOptionAssumptions = memoizeByIdentity(
+const listOptionAssumptions = memoizeByIdentity(
   (options: ResolvedClusterOptions): readonly SimulatorAssumption[] => {
     const { objects, staticPods } = options
     const features = resolveFeatures(options)
@@ -95,7 +95,7 @@ const hasControllerForOperatedObject = (controllers: ResolvedClusterOptions['con
   )
 
 /** The API server records these features without knowing that an option installs the component for them. */
-export const isModelledWithOptions = (
+const isModelledWithOptions = (
   { feature, object }: SimulationGapOccurrence,
   { ingress, cloud, cni, metricsServer, controllers, systemPods }: ResolvedClusterOptions,
 ): boolean =>
@@ -153,4 +153,13 @@ export function formatSimulatorAssumptions(
       `    Override: ${override}`,
     ]
   })
+}
+
+/** Lists what the simulator has assumed since power-on, apart from what the cluster's options model after all. */
+export function listClusterAssumptions(
+  system: ActorSystem,
+  options: ResolvedClusterOptions,
+): readonly SimulatorAssumption[] {
+  const all = mergeSimulatorAssumptions(listOptionAssumptions(options), listSimulatorAssumptions(system))
+  return all.filter((assumption) => !isModelledWithOptions(assumption, options))
 }

@@ -15,7 +15,7 @@ import { type ConditionReads, ReadLog } from '#cluster-core/queries/read-log'
 import { listUnrunWorkloads } from '#cluster-core/queries/unrun-workloads'
 import { getRedactor } from '#inspection/redaction/cluster-redactor'
 import { describeFacts } from '#inspection/summaries/facts'
-import { formatVirtualTime } from '#runtime/base/options/duration'
+import { type Duration, formatVirtualTime, toMilliseconds } from '#runtime/base/options/duration'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { rejectWaitInCondition } from '#runtime/handles/reads'
 import { Deadline } from './default-limits.ts'
@@ -93,6 +93,12 @@ export function rejectUnrunWorkloads(cluster: ObservedCluster, unrun = listUnrun
     object: ids[0],
     isInconclusive: true,
   })
+}
+
+export function runFor(cluster: WaitTarget, duration: Duration): void {
+  rejectWaitInCondition('run')
+  cluster.clock.run(toMilliseconds(duration))
+  rejectUnmodelled(cluster)
 }
 
 export function runUntil<C extends WaitTarget & { readonly queries: TrackedQueries<C> }>(
