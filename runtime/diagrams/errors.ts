@@ -1,4 +1,6 @@
+import { UsageError } from '../base/options/usage-error.ts'
+
 /** A diagram was requested with an invalid option, such as a state that the machine does not have. */
-export class DiagramOptionsError extends Error {
+export class DiagramOptionsError extends UsageError {
   override readonly name = 'DiagramOptionsError'
 }

@@ -49,5 +49,6 @@ export const INTERNAL_CLUSTER_MEMBERS = [
   'reader',
   'real',
   'recording',
+  'transports',
   'waitDefaults',
 ]

@@ -49,9 +49,8 @@ interface MemberOptions {
  * @param subject Names the object in the error, such as `cluster`.
  */
 export function refuseUnknownMembers<T extends object>(target: T, subject: string, options: MemberOptions = {}): T {
-  return guardMissingMembers(target, (name, receiver) => {
-    const { cures = {}, internal = [] } = options
-    if (Object.hasOwn(cures, name)) throw createError(subject, name, cures[name])
+  const { cures = {}, internal = [] } = options
+  return guardMissingMembers(target, subject, cures, (name, receiver) => {
     // Only libraries read names such as `__esModule` and `_owner`.
     if (isProbedName(name) || !/^[a-z]/i.test(name)) return
     const names = new Set([...Object.keys(receiver), ...listOwnMembers(target)])
@@ -65,21 +64,21 @@ export function refuseUnknownMembers<T extends object>(target: T, subject: strin
 
 /** Like `refuseUnknownMembers`, but only for the names in `cures`. It suits an object that other libraries examine. */
 export function refuseMembers(target: object, subject: string, cures: MemberCures): void {
-  const onMissing = (name: string): void => {
-    if (Object.hasOwn(cures, name)) throw createError(subject, name, cures[name])
-  }
-  guardMissingMembers(target, onMissing, Object.keys(cures))
+  guardMissingMembers(target, subject, cures)
 }
 
-/** @param hiddenNames These count as missing even if `target` inherits them, as every function does `apply`. */
 function guardMissingMembers<T extends object>(
   target: T,
-  onMissing: (name: string, receiver: object) => void,
-  hiddenNames: readonly string[] = [],
+  subject: string,
+  cures: MemberCures,
+  onMissing?: (name: string, receiver: object) => void,
 ): T {
   const guard = new Proxy(Object.create(Object.getPrototypeOf(target)), {
     get(inherited, name, receiver) {
-      if (typeof name === 'string' && (!(name in inherited) || hiddenNames.includes(name))) onMissing(name, receiver)
+      if (typeof name === 'symbol') return Reflect.get(inherited, name, receiver)
+      // A cure comes before an inherited member, because `kubectl.apply` would be that of every function.
+      if (Object.hasOwn(cures, name)) throw createError(subject, name, cures[name])
+      if (!(name in inherited)) onMissing?.(name, receiver)
       return Reflect.get(inherited, name, receiver)
     },
   })

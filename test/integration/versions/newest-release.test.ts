@@ -96,7 +96,7 @@ describe.each([
     const job = { apiVersion: 'batch/v1', kind: 'Job', metadata: { name: 'a', uid: '1' } }
     const ownerReferences = [{ apiVersion: 'batch/v1', kind: 'Job', name: 'a', uid: '1', controller: true }]
     const dump = [job, { ...object, metadata: { name: 'a', ownerReferences } }]
-    expect(detectGatedFieldsInDump(dump, newest.profile)).toMatchObject([{ feature: 'stored-feature' }])
+    expect(detectGatedFieldsInDump(dump, newest.reader.profile)).toMatchObject([{ feature: 'stored-feature' }])
   })
 
   test('is refused by 1.36', () => {

@@ -27,16 +27,7 @@ import { formatSeconds } from '#runtime/base/options/duration'
 /** The part of a cluster that can be read without changing it. */
 export type ClusterView = Pick<
   Cluster,
-  | 'assumptions'
-  | 'events'
-  | 'exists'
-  | 'explainScheduling'
-  | 'get'
-  | 'node'
-  | 'now'
-  | 'options'
-  | 'revision'
-  | 'system'
+  'assumptions' | 'events' | 'exists' | 'explainScheduling' | 'get' | 'node' | 'now' | 'options' | 'revision' | 'system'
 > & {
   /** The published type of `Cluster` lacks this member, so it cannot be picked. */
   readonly reader: ObjectReader

@@ -44,22 +44,20 @@ export const listSimulatorAssumptions = ({ notes }: Pick<ActorSystem, 'notes'>):
     .filter(({ feature, object }) => feature !== 'request-cpu' || notes.get(CPU_AUTOSCALER_TOPIC)?.has(object))
 
 /** Lists the assumptions that follow from the cluster's options: the release, feature gates, a dump and static pods. */
-const listOptionAssumptions = memoizeByIdentity(
-  (options: ResolvedClusterOptions): readonly SimulatorAssumption[] => {
-    const { objects, staticPods } = options
-    const features = resolveFeatures(options)
-    const uses = [
-      ...detectNewerRelease(options),
-      ...detectStoredGates(options),
-      ...detectOtherDumpRelease(objects, features.release),
-      ...(getNodesFromClusterDump(objects).size > 0 ? detectGatedFieldsInDump(objects, getApiProfile(features)) : []),
-      ...Object.entries(staticPods).flatMap(([node, manifests]) =>
-        manifests.flatMap((manifest) => parseStaticPod(manifest, node, features).gatedFields),
-      ),
-    ]
-    return uses.map(toSimulatorAssumption)
-  },
-)
+const listOptionAssumptions = memoizeByIdentity((options: ResolvedClusterOptions): readonly SimulatorAssumption[] => {
+  const { objects, staticPods } = options
+  const features = resolveFeatures(options)
+  const uses = [
+    ...detectNewerRelease(options),
+    ...detectStoredGates(options),
+    ...detectOtherDumpRelease(objects, features.release),
+    ...(getNodesFromClusterDump(objects).size > 0 ? detectGatedFieldsInDump(objects, getApiProfile(features)) : []),
+    ...Object.entries(staticPods).flatMap(([node, manifests]) =>
+      manifests.flatMap((manifest) => parseStaticPod(manifest, node, features).gatedFields),
+    ),
+  ]
+  return uses.map(toSimulatorAssumption)
+})
 
 export const toSimulatorAssumption = (use: SimulationGapOccurrence): SimulatorAssumption => ({
   ...use,

@@ -1,9 +1,12 @@
 /** The summary of a pod, and the lists of pods in other summaries. */
+
 import { summarizePod } from '#api/printers/pod-row'
 import { isPodActive } from '#client/controller/pod-utils'
 import type { podWorkerMachine } from '#node/kubelet/pod-worker'
 import { type core, objectKey, type Pod } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
+import { checkArguments } from '#runtime/base/options/arguments'
+import { stringSchema } from '#runtime/base/options/schema'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { requireUnchangedPart, type ViewOf, type ViewSource } from './checked-view.ts'
 import { ObjectReader } from './object-reader.ts'
@@ -104,9 +107,13 @@ function readPod(source: ViewSource, { name, namespace, object }: QueriedObject<
     },
     // In a getter, `this` is the view even if the test destructures the method.
     get container() {
-      return (containerName: string) => readContainer(this as PodView, containerName)
+      return (...args: [name: string]) => {
+        checkArguments('container(name)', args, [stringSchema])
+        return readContainer(this as PodView, args[0])
+      }
     },
     machine(id) {
+      checkArguments('machine(id)', arguments, [stringSchema])
       source.reader.mirror?.refuse('pod().machine')
       const pod = getPod()
       return pod && findProgramActor(source.system, pod, id)

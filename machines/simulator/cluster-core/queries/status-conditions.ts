@@ -1,5 +1,8 @@
 /** The public checks of status conditions. Unlike those that the simulator uses, they also take summaries. */
+
 import type { ApiObject, Node, Pod } from '#protocol/objects'
+import { rejectArgumentsBeyondIndex, rejectExtraArguments } from '#runtime/base/options/arguments'
+import { UsageError } from '#runtime/base/options/usage-error'
 import { isView, requireUnchangedPart, type ViewOf } from './checked-view.ts'
 import type { NodeView } from './node-view.ts'
 import type { ObjectView } from './object-view.ts'
@@ -33,6 +36,10 @@ export function getObjectCondition(
   object: ApiObject | ObjectView<ApiObject> | undefined,
   type: string,
 ): objects.Condition | undefined {
+  rejectExtraArguments('getObjectCondition(object, type)', arguments)
+  requireObject('getObjectCondition', object)
+  if (typeof type !== 'string')
+    throw new UsageError("getObjectCondition takes the type of a condition, such as 'Ready'")
   const withCondition = toObjectWithCondition(object, type, (condition) => condition)
   return objects.getObjectCondition(withCondition, type)
 }
@@ -43,6 +50,14 @@ export function getObjectCondition(
  * @throws {UsageError} When the readiness has changed since the summary was made, or the summary has no `ready`.
  */
 export function isReady(object: Pod | Node | PodView | NodeView | undefined): boolean {
+  rejectArgumentsBeyondIndex('isReady(object)', arguments)
+  requireObject('isReady', object)
   if (isView(object)) return (object as PodView | NodeView).ready
   return objects.isReady(object as Pod | Node | undefined)
+}
+
+/** A name or a list has no conditions, so it would silently count as not ready. */
+function requireObject(call: string, value: unknown): void {
+  if (value === undefined || (typeof value === 'object' && !Array.isArray(value))) return
+  throw new UsageError(`${call} takes one object or summary, such as cluster.pod('web'), and not a name or a list`)
 }

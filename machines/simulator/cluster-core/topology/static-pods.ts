@@ -26,6 +26,7 @@ import { type ApiObject, objectKey, type Pod } from '#protocol/objects'
 import { getMirroredUid, POD_SOURCE_ANNOTATION, type StaticPodManifestChanged } from '#protocol/static-pods'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { checkArguments, rejectExtraArguments } from '#runtime/base/options/arguments'
+import { refuseUnknownMembers } from '#runtime/base/options/members'
 import { expecting, openObject } from '#runtime/base/options/schema'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { parseNodeName } from '../names/node-name.ts'
@@ -127,6 +128,11 @@ export const listDumpedStaticPods = memoizeByIdentity((features: Features) =>
  * cluster.staticPods.remove('node-1', 'web')
  */
 export class StaticPodManifests {
+  static {
+    const internal = ['awaitPrecondition', 'getKubelet', 'notify', 'profile', 'system']
+    refuseUnknownMembers(StaticPodManifests.prototype, 'staticPods', { internal })
+  }
+
   private readonly system: ActorSystem
   private readonly profile: ApiProfile
   private readonly awaitPrecondition: AwaitPrecondition

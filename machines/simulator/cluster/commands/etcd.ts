@@ -26,6 +26,7 @@ import type { HardState, RaftMember } from '#protocol/raft'
 import { type Address, type CallLostEvent, deriveRandom, getAddressHost } from '#runtime/actor/contract'
 import { EMPTY_DISK } from '#runtime/actor/disk'
 import { checkArguments, rejectExtraArguments } from '#runtime/base/options/arguments'
+import { refuseUnknownMembers } from '#runtime/base/options/members'
 import { parseOptions } from '#runtime/base/options/parse'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { reportOtherRead } from '#runtime/handles/reads'
@@ -71,6 +72,29 @@ function refuseArguments(operation: string, given: readonly unknown[], behaviour
  * cluster.etcd.disarm()
  */
 export class EtcdMaintenance {
+  static {
+    const internal = [
+      'addLearner',
+      'awaitFollowers',
+      'awaitLeader',
+      'awaitRestoredMembers',
+      'changeMember',
+      'cluster',
+      'ensureRemoved',
+      'listMembers',
+      'listMembersToRestore',
+      'listRunning',
+      'planRestore',
+      'promote',
+      'readDisk',
+      'request',
+      'requireOtherVoter',
+      'requirePoweredHosts',
+      'selectMember',
+    ]
+    refuseUnknownMembers(EtcdMaintenance.prototype, 'etcd', { cures: { backup: 'Write etcd.snapshot().' }, internal })
+  }
+
   private readonly cluster: ObservedControlPlane
 
   /** @internal */

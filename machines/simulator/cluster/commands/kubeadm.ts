@@ -36,7 +36,7 @@ import type { Kubectl } from './kubectl.ts'
 import { KubectlError } from './kubectl-result.ts'
 import { deleteNode, drainNode, type RemoveNodeOptions } from './node-removal.ts'
 
-type ManagedCluster = ObservedControlPlane & { readonly etcd: EtcdMaintenance; readonly kubectl: Kubectl }
+export type ManagedCluster = ObservedControlPlane & { readonly etcd: EtcdMaintenance; readonly kubectl: Kubectl }
 
 /** kubeadm's `controlPlaneComponentHealthCheck`. */
 const START_TIMEOUT_MS = 240_000

@@ -7,8 +7,9 @@ import type { ReadableCluster } from '#cluster-core/queries/object-reader'
 import { CommandLineError, takesNextArgument } from '#machines/kubectl/command-line'
 import { type Flags, formatFlagName } from '#machines/kubectl/flags'
 import type { ApiRequest, ApiResponse } from '#protocol/api'
+import { rejectExtraArguments } from '#runtime/base/options/arguments'
 import type { Duration, DurationText } from '#runtime/base/options/duration'
-import { refuseMembers } from '#runtime/base/options/members'
+import { refuseUnknownMembers } from '#runtime/base/options/members'
 import { gracePeriodSchema, parseOptions, toGracePeriodSeconds } from '#runtime/base/options/parse'
 import type { LimitOptions } from '../waits/waiting.ts'
 import { type CommandLine, createCommandLine, type Stdin } from './kubectl-line.ts'
@@ -133,6 +134,8 @@ export interface Kubectl {
 export function createKubectl(runner: KubectlRunner, cluster: ReadableCluster): Kubectl {
   const runLine = (method: 'run' | 'attempt', line: CommandLine, options: CommandLineOptions = {}): KubectlResult => {
     const { stdin, ...limit } = requireOptions(options)
+    if ('namespace' in limit)
+      throw new CommandLineError("a command line has its namespace in a flag, as in kubectl('get pods -n shop')")
     return runner[method](runner.withContext(createCommandLine(line, stdin)), limit)
   }
   const runMethod = (argv: readonly string[], options: LimitOptions = {}): KubectlResult => {
@@ -163,27 +166,76 @@ export function createKubectl(runner: KubectlRunner, cluster: ReadableCluster): 
   }
   const methods: Pick<Kubectl, keyof Kubectl> = {
     runner,
-    attempt: (line, options) => runLine('attempt', line, options),
-    delete: (object, options) => runOnObject('delete', object, [], options),
-    scale: (object, replicas, options) => runOnObject('scale', object, [`--replicas=${replicas}`], options),
-    setImage: (object, images, options) => runOnObject('set image', object, formatPairs(images), options),
-    annotate: (object, annotations, options) => runOnObject('annotate', object, formatPairs(annotations), options),
-    label: (object, labels, options) => runOnObject('label', object, formatPairs(labels), options),
-    patch: (object, patch, options) => runOnObject('patch', object, ['-p', formatPatch(patch)], options),
-    rolloutStatus: (object, options) => runOnObject('rollout status', object, [], options),
-    rolloutUndo: (object, options) => runOnObject('rollout undo', object, [], options),
-    rolloutRestart: (object, options) => runOnObject('rollout restart', object, [], options),
-    cordon: (node, options) => runOnNode('cordon', node, options),
-    uncordon: (node, options) => runOnNode('uncordon', node, options),
-    drain: (node, options) => runOnNode('drain', node, options),
-    request: (request, limit) => runner.requestForScript(request, limit),
+    attempt(line, options) {
+      rejectExtraArguments('kubectl.attempt(line, options)', arguments)
+      return runLine('attempt', line, options)
+    },
+    delete(object, options) {
+      rejectExtraArguments('kubectl.delete(object, options)', arguments)
+      return runOnObject('delete', object, [], options)
+    },
+    scale(object, replicas, options) {
+      rejectExtraArguments('kubectl.scale(object, replicas, options)', arguments)
+      return runOnObject('scale', object, [`--replicas=${replicas}`], options)
+    },
+    setImage(object, images, options) {
+      rejectExtraArguments('kubectl.setImage(object, images, options)', arguments)
+      return runOnObject('set image', object, formatPairs(images), options)
+    },
+    annotate(object, annotations, options) {
+      rejectExtraArguments('kubectl.annotate(object, annotations, options)', arguments)
+      return runOnObject('annotate', object, formatPairs(annotations), options)
+    },
+    label(object, labels, options) {
+      rejectExtraArguments('kubectl.label(object, labels, options)', arguments)
+      return runOnObject('label', object, formatPairs(labels), options)
+    },
+    patch(object, patch, options) {
+      rejectExtraArguments('kubectl.patch(object, patch, options)', arguments)
+      return runOnObject('patch', object, ['-p', formatPatch(patch)], options)
+    },
+    rolloutStatus(object, options) {
+      rejectExtraArguments('kubectl.rolloutStatus(object, options)', arguments)
+      return runOnObject('rollout status', object, [], options)
+    },
+    rolloutUndo(object, options) {
+      rejectExtraArguments('kubectl.rolloutUndo(object, options)', arguments)
+      return runOnObject('rollout undo', object, [], options)
+    },
+    rolloutRestart(object, options) {
+      rejectExtraArguments('kubectl.rolloutRestart(object, options)', arguments)
+      return runOnObject('rollout restart', object, [], options)
+    },
+    cordon(node, options) {
+      rejectExtraArguments('kubectl.cordon(node, options)', arguments)
+      return runOnNode('cordon', node, options)
+    },
+    uncordon(node, options) {
+      rejectExtraArguments('kubectl.uncordon(node, options)', arguments)
+      return runOnNode('uncordon', node, options)
+    },
+    drain(node, options) {
+      rejectExtraArguments('kubectl.drain(node, options)', arguments)
+      return runOnNode('drain', node, options)
+    },
+    request(request, options) {
+      rejectExtraArguments('kubectl.request(request, options)', arguments)
+      return runner.requestForScript(request, options)
+    },
   }
-  const kubectl = (line: CommandLine, options?: CommandLineOptions) => runLine('run', line, options).stdout
-  refuseMembers(kubectl, 'kubectl', {
-    apply: "Write cluster.apply(manifests), or kubectl('apply -f -', { stdin: manifests }).",
-    create: "Write kubectl('create -f -', { stdin: manifests }).",
-  })
-  return Object.assign(kubectl, methods)
+  function kubectl(line: CommandLine, options?: CommandLineOptions): string {
+    rejectExtraArguments('kubectl(line, options)', arguments)
+    return runLine('run', line, options).stdout
+  }
+  return refuseUnknownMembers(Object.assign(kubectl, methods), 'kubectl', { cures: CURES, internal: ['runner'] })
+}
+
+const VERBS_WITHOUT_METHOD = ['describe', 'exec', 'logs', 'rollout', 'run', 'taint', 'top', 'wait']
+const CURES = {
+  ...Object.fromEntries(VERBS_WITHOUT_METHOD.map((verb) => [verb, `Write kubectl('${verb} …').`])),
+  get: "Write cluster.get(kind, name) for an object, or kubectl('get …') for kubectl's text.",
+  apply: "Write cluster.apply(manifests), or kubectl('apply -f -', { stdin: manifests }).",
+  create: "Write kubectl('create -f -', { stdin: manifests }).",
 }
 
 /** Refuses text that kubectl would read as a flag or as several words, such as a manifest. */

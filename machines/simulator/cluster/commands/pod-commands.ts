@@ -5,7 +5,7 @@ import { getDefaultNamespace } from '#cluster-core/names/default-namespace'
 import { type ObjectReference, parseObjectName } from '#cluster-core/names/object-name'
 import type { ReadableCluster } from '#cluster-core/queries/object-reader'
 import { parseOptions } from '#runtime/base/options/parse'
-import { booleanSchema, closedObject, stringSchema, wholeNumber } from '#runtime/base/options/schema'
+import { booleanSchema, closedObject, expecting, stringSchema, wholeNumber } from '#runtime/base/options/schema'
 import type { LimitOptions } from '../waits/waiting.ts'
 import type { Kubectl } from './kubectl.ts'
 import { createCommandLine } from './kubectl-line.ts'
@@ -39,6 +39,8 @@ const logSchema = closedObject({
   tail: v.optional(wholeNumber(0)),
 })
 
+const commandSchema = v.union([v.string(), v.array(v.string())], expecting('a script, or a list of strings'))
+
 type PodCommandCluster = ReadableCluster & { readonly kubectl: Kubectl }
 
 function toArguments(
@@ -63,6 +65,7 @@ export function execInPod(
   command: string | readonly string[],
   options: ContainerOptions,
 ): ExecResult {
+  parseOptions(commandSchema, command, 'cluster.exec: command')
   parseOptions(execSchema, options, 'exec')
   const argv = typeof command === 'string' ? ['sh', '-c', command] : command
   const line = createCommandLine(['exec', '-q', ...toArguments('exec', cluster, pod, options), '--', ...argv])

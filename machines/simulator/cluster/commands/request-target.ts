@@ -1,11 +1,13 @@
 /** Completes the request of a script as kubectl would: from a short name of its resource, and from its body. */
 
+import * as v from 'valibot'
 import { getStorageResourceName, toRequestResourceFields } from '#api/conversion/index'
 import { type ApiProfile, findResourceByKind, type ResourceInfo } from '#api/schema/schema'
 import type { ObjectReader } from '#cluster-core/queries/object-reader'
 import { toServedObject } from '#machines/kubectl/printing'
-import type { ApiResponse } from '#protocol/api'
+import type { ApiRequest, ApiResponse } from '#protocol/api'
 import type { ApiObject } from '#protocol/objects'
+import { closedObject } from '#runtime/base/options/schema'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { SortedMap } from '#runtime/base/sorted-map'
 import type { AdminRequest } from './command-effects.ts'
@@ -57,3 +59,28 @@ function findVersion(profile: ApiProfile, named: ResourceInfo, apiVersion: strin
   const found = findResourceByKind(profile, apiVersion, named.kind)
   return found && getStorageResourceName(found) === getStorageResourceName(named) ? found : undefined
 }
+
+const anyValue = v.optional(v.unknown())
+const IN_OPTIONS = 'write it in options, as in { options: { labelSelector } }'
+
+/** The fields of a script's request. The API server checks their values. */
+export const requestSchema = closedObject(
+  {
+    verb: anyValue,
+    resource: anyValue,
+    apiVersion: anyValue,
+    subresource: anyValue,
+    namespace: anyValue,
+    name: anyValue,
+    body: anyValue,
+    patchType: anyValue,
+    options: anyValue,
+    userAgent: anyValue,
+    helmCommand: anyValue,
+    isFromProgram: anyValue,
+    wantsWarnings: anyValue,
+    isFromWebhookHandler: anyValue,
+    staleRevision: anyValue,
+  } satisfies Record<Exclude<keyof ApiRequest, 'type' | 'user'>, unknown>,
+  { labelSelector: IN_OPTIONS, fieldSelector: IN_OPTIONS, dryRun: IN_OPTIONS },
+)

@@ -1,5 +1,6 @@
 /** Draws a Kubernetes component or a controller from the table of components and the built-in machines. */
 
+import * as v from 'valibot'
 import type { AnyStateMachine } from 'xstate'
 import {
   type ComponentName,
@@ -10,7 +11,8 @@ import {
 import { CONTROL_LOOP, CONTROL_LOOP_BOX, createPartBox, toRegionBox } from '#inspection/pictures/component-boxes'
 import { builtInMachines } from '#machines/catalogue'
 import { type Component, type ComponentPart, findComponent, findControllerWorker } from '#machines/components'
-import { rejectExtraArguments } from '#runtime/base/options/arguments'
+import { checkArguments } from '#runtime/base/options/arguments'
+import { optionsObjectSchema } from '#runtime/base/options/schema'
 import { UsageError } from '#runtime/base/options/usage-error'
 import {
   type ComponentBox,
@@ -87,7 +89,7 @@ export async function drawStatechart<Slide extends boolean | undefined = undefin
   subject: AnyStateMachine | ComponentName,
   options: DrawStatechartOptions<Slide> = {},
 ): Promise<Drawing<Slide>> {
-  rejectExtraArguments('drawStatechart(subject, options)', arguments)
+  checkArguments('drawStatechart(subject, options)', arguments, [v.unknown(), optionsObjectSchema])
   if (typeof subject === 'string') return drawByName(subject, options)
   if (subject?.root === undefined)
     throw new DiagramOptionsError(

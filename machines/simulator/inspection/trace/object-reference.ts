@@ -2,9 +2,12 @@
 
 import { findNearestName } from '#base/collections/nearest'
 import { type NameParts, type ObjectReference, splitObjectName } from '#cluster-core/names/object-name'
+import { findSimilarName } from '#runtime/base/nearest'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { findResourceNames } from './objects.ts'
 import type { ClusterTrace } from './trace.ts'
+
+const MAX_EXAMPLES = 3
 
 /**
  * Returns a name as the one text that `resolveObjectKey` takes. Text without a namespace option is unchanged, because
@@ -82,13 +85,13 @@ function describeUnknownObject(trace: ClusterTrace, reference: string): string {
   const candidates = [
     sameKind.filter((key) => getName(key).startsWith(name)),
     keys.filter((key) => getName(key) === name),
-    sameKind,
+    (sameKind.length > 0 ? sameKind : keys).filter((key) => findSimilarName(name, [getName(key)]) !== undefined),
   ].find(({ length }) => length > 0)
-  const nearest = findNearestName(
-    reference,
-    (candidates ?? keys).map((key) => toReference(trace, key)),
-  )
-  const hint = nearest === undefined ? '' : `; did you mean ${nearest}?`
+  const toReferences = (list: readonly string[]) => list.map((key) => toReference(trace, key))
+  const nearest = findNearestName(reference, toReferences(candidates ?? []))
+  const examples = toReferences(sameKind.slice(0, MAX_EXAMPLES))
+  let hint = examples.length === 0 ? '' : `; it has for example ${examples.join(', ')}`
+  if (nearest !== undefined) hint = `; did you mean ${nearest}?`
   if (kind === undefined) return `${reference}: expected kind/name or namespace/kind/name${hint}`
   const problem = sameKind.length === 0 ? `no object of the kind "${kind}"` : 'no such object'
   return `${reference}: the run has ${problem}${hint}`

@@ -11,7 +11,8 @@ import { isObserving } from '#cluster/waits/default-limits'
 import { resolveWait, type WaitOptions } from '#cluster/waits/waiting'
 import { getClusterObservers, type LoadChange } from '#faults/observers'
 import { REQUEST_CPU_TOPIC } from '#node/workload/cpu/types'
-import { refuseMembers } from '#runtime/base/options/members'
+import { rejectExtraArguments } from '#runtime/base/options/arguments'
+import { refuseUnknownMembers } from '#runtime/base/options/members'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { rejectWaitInCondition } from '#runtime/handles/reads'
 import { type AlwaysHandle, type ClusterPredicate, Condition, throwIfViolated } from './evaluation/condition.ts'
@@ -117,7 +118,8 @@ export class RunConditions {
     this.activeAlways.add(condition)
     this.settledAtMs = undefined
     const stopVerifying = this.run.verifyContinuously(verify, () => condition.actorReads.hasChanged)
-    const stop = (): void => {
+    const stop = (...args: unknown[]): void => {
+      rejectExtraArguments('stop()', args)
       if (this.isFinished || !this.activeAlways.delete(condition)) return
       cluster.clock.catchUp()
       cluster.reader.mirror?.confirmConnection()
@@ -126,9 +128,7 @@ export class RunConditions {
       this.actions.markLastActionChecked()
       this.run.guard(verify)()
     }
-    const handle = { stop }
-    refuseMembers(handle, 'the handle of always', { end: 'Write stop().' })
-    return handle
+    return refuseUnknownMembers({ stop }, 'the handle of always', { cures: { end: 'Write stop().' } })
   }
 
   /**

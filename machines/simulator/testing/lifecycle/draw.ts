@@ -1,9 +1,11 @@
 /** The lifecycle as a view of a recorded run. */
 
+import * as v from 'valibot'
 import type { RunFilter } from '#inspection/changes/run-filter'
 import type { StateFunction } from '#inspection/lifecycle/states'
 import { type RunSource, toTrace } from '#inspection/recording/diagram-source'
-import { rejectExtraArguments } from '#runtime/base/options/arguments'
+import { checkArguments } from '#runtime/base/options/arguments'
+import { optionsObjectSchema, stringSchema } from '#runtime/base/options/schema'
 import { type DrawStatechartOptions, drawStatechart } from '#runtime/diagrams/statechart/draw'
 import { checkDiagramOptions, type Drawing, type PageOptions } from '#runtime/diagrams/steps'
 import { loadTracedLifecycle } from './load.ts'
@@ -27,7 +29,11 @@ export async function drawLifecycle<Slide extends boolean | undefined = undefine
   resource: string,
   options: DrawLifecycleOptions<Slide> = {},
 ): Promise<Drawing<Slide>> {
-  rejectExtraArguments('drawLifecycle(cluster, resource, options)', arguments)
+  checkArguments('drawLifecycle(cluster, resource, options)', arguments, [
+    v.unknown(),
+    stringSchema,
+    optionsObjectSchema,
+  ])
   checkDiagramOptions('run', 'lifecycle', options)
   const trace = toTrace(source, 'drawLifecycle')
   const { object, namespace, actors, since, until, state, ...page } = options

@@ -73,7 +73,7 @@ test.each([
   ['etcd --since 1s', '--since applies to a run, not to a machine'],
   [`${MANIFEST} --timeline --format dot --nodes 1`, 'a timeline cannot be drawn as dot; use svg, json, png'],
   ['test/integration/diagrams/player.ts#other', 'player.ts#playerMachine'],
-  [`${MANIFEST} --object deploy/other`, 'did you mean deployment/web?'],
+  [`${MANIFEST} --object deploy/other`, 'it has for example deployment/web'],
 ])('draw %s is invalid input', async (line, message) => {
   expect(await draw(line)).toMatchObject({ code: 2, err: expect.stringContaining(message) })
 })

@@ -232,7 +232,7 @@ describe('a run', () => {
 
 test.each([
   ['lamp/web', /no object of the kind "lamp"; did you mean \w+\/web/],
-  ['pod/none', /no such object; did you mean pod\/web-/],
+  ['pod/none', /no such object; it has for example pod\/web-/],
 ])('why rejects the target %s with an explanation', async (target, message) => {
   expect(await runCliCommand(whyCommand() as never, target, web, '--nodes', '1', '--for', '1s')).toMatchObject({
     code: 2,

@@ -449,6 +449,8 @@ const toWarningCheck = (check: CoverageCheck, id: WarningId): CoverageCheck => (
 })
 
 function suggestName(name: string, candidates: readonly string[]): string {
-  const nearest = findNearestName(name, new Set(candidates))
-  return nearest === undefined ? 'Nothing of this kind existed during the run.' : `Did you mean ${nearest}?`
+  if (candidates.length === 0) return 'Nothing of this kind existed during the run.'
+  const similar = candidates.filter((candidate) => hasSimilarName(name, [candidate]))
+  const nearest = findNearestName(name, new Set(similar))
+  return nearest === undefined ? 'No similar name existed either.' : `Did you mean ${nearest}?`
 }
