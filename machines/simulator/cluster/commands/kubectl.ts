@@ -131,7 +131,8 @@ export interface Kubectl {
   readonly runner: KubectlRunner
 }
 
-export function createKubectl(runner: KubectlRunner, cluster: ReadableCluster): Kubectl {
+/** Returns the functions that turn the arguments of a method into a command line, and run it. */
+function createCommandRunners(runner: KubectlRunner, cluster: ReadableCluster) {
   const runLine = (method: 'run' | 'attempt', line: CommandLine, options: CommandLineOptions = {}): KubectlResult => {
     const { stdin, ...limit } = requireOptions(options)
     if ('namespace' in limit)
@@ -164,6 +165,11 @@ export function createKubectl(runner: KubectlRunner, cluster: ReadableCluster): 
     requireOneName(call, node)
     return runMethod([verb, parseNodeName(node, { call, profile: cluster.reader.profile })], options)
   }
+  return { runLine, runOnObject, runOnNode }
+}
+
+export function createKubectl(runner: KubectlRunner, cluster: ReadableCluster): Kubectl {
+  const { runLine, runOnObject, runOnNode } = createCommandRunners(runner, cluster)
   const methods: Pick<Kubectl, keyof Kubectl> = {
     runner,
     attempt(line, options) {
