@@ -84,7 +84,7 @@ test.each([
   ['deployment', 'scale up new: within maxSurge', 'its state is "rolling.scalingUpNew"'],
   ['node-health', 'Ready', 'its state is "known.health.healthy"'],
   ['node-health', 'unreachable', 'Did you mean "known.health.unreachable"?'],
-  ['deployment', 'Scale', 'Did you mean'],
+  ['deployment', 'Scale', 'Its states are: '],
 ])('in %s, the state "%s" is refused with: %s', (id, name, advice) => {
   expect(() => resolveStateNodes(getComponentMachine(id), name, 'matches')).toThrow(advice)
 })

@@ -76,7 +76,7 @@ export function scenario(
   body: ScenarioBody,
   defaults: Pick<Scenario, 'faultProfile' | 'lookAhead' | 'warnings'> = {},
 ): Scenario {
-  if (typeof body !== 'function')
+  if (typeof options === 'function' || typeof body !== 'function')
     throw new UsageError("scenario takes a name, cluster options and a function: scenario('…', {}, ({ run }) => …)")
   checkArguments('scenario(name, options, body, defaults)', arguments, [
     stringSchema,
