@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest'
 import { createCluster } from '#cluster/create'
 import type { ClusterOptions } from '#cluster-core/options/options'
+import { sampleRows } from '#test/support/soak'
 
 const SEEDS = [1, 2, 3, 4, 5]
 
@@ -29,23 +30,26 @@ function measureSeconds(cluster: ReturnType<typeof start>, isDone: () => boolean
   return (cluster.now - startMs) / 1_000
 }
 
-test.each(SEEDS)('a kubelet hears of a deletion at the retransmission after a partition (seed %i)', (seed) => {
-  const cluster = start('StatefulSet', { seed })
-  const getUid = () => cluster.get('pods', 'app-0')?.metadata.uid
-  const uid = getUid()
-  cluster.faults.inject({ kind: 'partition', from: 'node-2', duration: '20s' })
-  cluster.run('5s')
-  cluster.kubectl('delete pod app-0 --wait=false')
-  cluster.run('15s')
-  const seconds = measureSeconds(cluster, () => getUid() !== uid)
-  expect(seconds).toBeGreaterThan(5)
-  expect(seconds).toBeLessThan(17)
-})
+test.each(sampleRows(SEEDS, 2))(
+  'a kubelet hears of a deletion at the retransmission after a partition (seed %i)',
+  (seed) => {
+    const cluster = start('StatefulSet', { seed })
+    const getUid = () => cluster.get('pods', 'app-0')?.metadata.uid
+    const uid = getUid()
+    cluster.faults.inject({ kind: 'partition', from: 'node-2', duration: '20s' })
+    cluster.run('5s')
+    cluster.kubectl('delete pod app-0 --wait=false')
+    cluster.run('15s')
+    const seconds = measureSeconds(cluster, () => getUid() !== uid)
+    expect(seconds).toBeGreaterThan(5)
+    expect(seconds).toBeLessThan(17)
+  },
+)
 
 test.each([1, 3])(
   'the health check keeps a node Ready after a partition of 35 s (%i control planes)',
   (controlPlanes) => {
-    for (const seed of SEEDS) {
+    for (const seed of sampleRows(SEEDS, 2)) {
       const cluster = createCluster({ nodes: 2, controlPlanes, seed })
       cluster.run('15s')
       cluster.faults.inject({ kind: 'partition', from: 'node-2', duration: '35s' })

@@ -6,18 +6,22 @@
 import { describe, expect, test } from 'vitest'
 import { checkConvergence } from '#test/support/convergence/check-convergence'
 import { PER_STEP_FAULT_SCENARIOS } from '#test/support/convergence/fault-scenarios'
-import { sampleRows } from '#test/support/soak'
+import { sampleRows, takeTurns } from '#test/support/soak'
 import { CONTROLLERS_UNDER_TEST, CONVERGENCE_FIXTURES, getConvergenceTest } from './fixtures.ts'
 import { isKnownFailure, KNOWN_CONVERGENCE_FAILURES } from './known-failures.ts'
 
 const names = CONTROLLERS_UNDER_TEST.map(({ descriptor }) => descriptor.name)
-/** Every controller meets every fault, and these meet each fault at several steps and in several orders. */
+/**
+ * These meet each fault at several steps and in several orders. The others meet every fault of their watches once, and
+ * take turns at the faults that follow a step.
+ */
 const repeated = sampleRows(names, 1)
 
 describe.each(names)('%s', (name) => {
-  test('converges to the same state under every fault and sends no unnecessary writes', () => {
+  test('converges to the same state under faults and sends no unnecessary writes', () => {
     const isRepeated = repeated.includes(name)
-    const options = isRepeated ? { injectionPoints: 3 } : { injectionPoints: 1, orderings: 1 }
+    const perStepScenarios = takeTurns(PER_STEP_FAULT_SCENARIOS, names.indexOf(name), 4)
+    const options = isRepeated ? { injectionPoints: 3 } : { injectionPoints: 1, orderings: 1, perStepScenarios }
     const { failures, inconclusive, coverage } = checkConvergence(getConvergenceTest(name), options)
     const unknown = failures.filter((failure) => !isKnownFailure(name, failure))
     expect(unknown.map(({ variant, message, details, faults }) => ({ variant, message, details, faults }))).toEqual([])

@@ -3,9 +3,9 @@ import { expect, test } from 'vitest'
 import { type ImageBehaviour, scenario } from '#machines/index'
 import { runScenario } from '#machines/testing'
 import { countRestarts, createService, deployServices } from '#test/support/services'
-import { IS_SOAK } from '#test/support/soak'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
 
-const FAILURE_AT_MS = (IS_SOAK ? 5 : 1) * 3_600_000
+const FAILURE_AT_MS = (IS_SOAK ? 300 : 15) * 60_000
 const API_PROFILE = { image: 'shop/api', dependsOn: [{ url: 'http://db', paths: ['/*'] }] }
 const API = createService('api', { container: { livenessProbe: { httpGet: { port: 80 } } } })
 const failFor = (is: 'failing' | 'unresponsive' | 'connection-refused'): Partial<ImageBehaviour> => ({
@@ -36,7 +36,7 @@ test.each([
   expect(skipping?.skippedMs).toBeGreaterThan(FAILURE_AT_MS / 2)
 })
 
-test.each([1, 2, 3])('a probe meets the one bad pod among three (seed %i)', (seed) => {
+test.each(sampleRows([1, 2, 3], 1))('a probe meets the one bad pod among three (seed %i)', (seed) => {
   const bad = { image: 'shop/db:bad', failsAfter: '1h' } as const
   const cluster = deployServices({ images: [API_PROFILE, bad], seed }, createService('db', { replicas: 2 }), API)
   cluster.kubectl('run bad --image=shop/db:bad --labels=app=db')

@@ -3,6 +3,7 @@ import { beforeAll, expect, test } from 'vitest'
 import type { Cluster, ImageBehaviour } from '#machines/index'
 import { loadSource } from '#test/support/program-instance'
 import { countRestarts, createService, deployServices } from '#test/support/services'
+import { sampleRows } from '#test/support/soak'
 
 const SOURCE = `
 import { once } from 'node:events'
@@ -86,7 +87,8 @@ function observe(deployed: Cluster, script: Script) {
   return { outages, restarts: countRestarts(cluster, 'api') }
 }
 
-test.each(Object.entries(SCRIPTS))('%s has the same effect on both', (_, script) => {
+// CI has a refused call, an unanswered one, an error and a crash. The other scripts cause these in further ways.
+test.each(sampleRows(Object.entries(SCRIPTS), 4))('%s has the same effect on both', (_, script) => {
   const expected = observe(withProgram, script)
   expect(expected.outages).not.toEqual([])
   expect(observe(withProfile, script)).toEqual(expected)

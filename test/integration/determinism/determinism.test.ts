@@ -25,7 +25,8 @@ test('the size of the time steps does not affect the log', () => {
   expect(hashShopScenarioLog({ timeSlices: 97 })).toBe(baselineHash)
 })
 
-test('the XState engine produces the same log', () => {
+// In CI, equivalence/clusters.test.ts compares the logs of the engines.
+test.runIf(IS_SOAK)('the XState engine produces the same log', () => {
   expect(hashShopScenarioLog({ options: { engine: 'xstate' } })).toBe(baselineHash)
 })
 

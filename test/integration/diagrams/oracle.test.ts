@@ -8,14 +8,32 @@ import { findWrongPictures } from '#test/support/picture-oracle/rules'
 import { STORIES } from '#test/support/picture-oracle/stories'
 import type { Story } from '#test/support/picture-oracle/types'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
+import { IS_SOAK } from '#test/support/soak'
 
 enableHelm()
 const charts = createTempDirectory()
 const booted = createCluster({ nodes: 2, metricsServer: true })
 
-test.each(Object.entries(STORIES))('every picture agrees with the story %s', async (_name, story) => {
-  expect(await findWrongPictures(booted.fork(), story)).toEqual([])
-})
+/** CI has one story about each kind of workload, edit and failure. The others are variations. */
+const CI_STORIES = [
+  'rollout',
+  'settings',
+  'customResource',
+  'stateful',
+  'jobs',
+  'drain',
+  'oom',
+  'badImage',
+  'nodeLoss',
+  'hpa',
+]
+
+test.each(Object.entries(STORIES).filter(([name]) => IS_SOAK || CI_STORIES.includes(name)))(
+  'every picture agrees with the story %s',
+  async (_name, story) => {
+    expect(await findWrongPictures(booted.fork(), story)).toEqual([])
+  },
+)
 
 test('every picture agrees with a Helm release that has a hook', async (context) => {
   skipUnlessInstalled(context, 'helm', isHelmInstalled())

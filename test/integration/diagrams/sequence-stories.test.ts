@@ -9,6 +9,7 @@ import { recordTrace } from '#inspection/recording/recorder'
 import type { ClusterTrace } from '#inspection/trace/trace'
 import { defineController, fromClient } from '#machines/index'
 import { findWrongRows } from '#test/support/picture-oracle/sequence-rows'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
 
 const object = (apiVersion: string, kind: string, name: string, spec: object) => ({
   apiVersion,
@@ -119,13 +120,13 @@ const listRows = (trace: ClusterTrace): string[] =>
   )
 const tell = (run: Run): string => listRows(record(run)).join('\n')
 
-test('eight ordinary runs have at most 240 rows, and none has more than 45', () => {
-  const counts = Object.values(runs).map(
+test('an ordinary run has at most 45 rows, and in the soak eight of them have at most 240', () => {
+  const counts = sampleRows(Object.values(runs), 2).map(
     (run) => drawSequence(record(run), { format: 'mermaid' }).match(/^\s*(Note |p\d+-)/gm)?.length ?? 0,
   )
   expect(Math.min(...counts)).toBeGreaterThan(10)
   expect(Math.max(...counts)).toBeLessThanOrEqual(45)
-  expect(counts.reduce((sum, count) => sum + count)).toBeLessThanOrEqual(240)
+  if (IS_SOAK) expect(counts.reduce((sum, count) => sum + count)).toBeLessThanOrEqual(240)
 })
 
 test('a stalled rollout and the loss of the last endpoint are failures, and an error is given once', () => {

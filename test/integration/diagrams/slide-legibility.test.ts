@@ -13,14 +13,14 @@ import { renderSlides } from '#runtime/diagrams/steps'
 import { renderRect, renderText } from '#runtime/diagrams/svg'
 import { runCliCommand } from '#test/support/cli'
 import { findSlideDefects } from '#test/support/slide-geometry'
-import { sampleRows } from '#test/support/soak'
+import { sampleRows, soakRows } from '#test/support/soak'
 import { findGeometryDefects } from './geometry.ts'
 
 const LESSONS = [...readFileSync('docs/lessons.md', 'utf8').matchAll(/^npx orrery draw (.*) --out \S+$/gm)]
 const OTHER_VIEWS = [
   'docs/examples/lessons/lost-node.ts --timeline',
   'docs/examples/lessons/lost-node.ts --sequence',
-  'docs/examples/shop --timeline',
+  ...soakRows('docs/examples/shop --timeline'),
   'docs/examples/pod/web.yaml --messages',
   'docs/examples/scenarios/rollback.ts --lifecycle pods',
   'replicaset --overlay docs/examples/pod/web.yaml',

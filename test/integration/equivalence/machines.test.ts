@@ -14,7 +14,7 @@ import { recordMachineSamples } from './record-samples.ts'
 const { samples, getDelivery } = recordMachineSamples()
 const machines = machineCatalog.map(({ machine }) => machine)
 /** Every machine takes a few walks, and these take enough to measure their coverage. */
-const repeated = sampleRows(machines, 5)
+const repeated = sampleRows(machines, 2)
 
 test('the scenarios exercise every machine', () => {
   const unexercised = machines.map(({ id }) => id).filter((id) => samples.get(id) === undefined)

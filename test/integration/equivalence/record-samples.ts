@@ -8,6 +8,7 @@ import type { EventObject } from 'xstate'
 import { buildGetRequest } from '#client/requests'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
+import { machineCatalog } from '#machines/catalogue'
 import type { ApiRequest } from '#protocol/api'
 import { type EventDeliveryMetadata, getAddressHost } from '#runtime/actor/contract'
 import { ACTOR_START_EVENT, type TraceRecord } from '#runtime/actor-system/trace'
@@ -18,6 +19,7 @@ import { GUEST_NAMESPACE_MANIFEST, GUEST_RESOURCE_MANIFESTS } from '#test/suppor
 import { runKwokScenario } from '#test/support/kwok-scenario'
 import { addOtherWorkloads, triggerPreemption } from '#test/support/other-workloads'
 import { runSchedulerExtensionsScenario } from '#test/support/scheduler-extensions-scenario'
+import { IS_SOAK } from '#test/support/soak'
 import { BUILT_IN_SAMPLE_RUNS } from '#testing/graph/runs/index'
 
 /** The samples by machine ID, and the delivery metadata of each sampled event. */
@@ -62,8 +64,14 @@ export function recordMachineSamples(): RecordedMachineSamples {
     watch(extendedCluster, (machine) => schedulerMachines.includes(machine)),
   )
   const sampled = new Set(collectors.keys())
-  for (const { options, run } of BUILT_IN_SAMPLE_RUNS)
-    run(createCluster(options, undefined, (system) => watch({ system }, (machine) => !sampled.has(machine))))
+  for (const { machines, options, run } of BUILT_IN_SAMPLE_RUNS) {
+    const isNeeded = machineCatalog.some(
+      ({ component, machine }) => !collectors.has(machine.id) && machines.test(`${component}/${machine.id}`),
+    )
+    // CI needs some samples of each machine, and the soak takes those of all runs.
+    if (isNeeded || IS_SOAK)
+      run(createCluster(options, undefined, (system) => watch({ system }, (machine) => !sampled.has(machine))))
+  }
   return { samples: collectors, getDelivery: (event) => deliveries.get(event) ?? {} }
 }
 

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { loadProgram } from '#cli/library/node'
 import { formatCauses } from '#inspection/explanations/format'
 import { type Cluster, createCluster } from '#machines/index'
+import { takeTurns } from '#test/support/soak'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
 
@@ -47,15 +48,21 @@ const HOG =
   '{apiVersion: v1, kind: Pod, metadata: {name: hog}, spec: {containers: [{name: hog, image: hog, resources: {requests: {cpu: 1}}}]}}'
 
 describe.each(['profile', 'program'])('a slow request to a %s', (image) => {
-  test.each([
-    [{ resources: 'limits: {cpu: 150m}' }, 'by its CPU limit of 150m'],
-    [{ other: LIMIT_RANGE }, 'by its CPU limit of 150m'],
-    [{ spec: 'resources: {limits: {cpu: 150m}}' }, "by its pod's CPU limit of 150m"],
-    [
-      { resources: 'requests: {cpu: 100m}, limits: {cpu: 500m}', other: HOG },
-      'by its busy node, where container hog of',
-    ],
-  ])('with %j is slowed %s', (options, cause) => {
+  test.each(
+    takeTurns(
+      [
+        [{ resources: 'limits: {cpu: 150m}' }, 'by its CPU limit of 150m'],
+        [{ other: LIMIT_RANGE }, 'by its CPU limit of 150m'],
+        [{ spec: 'resources: {limits: {cpu: 150m}}' }, "by its pod's CPU limit of 150m"],
+        [
+          { resources: 'requests: {cpu: 100m}, limits: {cpu: 500m}', other: HOG },
+          'by its busy node, where container hog of',
+        ],
+      ],
+      Number(image === 'program'),
+      2,
+    ),
+  )('with %j is slowed %s', (options, cause) => {
     const cluster = deploy({ image, ...options })
     expect(cluster.fork().request('http://web', { timeout: 200 }).failure?.reason).toContain(cause)
     expect(cluster.request('http://web').delayReason).toContain(cause)

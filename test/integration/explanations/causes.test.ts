@@ -150,14 +150,19 @@ test('pressure and its eviction are caused by the resource that ran out', () => 
     expect(ask(cluster, target).match(/fault: .*/g)).toEqual([`fault: consume 1000Gi of memory on ${host}`])
 })
 
-test.each<Fault>([
-  { kind: 'stop', process: 'kube-controller-manager/cp-1', duration: '20s' },
-  { kind: 'stop', process: 'kube-scheduler/cp-1', duration: '20s' },
-  { kind: 'stop', process: 'kubelet/node-1', duration: '20s' },
-  { kind: 'fail-request', verb: 'create', resource: 'pods', times: 2 },
-  { kind: 'fail-request', resource: 'pods', subresource: 'binding', times: 1 },
-  { kind: 'hold-watch', resource: 'pods', duration: '10s' },
-])('a fault that has ended does not explain a missing image: %j', (fault) => {
+test.each<Fault>(
+  sampleRows(
+    [
+      { kind: 'stop', process: 'kube-controller-manager/cp-1', duration: '20s' },
+      { kind: 'stop', process: 'kube-scheduler/cp-1', duration: '20s' },
+      { kind: 'stop', process: 'kubelet/node-1', duration: '20s' },
+      { kind: 'fail-request', verb: 'create', resource: 'pods', times: 2 },
+      { kind: 'fail-request', resource: 'pods', subresource: 'binding', times: 1 },
+      { kind: 'hold-watch', resource: 'pods', duration: '10s' },
+    ],
+    3,
+  ),
+)('a fault that has ended does not explain a missing image: %j', (fault) => {
   const cluster = forkCluster()
   cluster.faults.inject(fault)
   cluster.run('2s')

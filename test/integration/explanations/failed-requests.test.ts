@@ -3,6 +3,7 @@ import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { TrafficOptions } from '#cluster/traffic/traffic'
 import { formatCauses } from '#inspection/explanations/format'
+import { IS_SOAK, takeTurns } from '#test/support/soak'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
 import { web } from './questions.ts'
@@ -164,8 +165,11 @@ test.each(ROUTES)('a request through %s succeeds before any incident', (_, url, 
   expect(base.fork().request(url, options).status).toBe(200)
 })
 
-describe.each(Object.entries(INCIDENTS))('%s', (_, { cause, object, explanation, lasts }) => {
-  test.each(ROUTES)('explains an always on traffic through %s', (_, url, options) => {
+// In CI, each incident is explained once in an always, and the routes and the other assertions take turns.
+describe.each(Object.entries(INCIDENTS))('%s', (name, { cause, object, explanation, lasts }) => {
+  const turn = Object.keys(INCIDENTS).indexOf(name)
+
+  test.each(takeTurns(ROUTES, turn))('explains an always on traffic through %s', (_, url, options) => {
     const result = report(({ cluster, traffic, always, run }) => {
       const requests = traffic(url, { ...options, perSecond: 5 })
       always('no request fails', () => requests.failed === 0)
@@ -177,7 +181,7 @@ describe.each(Object.entries(INCIDENTS))('%s', (_, { cause, object, explanation,
     expect(result.object).toMatch(object)
   })
 
-  test('explains a later assertion on the outages', () => {
+  test.runIf(IS_SOAK || turn % 3 === 1)('explains a later assertion on the outages', () => {
     const { text } = report(({ cluster, traffic, assert, run }) => {
       const requests = traffic('http://web', { perSecond: 2 })
       cause(cluster)
@@ -188,7 +192,7 @@ describe.each(Object.entries(INCIDENTS))('%s', (_, { cause, object, explanation,
   })
 
   if (lasts)
-    test('explains a single request a minute later', () => {
+    test.runIf(IS_SOAK || turn % 3 === 2)('explains a single request a minute later', () => {
       const { text } = report(({ cluster, request, assert, run }) => {
         cause(cluster)
         run('1m')

@@ -15,6 +15,7 @@ import { formatCauses } from '#inspection/explanations/format'
 import { recordTrace } from '#inspection/recording/recorder'
 import { defineController } from '#machines/index'
 import { loadSource } from '#test/support/program-instance'
+import { takeTurns } from '#test/support/soak'
 import { explainFailure } from '#testing/engine/diagnostics/explain'
 import { createDiagnostic } from '#testing/engine/verdict'
 import { web } from './questions.ts'
@@ -256,8 +257,9 @@ test.each(byForm(UNLINKED))('the changes of a trace include the fault %s', (_, e
   expect(sentences).toContainEqual(expect.stringContaining(`fault: ${getLine(each)}`))
 })
 
-for (const owner of ['script', 'generated'] as const)
-  test.for(byForm([...CASES, ...UNLINKED]))(
+// In CI, each form has one of the owners.
+for (const [turn, owner] of (['script', 'generated'] as const).entries())
+  test.for(takeTurns(byForm([...CASES, ...UNLINKED]), turn, 2))(
     `a failure and an unrelated question list the ${owner} fault %s`,
     ([form, each], { skip }) => {
       skip(form === 'reset in pods' && !runsPrograms, 'this host cannot run programs')

@@ -2,6 +2,7 @@
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { Client } from '#test/support/api-server/fuzz-client'
+import { sampleRows } from '#test/support/soak'
 import { CORPUS, collectionPath, createBaseCluster, findResource, instantiate, listServedTemplates } from './corpus.ts'
 import { BATCH_SIZE, Fuzzer, formatFailure } from './fuzzer.ts'
 
@@ -43,9 +44,10 @@ describe('the fuzzer', () => {
 
   test('finds no failure in a sample, of which a good part is accepted', () => {
     const fuzzer = new Fuzzer(base)
-    for (const batch of [1, 2]) fuzzer.runBatch(batch)
+    const batches = sampleRows([1, 2], 1)
+    for (const batch of batches) fuzzer.runBatch(batch)
     expect([...fuzzer.failures.values()].map(formatFailure)).toEqual([])
-    expect(fuzzer.cases).toBe(2 * BATCH_SIZE)
+    expect(fuzzer.cases).toBe(batches.length * BATCH_SIZE)
     expect(fuzzer.accepted).toBeGreaterThan(fuzzer.cases / 4)
   })
 

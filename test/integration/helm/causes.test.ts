@@ -5,6 +5,7 @@ import { createCluster } from '#cluster/create'
 import { scenario } from '#machines/index'
 import { createTempDirectory } from '#test/support/cli'
 import { useHelm, writeChartOf } from '#test/support/helm'
+import { soakRows } from '#test/support/soak'
 import { runTest } from '#testing/engine/run'
 import { runScenario } from '#testing/scenario/scenario'
 
@@ -115,22 +116,21 @@ describe('a probe that kills its container', () => {
     expect(() => cluster.waitForReady({ within: '2m' })).toThrow(isNamed ? /to ledger:5432 failed/ : /^(?!.*ledger)/s)
   })
 
-  test.for([
-    ['release', '10m'],
-    ['release', '10s'],
-    ['workloads', '10s'],
-  ] as const)('fails a wait for the readiness of the %s within %s', ([query, within], context) => {
-    useHelm(context, 4)
-    const container = { image: 'acme/api:1', livenessProbe: { ...probe, periodSeconds: 10, initialDelaySeconds: 30 } }
-    const { failures } = runScenario(
-      scenario('it works', OPTIONS, ({ helm, eventually }) => {
-        helm(`install app ${writeChart(createWorkload('Deployment', container))} --wait`)
-        eventually('ready', (c) => (query === 'release' ? c.release('app') : c.workloads()).ready, { within })
-      }),
-    )
-    expect(failures[0]?.message).toContain('did not stay true')
-    expect(JSON.stringify(failures)).toContain('to ledger:5432 failed')
-  })
+  test.for([...soakRows(['release', '10m']), ['release', '10s'], ['workloads', '10s']] as const)(
+    'fails a wait for the readiness of the %s within %s',
+    ([query, within], context) => {
+      useHelm(context, 4)
+      const container = { image: 'acme/api:1', livenessProbe: { ...probe, periodSeconds: 10, initialDelaySeconds: 30 } }
+      const { failures } = runScenario(
+        scenario('it works', OPTIONS, ({ helm, eventually }) => {
+          helm(`install app ${writeChart(createWorkload('Deployment', container))} --wait`)
+          eventually('ready', (c) => (query === 'release' ? c.release('app') : c.workloads()).ready, { within })
+        }),
+      )
+      expect(failures[0]?.message).toContain('did not stay true')
+      expect(JSON.stringify(failures)).toContain('to ledger:5432 failed')
+    },
+  )
 })
 
 describe('a hook that runs before an object of its chart', () => {

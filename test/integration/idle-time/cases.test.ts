@@ -4,13 +4,14 @@ import { expect, test } from 'vitest'
 import { nodeLifecycleControllerMachine } from '#control-plane/kube-controller-manager/controllers/node-lifecycle/node-lifecycle'
 import { MAX_NODE_LEASE_INTERVAL_MS } from '#protocol/heartbeats'
 import { periodic } from '#runtime/actor/contract'
-import { IS_SOAK, sampleRows } from '#test/support/soak'
+import { IS_SOAK } from '#test/support/soak'
 import { assertSkippingAgrees, compareWithPlainRuns } from './compare.ts'
 import { generateCase, type IdleCase } from './generate.ts'
 
 const NUMBERS = Array.from({ length: 20 }, (_, i) => 8 + i)
 
-test.each(sampleRows(NUMBERS, 1))('case %i agrees with and without skipping', (number) => {
+// In CI, the next test makes this comparison.
+test.runIf(IS_SOAK).each(NUMBERS)('case %i agrees with and without skipping', (number) => {
   expect(assertSkippingAgrees(number).skipping.milestones.size).toBeGreaterThan(0)
 })
 

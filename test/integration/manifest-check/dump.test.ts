@@ -38,7 +38,14 @@ const objects = ['nodes', 'pods', 'services', 'deployments', 'replicasets', 'cro
   live.get(resource),
 )
 const check = (input: string, options: CheckManifestsOptions = {}) =>
-  checkManifests(input, { cluster: { objects }, experiments: ['deploy'], verify: false, timeout: '1m', ...options })
+  checkManifests(input, {
+    cluster: { objects },
+    experiments: ['deploy'],
+    verify: false,
+    timeout: '1m',
+    lookAhead: '2m',
+    ...options,
+  })
 
 test('only the input is tested and blamed', () => {
   const { ok, findings, workloads } = check(deployment('new') + service('front', 'large'))

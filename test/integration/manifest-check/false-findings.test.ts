@@ -7,7 +7,7 @@ const options: CheckManifestsOptions = { timeout: '90s', verify: false, cluster:
 test('a CronJob that crashes is not also reported as slow', () => {
   const template = { spec: { restartPolicy: 'OnFailure', containers: [{ name: 'c', ...script('exit 1') }] } }
   const crashing = cronJob('', { schedule: '* * * * *', jobTemplate: { spec: { template } } })
-  const { findings } = checkManifests([crashing], { ...options, experiments: ['cron-overlap'] })
+  const { findings } = checkManifests([crashing], { ...options, experiments: ['cron-overlap'], lookAhead: '2m' })
   expect(new Set(findings.map(({ cause }) => cause))).toEqual(new Set(['crash']))
 })
 

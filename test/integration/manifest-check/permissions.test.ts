@@ -77,7 +77,12 @@ describe('a container calls the API with its token', () => {
   })
 })
 
-const options: CheckManifestsOptions = { experiments: ['deploy'], timeout: '30s', cluster: { nodes: 1, zones: 1 } }
+const options: CheckManifestsOptions = {
+  experiments: ['deploy'],
+  timeout: '30s',
+  lookAhead: '30s',
+  cluster: { nodes: 1, zones: 1 },
+}
 
 test('a subject is not missing if it is a deleted hook, part of the platform, or in another installation', () => {
   const [account, role, binding] = access('default')

@@ -19,7 +19,7 @@ import {
 import { IS_SOAK } from '#test/support/soak'
 import { app, calling, hook, KEEP, reading, rename, UPGRADE_CASES } from './upgrade-cases.ts'
 
-const SMALL: CheckManifestsOptions = { verify: false, timeout: '1m', cluster: { nodes: 1, zones: 1 } }
+const SMALL: CheckManifestsOptions = { verify: false, timeout: '1m', lookAhead: '2m', cluster: { nodes: 1, zones: 1 } }
 const checkUpgrade = (base: Manifest[], manifests: Manifest[], options: CheckManifestsOptions = {}) =>
   checkManifests(manifests, { ...SMALL, experiments: ['upgrade'], base, ...options })
 const listNew = ({ findings }: ReturnType<typeof checkManifests>) =>

@@ -365,7 +365,7 @@ test.each([
 
 test('an experiment is not blamed for a restart that also happens without it', () => {
   const crashing = web({ replicas: 1 }, {}, { ...script('sleep 100; exit 1'), readinessProbe: undefined })
-  expect(check([crashing], 'control-plane-outage')).toMatchObject({
+  expect(check([crashing], 'control-plane-outage', { lookAhead: '5m' })).toMatchObject({
     status: 'failed',
     findings: [{ property: 'ready', cause: 'crash', message: expect.stringContaining('without any disruption') }],
   })
@@ -373,7 +373,10 @@ test('an experiment is not blamed for a restart that also happens without it', (
 
 test('a workload whose failure to become ready is suppressed was not tested', () => {
   const manifests = [web({}, {}, { image: 'registry.invalid/web' }), cronJob('true')]
-  const { status, workloads } = check(manifests, 'deploy', { suppress: [{ object: 'Deployment/default/web' }] })
+  const { status, workloads } = check(manifests, 'deploy', {
+    suppress: [{ object: 'Deployment/default/web' }],
+    lookAhead: '30s',
+  })
   expect(status).toBe('passed')
   expect(workloads).toContainEqual({ object: 'Deployment/default/web', results: { deploy: 'untested' } })
 })

@@ -49,7 +49,9 @@ function getModel(id: string): MachineModel<AnyStateMachine> {
 
 describe('models of built-in machines', { timeout: 120_000 }, () => {
   // `npm run soak -- --only machine-models` replays the paths of all machines.
-  it.each(MAIN_MACHINES)('%s reaches all its states on paths that replay', (id) => assertBuiltInModel(getModel(id)))
+  it.each(sampleRows(MAIN_MACHINES, 3))('%s reaches all its states on paths that replay', (id) =>
+    assertBuiltInModel(getModel(id)),
+  )
 
   // A change to one component shifts the events of the sample runs, and so can lower the coverage of any machine.
   it('the coverage has not fallen, and matches its snapshot', { tags: 'update', timeout: 600_000 }, async () => {

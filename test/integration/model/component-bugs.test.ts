@@ -12,6 +12,7 @@ import type { CacheDelta } from '#protocol/cache'
 import type { Job, Node, Pod } from '#protocol/objects'
 import { type CompilableAction, createActionHelpers } from '#runtime/actor/contract'
 import { SortedMap } from '#runtime/base/sorted-map'
+import { sampleRows } from '#test/support/soak'
 
 /** Returns a copy of a built-in machine in which one action gets a distorted context or event. */
 function distortInput<C, E = object>(
@@ -124,21 +125,26 @@ const PREEMPT = 'addFourPods preemptForCpu'
 const RESTART = 'create passStartupProbe failLivenessThreeTimes'
 const TWO_RETRIES = 'podSucceeds podSucceeds podFails podFails'
 
-test.for<[model: string, bug: string, machine: AnyStateMachine, path: string]>([
-  ['scheduler', 'preempts the oldest pod', misreadStartTimes(reverseAge), PREEMPT],
-  ['scheduler', 'ignores the age of a victim', misreadStartTimes(ignoreAge), PREEMPT],
-  ['deployment', 'ignores the age of a surplus pod', ignorePodAges(), 'create scaleUpAndDown'],
-  ['job', 'reads only the first exit code of a rule', misreadPolicy({ values: keepFirst }), 'podExitsWith1And44'],
-  ['job', 'reads only the last exit code of a rule', misreadPolicy({ values: keepLast }), 'podExitsWith42And1'],
-  ['job', 'reads only the first rule', misreadPolicy({ rules: keepFirst }), `${TWO_RETRIES} podExitsWith3And0`],
-  ['job', 'follows the last rule that matches', misreadPolicy({ rules: reverse }), 'podExitsWith42And1'],
-  ['job', 'reads only the first container', misreadContainers(keepFirst), 'podExitsWith1And44'],
-  ['job', 'reads only the last container', misreadContainers(keepLast), 'podExitsWith42And1'],
-  ['node-lifecycle', 'reads only the first taint', misreadTaints(keepFirst), 'addTwoTaints'],
-  ['node-lifecycle', 'reads only the last taint', misreadTaints(keepLast), 'addTwoTaints'],
-  ['stateful-set', 'sorts ordinals as text', sortOrdinalsAsText(), 'createFromOrdinal8 scaleTo1'],
-  ['kubelet', 'counts a failure from before a restart', keepFailureAfterRestart(), `${RESTART} failFirstTwoProbes`],
-])('the model %s fails if its component %s', async ([name, , machine, path]) => {
+test.for<[model: string, bug: string, machine: AnyStateMachine, path: string]>(
+  sampleRows(
+    [
+      ['scheduler', 'preempts the oldest pod', misreadStartTimes(reverseAge), PREEMPT],
+      ['scheduler', 'ignores the age of a victim', misreadStartTimes(ignoreAge), PREEMPT],
+      ['deployment', 'ignores the age of a surplus pod', ignorePodAges(), 'create scaleUpAndDown'],
+      ['job', 'reads only the first exit code of a rule', misreadPolicy({ values: keepFirst }), 'podExitsWith1And44'],
+      ['job', 'reads only the last exit code of a rule', misreadPolicy({ values: keepLast }), 'podExitsWith42And1'],
+      ['job', 'reads only the first rule', misreadPolicy({ rules: keepFirst }), `${TWO_RETRIES} podExitsWith3And0`],
+      ['job', 'follows the last rule that matches', misreadPolicy({ rules: reverse }), 'podExitsWith42And1'],
+      ['job', 'reads only the first container', misreadContainers(keepFirst), 'podExitsWith1And44'],
+      ['job', 'reads only the last container', misreadContainers(keepLast), 'podExitsWith42And1'],
+      ['node-lifecycle', 'reads only the first taint', misreadTaints(keepFirst), 'addTwoTaints'],
+      ['node-lifecycle', 'reads only the last taint', misreadTaints(keepLast), 'addTwoTaints'],
+      ['stateful-set', 'sorts ordinals as text', sortOrdinalsAsText(), 'createFromOrdinal8 scaleTo1'],
+      ['kubelet', 'counts a failure from before a restart', keepFailureAfterRestart(), `${RESTART} failFirstTwoProbes`],
+    ],
+    4,
+  ),
+)('the model %s fails if its component %s', async ([name, , machine, path]) => {
   const { createModel } = await import(`../../../docs/examples/components/${name}.ts`)
   const events = path.split(' ').map((type) => ({ type }))
   const { failures } = await runModel({ ...createModel({ machines: [machine] }), paths: [events] })

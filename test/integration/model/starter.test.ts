@@ -4,6 +4,7 @@ import { assert, expect, test } from 'vitest'
 import { loadTestFile } from '#cli/test-files/test-file'
 import { runModel } from '#machines/testing'
 import { createTempDirectory } from '#test/support/cli'
+import { IS_SOAK } from '#test/support/soak'
 
 const source = readFileSync('docs/examples/starter/upgrade.test.ts', 'utf8')
 
@@ -15,8 +16,12 @@ async function run(text: string) {
   return runModel(model)
 }
 
-test("the guide shows the starter's model of a release, which passes without a warning", async () => {
+test("the guide shows the starter's model of a release", () => {
   expect(readFileSync('docs/guides/model-based-testing.md', 'utf8')).toContain(source)
+})
+
+// In CI, the starter's own test runs the model.
+test.runIf(IS_SOAK)('the model passes without a warning', async () => {
   expect(await run(source)).toMatchObject({ status: 'passed', warnings: [] })
 })
 

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { TrafficOptions } from '#cluster/traffic/traffic'
+import { takeTurns } from '#test/support/soak'
 import { applyInShop, deployShop, findShopPod, IN_SHOP } from './shop.ts'
 
 function countByServer(cluster: Cluster, options: TrafficOptions = {}, url = 'http://api') {
@@ -17,7 +18,7 @@ describe.each([
   ['ipvs', '  -> ', 'refused'],
   ['nftables', 'dnat to ', 'refused'],
 ] as const)('%s', (proxyMode, endpointPrefix, unknownPort) => {
-  test.each(['flannel', 'calico'] as const)('runs the shop with %s', (cni) => {
+  test.each(takeTurns(['flannel', 'calico'], Number(proxyMode === 'ipvs')))('runs the shop with %s', (cni) => {
     const cluster = deployShop({ proxyMode, cni })
     expect(Object.keys(countByServer(cluster, { from: 'deployment/web' }))).toHaveLength(3)
     expect(Object.keys(countByServer(cluster, { from: 'outside' }, 'http://node-2:30080'))).toHaveLength(3)

@@ -1,7 +1,7 @@
 /** What survives the loss of any one host on a kubeadm cluster also survives it here. */
 import { beforeAll, describe, expect, test } from 'vitest'
 import { type Cluster, type ClusterOptions, createCluster } from '#machines/index'
-import { IS_SOAK } from '#test/support/soak'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
 
 const API_SERVICE = 'tcp://10.96.0.1:443'
 const API_SERVERS = { 'cp-1': '192.168.0.10', 'cp-2': '192.168.0.11', 'cp-3': '192.168.0.12' }
@@ -101,13 +101,16 @@ describe.each(IS_SOAK ? LAYOUTS : LAYOUTS.slice(0, 1))('with every add-on and %j
     original.waitForReady()
   })
 
-  test.each([...Object.keys(API_SERVERS), 'node-1', 'node-2', 'node-3'])('all works without %s', (host) => {
-    const cluster = original.fork()
-    cluster.faults.powerOff(host)
-    cluster.run('2m')
-    expectEndpointsWithout(cluster, host)
-    expectAllToWork(cluster)
-  })
+  test.each(sampleRows([...Object.keys(API_SERVERS), 'node-1', 'node-2', 'node-3'], 3))(
+    'all works without %s',
+    (host) => {
+      const cluster = original.fork()
+      cluster.faults.powerOff(host)
+      cluster.run('2m')
+      expectEndpointsWithout(cluster, host)
+      expectAllToWork(cluster)
+    },
+  )
 
   test('all works after the removal of cp-1', () => {
     const cluster = original.fork()

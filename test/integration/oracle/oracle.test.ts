@@ -1,7 +1,7 @@
 /**
  * Compares the verdicts of all front ends with those of an independent oracle, on generated cases. Every case goes
- * through `runScenario`, and must have the same verdict and API writes with all warnings off. The other front ends cost
- * several times as much, so they take turns.
+ * through `runScenario`, and must have the same verdict and API writes with all warnings off, which CI checks for every
+ * fourth. The other front ends cost several times as much, so they take turns.
  *
  * `ORRERY_ORACLE_CASES` selects other cases than the sample: one number, or `first-last`. `ORRERY_ORACLE_ALL` sends each
  * case through every front end.
@@ -19,8 +19,9 @@ import { RULES } from './run-judge.ts'
 const SAMPLE = [0, (IS_SOAK ? 2 : 1) * THEME_COUNT - 1]
 const [first = 0, last = first] = process.env['ORRERY_ORACLE_CASES']?.split('-').map(Number) ?? SAMPLE
 const indexes = Array.from({ length: last - first + 1 }, (_, offset) => first + offset)
+const IS_SAMPLED = !IS_SOAK && process.env['ORRERY_ORACLE_CASES'] === undefined
 /** It has no common divisor with the number of themes, so each theme meets each front end. */
-const TURNS = 8
+const TURNS = IS_SAMPLED ? 24 : 8
 const directory = createTempDirectory()
 const comparisons: Comparison[] = []
 
@@ -55,6 +56,7 @@ test.each(indexes)('case %i', async (index) => {
     formatScenarioModule(scenario.name, testCase),
   ]
   if (disagreements.length > 0) expect.fail([...disagreements, ...description].join('\n'))
+  if (IS_SAMPLED && index % 4 !== 1) return
   expect(playCase(testCase, scenario, { '*': 'off' }), ['With all warnings off:', ...description].join('\n')).toEqual(
     played,
   )

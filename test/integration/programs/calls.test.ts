@@ -8,6 +8,7 @@ import { selectSequence } from '#inspection/pictures/sequence'
 import { recordTrace } from '#inspection/recording/recorder'
 import { type Cluster, createCluster } from '#machines/index'
 import { formatDiagnostics, runModel } from '#machines/testing'
+import { soakRows } from '#test/support/soak'
 import { runTaskSync } from '#testing/engine/task'
 import { runScenario, type Scenario, scenario } from '#testing/scenario/scenario'
 import { type CheckScenarioOptions, checkScenario, createSeedStrategy } from '#testing/search/seeds'
@@ -270,7 +271,7 @@ describe('the default search', () => {
     ['/new-key', LEDGER, 'lose-response', /^lose the response to POST \/charges to ledger:80 once at occurrence 1/],
     ['/ignored-error', LEDGER, 'fail-request', /^fail POST \/charges to ledger:80 with 503/],
     ['/no-timeout', LEDGER, 'lose-response', /^silently lose the response to POST/],
-    ['/no-timeout', API, 'lose-response', /^silently lose the response to get services/],
+    ...soakRows(['/no-timeout', API, 'lose-response', /^silently lose the response to get services/]),
   ] as const)('finds %s in a single call to %s', ([path, to, kind, description]) => {
     const { failures } = checkScenario(withStandIn(order(path, to)), { seeds: 1, faults: [kind] })
     expect(failures[0]?.faults.map(describeFault)).toEqual([expect.stringMatching(description)])

@@ -2,11 +2,12 @@ import { expect, test } from 'vitest'
 import { formatDiagnostics, runScenario } from '#machines/testing'
 import { jobApplication } from '#test/support/recovery/applications'
 import { APPLICATIONS, planRecoveryRun } from '#test/support/recovery/plan'
+import { sampleRows } from '#test/support/soak'
 import { runSearch } from '#testing/search/search'
 
 const runs = APPLICATIONS.map((_, i) => planRecoveryRun(i + 1))
 
-test.each(runs)('a correct application recovers: $title', ({ runner }) => {
+test.each(sampleRows(runs, 3))('a correct application recovers: $title', ({ runner }) => {
   const verdict = runner.withStrategy(runSearch)
   expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
 })

@@ -89,13 +89,12 @@ const listKeys = <T extends object>(table: T) => Object.keys(table) as (keyof T)
 const RUNTIMES = listKeys(CLUSTERS)
 
 /**
- * The soak has every combination. CI has a third of them, in which each runtime, each activity and each interruption
- * still meets every value of the other two (pairwise testing).
+ * The soak has every combination. In CI, each runtime has one activity, and these pairs share out the interruptions.
  */
 export const SWEEPS: readonly Sweep[] = RUNTIMES.flatMap((runtime, runtimeIndex) =>
   listKeys(ACTIVITIES).flatMap((activity, activityIndex) =>
     listKeys(INTERRUPTIONS)
-      .filter((_, index) => IS_SOAK || (activityIndex + index) % RUNTIMES.length === runtimeIndex)
+      .filter((_, index) => IS_SOAK || (activityIndex === runtimeIndex && index % RUNTIMES.length === runtimeIndex))
       .map((interruption) => ({ runtime, activity, interruption })),
   ),
 )

@@ -95,7 +95,12 @@ test('an experiment from the config file that cannot act is inconclusive in ever
 })
 
 test('checkManifests gives the position in YAML text', () => {
-  const { findings } = checkManifests(`\n${UNPULLABLE}`, { file: 'web.yaml', experiments: ['deploy'], timeout: '10s' })
+  const { findings } = checkManifests(`\n${UNPULLABLE}`, {
+    file: 'web.yaml',
+    experiments: ['deploy'],
+    timeout: '10s',
+    lookAhead: 0,
+  })
   expect(findings).toMatchObject([{ file: 'web.yaml', line: 2 }])
 })
 
@@ -163,7 +168,7 @@ test('a later check may overwrite the reports', () => {
 
 test('flags override the settings in the config file', async () => {
   const config = write('config.yaml', 'check: { failOn: never, experiments: [deploy], timeout: 10s }')
-  const args = [write('unpullable.yaml', UNPULLABLE), '--config', config]
+  const args = [write('unpullable.yaml', UNPULLABLE), '--config', config, '--look-ahead=0']
   expect(await check(...args)).toMatchObject({ code: 0, out: expect.stringMatching(/^PASS .*1 error/m) })
   expect(await check(...args, '--fail-on=error')).toMatchObject({ code: 1 })
 })

@@ -366,7 +366,7 @@ describe('overlays of one base', () => {
       'dev/kustomization.yaml': both['dev/kustomization.yaml'].replace('../base', '../base, b.yaml'),
       'dev/b.yaml': deployment('debug', { env: [{ name: 'A', value: '<no value>' }] }),
     })
-    const flags = ['--experiment=deploy', '--nodes=1', '--timeout=30s', '--no-verify', '--json']
+    const flags = ['--experiment=deploy', '--nodes=1', '--timeout=30s', '--look-ahead=0', '--no-verify', '--json']
     const { code, out } = await runCliCommand(checkCommand() as never, root, '--base', createRoot(both), ...flags)
     expect(JSON.parse(out).repository.environments).toEqual([
       expect.stringContaining('prod: failed'),

@@ -152,7 +152,15 @@ test("a scenario's program is recorded as a hash, and a replay says that it has 
 
 test('a check of a program that makes an unsupported call is inconclusive, and has no findings', async () => {
   const program = write('spawning.js', "require('node:child_process').execSync('ls')")
-  const flags = ['--nodes=1', '--experiment=deploy', '--no-verify', '--json', '--program', `nginx=${program}`]
+  const flags = [
+    '--nodes=1',
+    '--experiment=deploy',
+    '--no-verify',
+    '--look-ahead=0',
+    '--json',
+    '--program',
+    `nginx=${program}`,
+  ]
   const { status, findings, inconclusive } = JSON.parse((await runCliCommand(checkCommand(), manifest, ...flags)).out)
   expect([status, findings]).toEqual(['inconclusive', []])
   expect(inconclusive[0].message).toMatch(/execSync.* at \S*spawning\.js:1:\d+.*alias/)

@@ -21,6 +21,7 @@ import { SecretRedactor } from '#inspection/redaction/redact'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
 import { isHelmInstalled } from '#test/support/helm'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
+import { IS_SOAK } from '#test/support/soak'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runModel } from '#testing/model/run-model'
 import { runScenario, scenario } from '#testing/scenario/scenario'
@@ -216,7 +217,8 @@ test('no output has a credential', async () => {
   expect(Object.entries(await findLeaks()).filter(([, inputs]) => inputs.length > 0)).toEqual([])
 })
 
-test('without the redactor, every output has a credential, and every credential is found', async () => {
+// This checks the test above, and not the redactor.
+test.runIf(IS_SOAK)('without the redactor, every output has a credential, and every credential is found', async () => {
   vi.spyOn(SecretRedactor.prototype, 'findSecrets').mockReturnValue([])
   const leaks = await findLeaks()
   expect(Object.entries(leaks).filter(([, inputs]) => inputs.length === 0)).toEqual([])

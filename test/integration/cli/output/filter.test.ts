@@ -167,7 +167,15 @@ test('no output of a check has a Secret value that a probe prints', async () => 
   const input = writeManifests('leak.yaml', toSecret({ PASSWORD: 'hunter2<&>value' }), pod)
   const flags = ['report', 'sarif', 'junit']
   const outputs = flags.flatMap((flag) => [`--${flag}`, join(directory, flag)])
-  const { out } = await runCliCommand(checkCommand(), input, '--nodes=1', '--experiment=deploy', '--json', ...outputs)
+  const { out } = await runCliCommand(
+    checkCommand(),
+    input,
+    '--nodes=1',
+    '--experiment=deploy',
+    '--look-ahead=0',
+    '--json',
+    ...outputs,
+  )
   const files = flags.map((flag) => readFileSync(join(directory, flag), 'utf8'))
   const payload = /type="application\/gzip">([^<]+)/.exec(files[0] ?? '')?.[1] ?? ''
   for (const text of [out, ...files, gunzipSync(Buffer.from(payload, 'base64')).toString()]) {
@@ -210,8 +218,8 @@ test('an invalid Secret is reported without its value', async () => {
 
 test.each([
   ['run', runCommand, []],
-  ['check', checkCommand, ['--experiment=deploy']],
-  ['check --verbose', checkCommand, ['--experiment=deploy', '--verbose']],
+  ['check', checkCommand, ['--experiment=deploy', '--look-ahead=0']],
+  ['check --verbose', checkCommand, ['--experiment=deploy', '--look-ahead=0', '--verbose']],
 ])('a manifest cannot forge a line or clear the screen in %s', async (_name, command, flags) => {
   const input = writeManifests('forge.yaml', toPod({ image: 'x\u001b[2J\nPASS  app\n::error::forged\u001b[8m' }))
   const { out, code } = await runCliCommand(command(), input, '--nodes=1', ...flags)

@@ -33,12 +33,16 @@ if (selection === undefined && !IS_SOAK) indexes.push(...VARIANTS)
 const TURNS = 7
 const frontEnds = Object.entries(FRONT_ENDS)
 /** These run again without advice, as does every model that gets a warning. */
-const withoutAdvice = sampleRows(indexes, 6)
+const withoutAdvice = sampleRows(indexes, 2)
 const directory = createTempDirectory()
 const results = new Map<number, EngineResult>()
 
-const hasTurn = (index: number, turn: number): boolean =>
-  Boolean(process.env['ORRERY_ORACLE_ALL']) || index % TURNS === turn
+/** In CI, each front end has only one turn. */
+function hasTurn(index: number, turn: number): boolean {
+  if (process.env['ORRERY_ORACLE_ALL']) return true
+  if (selection === undefined && !IS_SOAK) return index === TURNS + turn
+  return index % TURNS === turn
+}
 
 async function getResult(index: number): Promise<EngineResult> {
   const result = results.get(index) ?? (await runEngine(generateModel(index)))
@@ -103,7 +107,7 @@ describe.runIf(selection === undefined)('the sample', () => {
     expect(judgements.flatMap(({ unseen }) => unseen)).not.toEqual([])
   })
 
-  test.each(PLANTED_BUGS)('exposes a runner in which $name', async ({ model, plant }) => {
+  test.each(sampleRows(PLANTED_BUGS, 2))('exposes a runner in which $name', async ({ model, plant }) => {
     const modelCase = generateModel(model)
     const listMisjudged = ({ paths }: EngineResult) =>
       paths.filter(({ path, summary }) => summary.status !== getStatus(getJudgement(modelCase, path)))

@@ -10,11 +10,12 @@ import { expect, onTestFinished, test } from 'vitest'
 import { createTempDirectory } from '#test/support/cli'
 import { skipUnlessInstalled } from '#test/support/prerequisites'
 import { findFreePort } from '#test/support/real-etcd'
+import { soakRows } from '#test/support/soak'
 import { STAND_IN_FOLDER, startServer } from './servers.ts'
 
 const directory = createTempDirectory()
 
-/** Every command runs on a missing key, and on a key of each type with and without a lifetime. */
+/** Every command runs on a missing key and on each of these with a lifetime. Without one, CI tries only the first. */
 const VALUES = [
   'set k 7',
   'set k \xff\0',
@@ -25,7 +26,12 @@ const VALUES = [
   'zadd k 2 a 1 c 1 b',
   'zadd k inf a -inf b 1.5 c inf d',
 ]
-const STATES = ['ping', ...VALUES, ...VALUES.map((command) => `${command}, expire k 5000`)]
+const STATES = [
+  'ping',
+  'set k 7',
+  ...soakRows(...VALUES.slice(1)),
+  ...VALUES.map((command) => `${command}, expire k 5000`),
+]
 const READ_STATE =
   'type k, ttl k, get k, hgetall k, lrange k 0 -1, scard k, zrange k 0 -1 withscores, lrange d 0 -1, dbsize'
 const COMMANDS = String.raw`

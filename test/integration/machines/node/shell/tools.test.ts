@@ -8,6 +8,7 @@ import {
   testAgainstBusyBox,
   testNotSimulated,
 } from '#test/support/busybox'
+import { takeTurns } from '#test/support/soak'
 import { RUN_UPDATE } from '#test/support/update'
 import { useLoopbackServers } from './loopback-servers.ts'
 
@@ -41,16 +42,18 @@ describe.each(['dash', 'bash'] as const)('%s in Debian', (shell) =>
   testAgainstBusyBox(readScripts('debian'), { setup, shell, image: 'debian' }),
 )
 describe("in an unknown image, a script has the result of GNU's tools or raises an assumption", () => {
+  // CI compares every script with BusyBox above, and repeats a fifth of them here.
+  const readSample = (name: string) => takeTurns(readScripts(name), 0, 5)
   const gnu = { image: 'app', mayReportDifference: true } as const
   describe.each(Object.entries(SUITES))('%s in dash', (name, options) => {
     const clients = ['network', 'invalid-arguments'].includes(name) && {
       programs: { nc: 'nc.traditional', wget: 'wget' },
     }
-    testAgainstBusyBox(readScripts(name), { ...options, ...clients, ...gnu, shell: 'dash' })
+    testAgainstBusyBox(readSample(name), { ...options, ...clients, ...gnu, shell: 'dash' })
   })
   // These suites have the tools that Bash replaces with builtins.
   describe.each(['text', 'edge-cases'])('%s in Bash', (name) =>
-    testAgainstBusyBox(readScripts(name), { setup, ...gnu, shell: 'bash' }),
+    testAgainstBusyBox(readSample(name), { setup, ...gnu, shell: 'bash' }),
   )
 })
 testNotSimulated(readScripts('not-simulated'))

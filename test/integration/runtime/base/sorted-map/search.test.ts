@@ -1,13 +1,14 @@
 import { expect, test } from 'vitest'
 import { deriveRandom } from '#runtime/base/random'
 import { SortedMap } from '#runtime/base/sorted-map'
+import { sampleRows } from '#test/support/soak'
 
 /** Keys with long common prefixes, short keys, and non-ASCII characters. */
 const PIECES = ['/registry/pods/', '/registry/', 'a', 'b', '', '\0', '\x7f', 'é', '世', 'web-']
 const randomKey = (seed: number): string =>
   [0, 1, 2, 3].map((i) => PIECES[deriveRandom(seed, i) % PIECES.length]).join('')
 
-test.each([1, 2, 3])('a large SortedMap matches a Map and reports its differences: seed %i', (seed) => {
+test.each(sampleRows([1, 2, 3], 1))('a large SortedMap matches a Map and reports its differences: seed %i', (seed) => {
   const map = new Map<string, number>()
   let tree = SortedMap.of<number>()
   for (let round = 0; round < 60; round++) {

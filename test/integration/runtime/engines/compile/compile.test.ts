@@ -8,6 +8,7 @@ import {
   testMachineSetup,
   toEvents,
 } from '#test/support/fixtures/compile'
+import { IS_SOAK } from '#test/support/soak'
 import { generateRandomMachine } from './random-machine.ts'
 
 test('matches XState on a flat machine with guarded, forbidden and targetless transitions', () => {
@@ -134,7 +135,7 @@ test('matches XState on machines without states or with a static context', () =>
 })
 
 test('matches XState on randomly generated machines', () => {
-  const MACHINE_COUNT = 40
+  const MACHINE_COUNT = IS_SOAK ? 40 : 15
   for (let seed = 0; seed < MACHINE_COUNT; seed++) {
     assertCompiledMatchesXState(
       generateRandomMachine(seed),

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { BUNDLED_RECORDINGS_DIR, readJsonLines } from '#test/reference/recording-files'
 import { ApiServerHttpHarness, type TestHttpRequest } from '#test/support/api-server/http-harness'
-import { IS_SOAK } from '#test/support/soak'
+import { IS_SOAK, takeTurns } from '#test/support/soak'
 
 type Json = Readonly<Record<string, unknown>>
 interface Case {
@@ -43,7 +43,7 @@ function createServer(): ApiServerHttpHarness {
 }
 
 describe('a null field never crashes the API server', () => {
-  test.each(cases.map((testCase) => [testCase.name, testCase] as const))('%s', (_, { steps }) => {
+  test.each(takeTurns(cases, 0, 3).map((testCase) => [testCase.name, testCase] as const))('%s', (_, { steps }) => {
     const server = createServer()
     for (const { request } of steps) {
       const { path, body } = request

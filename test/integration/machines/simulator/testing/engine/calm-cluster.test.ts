@@ -6,6 +6,7 @@ import { expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import { type Cluster, type ClusterOptions, createCluster } from '#machines/index'
 import { createService } from '#test/support/services'
+import { sampleRows } from '#test/support/soak'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
 
@@ -142,15 +143,20 @@ test('a condition sees each renewal of a Lease that it reads', () => {
   expect([...seen]).toEqual([...watched])
 })
 
-test.each<[string, (script: Script) => unknown]>([
-  ['a rollout', ({ kubectl }) => kubectl.setImage('deployment/web', { web: 'shop/web:2' })],
-  [
-    'a pause',
-    ({ faults }) => faults.inject({ kind: 'pause', process: 'kube-controller-manager/cp-1', duration: '9s' }),
-  ],
-  ['a lost node', ({ faults }) => faults.inject({ kind: 'partition', from: 'node-2', duration: '70s' })],
-  ['a crash of the API server', ({ faults }) => faults.crash('kube-apiserver/cp-1')],
-])('a subscriber changes neither the run nor the verdict of %s', (_, act) => {
+test.each<[string, (script: Script) => unknown]>(
+  sampleRows(
+    [
+      ['a rollout', ({ kubectl }) => kubectl.setImage('deployment/web', { web: 'shop/web:2' })],
+      [
+        'a pause',
+        ({ faults }) => faults.inject({ kind: 'pause', process: 'kube-controller-manager/cp-1', duration: '9s' }),
+      ],
+      ['a lost node', ({ faults }) => faults.inject({ kind: 'partition', from: 'node-2', duration: '70s' })],
+      ['a crash of the API server', ({ faults }) => faults.crash('kube-apiserver/cp-1')],
+    ],
+    2,
+  ),
+)('a subscriber changes neither the run nor the verdict of %s', (_, act) => {
   const [plain, observed] = [false, true].map((isObserved) => {
     const states: unknown[] = []
     const body: ScenarioBody = (script) => {
