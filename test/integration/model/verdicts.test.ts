@@ -123,6 +123,17 @@ describe('paths that branch', () => {
     })
   })
 
+  test.each([
+    ['passed', { labelSelector: 'topic=news' }, undefined],
+    ['inconclusive', { labelSelector: 'topic=nesw' }, 'Did you mean "topic=news"?'],
+    ['inconclusive', { labelSelector: 'topic=news', namespace: 'kube-system' }, 'matched in the namespace default'],
+  ])('are %s with the selector %j, if only another path has the label topic=news', async (status, options, advice) => {
+    const left = (c: Cluster) => c.apply(buildObject('v1', 'ConfigMap', 'note', {}, { labels: { topic: 'news' } }))
+    const verdict = await runModel(createModel({ left }, (c) => c.get('configmaps', options).length === 0))
+    const inconclusive = advice === undefined ? [] : [{ message: expect.stringContaining(advice) }]
+    expect(verdict).toMatchObject({ status, inconclusive })
+  })
+
   test('match a name from an earlier step after etcd has compacted it', async () => {
     const prepare = (cluster: Cluster): void => {
       cluster.apply(note)

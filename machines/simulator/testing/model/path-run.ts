@@ -31,7 +31,7 @@ export interface PathOutcome {
   readonly cluster?: Cluster
   /** A copy of the system's simulation from before `teardown`. */
   readonly simulation?: Simulation
-  /** The object and actor names that the run used. They are checked for misspellings after all paths have run. */
+  /** The names and label selectors that the run used. They are checked for misspellings after all paths have run. */
   readonly names?: RunNames | undefined
   /** The sites of the user's code, if the run has listed them. */
   readonly sites?: readonly FaultSite[]

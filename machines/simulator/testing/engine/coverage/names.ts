@@ -23,6 +23,7 @@ import type { FaultState } from '#faults/schedule'
 import { PROGRAM_START_TOPIC } from '#node/workload/node-process/observation'
 import { type ApiObject, type Secret, toNamespacedKey } from '#protocol/objects'
 import { Emitter } from '#runtime/actor-system/observers'
+import { uniqueBy } from '#runtime/base/collections'
 import { findSimilarName } from '#runtime/base/nearest'
 import { USED_STUB_TOPIC } from '#runtime/engines/xstate/stub'
 import type { RequirementProblem } from '../verdict.ts'
@@ -36,7 +37,14 @@ import {
   TEMPLATE_RESOURCES,
 } from './image-uses.ts'
 import { formatId, type NamedObject, Reads } from './reads.ts'
-import { describeUnmatchedSelector, formatSelectorId } from './selectors.ts'
+import {
+  describeUnmatchedSelector,
+  formatSelectorId,
+  listStoredLabels,
+  type StoredLabels,
+  toSelectorQuery,
+  type UnmatchedSelector,
+} from './selectors.ts'
 
 /**
  * The result of checking that a part of a test had an effect: for example, that the name of an object, fault target or
@@ -54,6 +62,8 @@ export interface RunNames {
   readonly missingObjects: readonly NamedObject[]
   /** The etcd key of every object that ever existed. */
   readonly objectKeys: readonly string[]
+  readonly unmatchedSelectors: readonly UnmatchedSelector[]
+  readonly storedLabels: readonly StoredLabels[]
 }
 
 const WEBHOOK_CONFIGURATIONS = ['mutatingwebhookconfigurations', 'validatingwebhookconfigurations']
@@ -179,10 +189,19 @@ export class NameTracker implements QueryListener<Cluster> {
   summarize(): RunNames {
     const objectKeys = new Set<string>()
     for (const { keys } of this.stores) for (const key of keys.keys()) objectKeys.add(key)
+    const unmatchedSelectors = [...this.selectors.values()]
+      .filter((unmatched) => unmatched !== undefined)
+      .map(({ resource, selection: { namespace, selector } }) => ({
+        resource,
+        namespace,
+        labelSelector: selector?.labelSelector ?? '',
+      }))
     return {
       checks: [...this.checkQueries(), ...this.checkDeclarations()],
       missingObjects: [...this.objects.values()].filter((missing) => missing !== undefined),
       objectKeys: [...objectKeys],
+      unmatchedSelectors,
+      storedLabels: listStoredLabels(this.stores),
     }
   }
 
@@ -197,8 +216,7 @@ export class NameTracker implements QueryListener<Cluster> {
       ...[...this.selectors].map(([id, unmatched]) => {
         if (unmatched === undefined) return createNameCheck(id)
         const { resource, selection } = unmatched
-        const problem = describeUnmatchedSelector(resource, selection, this.listVersions(resource))
-        return createNameCheck(id, problem?.message, { mayBeUnreached: problem?.mayBeUnreached === true })
+        return checkSelectorMatched(resource, selection, this.listVersions(resource))
       }),
     ]
   }
@@ -385,7 +403,7 @@ export class NameTracker implements QueryListener<Cluster> {
   }
 }
 
-/** Combines the names used by the paths of a model. A name is valid if it matches an object in any path. */
+/** Combines the names used by the paths of a model. A name or a label selector is valid if it matches in any path. */
 export function mergeNames(runs: readonly RunNames[]): CoverageCheck[] {
   const keys = [...new Set(runs.flatMap(({ objectKeys }) => objectKeys))]
   const missing = new Map(runs.flatMap(({ missingObjects }) => missingObjects).map((each) => [formatId(each), each]))
@@ -397,8 +415,27 @@ export function mergeNames(runs: readonly RunNames[]): CoverageCheck[] {
     }
     return checkObjectExisted(id, keys.filter((key) => key.startsWith(prefix)).map(toId))
   })
+  const storedLabels = runs.flatMap((run) => run.storedLabels)
+  const unmatched = uniqueBy(
+    runs.flatMap(({ unmatchedSelectors }) => unmatchedSelectors),
+    ({ resource, namespace, labelSelector }) => `${resource.name}/${namespace}/${labelSelector}`,
+  )
+  const selectors = unmatched.map((each) => {
+    const { selection, versions } = toSelectorQuery(each, storedLabels)
+    return checkSelectorMatched(each.resource, selection, versions)
+  })
   // `judge` reports the first problem with a name. The last run is the longest, so it has the best suggestions.
-  return [...objects, ...runs.toReversed().flatMap(({ checks }) => checks)]
+  return [...objects, ...selectors, ...runs.toReversed().flatMap(({ checks }) => checks)]
+}
+
+function checkSelectorMatched(
+  resource: ResourceInfo,
+  selection: Selection,
+  versions: readonly ApiObject[],
+): CoverageCheck {
+  const problem = describeUnmatchedSelector(resource, selection, versions)
+  const mayBeUnreached = problem?.mayBeUnreached === true
+  return createNameCheck(formatSelectorId(resource, selection), problem?.message, { mayBeUnreached })
 }
 
 /**

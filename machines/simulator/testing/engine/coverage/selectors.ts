@@ -1,9 +1,54 @@
 /** Detects a misspelled label selector. Its list is always empty, so `every` is true and `some` is false. */
 
 import type { ResourceInfo } from '#api/schema/schema'
-import type { Selection } from '#cluster-core/names/selection'
+import { parseSelector, type Selection } from '#cluster-core/names/selection'
+import type { MvccStore } from '#control-plane/etcd/mvcc/store'
+import { forEachKeyVersion, isLiveKeyVersion } from '#control-plane/etcd/mvcc/versions'
+import { toEtcdKey } from '#control-plane/kube-apiserver/storage/etcd-keys'
 import type { ApiObject } from '#protocol/objects'
 import { findSimilarName } from '#runtime/base/nearest'
+
+/** A label selector whose lists were always empty in one run, as plain data. */
+export interface UnmatchedSelector {
+  readonly resource: ResourceInfo
+  readonly namespace: string | undefined
+  readonly labelSelector: string
+}
+
+/** Labels that at least one object has had. */
+export interface StoredLabels {
+  /** The object's etcd key without its name. */
+  readonly keyPrefix: string
+  readonly namespace: string | undefined
+  readonly labels: Readonly<Record<string, string>>
+}
+
+/** Lists the distinct labels of each resource and namespace, in all versions of their objects. */
+export function listStoredLabels(stores: readonly MvccStore[]): StoredLabels[] {
+  const distinct = new Map<string, StoredLabels>()
+  for (const history of stores.flatMap(({ keys }) => keys.values()))
+    forEachKeyVersion(history, (version) => {
+      // A client of etcd can store anything under the key of an object.
+      const metadata = (version.value as Partial<ApiObject> | undefined)?.metadata
+      if (!isLiveKeyVersion(version) || metadata === undefined) return
+      const keyPrefix = version.key.slice(0, version.key.lastIndexOf('/') + 1)
+      const { namespace, labels = {} } = metadata
+      distinct.set(keyPrefix + JSON.stringify(labels), { keyPrefix, namespace, labels })
+    })
+  return [...distinct.values()]
+}
+
+/** Returns the arguments of `describeUnmatchedSelector` for a selector of one run, and the labels of several runs. */
+export function toSelectorQuery(
+  { resource, namespace, labelSelector }: UnmatchedSelector,
+  stored: readonly StoredLabels[],
+): { readonly selection: Selection; readonly versions: readonly ApiObject[] } {
+  const prefix = toEtcdKey(resource, '')
+  const versions = stored
+    .filter(({ keyPrefix }) => keyPrefix.startsWith(prefix))
+    .map((each) => ({ metadata: { namespace: each.namespace, labels: each.labels } }) as ApiObject)
+  return { selection: { namespace, selector: parseSelector('cluster.get', resource, { labelSelector }) }, versions }
+}
 
 /** The field selector is left out: a test may well require that `status.phase=Failed` never matches. */
 export const formatSelectorId = (resource: ResourceInfo, { namespace, selector }: Selection): string =>
