@@ -3,7 +3,7 @@
  * Messages and documentation call a view a summary.
  */
 import { deepEqual } from '#base/collections/equality'
-import type { ApiObject } from '#protocol/objects'
+import { type ApiObject, objectKey } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { isProbedName } from '#runtime/base/options/members'
 import { UsageError } from '#runtime/base/options/usage-error'
@@ -44,6 +44,27 @@ const UNCHECKED_FIELDS = ['name', 'namespace', 'object']
 /** The key under which a view gives its `CheckedView`. */
 const HANDLER = Symbol('handler')
 
+/** The key of the method that `console.log` calls in Node.js. */
+const NODE_INSPECT = Symbol.for('nodejs.util.inspect.custom')
+
+const findHandler = (value: unknown): CheckedView<object> | undefined => Reflect.get(Object(value), HANDLER)
+
+/** Shows the fields as they were when the view was made. Node.js would show a list that is computed later as `[Getter]`. */
+function inspectView(this: object): object {
+  const fields = findHandler(this)?.fields ?? this
+  const entries = Object.entries(fields).map(([field, value]) => [
+    field,
+    Array.isArray(value) ? value.map(abbreviate) : value,
+  ])
+  return Object.fromEntries(entries)
+}
+
+/** Shows an API object in a list as `[Pod shop/web-0]`. */
+function abbreviate(item: Partial<ApiObject>): unknown {
+  if (item.metadata === undefined) return item
+  return { [NODE_INSPECT]: () => `[${item.kind} ${objectKey(item as ApiObject)}]` }
+}
+
 const sourcesBySystem = new WeakMap<ActorSystem, ViewSource>()
 
 /** Lets the views of a cluster's ancestors be compared with that cluster, while it is under test. */
@@ -69,6 +90,8 @@ class CheckedView<Fields extends object> implements ProxyHandler<Fields> {
     this.definition = definition
     this.fields = fields
     this.findTestedSystem = this.system.lineage.createResolver()
+    // Node.js looks the method up on the target of a proxy. Frozen fields refuse it, but have no getters.
+    Reflect.defineProperty(fields, NODE_INSPECT, { value: inspectView })
     this.proxy = new Proxy(fields, this)
   }
 
@@ -173,7 +196,7 @@ export function createCheckedView<View extends object>(
   return view.proxy as View
 }
 
-export const isView = (value: unknown): boolean => Reflect.get(Object(value), HANDLER) !== undefined
+export const isView = (value: unknown): boolean => findHandler(value) !== undefined
 
 export interface ViewOf<T> {
   readonly object: T | undefined

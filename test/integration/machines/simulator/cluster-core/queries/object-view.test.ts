@@ -1,4 +1,5 @@
 /** The rules that all summaries share: how they are named, what they list, and what protects a verdict. */
+import { inspect } from 'node:util'
 import { describe, expect, test } from 'vitest'
 import { matchers } from '#cli/library/vitest/matchers'
 import type { Cluster } from '#cluster/cluster'
@@ -165,6 +166,16 @@ describe('the fields', () => {
     const { jobs, pods } = base.cronJob('report', inShop)
     expect(jobs).toMatchObject([{ name: expect.stringMatching(/^report-/), active: 1, complete: false }])
     expect(jobs[0]?.pods).toEqual(pods)
+  })
+
+  test('are all shown by console.log, even after they have changed', () => {
+    const cluster = base.fork()
+    const summaries = [cluster.statefulSet('db', inShop), cluster.service('db', inShop), cluster.release('none')]
+    cluster.kubectl('delete pod db-0 -n shop')
+    const text = inspect(summaries)
+    expect(text).toContain('activePods: [ [Pod shop/db-0] ]')
+    expect(text).toContain(`endpoints: [ '${pod.ip}' ]`)
+    expect(text).not.toContain('Getter')
   })
 
   test('of a missing object are empty', () => {
