@@ -176,7 +176,7 @@ class CheckedView<Fields extends object> implements ProxyHandler<Fields> {
   }
 }
 
-/** Equal queries give the very same view while they share their fields, so `includes` and `toContain` find it. */
+/** Equal queries give the very same view while they share their fields. */
 const viewsByFields = new WeakMap<object, object>()
 
 /** @param listedFields The present fields, if the view is an item of a list. */
@@ -197,6 +197,27 @@ export function createCheckedView<View extends object>(
 }
 
 export const isView = (value: unknown): boolean => findHandler(value) !== undefined
+
+function getObjectUid(view: unknown): string | undefined {
+  const fields: Partial<ViewOf<ApiObject>> | undefined = findHandler(view)?.fields
+  return fields?.object?.metadata.uid
+}
+
+/**
+ * Returns the item of a list of views that describes the same object as `view`, or else `view` itself. An object gets a
+ * new view with each write, so a search by identity would miss a pod that still exists.
+ *
+ * @throws {UsageError} When `view` is no view, and so could never be found.
+ */
+export function findViewOfSameObject(views: readonly unknown[], view: unknown): unknown {
+  if (!isView(view))
+    throw new UsageError(
+      'this list holds summaries, so it cannot contain a name or a Kubernetes object. Look for a summary, or compare names: list.map((each) => each.name).',
+    )
+  const uid = getObjectUid(view)
+  if (uid === undefined) return view
+  return views.find((each) => getObjectUid(each) === uid) ?? view
+}
 
 export interface ViewOf<T> {
   readonly object: T | undefined

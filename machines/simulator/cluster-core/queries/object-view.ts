@@ -8,7 +8,13 @@ import { getEvaluation } from '#runtime/handles/reads'
 import { getDefaultNamespace } from '../names/default-namespace.ts'
 import { FULL_NAME, type NamedSummary } from '../names/object-name.ts'
 import { parseNamedQuery } from '../names/query-arguments.ts'
-import { createCheckedView, type ViewDefinition, type ViewFields, type ViewSource } from './checked-view.ts'
+import {
+  createCheckedView,
+  findViewOfSameObject,
+  type ViewDefinition,
+  type ViewFields,
+  type ViewSource,
+} from './checked-view.ts'
 import type { ObjectMirror } from './object-mirror.ts'
 import { reportFieldRead, toQueryResult, toSummaryList, traceSummaryField } from './reads.ts'
 
@@ -237,7 +243,13 @@ export function toViews<View extends AnyObjectView>(
     const fields = getFields(source, kind, { name, namespace, object })
     return createCheckedView<AnyObjectView>(source, new ObjectViewDefinition(kind, source, name, namespace), fields)
   })
+  Object.defineProperty(views, 'includes', { value: includesObject })
   return toSummaryList(views, objects) as (View & { readonly object: NonNullable<View['object']> })[]
+}
+
+/** The `includes` of a list of summaries. It also finds an earlier summary of one of the listed objects. */
+function includesObject(this: readonly unknown[], view: unknown, fromIndex?: number): boolean {
+  return Array.prototype.includes.call(this, findViewOfSameObject(this, view), fromIndex)
 }
 
 /** Returns a function that computes a value from the objects as they are now, at its first call. */

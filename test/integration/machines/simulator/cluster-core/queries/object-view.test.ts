@@ -2,9 +2,11 @@
 import { inspect } from 'node:util'
 import { describe, expect, test } from 'vitest'
 import { matchers } from '#cli/library/vitest/matchers'
+import { adaptToContain } from '#cli/library/vitest/to-contain'
 import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import type { ObjectView } from '#cluster-core/queries/object-view'
+import type { ListedPodView } from '#cluster-core/queries/pod-view'
 import { getObjectCondition, isReady } from '#cluster-core/queries/status-conditions'
 import type { ApiObject } from '#protocol/objects'
 import { UsageError } from '#runtime/base/options/usage-error'
@@ -186,6 +188,8 @@ describe('the fields', () => {
 })
 
 describe('a list', () => {
+  adaptToContain()
+
   test('covers all namespaces, unless options narrow it', () => {
     expect([base.pods().length, base.pods({ namespace: 'default' }).length]).toEqual([5, 0])
     expect(listNames(base.pods({ labelSelector: 'app=db', fieldSelector: 'spec.nodeName=node-1' }))).toEqual(['db-0'])
@@ -209,6 +213,28 @@ describe('a list', () => {
     for (const pods of [cluster.pods(), cluster.statefulSet('db', inShop).activePods, cluster.node('node-1').pods])
       expect(pods).toContain(pod)
     expect(cluster.deployment('web', inShop).pods).not.toContain(pod)
+  })
+
+  test('contains an earlier summary of an object, until that object is replaced', () => {
+    const cluster = base.fork()
+    const pod = cluster.pods({ labelSelector: 'app=db' })[0] as ListedPodView
+    const node = cluster.node('node-1')
+    cluster.kubectl('annotate pod db-0 -n shop note=written')
+    expect(cluster.pods().includes(pod)).toBe(true)
+    expect(cluster.nodes()).toContain(node)
+    expect(() => expect(cluster.pods().filter(isReady)).not.toContain(pod)).toThrow('to not include shop/pod/db-0')
+    cluster.kubectl('delete pod db-0 -n shop')
+    cluster.runUntil((c) => c.pod(DB).ready)
+    expect(cluster.pods().includes(pod)).toBe(false)
+    expect(cluster.pods()).not.toContain(pod)
+  })
+
+  test.each([
+    ['a name', 'db-0'],
+    ['a Kubernetes object', base.get(DB)],
+  ])('refuses the search for %s', (_, item) => {
+    expect(() => expect(base.pods()).not.toContain(item)).toThrow('this list holds summaries')
+    expect(() => base.pods().includes(item as never)).toThrow('this list holds summaries')
   })
 
   test('fails an assertion with the names of its summaries, and has no whole objects in JSON', () => {
