@@ -139,12 +139,12 @@ class CheckedView<Fields extends object> implements ProxyHandler<Fields> {
   }
 
   has(fields: Fields, field: string | symbol): boolean {
-    this.rejectApiObjectField(field)
+    this.rejectGuessedField(field)
     return field in fields
   }
 
   getOwnPropertyDescriptor(fields: Fields, field: string | symbol): PropertyDescriptor | undefined {
-    this.rejectApiObjectField(field)
+    this.rejectGuessedField(field)
     return Reflect.getOwnPropertyDescriptor(fields, field)
   }
 
@@ -158,9 +158,10 @@ class CheckedView<Fields extends object> implements ProxyHandler<Fields> {
   }
 
   /** Matchers such as `toMatchObject` ask whether a field exists, so with `.not` they would pass without reading it. */
-  private rejectApiObjectField(field: string | symbol): void {
-    if (typeof field === 'string' && API_OBJECT_FIELDS.includes(field) && !(field in this.fields))
-      throw this.createUnknownFieldError(field)
+  private rejectGuessedField(field: string | symbol): void {
+    if (typeof field !== 'string' || field in this.fields) return
+    const isGuessed = API_OBJECT_FIELDS.includes(field) || (field === 'node' && 'nodeName' in this.fields)
+    if (isGuessed) throw this.createUnknownFieldError(field)
   }
 
   private createUnknownFieldError(field: string): UsageError {

@@ -133,6 +133,7 @@ describe('the fields', () => {
     })
     expect(() => Reflect.get(pod, 'status')).toThrow('Use "statusText"')
     expect(() => Reflect.get(pod, 'node')).toThrow('Use "nodeName"')
+    expect(() => expect(pod).not.toMatchObject({ node: 'node-1' })).toThrow('Use "nodeName"')
   })
 
   test("include the STATUS of kubectl, where it is not the pod's phase", () => {
