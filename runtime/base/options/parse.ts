@@ -17,7 +17,7 @@ export const durationSchema: v.GenericSchema<Duration> = v.pipe(
  * A duration whose type is any string. Cluster options are often kept in a variable, where TypeScript widens `'45s'` to
  * `string`.
  */
-export const wideDurationSchema: v.GenericSchema<number | string> = durationSchema
+export const wideDurationSchema = durationSchema as v.GenericSchema<number | string>
 
 /** A duration, converted to milliseconds. */
 export const millisecondsSchema = v.pipe(

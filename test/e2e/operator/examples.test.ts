@@ -6,7 +6,7 @@
 
 import { execFile } from 'node:child_process'
 import { cpSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { buildSync } from 'esbuild'
 import { beforeAll, beforeEach, describe, test } from 'vitest'
 import { findOnPath } from '#test/support/find-on-path'
@@ -30,7 +30,8 @@ const LIMITS = ['--operator-timeout=5m', '--job-timeout=30m']
 function buildNodeOperator(folder: string): string {
   const outfile = join(folder, 'backup-operator.mjs')
   const js = "import { createRequire as forUrl } from 'node:module'; const require = forUrl(import.meta.url)"
-  const entryPoints = [join(NODE_OPERATOR_SOURCE, 'operator.ts')]
+  // esbuild keeps the working directory of its first import, which an earlier test file may have changed.
+  const entryPoints = [resolve(NODE_OPERATOR_SOURCE, 'operator.ts')]
   buildSync({ entryPoints, outfile, bundle: true, minify: true, platform: 'node', format: 'esm', banner: { js } })
   return `'${process.execPath}' '${outfile}'`
 }

@@ -4,7 +4,7 @@ import type { ClusterTrace } from '../trace/trace.ts'
 import type { RecordedCluster } from './recorder.ts'
 
 /** The part of a `Cluster` that a diagram needs. */
-export type DrawableCluster = RecordedCluster & {
+type DrawableCluster = RecordedCluster & {
   /** @internal */
   readonly history: { traceForDiagrams(): ClusterTrace }
 }
