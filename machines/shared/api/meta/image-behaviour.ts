@@ -225,7 +225,10 @@ const fieldsSchema = closedObject(
     termAfter: v.exactOptional(durationSchema),
     /** The code with which the container exits after SIGTERM. Default 0. */
     termCode: v.exactOptional(exitCodeSchema),
-    /** Whether the program ignores SIGTERM, and so is killed at the end of its grace period. To override it, give `termAfter`. */
+    /**
+     * Whether the program ignores SIGTERM, and so is killed at the end of its grace period. With `false`, it exits after
+     * `termAfter`, even if a later entry or its own script would ignore the signal.
+     */
     ignoresTerm: v.exactOptional(booleanSchema),
     /**
      * Whether the program refuses new connections from SIGTERM until its exit, as after `server.close()` in Node.js.
