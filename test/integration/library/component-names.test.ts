@@ -290,7 +290,9 @@ describe('with several instances', () => {
 
     fork.run('2s')
     expect([countReplicaSets(fork), getStatus(fork, 'deployment-controller')]).toEqual([0, 'stopped'])
-    expect(JSON.stringify(fork.why('deployment/web').lines)).toMatch(/deployment-controller\S* on cp-\d was stopped/)
+    expect(JSON.stringify(fork.why('deployment/web').lines)).toMatch(
+      /deployment-controller\S* on cp-\d was stopped.*deployment-controller cannot act/,
+    )
     expect(cluster.rewind(cluster.now).get('replicasets')).toEqual(cluster.get('replicasets'))
   })
 })

@@ -3,6 +3,7 @@
 import { matchesLabelSelector } from '#api/selectors/selector'
 import type { Blocker } from '#cluster-core/diagnosis/blocker'
 import { listEndpointSlices, listSelectedPods } from '#cluster-core/diagnosis/workloads'
+import { getRole } from '#cluster-core/names/component-name'
 import { getObjectCondition } from '#cluster-core/queries/views'
 import type { Workload } from '#cluster-core/queries/workloads'
 import {
@@ -207,7 +208,8 @@ function traceWorkload(snapshot: TraceSnapshot, object: ApiObject, pod: Pod | un
   if (rejection !== undefined)
     return mergeHistories(from(...listTemplateChanges(snapshot, controller, rejection), rejection), outage, specs)
   if (pod === undefined) {
-    const notes = outage === undefined ? [] : [`${CONTROLLER_MANAGER} cannot act on ${snapshot.getName(object)}`]
+    const absent = getRole(stops[0]?.outage?.process ?? CONTROLLER_MANAGER)
+    const notes = outage === undefined ? [] : [`${absent} cannot act on ${snapshot.getName(object)}`]
     const watch = awaitControllerManager(snapshot.listWrites(controllers))
     // A request that a controller still waits for follows from the spec, not from the report of the setback.
     const names = controllers.map(({ kind = '' }) => `${kind.toLowerCase()}-controller`)
