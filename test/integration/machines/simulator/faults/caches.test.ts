@@ -119,6 +119,21 @@ test('stale-restart restarts a process against the frozen API server, and then r
   expect(read()).toEqual([[], ['cp-1', 'cp-2', 'cp-3']])
 })
 
+test.each([
+  [
+    'controller-manager',
+    ['crash kube-controller-manager/cp-3', ...['cp-1', 'cp-2'].map((host) => `stop kube-controller-manager/${host}`)],
+  ],
+  ['etcd', ['crash etcd/cp-1', 'crash etcd/cp-2', 'crash etcd/cp-3']],
+])('a stale-restart of %s, without a host, acts once on each instance', (process, expected) => {
+  const cluster = forkBalancedCluster()
+  cluster.faults.inject({ kind: 'stale-restart', process, apiserver: 'apiserver/cp-3', duration: 50 })
+  cluster.run(100)
+  const nested = cluster.faults.list().slice(1)
+  const actions = nested.flatMap(({ fault }) => ('process' in fault ? `${fault.kind} ${fault.process}` : []))
+  expect(actions.sort()).toEqual(expected)
+})
+
 test('a stale-restart that is ended early only thaws the API server, and one without a duration is rejected', () => {
   const { faults, system } = forkBalancedCluster()
   const fault = { kind: 'stale-restart', process: MANAGER, apiserver: 'kube-apiserver/cp-3' } as const
