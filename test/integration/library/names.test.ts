@@ -506,6 +506,8 @@ test.each<[string, (cluster: Cluster) => unknown, string]>([
   ['explain', (c) => call(c, 'explain', 'pod/db'), 'explainScheduling'],
   ['the namespace of load', (c) => call(c, 'load', 'deployment/web', {}, 'shop'), "{ namespace: 'shop' }"],
   ['a namespace among quantities', (c) => c.load('deployment/web', SHOP), 'has only quantities'],
+  ['a misspelt resource of load', (c) => c.load('deployment/web', { memroy: '1Gi' }), 'did you mean "memory"'],
+  ['the bare name of a workload in crash', (c) => c.faults.crash('web'), "write 'shop/deployment/web'"],
   ['the namespace of why', (c) => call(c, 'why', 'deployment/web', 'shop'), "{ namespace: 'shop' }"],
   [
     'the namespace of a static pod',
