@@ -1,7 +1,9 @@
 /** Finds the machine named on the command line. */
+import { existsSync } from 'node:fs'
 import { type AnyStateMachine, createMachine } from 'xstate'
 import type { ApiProfile } from '#api/schema/schema'
 import { findBuiltInMachine } from '#cluster/statecharts/machine-name'
+import { getRole, isBuiltInComponent } from '#cluster-core/names/component-name'
 import { getErrorMessage } from '#runtime/base/error-message'
 import { tryCall } from '#runtime/base/try-call'
 import { listTransitionDefinitions } from '#runtime/diagrams/statechart/model'
@@ -24,6 +26,15 @@ interface LoadOptions {
   readonly isLenient?: boolean
 }
 
+/**
+ * Returns `kubelet` for `kubelet/node-1`, because all instances of a component run the same machines. Any other
+ * argument stays as it is, including the path of a file or folder that exists.
+ */
+export function omitHost(argument: string): string {
+  const namesInstance = /^[\w-]+\/[\w-]+$/.test(argument) && isBuiltInComponent(argument) && !existsSync(argument)
+  return namesInstance ? getRole(argument) : argument
+}
+
 /** @param name A built-in machine as `findBuiltInMachine` takes it, `FILE[#NAME]`, or a JSON file with a configuration. */
 export async function loadMachine(
   name: string,
@@ -32,7 +43,7 @@ export async function loadMachine(
   const [file = '', choice] = name.split('#')
   if (isModulePath(file)) return importMachine(file, choice, isLenient)
   if (name.endsWith('.json')) return readMachineConfig(name)
-  const { machine, related } = findBuiltInMachine(name, prefersLifecycle, profile ?? getConfiguredProfile())
+  const { machine, related } = findBuiltInMachine(omitHost(name), prefersLifecycle, profile ?? getConfiguredProfile())
   if (machine.id !== name)
     printErrorLine(`Using the machine ${machine.id}.${related.length === 0 ? '' : ` Related: ${related.join(', ')}.`}`)
   return machine

@@ -31,6 +31,7 @@ test.each([
   ['unit --format plantuml', /^@startuml/],
   ['test/integration/diagrams/player.ts --format html --depth 1', /href="#view-on".*id="view-on".*<h2>Transitions/s],
   [`deployment --overlay ${MANIFEST}`, /active" data-state="idle".*class="taken"/s],
+  [`deployment-controller/cp-1 --overlay ${MANIFEST}`, /class="taken"/],
   [`${MANIFEST} --object deploy/web --format mermaid`, /^sequenceDiagram.*bind web-A1 to node-/s],
   [`${MANIFEST} --lifecycle po --format dot`, /replicaset-controller ×\d.*kube-scheduler ×\d \(\d+ms in /s],
   ['--architecture', /Control plane.*Node: node-1.*>Pods<.*>CRI</s],
@@ -49,6 +50,10 @@ test.each([
   'work-queue',
   'coredns',
   'kcm',
+  'kubelet/node-1',
+  'apiserver/cp-1',
+  'controller-manager',
+  'job-controller/cp-1',
 ])('the name %s leads to the same picture in the library', async (name) => {
   const { out } = await draw(`${name} --format mermaid`)
   expect(out.trim()).toBe((await drawStatechart(name, { format: 'mermaid' })).trim())
@@ -61,6 +66,8 @@ test.each([
   ['etcd --slide --format json', '--slide does not apply to the format json'],
   ['kubelet --messages', 'applies to a sequence diagram, not to a component'],
   ['kubelet --statechart --timeline', 'are different views'],
+  [`kubelet/node-9 --overlay ${MANIFEST}`, 'kubelet/node-9'],
+  [`kubelet/node-1 --overlay ${MANIFEST} --actors kubelet`, 'both select instances'],
   ['dokcer', 'did you mean docker'],
   ['etcd --nodes 2', '--nodes applies to a run, not to a machine'],
   [`${MANIFEST} --timeline --sequence`, '--sequence and --timeline are different views'],

@@ -57,6 +57,12 @@ describe('manifests', () => {
     })
   })
 
+  test('--until takes the bare name of a node', async () => {
+    const { out, code } = await run(web, '--until', 'node-1=DiskPressure', '--for', '1s', '--json')
+    expect(code).toBe(1)
+    expect(JSON.parse(out).failures[0].message).toContain('node-1=DiskPressure (not within 1s)')
+  })
+
   test('take 0 as a duration', async () => {
     expect((await run(web, '--stable-for', '0')).code).toBe(0)
   })
