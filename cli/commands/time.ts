@@ -65,7 +65,7 @@ function toTimeRequest(action: string | undefined, value: string | undefined): T
     case 'speed':
       return { speed: requireValue(value, 'speed', 'real, 10x, max, paused or lockstep') }
     case 'advance':
-      return { advanceMs: parseAdvanceDuration(requireValue(value, 'advance', 'a duration, for example 1h')) }
+      return { advance: parseAdvanceDuration(requireValue(value, 'advance', 'a duration, for example 1h')) }
     default:
       throw new InvalidInputError(`unknown action "${action}"; expected pause, resume, speed or advance`)
   }

@@ -105,7 +105,7 @@ export class Workspace {
       url,
       control,
       readClock: () => control<VirtualTimeStatus>('time'),
-      advance: (advanceMs: number) => control<VirtualTimeStatus>('time', { advanceMs }),
+      advance: (advanceMs: number) => control<VirtualTimeStatus>('time', { advance: advanceMs }),
     }
   }
 

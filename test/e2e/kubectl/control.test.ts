@@ -18,7 +18,7 @@ const isReady = (): boolean => session.cluster.node('node-1').ready
 test('a paused clock can be advanced, and resumes at its previous speed', async () => {
   const before = await sendControlRequest('time', {})
   expect(before.speed).toBe('paused')
-  const after = await sendControlRequest('time', { advanceMs: 3_600_000 })
+  const after = await sendControlRequest('time', { advance: '1h' })
   expect(after.virtualMs - before.virtualMs).toBe(3_600_000)
   expect((await sendControlRequest('time', { speed: '10x' })).speed).toBe('10x')
   expect((await sendControlRequest('time', { speed: 'paused' })).speed).toBe('paused')
@@ -36,22 +36,22 @@ test('a paused cluster serves requests but makes no other progress', async () =>
   const after = await sendControlRequest('time', {})
   expect(after.virtualMs - virtualMs).toBeLessThan(50)
   expect(session.cluster.pod('waiting').object?.status?.phase).toBe('Pending')
-  await sendControlRequest('time', { advanceMs: 10_000 })
+  await sendControlRequest('time', { advance: 10_000 })
   expect(session.cluster.pod('waiting').object?.status?.phase).toBe('Running')
 })
 test('a node becomes NotReady when powered off and Ready when powered on', async () => {
   await sendControlRequest('fault', { fault: 'power', args: ['off', 'node-1'] })
-  await sendControlRequest('time', { advanceMs: 60_000 })
+  await sendControlRequest('time', { advance: 60_000 })
   expect(isReady()).toBe(false)
   await sendControlRequest('fault', { fault: 'power', args: ['on', 'node-1'] })
-  await sendControlRequest('time', { advanceMs: 60_000 })
+  await sendControlRequest('time', { advance: 60_000 })
   expect(isReady()).toBe(true)
 })
 test('restarting a process creates a new incarnation', async () => {
   const getIncarnation = () => session.cluster.system.internals.actors.get('kubelet/node-1')?.incarnation.startSeq
   const before = getIncarnation()
   await sendControlRequest('fault', { fault: 'restart', args: ['kubelet/node-1'] })
-  await sendControlRequest('time', { advanceMs: 30_000 })
+  await sendControlRequest('time', { advance: 30_000 })
   expect(getIncarnation()).not.toBe(before)
   await expect(sendControlRequest('fault', { fault: 'start', args: ['kubelet/node-1'] })).rejects.toThrow(
     'is already running',
@@ -86,6 +86,6 @@ test('a request to a powered-off API server does not keep advancing a paused clo
   const after = await sendControlRequest('time', {})
   expect(after.virtualMs - before.virtualMs).toBeLessThanOrEqual(1_010)
   await sendControlRequest('fault', { fault: 'power', args: ['on', 'cp-1'] })
-  await sendControlRequest('time', { advanceMs: 90_000 })
+  await sendControlRequest('time', { advance: 90_000 })
   await pendingRequest
 })

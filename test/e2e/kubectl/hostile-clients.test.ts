@@ -52,7 +52,7 @@ async function send(method: string, path: string, body?: unknown, headers = {}) 
   const [response] = (await once(sent, 'response')) as [IncomingMessage]
   return { code: response.statusCode, headers: response.headers, body: await text(response) }
 }
-const advance = (advanceMs: number) => send('POST', '/orrery/time', { advanceMs })
+const advance = (advanceMs: number) => send('POST', '/orrery/time', { advance: advanceMs })
 const openStream = (method: string, path: string) =>
   http2.request({ ':method': method, ':path': path }).on('error', () => undefined)
 
@@ -141,12 +141,16 @@ test('objects nest up to 10,000 levels', async () => {
 })
 
 test.each([
-  ['time', '{"advance":"1m"}', 'it takes speed, resume, advanceMs'],
-  ['faults/stop', '{"ID":1}', 'it takes id'],
+  ['time', '{"advanceMs":60000}', 'advanceMs: unknown field; write'],
+  ['faults/stop', '{"ID":1}', 'ID: unknown field'],
+  ['faults/list', '{"status":"active"}', 'status: unknown field'],
+  ['snapshots/save', '{"name":"a","force":true}', 'force: unknown field'],
   ['time', 'null', 'JSON object'],
-  ['time', '{"advanceMs":1e999}', 'advanceMs must be'],
-  ['time', '{"advanceMs":-1}', 'advanceMs must be'],
-  ['time', '{"speed":[]}', 'speed must be'],
+  ['time', '{"advance":1e999}', 'advance: expected a duration'],
+  ['time', '{"advance":-1}', 'advance: expected a duration'],
+  ['time', '{"advance":"3651d"}', 'at most ten years'],
+  ['time', '{"speed":[]}', 'speed: expected a speed'],
+  ['time', '{"resume":"yes"}', 'resume: expected'],
   ['fault', '{"fault":"crash","args":"x"}', 'array of strings'],
 ])('/orrery/%s rejects %s', async (endpoint, body, message) => {
   expect(await send('POST', `/orrery/${endpoint}`, body)).toMatchObject({
@@ -159,7 +163,7 @@ test('requests and Ctrl-C work during a long advance', async () => {
   skipOnWindows('POSIX signals')
   const now = async (): Promise<number> => JSON.parse((await send('GET', '/orrery/time')).body).virtualMs
   const before = await now()
-  openStream('POST', '/orrery/time').end('{"advanceMs":1e11}')
+  openStream('POST', '/orrery/time').end('{"advance":1e11}')
   await expect.poll(now, { timeout: 60_000 }).toBeGreaterThan(before + 10_000)
   expect((await send('GET', PODS)).code).toBe(200)
   server.kill('SIGINT')

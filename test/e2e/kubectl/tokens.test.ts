@@ -37,7 +37,7 @@ async function send(method: string, path: string, body?: object, token?: string)
 }
 const create = async (path: string, name: string, fields = {}) =>
   (await send('POST', path, { metadata: { name }, ...fields })).body
-const advance = (advanceMs: number) => send('POST', '/orrery/time', { advanceMs })
+const advance = (advanceMs: number) => send('POST', '/orrery/time', { advance: advanceMs })
 const review = async (spec: object) =>
   (await send('POST', '/apis/authentication.k8s.io/v1/tokenreviews', { spec })).body
 async function issue(account: string, spec = {}): Promise<string> {
