@@ -1,11 +1,6 @@
-/**
- * Writes the generated pages, the config schema, the machines' entry point, the inspector's layouts and the lifecycle
- * diagrams: `npm run update`.
- */
+/** Writes the generated pages, the config schema, the machines' entry point and the inspector's layouts: `npm run update`. */
 import { writeFileSync } from 'node:fs'
 import { FINDINGS_PAGE } from '#check/rules/index'
-import { lifecycleMachines } from '#inspection/lifecycle/machines'
-import { drawStatechart } from '#runtime/diagrams/statechart/draw'
 import { renderCliReference } from './cli-reference.ts'
 import { CONFIG_SCHEMA_PATH, renderConfigSchema } from './config-schema.ts'
 import { ASSUMPTIONS_PAGE, FIDELITY_PAGE, renderAssumptionsReference, renderFidelityReference } from './fidelity.ts'
@@ -26,5 +21,3 @@ writeFileSync(KUBECTL_PAGE, renderKubectlReference())
 writeFileSync(SHELL_TOOLS_PAGE, renderShellToolsReference())
 writeFileSync(CONFIG_SCHEMA_PATH, renderConfigSchema())
 writeFileSync(FLOW_LAYOUTS_PATH, await renderFlowLayouts())
-for (const machine of lifecycleMachines)
-  writeFileSync(`docs/guides/pictures/${machine.id}.svg`, await drawStatechart(machine, { depth: Infinity }))

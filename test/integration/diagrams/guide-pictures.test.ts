@@ -1,6 +1,8 @@
-/** The pictures that the guides show below a command of `orrery draw` are what that command draws. */
+/** The pictures of the guides are current. One that is shown below a command of `orrery draw` is what that command draws. */
 import { expect, test } from 'vitest'
 import { drawCommand } from '#cli/commands/draw'
+import { lifecycleMachines } from '#inspection/lifecycle/machines'
+import { drawStatechart } from '#machines/diagrams'
 import { runCliCommand } from '#test/support/cli'
 import { expectPictureOfRun } from '#test/support/quotations/expect'
 import { readText } from '#test/support/repository-files'
@@ -13,4 +15,11 @@ test.each([
   const { code, out, err } = await runCliCommand(drawCommand(), ...args.split(' '))
   expect(code, err).toBe(0)
   expectPictureOfRun(`docs/guides/pictures/${picture}`, out)
+})
+
+test('the diagrams of the built-in lifecycles are current', { tags: 'update' }, async () => {
+  for (const machine of lifecycleMachines) {
+    const svg = await drawStatechart(machine, { depth: Infinity })
+    await expect(svg).toMatchFileSnapshot(`../../../docs/guides/pictures/${machine.id}.svg`)
+  }
 })

@@ -50,8 +50,41 @@ export function findStaleLine(quotation: string, output: string, extent: Extent)
 }
 
 /** The attributes of an SVG element that follow from the times of a run, and from the widths of generated names. */
-const GEOMETRY = / (?:[cr]?[xy][12]?|width|height|d|points|transform|viewBox|textLength|data-step)="[^"]*"/g
+const GEOMETRY = / (?:[cr]?[xy][12]?|width|height|d|points|transform|viewBox|textLength)="[^"]*"/g
+const COORDINATE = /-?\d*\.?\d+/g
+/** The number of a step is not drawn. */
+const STEP = / data-step="\d+"/g
 
-/** Returns a picture as a quotation: a line for each element and for each text, without positions and sizes. */
-export const describePicture = (svg: string): string =>
-  svg.replaceAll(/<[^>]*>/g, (tag) => `\n${tag.replaceAll(GEOMETRY, '')}\n`)
+/**
+ * How far a shifted time or another suffix may move an element. One second is 24 px wide in the shortest timeline of the
+ * lessons, and the lanes of a sequence diagram are more than twice this distance apart.
+ */
+const POSITION_TOLERANCE_PX = 25
+
+/** Returns a line for each tag and for each text. */
+const listParts = (svg: string): string[] => listLines(svg.replaceAll(STEP, '').replaceAll(/<[^>]*>/g, '\n$&\n'))
+
+const hideCoordinates = (part: string): string =>
+  part.replaceAll(GEOMETRY, (attribute) => attribute.replace(/".*/, (value) => value.replaceAll(COORDINATE, '#')))
+
+const listCoordinates = (part: string): number[] => (part.match(GEOMETRY)?.join().match(COORDINATE) ?? []).map(Number)
+
+/**
+ * Returns the first tag or text in which a stored picture of a run differs from the present one, or undefined if the
+ * picture is current. Texts follow the rule for quotations. Elements may move a little, but only if a text has changed
+ * too, because otherwise the layout has changed, and not the run.
+ */
+export function findStalePart(storedSvg: string, presentSvg: string): string | undefined {
+  const stored = listParts(storedSvg)
+  const present = listParts(presentSvg)
+  const storedText = stored.map(hideCoordinates).join('\n')
+  const presentText = present.map(hideCoordinates).join('\n')
+  const staleLine = findStaleLine(storedText, presentText, 'whole')
+  if (staleLine !== undefined) return staleLine
+
+  const tolerancePx = storedText === presentText ? 0 : POSITION_TOLERANCE_PX
+  return stored.find((part, index) => {
+    const presentCoordinates = listCoordinates(present[index] ?? '')
+    return listCoordinates(part).some((value, i) => Math.abs(value - (presentCoordinates[i] ?? 0)) > tolerancePx)
+  })
+}

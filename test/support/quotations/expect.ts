@@ -3,7 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { relative } from 'node:path'
 import { expect } from 'vitest'
 import { adviseUpdate, isUpdating } from '../update.ts'
-import { describePicture, type Extent, findStaleLine } from './compare.ts'
+import { type Extent, findStaleLine, findStalePart } from './compare.ts'
 import { refreshQuotation } from './refresh.ts'
 
 export interface Quotation {
@@ -43,12 +43,12 @@ export function expectQuotation({ page, index, language = 'text', extent }: Quot
 }
 
 /**
- * Requires that the file has the elements and the texts of `svg`, by the rule for quotations. Positions are not compared,
- * so `npm run update` always rewrites the file.
+ * Requires that the file shows the same as `svg`, apart from the differences that `findStalePart` tolerates.
+ * `npm run update` always rewrites the file, so that these differences do not add up.
  */
 export function expectPictureOfRun(path: string, svg: string): void {
   if (isUpdating()) writeFileSync(path, svg)
   const stored = existsSync(path) ? readFileSync(path, 'utf8') : ''
-  const staleLine = findStaleLine(describePicture(stored), describePicture(svg), 'whole')
-  if (staleLine !== undefined) expect.fail(`${path} differs from the present picture at: ${staleLine}\n${getAdvice()}`)
+  const stalePart = findStalePart(stored, svg)
+  if (stalePart !== undefined) expect.fail(`${path} differs from the present picture at: ${stalePart}\n${getAdvice()}`)
 }

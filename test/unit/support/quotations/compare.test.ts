@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { describePicture, findStaleLine, isSameLine } from '#test/support/quotations/compare'
+import { findStaleLine, findStalePart, isSameLine } from '#test/support/quotations/compare'
 
 test.each([
   ['a time that is one second later', 'at 1m13.019s', 'at 1m14.019s'],
@@ -42,16 +42,21 @@ test.each([
   expect(findStaleLine(quotation, 'a\nb\n\nc\n', extent)).toBe(staleLine)
 })
 
+const drawPicture = ({ step = 7, time = '32.329s', pod = 'web-hcr2l', style = 'muted', arrow = 'H100', extra = '' }) =>
+  `<g data-step="${step}"><text class="${style}">${time}</text><text>${pod}</text><path d="M10 5${arrow}"/>${extra}</g>`
+
 test.each([
-  ['a position', 'x="10"', 'x="10.1"', false],
-  ['a step', 'data-step="7"', 'data-step="8"', false],
-  ['a time within a second', '32.329s', '32.330s', false],
-  ['a time beyond a second', '32.329s', '33.330s', true],
-  ['a text', 'evict', 'delete', true],
-  ['a class', 'muted', 'accent', true],
-  ['an element', '</g>', '<rect/></g>', true],
-])('a picture that differs in %s', (_, text, replacement, isStale) => {
-  const svg = '<g data-step="7"><text class="muted" x="10">32.329s</text><text>evict</text></g>'
-  const present = describePicture(svg.replace(text, replacement))
-  expect(findStaleLine(describePicture(svg), present, 'whole') !== undefined).toBe(isStale)
+  ['a step', { step: 8 }, false],
+  ['a time within a second', { time: '32.330s' }, false],
+  ['a time, and a position that follows it', { time: '33.329s', arrow: 'H125' }, false],
+  ["a pod's suffix, and a position that follows it", { pod: 'web-xp8lz', arrow: 'H97.5' }, false],
+  ['a position alone', { arrow: 'H100.1' }, true],
+  ['a time, and the lane at which an arrow ends', { time: '32.330s', arrow: 'H125.1' }, true],
+  ['a time, and the shape of a line', { time: '32.330s', arrow: 'V100' }, true],
+  ['a time beyond a second', { time: '33.330s' }, true],
+  ['a text', { pod: 'api-hcr2l' }, true],
+  ['a class', { style: 'accent' }, true],
+  ['an element', { extra: '<rect/>' }, true],
+])('a picture that differs in %s', (_, change, isStale) => {
+  expect(findStalePart(drawPicture({}), drawPicture(change)) !== undefined).toBe(isStale)
 })
