@@ -3,5 +3,5 @@ import { type FrontEnd, USER_TEST } from '../engine/front-end.ts'
 
 export const SCENARIO: FrontEnd = {
   ...USER_TEST,
-  lateFailureRemedy: 'call end() on the result of always(), or set "lookAhead" in the fourth argument of scenario()',
+  lateFailureRemedy: 'call stop() on the result of always(), or set "lookAhead" in the fourth argument of scenario()',
 }

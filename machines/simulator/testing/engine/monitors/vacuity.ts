@@ -71,7 +71,7 @@ function warnOfLostData(run: RunContext, noDataSinceMs: ReadonlyMap<Condition, n
   for (const [condition, atMs] of noDataSinceMs) {
     // A condition that has never had data is inconclusive.
     if (!condition.wasTrue) continue
-    const remark = `it had no data from the command or fault at ${formatVirtualTime(atMs)} on, so it checked nothing after that. Keep the traffic running, or call end() on the result of always()`
+    const remark = `it had no data from the command or fault at ${formatVirtualTime(atMs)} on, so it checked nothing after that. Keep the traffic running, or call stop() on the result of always()`
     run.warn({ ...condition.describe(remark), id: `no-data:${condition.name}` })
   }
 }

@@ -47,7 +47,7 @@ describe('a node that loses power at the end of the script', () => {
     const [failure] = runOn({ nodes: 2 }, losingTheNode, options).failures
     expect(failure?.atMs).toBeGreaterThan(6 * MINUTE)
     expect(failure?.details[0]).toMatch(
-      /^The failure happened after the script had ended, .* into the look-ahead\. .* call end\(\)/,
+      /^The failure happened after the script had ended, .* into the look-ahead\. .* call stop\(\)/,
     )
   })
 
