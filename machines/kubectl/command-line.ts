@@ -187,7 +187,7 @@ function parseFlags(verbName: string, accepted: readonly FlagName[], args: reado
 
 function describeUnknownFlag(verbName: string, accepted: readonly FlagName[], written: string): string {
   const isReal = REAL_FLAGS.includes(written) || REAL_VERB_FLAGS.includes(`${verbName} ${written}`)
-  if (isReal) return `the flag ${written} is not simulated; ${USE_REAL_KUBECTL}`
+  if (isReal) return `the flag ${written} is not simulated; leave it out, or ${USE_REAL_KUBECTL}`
   const names = accepted.map(formatFlagName)
   const similar =
     written.startsWith('--') &&
