@@ -5,6 +5,18 @@ import { basename, join } from 'node:path'
 /** These pages are generated, and their generators have their own tests. */
 const GENERATED_PAGES = ['docs/reference/cli.md', 'docs/reference/findings.md']
 
+/** The first runs in real time, so its output varies. The others have their own tests. */
+const PAGES_WITH_OTHER_TESTS = [
+  'external-operator.md',
+  'real-cluster.md',
+  'two-phase-commit.md',
+  'verdicts.md',
+  'warnings.md',
+]
+
+/** Whether test/e2e/cli/guides.test.ts produces and compares the quoted output of the page. */
+export const hasTestedQuotations = (page: string): boolean => !PAGES_WITH_OTHER_TESTS.includes(basename(page))
+
 /** The examples of this page need Helm. */
 export const HELM_GUIDE = 'docs/guides/helm.md'
 
@@ -16,15 +28,38 @@ export function listGuides(root: string): string[] {
   return ['README.md', 'docs/cheat-sheet.md', ...pages]
 }
 
-const listCodeBlocks = (page: string): { language: string; code: string }[] =>
+interface CodeBlock {
+  readonly language: string
+  readonly code: string
+}
+
+const listCodeBlocks = (page: string): CodeBlock[] =>
   [...readFileSync(page, 'utf8').matchAll(/^```([^\n]*)\n(.*?)^```/gms)].map(([, language = '', code = '']) => ({
     language,
     code,
   }))
 
+const isQuotation = ({ language }: CodeBlock): boolean => ['', 'text'].includes(language)
+const readFileName = (code: string): string | undefined => /^(?:#|\/\/) ([\w.-]+\.(?:ts|yaml))/.exec(code)?.[1]
+
 /** Lists the blocks that have the language `text`, or none. */
 export const listQuotedOutputs = (page: string): string[] =>
-  listCodeBlocks(page).flatMap(({ language, code }) => (['', 'text'].includes(language) ? [code] : []))
+  listCodeBlocks(page)
+    .filter(isQuotation)
+    .map(({ code }) => code)
+
+/**
+ * Returns, for each quoted output, the name of the script that prints it, or undefined if something else does. Such a
+ * script is the code block before the quotation, has a file name, and calls `console.log`.
+ */
+export function listQuotedScripts(page: string): (string | undefined)[] {
+  return listCodeBlocks(page).flatMap((block, i, blocks) => {
+    if (!isQuotation(block)) return []
+    const previous = blocks[i - 1]
+    if (previous?.language !== 'ts' || !previous.code.includes('console.log(')) return [undefined]
+    return [readFileName(previous.code)]
+  })
+}
 
 /** Lists the blocks with the language `ts fragment` that a quoted output follows. */
 export const listFragmentsWithOutput = (page: string): string[] =>
@@ -45,9 +80,7 @@ export function extractExamples(page: string, target: string): string[] {
     copyFileSync(join(root, file), join(target, basename(file)))
   const examples = listCodeBlocks(page).filter(({ language }) => ['ts', 'yaml'].includes(language))
   return examples.flatMap(({ language, code }, i) => {
-    const name =
-      /^(?:#|\/\/) ([\w.-]+\.(?:ts|yaml))/.exec(code)?.[1] ??
-      `example-${i}${code.includes("vitest'") ? '.test' : ''}.${language}`
+    const name = readFileName(code) ?? `example-${i}${code.includes("vitest'") ? '.test' : ''}.${language}`
     writeFileSync(join(target, name), code)
     return language === 'ts' ? [name] : []
   })

@@ -15,7 +15,7 @@ import type { Release } from '#cluster/helm/storage'
 import type { ApiObject, Secret } from '#protocol/objects'
 import { useHelm } from '#test/support/helm'
 import { KubectlSession } from '#test/support/kubectl/session'
-import { sampleRows } from '#test/support/soak'
+import { IS_SOAK, sampleRows } from '#test/support/soak'
 import { FIXED_SEQUENCES, generateSequence, PIPELINE_SEQUENCE } from './sequences.ts'
 
 const ALL_SEEDS = Array.from({ length: 100 }, (_, i) => i + 1)
@@ -167,7 +167,8 @@ describe.for([3, 4] as const)('Helm %i', (major) => {
     await expectAgreement([line, line])
   })
 
-  const fixed = sampleRows(Object.entries(FIXED_SEQUENCES), 1)
+  // These vary the chart, so CI takes the first only with the newer Helm.
+  const fixed = IS_SOAK || major === 4 ? sampleRows(Object.entries(FIXED_SEQUENCES), 1) : []
   test.for(fixed)('agrees with the real one on %s', { timeout: 600_000 }, async ([, lines], context) => {
     useHelm(context, major)
     await expectAgreement(lines)

@@ -1,7 +1,8 @@
 /**
- * Searches the example operators with the installed executable, and with no hint about their bugs. CI looks for each bug
- * of the Node.js operator, with its kind of fault. The soak looks for every bug of both, and searches each fixed version
- * `ORRERY_OPERATOR_SEARCHES` times.
+ * Searches the example operators with the installed executable, and with no hint about their bugs. CI looks for one bug
+ * of the Node.js operator, with its kind of fault; search.test.ts and the integration tests of external clients cover
+ * the other kinds. The soak looks for every bug of both, and searches each fixed version `ORRERY_OPERATOR_SEARCHES`
+ * times.
  */
 
 import { execFile } from 'node:child_process'
@@ -21,6 +22,7 @@ import type { FaultCoverage } from '#testing/search/systematic/coverage'
 const SEARCHES = Array.from({ length: Number(process.env['ORRERY_OPERATOR_SEARCHES'] ?? 1) }, (_, i) => i + 1)
 /** Vitest runs five searches at once, so the longest comes first. */
 const BUGS = ['stale-restart', 'crash', 'lose-response', 'conflict', 'stale-cache', 'missed-event']
+const BUG_IN_CI = 'missed-event'
 const NODE_OPERATOR_SOURCE = 'docs/examples/backup-operator'
 /** The limits only end a search that hangs, and leave room for a busy machine. */
 const TIMEOUT_MS = 3_600_000
@@ -96,7 +98,7 @@ describe.concurrent.each(sampleRows(OPERATORS, 1))(
       return JSON.parse(output)[0]
     }
 
-    test.for(bugs)('has a bug that %s exposes', async (bug, { annotate, expect, signal }) => {
+    test.for(IS_SOAK ? bugs : [BUG_IN_CI])('has a bug that %s exposes', async (bug, { annotate, expect, signal }) => {
       const verdict = await search(`--bug ${bug}`, signal, ...(IS_SOAK ? [] : ['--faults', bug]))
       const kinds = verdict.failures.flatMap(({ exposedBy = [] }) => exposedBy)
       expect(kinds, formatDiagnostics(verdict)).toContain(bug)

@@ -365,7 +365,7 @@ describe('an operator that cannot be tested', () => {
 })
 
 test('a failed operatorTest shows the fault and the log, and saves a report and a recording', async () => {
-  const loaded = { ...recreation, operatorCommand: getCommand('bug') }
+  const loaded = { ...creation, operatorCommand: getCommand('bug') }
   const operator = parseOperatorSettings({ requeueTime: '200ms' })
   const options = { faults: ['crash'] } as const
   const message = await assertOperator(loaded, { kind: 'systematic', options, operator }).then(String, String)

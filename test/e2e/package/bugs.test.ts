@@ -9,16 +9,15 @@ import { installPackage } from '#test/support/installed-package'
 import { IS_SOAK } from '#test/support/soak'
 
 /**
- * The bugs are examples of searches that the integration tests cover, so CI takes one of a program and one of a
- * controller. Both versions of a bug get the same flags, so the search that passes is one that can fail. The soak
- * searches for all, with the defaults.
+ * The bugs are examples of searches that the integration tests cover, so CI takes one that is quick to find. The soak
+ * searches both versions of every bug, with the defaults.
  */
-const BUGS_IN_CI = ['unsafe-retry', 'partial-setup']
+const BUG_IN_CI = 'partial-setup'
 
 const { project, packageRoot } = await installPackage()
 cpSync(join(packageRoot, 'docs/examples'), join(project, 'docs/examples'), { recursive: true })
 const executable = join(packageRoot, 'cli/orrery.js')
-const bugs = BUGS.filter(({ name }) => IS_SOAK || BUGS_IN_CI.includes(name))
+const bugs = BUGS.filter(({ name }) => IS_SOAK || name === BUG_IN_CI)
 
 describe.each(bugs)('$name', { timeout: SEARCH_TIMEOUT_MS }, (bug) => {
   // Each thread would load and optimize the simulator for itself.
@@ -34,7 +33,7 @@ describe.each(bugs)('$name', { timeout: SEARCH_TIMEOUT_MS }, (bug) => {
     expect(firstFailureSeconds).toBeDefined()
   })
 
-  test('the repaired version passes', async () => {
+  test.runIf(IS_SOAK)('the repaired version passes', async () => {
     const { verdict } = await searchBug(bug, 'repaired', options)
     expect(verdict.status, formatDiagnostics(verdict)).toBe('passed')
   })

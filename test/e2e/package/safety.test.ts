@@ -8,9 +8,11 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { beforeEach, expect, onTestFinished, test } from 'vitest'
+import { postToControlApi } from '#cli/serve/control-client'
 import { readKubeconfig } from '#cli/serve/kubeconfig'
 import { installPackage } from '#test/support/installed-package'
 import { createSymbolicLink, expectFileMode, skipOnWindows } from '#test/support/prerequisites'
+import { sampleRows } from '#test/support/soak'
 import { createClient } from '../serve/client.ts'
 
 const { project, executable } = await installPackage()
@@ -67,7 +69,7 @@ test('serve --record saves the run on each signal, replaces its own file, and ca
   expect(stdout).toContain('ConfigMap default/settings: Done: before SIGTERM')
 })
 
-test.each(['--control-planes=1', '--control-planes=3'])(
+test.each(sampleRows(['--control-planes=3', '--control-planes=1'], 1))(
   'serve --speed paused %s delivers each acknowledged write to a watch, without a further request',
   async (flag) => {
     const { client } = await serve(createFolder(), '--speed=paused', flag)
@@ -104,7 +106,7 @@ test('logs prints no Secret value of the served cluster', async () => {
   const secret = 'apiVersion: v1\nkind: Secret\nmetadata: { name: db }\nstringData: { KEY: canary-value }'
   const folder = createFolder({ 'app.yaml': `${secret}\n---\n${pod}` })
   await serve(folder, '--speed=paused', '--logging', '--apply=app.yaml')
-  orrery(folder, 'control', 'time', 'advance', '30s', '--kubeconfig=kubeconfig')
+  await postToControlApi(join(folder, 'kubeconfig'), '/orrery/time', { advanceMs: 30_000 })
   expect(orrery(folder, 'control', 'logs', '--kubeconfig=kubeconfig').stdout).toContain('got <redacted>')
 })
 
@@ -161,7 +163,7 @@ export default scenario('leak', { nodes: 1 }, ({ apply }) => {
     'test',
     'leak.ts',
     '--seeds=2',
-    '--workers=2',
+    '--workers=1',
   )
   expect(stdout + stderr).toContain('login with <redacted>')
   expect(stdout + stderr).not.toContain('canary-value')

@@ -255,7 +255,9 @@ const SCENARIOS: readonly Case[] = [
     flags: { '--context=missing': prints('did not run on the context missing') },
   },
   {
+    // test/e2e/workers has a job that times out.
     command: 'test example.ts --seeds=1',
+    soak: true,
     needsProcess: true,
     files: BLOCKING,
     exitCode: 2,
@@ -323,7 +325,9 @@ async function listLockTimesMs({ workspace }: Invocation): Promise<readonly numb
 
 const QUEUE: readonly Case[] = [
   {
+    // test/e2e/workers has tests that run on a queue.
     command: 'test example.ts --seeds=1 --faults=none --stable-for=1s',
+    soak: true,
     needsProcess: true,
     needs: ['redis-server'],
     files: {

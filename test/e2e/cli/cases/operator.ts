@@ -17,6 +17,9 @@ export default scenario('provisioning', {}, ({ apply, runUntil }) => {
   apply(${JSON.stringify([CRD, WIDGET])})
   runUntil((cluster) => cluster.get('widgets', 'a')?.status?.phase === 'Ready')
 })`
+/** Manifests alone would give three scenarios, each with its own runs without faults. */
+const ONE_SCENARIO = { 'provisioning.ts': PROVISIONING }
+const TEST_SCENARIO = 'test provisioning.ts --nodes=0 --faults=crash --requeue-time=200ms'
 
 const withOperator =
   (...behaviours: readonly string[]) =>
@@ -56,14 +59,14 @@ const INVALID_TIMES = ['--quiet-time', '--requeue-time'].map(
 
 const SEARCHES: readonly Case[] = [
   {
-    command: `${TEST} --budget=3 --workers=2 --requeue-time=200ms --report=report.html`,
-    files,
+    command: `${TEST_SCENARIO} --budget=3 --workers=2 --report=report.html`,
+    files: ONE_SCENARIO,
     prepare: withOperator('bug'),
     exitCode: 1,
     flags: { '--operator=$OPERATOR': prints(/missing ConfigMap default\/a.*failed again in 3 of 3 repeats/s) },
     async effect({ workspace, output }) {
       await expectNoProcess({ workspace })
-      const [, recording] = /Replay: +npx orrery replay (\S+) --operator /.exec(output) ?? []
+      const [, recording] = /Replay: +npx orrery replay (\S+) provisioning\.ts --operator /.exec(output) ?? []
       await workspace.runInProcess(`draw ${recording} --lifecycle widgets --out widgets.svg`)
       expect(workspace.read('widgets.svg')).toContain('Ready')
       for (const view of ['--sequence', '--messages --object widgets/a']) {
@@ -72,9 +75,10 @@ const SEARCHES: readonly Case[] = [
         expect(diagram).not.toContain('external client')
       }
       const { length } = listPids(workspace)
-      expect((await workspace.run(`replay ${recording}`, 2)).output).toContain('the test needs its operator')
+      const replay = `replay ${recording} provisioning.ts`
+      expect((await workspace.runInProcess(replay, 2)).output).toContain('the test needs its operator')
       expect(listPids(workspace)).toHaveLength(length)
-      await workspace.run(`replay ${recording} --operator=$OPERATOR`, 1)
+      await workspace.run(`${replay} --operator=$OPERATOR`, 1)
     },
   },
   {
@@ -125,8 +129,8 @@ const SEARCHES: readonly Case[] = [
   },
   {
     // An error ends the search as a timeout does, but at the same run on any machine: the one after the first fault.
-    command: `${QUICK_TEST.replace('widgets.yaml', 'provisioning.ts')} --workers=1 --operator-timeout=5m`,
-    files: { 'provisioning.ts': PROVISIONING },
+    command: `${TEST_SCENARIO} --operator=$OPERATOR --workers=1 --operator-timeout=5m`,
+    files: ONE_SCENARIO,
     soak: true,
     prepare: withOperator('bug', 'quit'),
     exitCode: 1,
@@ -140,7 +144,7 @@ const SEARCHES: readonly Case[] = [
   {
     command: 'tools worker --queue=$REDIS --workers=1',
     needs: ['redis-server'],
-    files,
+    files: ONE_SCENARIO,
     async prepare(workspace) {
       withOperator()(workspace)
       await startRedis(workspace)
@@ -148,9 +152,9 @@ const SEARCHES: readonly Case[] = [
     readyWhen: /Waiting for jobs/,
     flags: {
       async '--operator=$OPERATOR'({ workspace }) {
-        const other = await workspace.run(`${TEST} --queue=$REDIS --operator=other`, 2)
+        const other = await workspace.run(`${TEST_SCENARIO} --queue=$REDIS --operator=other`, 2)
         expect(other.output).toContain('runs only the operator on its own command line')
-        await workspace.run(`${QUICK_TEST} --budget=1 --queue=$REDIS`)
+        await workspace.run(`${TEST_SCENARIO} --budget=1 --queue=$REDIS --operator=$OPERATOR`)
       },
     },
   },
