@@ -40,7 +40,7 @@ test.each([
 ] as const)('%s', async (_, create, conditionsWithNames) => {
   const model = (await create()) as unknown as ModelTest<AnyStateMachine, unknown>
   const { test: original, paths } = planModelTest({ within: '1m', ...model })
-  const isCluster = (await model.setup?.()) instanceof Cluster
+  const isCluster = (await original.setup()) instanceof Cluster
   const prefixes = paths.flatMap((path) => path.map((_, i) => path.slice(0, i + 1))).sort((a, b) => a.length - b.length)
   const misspelled = new Set<string>()
   for (const [key, { condition, ...wait }] of Object.entries(original.states)) {

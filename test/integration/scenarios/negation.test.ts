@@ -54,17 +54,19 @@ const negate =
     return result === undefined ? undefined : !result
   }
 
-/** Both `get` of one object and the views, such as `deployment`, read through `queries.find`. */
-function misspellQueries(cluster: Cluster, selects: Selector): void {
+/** A query for one object reads through `queries.find`, and a list through `queries.get` or `queries.select`. */
+function misspellQueries({ queries }: Cluster, selects: Selector): void {
   const spell = (kind: string, name: string): string => (selects(`${kind} ${name}`, kind) ? `${name}x` : name)
-  const find = cluster.queries.find.bind(cluster.queries)
-  const get = cluster.queries.get.bind(cluster.queries)
-  cluster.queries.find = (resource, name, namespace) => find(resource, spell(resource, name), namespace)
-  cluster.queries.get = (args) => {
-    const [kind, options] = args as [string, ListOptions | undefined]
-    if (options?.namespace === undefined) return get(args)
-    return get([kind, { ...options, namespace: spell('namespace', options.namespace) }])
+  const spellNamespace = (options: unknown): unknown => {
+    const { namespace }: ListOptions = Object(options)
+    return namespace === undefined ? options : { ...Object(options), namespace: spell('namespace', namespace) }
   }
+  const find = queries.find.bind(queries)
+  const get = queries.get.bind(queries)
+  const select = queries.select.bind(queries)
+  queries.find = (resource, name, namespace) => find(resource, spell(resource, name), namespace)
+  queries.get = (args) => get(args.map((argument, index) => (index === 1 ? spellNamespace(argument) : argument)))
+  queries.select = (call, resource, options) => select(call, resource, spellNamespace(options))
 }
 
 test('the scenarios of the starter project are found', () => expect(starterScenarios).toHaveLength(2))
