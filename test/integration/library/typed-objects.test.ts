@@ -91,7 +91,7 @@ test('typos in literals are errors in types and at run time', () => {
   // @ts-expect-error Misspelled kind.
   expect(() => cluster.apply({ apiVersion: 'v1', knid: 'ConfigMap', metadata })).toThrow('kind')
   // @ts-expect-error A promise is no manifest.
-  expect(() => cluster.apply(Promise.resolve(deployment))).toThrow(/apiVersion|kind/)
+  expect(() => cluster.apply(Promise.resolve(deployment))).toThrow('got a promise')
 })
 
 test("client-node's renamed fields and Dates reach the API under their real names", () => {
