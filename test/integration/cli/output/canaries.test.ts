@@ -205,22 +205,27 @@ function collectLibraryOutputs(): Record<string, string> {
   }
 }
 
-async function findLeaks(): Promise<Record<string, string[]>> {
-  const outputs = { ...(await collectCommandOutputs()), ...(await collectProgramOutputs()), ...collectLibraryOutputs() }
-  return Object.fromEntries(Object.entries(outputs).map(([name, text]) => [name, findCanaries(text)]))
+async function collectOutputs(): Promise<Record<string, string>> {
+  return { ...(await collectCommandOutputs()), ...(await collectProgramOutputs()), ...collectLibraryOutputs() }
 }
+
+const findLeaks = (outputs: Record<string, string>): Record<string, string[]> =>
+  Object.fromEntries(Object.entries(outputs).map(([name, text]) => [name, findCanaries(text)]))
 
 beforeEach((context) => skipUnlessInstalled(context, 'helm', isHelmInstalled()))
 afterEach(() => void vi.restoreAllMocks())
 
 test('no output has a credential', async () => {
-  expect(Object.entries(await findLeaks()).filter(([, inputs]) => inputs.length > 0)).toEqual([])
+  const outputs = await collectOutputs()
+  expect(Object.entries(findLeaks(outputs)).filter(([, inputs]) => inputs.length > 0)).toEqual([])
+  // An output in which nothing was redacted, such as an unexpected error, would prove nothing.
+  expect(Object.keys(outputs).filter((name) => !decode(outputs[name] ?? '').includes('redacted'))).toEqual([])
 })
 
 // This checks the test above, and not the redactor.
 test.runIf(IS_SOAK)('without the redactor, every output has a credential, and every credential is found', async () => {
   vi.spyOn(SecretRedactor.prototype, 'findSecrets').mockReturnValue([])
-  const leaks = await findLeaks()
+  const leaks = findLeaks(await collectOutputs())
   expect(Object.entries(leaks).filter(([, inputs]) => inputs.length === 0)).toEqual([])
   for (const output of ['check --report', 'replay a chart --report', 'loadManifests'])
     expect(leaks[output], output).toContain('set')
