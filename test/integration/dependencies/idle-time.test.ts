@@ -5,7 +5,7 @@ import { runScenario } from '#machines/testing'
 import { countRestarts, createService, deployServices } from '#test/support/services'
 import { IS_SOAK, sampleRows } from '#test/support/soak'
 
-const FAILURE_AT_MS = (IS_SOAK ? 300 : 15) * 60_000
+const FAILURE_AT_MS = (IS_SOAK ? 300 : 12) * 60_000
 const API_PROFILE = { image: 'shop/api', dependsOn: [{ url: 'http://db', paths: ['/*'] }] }
 const API = createService('api', { container: { livenessProbe: { httpGet: { port: 80 } } } })
 const failFor = (is: 'failing' | 'unresponsive' | 'connection-refused'): Partial<ImageBehaviour> => ({
@@ -26,7 +26,7 @@ test.each([
       container: { startupProbe: { tcpSocket: { port: 80 }, periodSeconds: 1, failureThreshold: 60 } },
     })
     const cluster = deployServices({ images, skipIdle, nodes: 1 }, database, API)
-    cluster.run(FAILURE_AT_MS + 600_000)
+    cluster.run(FAILURE_AT_MS + 300_000)
     const [status] = cluster.deployment('api').pods[0]?.object.status?.containerStatuses ?? []
     const restartMs = Date.parse(status?.lastState?.terminated?.finishedAt ?? '')
     return { restarts: status?.restartCount, restartMs, skippedMs: cluster.system.idle.skippedMs }

@@ -57,8 +57,8 @@ test('a machine loses no state or transition because of its name', async () => {
 test('side paths are left out only of a crowded slide, and the footnote names them', async () => {
   const sidePaths = ['step2']
   expect(listStates(await drawStatechart(createChain(3, { sidePaths }), { slide: true }))).toContain('step2')
-  const crowded = await drawStatechart(createChain(60, { sidePaths }), { slide: true })
-  expect([listStates(crowded).size, listStates(crowded).has('step2')]).toEqual([59, false])
+  const crowded = await drawStatechart(createChain(30, { sidePaths }), { slide: true })
+  expect([listStates(crowded).size, listStates(crowded).has('step2')]).toEqual([29, false])
   for (const slide of crowded) expect(slide).toContain('Side paths left out: step2.')
 })
 

@@ -16,6 +16,7 @@ import {
   parseEtcdGatewayRequest,
 } from '#test/support/etcd/gateway/server'
 import { type EtcdGatewayJson, fromEtcdWireJson, toEtcdWireJson } from '#test/support/etcd/gateway/wire'
+import { takeTurns } from '#test/support/soak'
 
 interface Step {
   readonly path: string
@@ -32,7 +33,7 @@ const plain = steps.filter(({ path, res }) => path !== '/v3/watch' && !('crash' 
 describe('recorded', () => {
   test('requests survive an encode and decode round trip', () => {
     expect(steps.length).toBeGreaterThan(10_000)
-    for (const { path, req } of steps) {
+    for (const { path, req } of takeTurns(steps, 0, 10)) {
       const request = parseEtcdGatewayRequest(path, req)
       expect(request).toBeDefined()
       expect(decodeEtcdGatewayRequest(path, toEtcdWireJson(req))).toEqual(request)

@@ -17,7 +17,7 @@ base.apply(`${web({ replicas: 2 })}\n{ apiVersion: v1, kind: Namespace, metadata
 base.apply(web({ name: 'junk' }).replace('nginx', 'missing'), { namespace: 'other' })
 base.run('10s')
 
-const run = (body: ScenarioBody) => runScenario(scenario('test', {}, body), { cluster: base.fork() })
+const run = (body: ScenarioBody) => runScenario(scenario('test', {}, body), { cluster: base.fork(), lookAhead: '1m' })
 const within = '5s'
 
 const addThirdPod: ScenarioBody = ({ always, kubectl }) => {

@@ -73,6 +73,7 @@ test('a patch that does not help is not verified', () => {
     [quota, web({ replicas: 1, strategy: { type: 'Recreate' } }), service(), budget()],
     {
       experiments: ['rollout'],
+      lookAhead: 0,
     },
   )
   expect(findings).toMatchObject([{ cause: 'single-replica', verified: false }])

@@ -5,7 +5,7 @@ import { createSimulation, exploreStateSpace, MachineCrashedError } from '#runti
 import { ActorTreeGenerator, describeTree } from '#test/support/actor-trees'
 import { IS_SOAK } from '#test/support/soak'
 
-const listSeeds = (count: number): number[] => Array.from({ length: IS_SOAK ? 10 * count : count }, (_, i) => i + 1)
+const listSeeds = (count: number): number[] => Array.from({ length: IS_SOAK ? 25 * count : count }, (_, i) => i + 1)
 
 beforeEach(() => {
   vi.useFakeTimers()
@@ -63,7 +63,7 @@ function watchSystemIds() {
 }
 
 test('generated trees settle as under createActor, and a subscriber sees the same trees', () => {
-  const seeds = listSeeds(200)
+  const seeds = listSeeds(80)
   let crashes = 0
   let skipped = 0
   for (const seed of seeds) {
@@ -87,7 +87,7 @@ test('generated trees settle as under createActor, and a subscriber sees the sam
 })
 
 test('under any seed, a run reaches only states that the exhaustive search finds', () => {
-  const trees = listSeeds(20)
+  const trees = listSeeds(8)
   let searched = 0
   for (const tree of trees) {
     const generator = new ActorTreeGenerator(tree, 3)

@@ -13,6 +13,7 @@ import {
 import type { ConvergenceTest } from '#test/support/convergence/types'
 import { createObjectAction, makeObject } from '#test/support/object-builders'
 import { sampleEvenly } from '#test/support/sample-evenly'
+import { IS_SOAK } from '#test/support/soak'
 
 const createOnly = { userActions: [createObjectAction('namespaces', makeObject('v1', 'Namespace', 'shop'))] }
 const within = '3m'
@@ -45,27 +46,33 @@ describe('checkConvergence', () => {
       'controller crashes and relists from an API server that lags',
     )
   })
-  test('detects an edge-triggered controller, and shrinks the scenario to one fault', () => {
+  // CI plants the two bugs above, and the soak these two as well.
+  test.runIf(IS_SOAK)('detects an edge-triggered controller, and shrinks the scenario to one fault', () => {
     const failures = getFailures({ ...makeConvergenceTest(edgeTriggeredController), ...createOnly })
     const failure = failures.find(({ variant }) => variant === 'every informer event is delivered twice')
     expect(failure).toMatchObject({ object: 'ConfigMap/shop/kept', originalFaultCount: 7, faults: [{}] })
   })
-  test('detects a controller that cannot recover from a crash between two writes, and replays the failure', () => {
-    // Only two steps lie between the writes, so faults are injected at every step.
-    const unsafe = { ...makeConvergenceTest(crashUnsafeController), ...createOnly }
-    const failure = checkConvergence(unsafe, { seed: 7, within }).failures.find(
-      ({ variant }) => variant === 'controller crashes',
-    )
-    assert(failure !== undefined)
-    const { failures, cluster } = replayConvergence(unsafe, failure, { within })
-    expect(failures).toMatchObject([{ seed: 7, object: 'ConfigMap/shop/kept', atMs: failure.atMs }])
-    const replayed = cluster.history.rewindToStart()
-    replayRecording(replayed.system, failure.recording)
-    expect(replayed.get('configmaps', { namespace: 'shop' })).toEqual(cluster.get('configmaps', { namespace: 'shop' }))
-    const fixed = replayConvergence({ ...unsafe, controller: correctController }, failure)
-    expect(fixed.status).toBe('passed')
-    expect(JSON.stringify(traceCluster(fixed.cluster))).toContain('good-controller/manager')
-  })
+  test.runIf(IS_SOAK)(
+    'detects a controller that cannot recover from a crash between two writes, and replays the failure',
+    () => {
+      // Only two steps lie between the writes, so faults are injected at every step.
+      const unsafe = { ...makeConvergenceTest(crashUnsafeController), ...createOnly }
+      const failure = checkConvergence(unsafe, { seed: 7, within }).failures.find(
+        ({ variant }) => variant === 'controller crashes',
+      )
+      assert(failure !== undefined)
+      const { failures, cluster } = replayConvergence(unsafe, failure, { within })
+      expect(failures).toMatchObject([{ seed: 7, object: 'ConfigMap/shop/kept', atMs: failure.atMs }])
+      const replayed = cluster.history.rewindToStart()
+      replayRecording(replayed.system, failure.recording)
+      expect(replayed.get('configmaps', { namespace: 'shop' })).toEqual(
+        cluster.get('configmaps', { namespace: 'shop' }),
+      )
+      const fixed = replayConvergence({ ...unsafe, controller: correctController }, failure)
+      expect(fixed.status).toBe('passed')
+      expect(JSON.stringify(traceCluster(fixed.cluster))).toContain('good-controller/manager')
+    },
+  )
   test('fails if the expected state is not reached even without faults', () => {
     expect(checkConvergence(makeConvergenceTest(correctController, () => false))).toMatchObject({
       failures: [{ property: 'namespace shop has one ConfigMap', faults: [] }],
