@@ -46,6 +46,23 @@ describe('last', () => {
     expect(requests.last('10m').latencyMs).toEqual(requests.latencyMs)
   })
 
+  test('lists only the outages of its period', () => {
+    const cluster = exposed.fork()
+    const requests = startTraffic(cluster)
+    for (const replicas of [0, 1, 0, 1]) {
+      scale(cluster, replicas)
+      cluster.run('15s')
+    }
+    const { outages } = requests
+    expect(outages).toHaveLength(2)
+    expect(requests.last('2s').outages).toEqual([])
+    expect(requests.last('20s').outages).toEqual(outages.slice(1))
+    expect(requests.last('1m').outages).toEqual(outages)
+    requests.stop()
+    cluster.run('5s')
+    expect(() => requests.last('2s').outages).toThrow(NoDataError)
+  })
+
   test('keeps ten minutes, and refuses more', () => {
     const cluster = exposed.fork()
     const requests = cluster.traffic('http://web', { perSecond: 0.1 })
