@@ -105,7 +105,7 @@ class TestCollector {
     }
     let vitest: Promise<unknown> | undefined
     return {
-      'kube-orrery/node-test': () => ({ scenarioTest }),
+      'kube-orrery/node-test': () => ({ scenarioTest, testModel }),
       'kube-orrery/vitest': () => ({ scenarioTest, testModel, operatorTest }),
       'kube-orrery/testing': () => ({ ...testing, testModel }),
       vitest: () => (vitest ??= this.importVitest()),

@@ -21,7 +21,7 @@ export type RegisterTest = (name: string, body: () => Promise<void>, timeoutMs: 
 
 /** The options of `testModel`. */
 export interface TestModelOptions<M extends AnyStateMachine, S = Cluster> extends ModelTest<M, S> {
-  /** The `test` function of vitest. It can be omitted with `kube-orrery/vitest`, or if globals are enabled. */
+  /** The `test` function of vitest. It can be omitted with `kube-orrery/vitest` and `kube-orrery/node-test`, or if globals are enabled. */
   readonly test?: RegisterTest
   /**
    * The wall-clock timeout for each promise that the model returns. Default `'10m'`, and 0 is no limit.
