@@ -33,12 +33,14 @@ interface CodeBlock {
   readonly code: string
 }
 
-const listCodeBlocks = (page: string): CodeBlock[] =>
-  [...readFileSync(page, 'utf8').matchAll(/^```([^\n]*)\n(.*?)^```/gms)].map(([, language = '', code = '']) => ({
+/** Lists the code blocks in Markdown text. */
+export const parseCodeBlocks = (markdown: string): CodeBlock[] =>
+  [...markdown.matchAll(/^```([^\n]*)\n(.*?)^```/gms)].map(([, language = '', code = '']) => ({
     language,
     code,
   }))
 
+const listCodeBlocks = (page: string) => parseCodeBlocks(readFileSync(page, 'utf8'))
 const isQuotation = ({ language }: CodeBlock): boolean => ['', 'text'].includes(language)
 const readFileName = (code: string): string | undefined => /^(?:#|\/\/) ([\w.-]+\.(?:ts|yaml))/.exec(code)?.[1]
 
