@@ -106,7 +106,7 @@ test('logs prints no Secret value of the served cluster', async () => {
   const secret = 'apiVersion: v1\nkind: Secret\nmetadata: { name: db }\nstringData: { KEY: canary-value }'
   const folder = createFolder({ 'app.yaml': `${secret}\n---\n${pod}` })
   await serve(folder, '--speed=paused', '--logging', '--apply=app.yaml')
-  await postToControlApi(join(folder, 'kubeconfig'), '/orrery/time', { advanceMs: 30_000 })
+  await postToControlApi(join(folder, 'kubeconfig'), '/orrery/time', { advance: '30s' })
   expect(orrery(folder, 'control', 'logs', '--kubeconfig=kubeconfig').stdout).toContain('got <redacted>')
 })
 
