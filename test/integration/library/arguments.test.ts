@@ -117,7 +117,10 @@ const ENTRY_POINTS: Readonly<Record<string, Subject>> = {
       testModel: [checkedLater(modelTest)],
     },
   },
-  './node-test': { subject: nodeTestLibrary, rows: { scenarioTest: scenarioTestRow } },
+  './node-test': {
+    subject: nodeTestLibrary,
+    rows: { scenarioTest: scenarioTestRow, testModel: [checkedLater(modelTest)] },
+  },
   './node': {
     subject: nodeLibrary,
     rows: {
