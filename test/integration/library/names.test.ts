@@ -361,6 +361,10 @@ const USES = Object.entries(TABLES).flatMap(([owner, table]) =>
   Object.entries(table).flatMap(([method, uses]) => uses.map((each) => ({ call: `${owner}.${method}`, ...each }))),
 )
 
+/** Matches an error that quotes the kind, alone or at the start of the name. */
+const refusingKind = (kind: string): unknown =>
+  expect.toSatisfy((error) => error instanceof UsageError && error.message.includes(`"${kind}`))
+
 describe.each(USES)('$call with a $subject', ({ subject, impliesKind = false, act, expected }) => {
   test('takes every form of the name', () => {
     for (const { title, cluster, name, options } of listForms(subject, impliesKind))
@@ -369,9 +373,9 @@ describe.each(USES)('$call with a $subject', ({ subject, impliesKind = false, ac
 
   test('refuses an unknown kind, a namespace in place of the kind, and two namespaces', () => {
     const { name, namespace } = SUBJECTS[subject]
-    expect(() => act(base.fork(), `${subject}x/${name}`, SHOP)).toThrow(UsageError)
+    expect(() => act(base.fork(), `${subject}x/${name}`, SHOP)).toThrow(refusingKind(`${subject}x`))
     if (namespace === undefined) return
-    expect(() => act(base.fork(), `shop/${name}`, {})).toThrow(UsageError)
+    expect(() => act(base.fork(), `shop/${name}`, {})).toThrow(refusingKind('shop'))
     expect(() => act(base.fork(), `shop/${subject}/${name}`, { namespace: 'default' })).toThrow('Give only one')
   })
 })
