@@ -9,7 +9,6 @@ import { findMainFlow } from '#runtime/diagrams/statechart/fit'
 import { markLatestPass } from '#runtime/diagrams/statechart/latest-pass'
 import { FLOW_STORIES } from '#test/support/picture-oracle/flow-stories'
 import { type FlowPicture, findWrongFlows, listFlowPictures } from '#test/support/picture-oracle/main-flows'
-import { IS_SOAK } from '#test/support/soak'
 import { buildPod } from '#testing/graph/manifests'
 
 const booted = createCluster({ nodes: 1 })
@@ -45,25 +44,16 @@ function listFailedSteps(trace: RecordedTrace) {
   })
 }
 
-/** Checks the story against the main flows, and returns the IDs of the machines whose flows it has taken. */
-async function checkFlows({ options, run }: (typeof FLOW_STORIES)[number]): Promise<string[]> {
-  const cluster = createCluster(options)
-  const trace = recordTrace(cluster, () => run(cluster))
-  const pictures = await listFlowPictures(trace)
-  expect.soft(findWrongFlows(trace, pictures), run.name).toEqual([])
-  return pictures.filter(({ litArrows }) => litArrows.length > 0).map(({ statechart }) => statechart.id)
-}
-
-test.skipIf(IS_SOAK)('the main flows of rollouts agree with their story', async () => {
-  const story = FLOW_STORIES.find(({ run }) => run.name === 'runRolloutsScenario')
-  assert(story)
-  expect(await checkFlows(story)).toEqual(expect.arrayContaining(['deployment', 'pod-worker']))
-})
-
-test.runIf(IS_SOAK)('every main flow is taken by a story, and agrees with it', { timeout: 240_000 }, async () => {
+test('every main flow is taken by a story, and agrees with it', { timeout: 240_000 }, async () => {
   const untaken = new Set(builtInMachines.filter(({ root }) => root.meta?.slide?.states).map(({ id }) => id))
   expect(untaken.size).toBeGreaterThan(60)
-  for (const story of FLOW_STORIES) for (const id of await checkFlows(story)) untaken.delete(id)
+  for (const { options, run } of FLOW_STORIES) {
+    const cluster = createCluster(options)
+    const trace = recordTrace(cluster, () => run(cluster))
+    const pictures = await listFlowPictures(trace)
+    expect.soft(findWrongFlows(trace, pictures), run.name).toEqual([])
+    for (const { statechart, litArrows } of pictures) if (litArrows.length > 0) untaken.delete(statechart.id)
+  }
   expect([...untaken]).toEqual([])
 })
 

@@ -14,7 +14,6 @@ import { isReachable } from '#runtime/diagrams/statechart/view'
 import { readSvgSize } from '#runtime/diagrams/svg'
 import { resolveStateNodes } from '#runtime/handles/checked-matches'
 import { findSlideDefects } from '#test/support/slide-geometry'
-import { sampleRows } from '#test/support/soak'
 import { findGeometryDefects } from './geometry.ts'
 
 const machines = [...builtInMachines, ...GENERIC_MACHINES.map(createGenericMachine)]
@@ -25,24 +24,19 @@ test('the binding cycle has a main flow', () => {
   expect(machinesWithFlow).toContain(findBuiltInMachine('binding-cycle', false).machine)
 })
 
-test.each(machinesWithFlow)('the main flow of $id is a projection of its machine', (machine) => {
+test.each(machinesWithFlow)('the main flow of $id is a legible projection of its machine', async (machine) => {
   const statechart = describeStatechart(machine)
   const flow = createMainFlowView(statechart) ?? expect.unreachable()
   expect(flow.nodes.filter(({ id, state }) => state && !isReachable(flow.edges, 'initial:', id))).toEqual([])
   expect(() => createMainFlowView({ ...statechart, transitions: [] })).toThrow('no transitions join these steps')
-})
 
-const laidOut = sampleRows(machinesWithFlow, 12)
-
-test.each(laidOut)('the main flow of $id is legible', async (machine) => {
-  const flow = createMainFlowView(describeStatechart(machine)) ?? expect.unreachable()
   const defects = findGeometryDefects(await layoutFlow(flow))
   // A flow usually starts on the left.
   expect(defects.filter((defect) => !defect.endsWith('start at the top'))).toEqual([])
   expect((await drawStatechart(machine, { slide: true })).map(findSlideDefects)).toEqual([[]])
 })
 
-test.each(laidOut)('the main flow of $id fits into Details on a screen of 1,366 × 768', async (machine) => {
+test.each(machinesWithFlow)('the main flow of $id fits into Details on a screen of 1,366 × 768', async (machine) => {
   const panel = { width: 524, height: 487 }
   const layout = await layoutChartForm(describeStatechart(machine), '', 'flow', panel, [])
   const { width, height } = readSvgSize(renderStatechartSvg(layout))

@@ -4,7 +4,6 @@
  */
 
 import { expect, test } from 'vitest'
-import { sampleRows } from '#test/support/soak'
 import type { IntentCase } from './case.ts'
 import { cases as controllersAndModels } from './controllers-and-models.ts'
 import { cases as faultsAndLongRuns } from './faults-and-long-runs.ts'
@@ -40,7 +39,6 @@ async function isAsIntended({ expected, run }: IntentCase): Promise<boolean> {
   return expected === 'warned' ? status !== 'passed' || warnings.length > 0 : status === expected
 }
 
-/** These are further examples of rules that have tests of their own, so CI runs a quarter of each group. */
 const cases = [
   lateHarm,
   testMistakes,
@@ -48,7 +46,7 @@ const cases = [
   controllersAndModels,
   workloadsAndTimers,
   infrastructure,
-].flatMap((group) => sampleRows(group, Math.ceil(group.length / 4)))
+].flat()
 
 test.each(cases.map((each) => [each.name, each] as const))('%s', async (_, each) => {
   const falsePass = KNOWN_FALSE_PASSES[each.name]

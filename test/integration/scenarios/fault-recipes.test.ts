@@ -2,7 +2,6 @@
 
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
-import { sampleRows } from '#test/support/soak'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runScenario } from '#testing/scenario/scenario'
 import { VARIANTS } from '../../../docs/examples/fault-recipes/variants.ts'
@@ -20,12 +19,8 @@ const REASONS: Readonly<Record<keyof typeof VARIANTS, RegExp>> = {
   lostConfigMap: /configmap "settings" not found.*fault: delete configmap\/settings/s,
 }
 
-const names = Object.keys(REASONS) as (keyof typeof VARIANTS)[]
-/** CI runs each recipe with its failing setting, and these with the other one too. */
-const passingSample = sampleRows(names, 5)
-
-describe.each(names)('%s', (name) => {
-  test.runIf(passingSample.includes(name))('passes with one setting', () => {
+describe.each(Object.keys(REASONS) as (keyof typeof VARIANTS)[])('%s', (name) => {
+  test('passes with one setting', () => {
     const verdict = runScenario(VARIANTS[name].passing)
     expect([verdict.status, formatDiagnostics(verdict)]).toEqual(['passed', ''])
   })
