@@ -4,6 +4,7 @@
  */
 
 import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
+import { resolveNameInCluster } from '#cluster-core/names/component-instances'
 import { getDefaultNamespace } from '#cluster-core/names/default-namespace'
 import { parseNodeName, parseObjectOrNodeName } from '#cluster-core/names/node-name'
 import {
@@ -120,6 +121,7 @@ export function parseFaultInput(input: unknown, cluster: ClusterHosts): Fault {
     const value = fault[field]
     if (field in fields && isName(value)) fault[field] = normalize(value, context)
   }
+  if (typeof fault['process'] === 'string') fault['process'] = resolveNameInCluster(cluster.system, fault['process'])
   const parsed = parseFault(fault)
   if (!('pods' in parsed) || parsed.pods === undefined) return parsed
   const target = parsed as Fault & PodTarget

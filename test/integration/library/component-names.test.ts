@@ -3,6 +3,7 @@ import { beforeAll, describe, expect, test } from 'vitest'
 import { createMachine } from 'xstate'
 import type { Cluster } from '#cluster/cluster'
 import { runFaultCommand } from '#cluster/control/fault-commands'
+import { defineController } from '#cluster/controller-runtime/define-controller'
 import { createCluster } from '#cluster/create'
 import { toShortName } from '#cluster-core/names/component-name'
 import { FAULT_KINDS, type Fault, getAllFaultFields } from '#faults/kinds'
@@ -24,10 +25,22 @@ import { exploreFaults } from '#testing/search/systematic/explore-faults'
 
 const pager = createMachine({ id: 'pager', initial: 'quiet', states: { quiet: {} } })
 
+/** The user's controllers. One is declared with the suffix, and one without. */
+const OWN_ROLES = ['depot-controller', 'parcel-controller']
+const ownControllers = ['depot-controller', 'parcel'].map((name) =>
+  defineController({
+    name,
+    for: 'podtemplates',
+    reconcile(_, { client }) {
+      client.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { by: name } })
+    },
+  }),
+)
+
 let base: Cluster
 let trace: ClusterTrace
 beforeAll(() => {
-  base = createCluster({ nodes: 1, cloud: 'gcp', csi: true, localVolumes: true })
+  base = createCluster({ nodes: 1, cloud: 'gcp', csi: true, localVolumes: true, controllers: ownControllers })
   base.spawn(pager)
   base.run('5s')
   trace = recordTrace(base, () => undefined)
@@ -54,10 +67,15 @@ const PROGRAMS = COMPONENTS.filter(({ name, process }) => process !== 'container
     host: /^(kubelet|containerd|kube-proxy)$/.test(process) ? 'node-1' : 'cp-1',
   }),
 )
-const ROWS: readonly Row[] = [...PROGRAMS, ...CONTROLLERS, { role: 'pager', host: 'workstation' }]
+const ROWS: readonly Row[] = [
+  ...PROGRAMS,
+  ...CONTROLLERS,
+  ...OWN_ROLES.map((role) => ({ role, host: 'cp-1', manager: 'kube-controller-manager' })),
+  { role: 'pager', host: 'workstation' },
+]
 
 function listNames({ role, host }: Row): string[] {
-  const short = role.replace(/^kube-|(?<=^garbage-collector)-controller$/, '')
+  const short = role.replace(/^kube-|(?<=^garbage-collector|^depot|^parcel)-controller$/, '')
   return [...new Set([role, short])].flatMap((name) => [name, `${name}/${host}`])
 }
 
@@ -71,6 +89,7 @@ const KINDS = FAULT_KINDS.filter((kind) => 'process' in getAllFaultFields(kind) 
 describe.each(ROWS)('$role', (row) => {
   const { role, host, manager } = row
   const names = listNames(row)
+  const isOwn = role === 'pager' || OWN_ROLES.includes(role)
 
   test('actor, actors and why find the machine that does the work', () => {
     for (const name of names) {
@@ -125,13 +144,49 @@ describe.each(ROWS)('$role', (row) => {
     }
   })
 
-  test.skipIf(role === 'pager')('drawStatechart draws it, and no spawned machine may take its name', async () => {
+  test.skipIf(isOwn)('drawStatechart draws it, and no spawned machine may take its name', async () => {
     const draw = (name: string) => drawStatechart(name, { format: 'json' })
     for (const name of names) expect(await draw(name)).toBe(await draw(role))
     for (const id of names.filter((name) => !name.includes('/'))) {
       expect(() => base.fork().spawn(createMachine({ id }))).toThrow(`{ id: 'my-${id}' }`)
       expect(() => base.fork().spawn(pager, { id })).toThrow(`{ id: 'my-${id}' }`)
     }
+  })
+})
+
+describe("the user's controller", () => {
+  const names = OWN_ROLES.flatMap((role) => listNames({ role, host: 'cp-1' }))
+  const template = `{ apiVersion: v1, kind: PodTemplate, metadata: { name: a }, template: { spec: { containers: [{ name: a, image: nginx }] } } }`
+
+  test.each(names)('%s works in the methods of faults', (name) => {
+    const cluster = base.fork()
+    expect(() => cluster.faults.crash(name)).toThrow('it runs in controller-manager')
+    expect(() => cluster.faults.pause(name)).toThrow('it runs in controller-manager')
+    cluster.faults.stop(name)
+    cluster.run(10)
+    expect(getStatus(cluster, name)).toBe('stopped')
+    cluster.faults.start(name)
+    cluster.run(10)
+    expect(getStatus(cluster, name)).toBe('active')
+  })
+
+  test('is selected by each name in the option controllers of a search', () => {
+    const subject = scenario('both write', { nodes: 0, controllers: ownControllers }, ({ cluster, eventually }) => {
+      cluster.apply(template)
+      const isDone = (c: Cluster) => c.exists('configmap/depot-controller') && c.exists('configmap/parcel')
+      eventually('written', isDone, { stableFor: 0 })
+    })
+    const result = exploreFaults(subject, { controllers: names, faults: ['crash'], depth: 1, budget: 1 })
+    expect(Object.keys(result.coverage.writes).sort()).toEqual(['depot', 'parcel'])
+    expect(result.inconclusive).toEqual([])
+  })
+
+  test('has its declared name as its field manager', () => {
+    const cluster = base.fork()
+    cluster.apply(template)
+    cluster.run('1s')
+    for (const name of ['depot-controller', 'parcel'])
+      expect(cluster.get('configmap', name)?.metadata.managedFields?.map(({ manager }) => manager)).toEqual([name])
   })
 })
 

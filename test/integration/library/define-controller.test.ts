@@ -152,6 +152,9 @@ test('rejects async and nondeterministic functions, and unknown resources', () =
   // @ts-expect-error reconcile is synchronous.
   expect(() => start(async () => {})).toThrow(/synchronous/)
   expect(() => defineController({ for: 'podz', reconcile: () => {} })).toThrow(/unknown resource "podz"/)
+  expect(() => defineController({ for: 'depots', reconcile: () => {} })).toThrow(
+    /needs its group: write 'depots\.GROUP'.*for: \{ group, kind \}/,
+  )
 })
 
 test.each([

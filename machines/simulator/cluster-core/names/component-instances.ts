@@ -9,6 +9,7 @@ import { listSupervisors } from '#runtime/actor-system/supervision'
 import { listSpawnedActors } from '#runtime/handles/spawned'
 import {
   type ComponentName,
+  completeControllerName,
   getRole,
   hasHost,
   isControllerRole,
@@ -54,13 +55,22 @@ export function isClusterComponent(system: ActorSystem, name: ComponentName): bo
   return builtIn.some((address) => getRole(address) === name)
 }
 
+/** Like `resolveComponentName`, but also knows the user's controllers. */
+export function resolveNameInCluster(system: ActorSystem, name: ComponentName): string {
+  const hasRole = (role: string): boolean => listInstancesOfRole(system, role).length > 0
+  return completeControllerName(resolveComponentName(name), hasRole)
+}
+
 /**
  * Returns the addresses that a name selects. The list is empty if a name without a host is unknown. A name with a host
  * is not checked, since it may be the address of any actor.
  */
 export function listInstances(system: ActorSystem, name: ComponentName): Address[] {
-  const role = resolveComponentName(name)
-  if (hasHost(role)) return [role]
+  const resolved = resolveNameInCluster(system, name)
+  return hasHost(resolved) ? [resolved] : listInstancesOfRole(system, resolved)
+}
+
+function listInstancesOfRole(system: ActorSystem, role: string): Address[] {
   const addresses = system.hosts.map((host) => `${role}/${host}`)
   const declared = addresses.filter((address) => isUnit(system, address) || findController(system, address))
   if (declared.length > 0) return declared

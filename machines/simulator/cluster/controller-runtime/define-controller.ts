@@ -53,7 +53,9 @@ export function defineController<T extends ApiObject = CustomObject>(
   const resolve = (name: string) => resolveResourceName(profile, name)
   const [custom] = resources
   const resource = resolve(custom === undefined ? String(options.for) : `${custom.plural}.${custom.group}`)
-  const name = options.name ?? custom?.kind.toLowerCase() ?? resource.replace(/\..*/, '')
+  const fieldManager = options.name ?? custom?.kind.toLowerCase() ?? resource.replace(/\..*/, '')
+  // The address of the controller adds the suffix again.
+  const name = fieldManager.replace(/-controller$/, '')
   const owned = owns.map(resolve)
   const handlers = new Map(Object.entries(watches).map(([watched, handler]) => [resolve(watched), handler]))
   const namespaced = findResourceByName(profile, resource)?.namespaced
@@ -70,7 +72,7 @@ export function defineController<T extends ApiObject = CustomObject>(
   }
   const reconcile = options.reconcile as Reconciler['reconcile']
   const getMachine = cacheByNames((externalSystems) =>
-    createObjectMachine({ name, resource, profile, reconcile, externalSystems }),
+    createObjectMachine({ name, fieldManager, resource, profile, reconcile, externalSystems }),
   )
   const machine = getMachine([])
   const caches = [...new Set([resource, ...owned, ...handlers.keys()])].map((watched) => ({ resource: watched }))

@@ -11,7 +11,10 @@ export function resolveResourceName(profile: ApiProfile, name: string): Resource
   const known = findResourceByName(profile, name) ?? findResourceByAlias(profile, name)
   if (known !== undefined) return known.name
   if (/^[a-z0-9-]+(\.[a-z0-9-]+){2,}$/.test(name)) return name
-  throw new UsageError(`unknown resource "${name}"; use for example deployments, or websites.example.com for a CRD`)
+  const plural = name.replace(/\..*/, '')
+  throw new UsageError(
+    `unknown resource "${name}". A built-in one is written as 'deployments'. A custom resource needs its group: write '${plural}.GROUP', such as '${plural}.example.com'. If no manifest has its CRD, define the controller with for: { group, kind }.`,
+  )
 }
 
 /** The plural of another CRD's kind is taken from the watched resources if possible. */

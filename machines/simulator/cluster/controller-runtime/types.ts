@@ -135,7 +135,10 @@ export type CustomResourceSummary = Pick<CustomResourceOptions, 'group' | 'kind'
 
 /** The argument of {@link defineController}. */
 export interface ControllerOptions<T extends ApiObject> {
-  /** Names the actors (`<name>-controller/<host>`) and the field manager. Default: derived from `for`. */
+  /**
+   * Names the component and the field manager. With `'website'` or `'website-controller'`, both spellings select the
+   * component in faults, `cluster.actor` and diagrams. Default: derived from `for`.
+   */
   readonly name?: string
   /**
    * The resource to reconcile. A summary or a CustomResourceDefinition object is served by the cluster from the start.

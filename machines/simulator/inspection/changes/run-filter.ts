@@ -1,15 +1,11 @@
 /** The filter step of a picture of a run, which is the same for every view. */
 
-import {
-  adviseOnComponentName,
-  getRole,
-  isControllerRole,
-  resolveComponentName,
-} from '#cluster-core/names/component-name'
+import { adviseOnComponentName, getRole, isControllerRole } from '#cluster-core/names/component-name'
 import type { ObjectReference } from '#cluster-core/names/object-name'
 import { findComponentOfMachine } from '#machines/components'
 import { type Duration, toMilliseconds } from '#runtime/base/options/duration'
 import { DiagramOptionsError } from '#runtime/diagrams/errors'
+import { resolveNameInTrace } from '../trace/component-actor.ts'
 import { resolveObjectKey, toTraceReference } from '../trace/object-reference.ts'
 import { listRelatedRevisions } from '../trace/objects.ts'
 import type { ClusterTrace, TracedActor } from '../trace/trace.ts'
@@ -66,7 +62,7 @@ export function expandActors(trace: ClusterTrace, names: RunFilter['actors']): R
 
 /** @throws {DiagramOptionsError} For a controller that has no lane, because its process is drawn as a whole. */
 function resolveLane(trace: ClusterTrace, name: string): string {
-  const resolved = resolveComponentName(name)
+  const resolved = resolveNameInTrace(trace, name)
   const role = getRole(resolved)
   const program = findComponentOfMachine(role)?.name
   const isHiddenController = isControllerRole(role) && program !== undefined && program !== 'kube-controller-manager'

@@ -1,5 +1,6 @@
 /** Finds the actor that a question is about. */
 import {
+  completeControllerName,
   describeSeveralInstances,
   findSimilarRole,
   getRole,
@@ -14,6 +15,13 @@ import { findSimilarName } from '#runtime/base/nearest'
 import { UsageError } from '#runtime/base/options/usage-error'
 import type { ClusterTrace, TracedActor } from './trace.ts'
 
+/** Like `resolveComponentName`, but also knows the user's controllers. */
+export function resolveNameInTrace(trace: ClusterTrace, name: string): string {
+  const hasRole = (role: string): boolean =>
+    trace.actors.some(({ address, component }) => component === role || selectsInstance(role, address))
+  return completeControllerName(resolveComponentName(name), hasRole)
+}
+
 /**
  * Returns the index of the actor that an address or a component's name selects at a step, or -1. Without a host, that
  * is the only instance or the leader.
@@ -27,8 +35,9 @@ export function findNamedActor(trace: ClusterTrace, name: string, step: number):
     const worker = trace.findActor(getWorkingActor(instance), step)
     return worker >= 0 ? worker : trace.findActor(instance, step)
   }
-  if (hasHost(name)) return findWorker(resolveComponentName(name))
-  const actors = trace.actors.filter(({ address }) => selectsInstance(name, address))
+  const resolved = resolveNameInTrace(trace, name)
+  if (hasHost(name)) return findWorker(resolved)
+  const actors = trace.actors.filter(({ address }) => selectsInstance(resolved, address))
   const instances = [...new Set(actors.map(({ address }) => address))]
   if (instances.length <= 1) return findWorker(instances[0] ?? name)
 
