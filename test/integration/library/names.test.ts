@@ -376,6 +376,9 @@ describe.each(USES)('$call with a $subject', ({ subject, impliesKind = false, ac
     expect(() => act(base.fork(), `${subject}x/${name}`, SHOP)).toThrow(refusingKind(`${subject}x`))
     if (namespace === undefined) return
     expect(() => act(base.fork(), `shop/${name}`, {})).toThrow(refusingKind('shop'))
+    const kind = base.reader.resolve(subject).kind
+    for (const reported of [`${kind}/shop/${name}`, `${kind} shop/${name}`])
+      expect(() => act(base.fork(), reported, {})).toThrow(`'shop/${subject}/${name}'`)
     expect(() => act(base.fork(), `shop/${subject}/${name}`, { namespace: 'default' })).toThrow('Give only one')
   })
 })
@@ -408,6 +411,23 @@ test.each(FAULT_FIELDS)('the fault $kind records a $subject in $field as text', 
     expect(Reflect.get(fault, field), title).toMatch(subject === 'node' ? /^node-2$/ : /^(shop\/)?deployment\/web$/)
     if (subject === 'deployment') expect(describeFault(fault), title).toContain('deployment/web in shop')
   }
+})
+
+test.each<[string, (cluster: Cluster, name: FullName) => unknown]>([
+  ['pod', (c, name) => c.pod(name)],
+  ['get', (c, name) => c.get(name)],
+  ['exists', (c, name) => c.exists(name)],
+  ['events', (c, name) => c.events(name)],
+  ['logs', (c, name) => c.logs(name)],
+  ['crash', (c, name) => c.faults.crash(name)],
+  ['why', (_, name) => resolveObjectKey(getTrace(), name)],
+])('%s gives the cure for the name of a pod in a report', (_, act) => {
+  for (const reported of ['Pod/shop/db', 'Pod shop/db', base.explainScheduling('db', SHOP).pod])
+    expect(() => act(base.fork(), reported as FullName), reported).toThrow(/shop\/pod\/db|did you mean pod\/db/)
+})
+
+test('the name of a node in a report gives the cure', () => {
+  expect(() => base.node('Node node-2')).toThrow("'node/node-2'")
 })
 
 test('why and listSchedulingAttempts take a namespace', () => {

@@ -100,6 +100,9 @@ type SplitContext = Pick<NameContext, 'call' | 'namespace'> & Partial<Pick<NameC
  */
 export function splitObjectName(reference: unknown, context: SplitContext): NameParts {
   const text = toNameText(reference, context)
+  const standard = convertReportedName(text, context.profile)
+  if (standard !== undefined)
+    throw new UsageError(`${context.call}: "${text}" is how a report describes an object. Write '${standard}'.`)
   const parts = text.split('/')
   if (parts.length > 3 || parts.includes(''))
     throw new UsageError(
@@ -111,6 +114,19 @@ export function splitObjectName(reference: unknown, context: SplitContext): Name
       `${context.call}: "${text}" is in the namespace "${namespace}", but the option namespace is "${context.namespace}". Give only one.`,
     )
   return { text, namespace, kind: parts.at(-2), name: parts.at(-1) as string }
+}
+
+/**
+ * Returns `shop/pod/db` for `Pod/shop/db` and `Pod shop/db`, and `node/node-1` for `Node node-1`, which reports and
+ * results contain. Returns undefined for other text. A namespace has no capital letters, so no valid name is converted.
+ */
+export function convertReportedName(text: string, profile?: ApiProfile): string | undefined {
+  const [, kind, namespace, name] = /^([A-Z]\w*)(?:[ /]([a-z0-9-]+)\/| )([^\s/]+)$/.exec(text) ?? []
+  if (kind === undefined) return undefined
+  if (namespace !== undefined) return `${namespace}/${kind.toLowerCase()}/${name}`
+  // The name of a role may contain a space.
+  const isKind = profile !== undefined && findResource(profile, kind) !== undefined
+  return isKind ? `${kind.toLowerCase()}/${name}` : undefined
 }
 
 /** Returns the form that `parseObjectName` accepts everywhere: `shop/pod/web-0`, or `node/node-1`. */
@@ -160,6 +176,7 @@ function describeMissingKind(text: string, { profile, defaultResource }: NameCon
   )
   const suggestion = similar === undefined ? '' : ` Did you mean '${parts.with(parts.length - 2, similar).join('/')}'?`
   if (parts.length === 3) return problem + suggestion
-  const withNamespace = `${kind}/${defaultResource?.singular ?? 'KIND'}/${name}`
-  return `${problem}${suggestion} If "${kind}" is a namespace, write '${withNamespace}', or pass { namespace: '${kind}' }.`
+  const withNamespace = `'${kind}/${defaultResource?.singular ?? 'KIND'}/${name}'`
+  const example = defaultResource === undefined ? `, such as '${kind}/pod/${name}'` : ''
+  return `${problem}${suggestion} If "${kind}" is a namespace, write ${withNamespace}${example}, or pass { namespace: '${kind}' }.`
 }

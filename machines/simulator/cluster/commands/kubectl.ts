@@ -2,7 +2,7 @@
 
 import { isRecord } from '#base/collections/records'
 import { parseNodeName, parseObjectOrNodeName } from '#cluster-core/names/node-name'
-import type { ObjectReference } from '#cluster-core/names/object-name'
+import { convertReportedName, type ObjectReference } from '#cluster-core/names/object-name'
 import type { ReadableCluster } from '#cluster-core/queries/object-reader'
 import { CommandLineError, takesNextArgument } from '#machines/kubectl/command-line'
 import { type Flags, formatFlagName } from '#machines/kubectl/flags'
@@ -246,6 +246,8 @@ const CURES = {
 
 /** Refuses text that kubectl would read as a flag or as several words, such as a manifest. */
 function requireOneName(call: string, object: unknown): void {
+  // The parser of names refuses the text of a report, with a better message.
+  if (typeof object === 'string' && convertReportedName(object) !== undefined) return
   const isName = typeof object === 'string' ? /^[^-\s]\S*$/.test(object) : isRecord(object)
   if (!isName) throw new CommandLineError(`${call} needs the name of one object, not ${describeArgument(object)}`)
 }
