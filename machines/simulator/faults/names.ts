@@ -3,7 +3,6 @@
  * pods become `deployment/web` or `shop/deployment/web`, so the kinds of fault need to know only these forms.
  */
 
-import { findResourceByName, type ResourceInfo } from '#api/schema/schema'
 import { resolveNameInCluster } from '#cluster-core/names/component-instances'
 import { getDefaultNamespace } from '#cluster-core/names/default-namespace'
 import { parseNodeName, parseObjectOrNodeName } from '#cluster-core/names/node-name'
@@ -20,7 +19,6 @@ import type { ClusterHosts } from '#cluster-core/topology/node-membership'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { type Fault, type FaultKind, getAllFaultFields, parseFault, parseFaultKind } from './kinds.ts'
 import { getNamespace, isSelectorText, type PodSelector, type PodTarget, parsePodsName } from './pod-selector.ts'
-import { findResource } from './targets.ts'
 
 /** The fields of a fault that name a host or an object. */
 type NameField = 'host' | 'node' | 'from' | 'to' | 'pods' | 'object' | 'target'
@@ -77,15 +75,16 @@ function toObject(reference: ObjectReference, { call, cluster, reader }: FaultNa
   return formatObjectName(parseObjectOrNodeName(reference, { system: cluster.system, reader }, { call }), profile)
 }
 
-/** The cloud knows a node by its bare name, and a Service by its key. Other text, such as a CIDR, is unchanged. */
-function toCloudTarget(reference: ObjectReference, { call, cluster, reader: { profile } }: FaultNameContext): string {
-  const allowedResources = ['nodes', 'services'].map((name) => findResourceByName(profile, name) as ResourceInfo)
-  if (typeof reference === 'string') {
-    const resource = findResource(cluster, reference.split('/').at(-2) ?? '').info
-    if (allowedResources.every(({ name }) => name !== resource?.name)) return reference
-  }
-  const { resource, namespace, name } = parseObjectName(reference, { call, profile, allowedResources })
-  return resource.namespaced ? `${namespace ?? getDefaultNamespace(cluster.system)}/${name}` : name
+const CIDR_OR_DISK_PATTERN = /^[\da-f]*[.:][\da-f.:]*\/\d+$|^kubernetes\.io\/csi\//
+
+/** A node becomes its bare name, and a Service `shop/service/web`. A CIDR and the name of a disk are unchanged. */
+function toCloudTarget(reference: ObjectReference, { call, cluster, reader }: FaultNameContext): string {
+  if (typeof reference === 'string' && (isBareName(reference) || CIDR_OR_DISK_PATTERN.test(reference))) return reference
+  const defaultResource = reader.resolve('services')
+  const allowedResources = [reader.resolve('nodes'), defaultResource]
+  const context = { call, profile: reader.profile, defaultResource, allowedResources }
+  const { resource, namespace = getDefaultNamespace(cluster.system), name } = parseObjectName(reference, context)
+  return resource.namespaced ? `${namespace}/service/${name}` : name
 }
 
 const NORMALIZERS: Readonly<Record<NameField, (reference: ObjectReference, context: FaultNameContext) => string>> = {

@@ -159,7 +159,7 @@ test('a change of type clears the address at once, and then deletes the load bal
   cluster.apply(SERVICE)
   const getService = () => cluster.get('services', 'web')
   cluster.runUntil(() => getService()?.status?.loadBalancer?.ingress !== undefined)
-  inject(cluster, 'fail-cloud-api', 'EnsureLoadBalancerDeleted')
+  inject(cluster, 'fail-cloud-api', 'EnsureLoadBalancerDeleted', 'target=service/web')
   cluster.kubectl.patch('service/web', { spec: { type: 'ClusterIP' } })
   cluster.run('1s')
   expect([getService()?.status?.loadBalancer, cluster.cloud.loadBalancers.length]).toEqual([{}, 1])

@@ -430,6 +430,16 @@ test('the name of a node in a report gives the cure', () => {
   expect(() => base.node('Node node-2')).toThrow("'node/node-2'")
 })
 
+test('the target of fail-cloud-api is a node, a Service, a CIDR or a disk', () => {
+  const inject = (target: string) =>
+    base.fork().faults.inject({ kind: 'fail-cloud-api', target, start: '1h' }, { owner: 'generated' }).fault
+  for (const target of ['shop/service/web', '10.244.1.0/24', 'fd00::/64', 'kubernetes.io/csi/disk.example.com^a/b'])
+    expect(inject(target)).toMatchObject({ target })
+  expect(inject('svc/web')).toMatchObject({ target: 'default/service/web' })
+  expect(() => inject('shop/web')).toThrow("'shop/service/web'")
+  expect(() => inject('pod/db')).toThrow('takes only: Node, Service')
+})
+
 test('why and listSchedulingAttempts take a namespace', () => {
   expect(base.why('deploy/web', SHOP).question).toContain('web')
   expect(listSchedulingAttempts(base, 'db', SHOP)).toHaveLength(1)
