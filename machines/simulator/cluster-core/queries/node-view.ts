@@ -69,15 +69,20 @@ function isWorker({ metadata, spec }: Node, isReal: boolean): boolean {
 /**
  * Implements `Cluster.nodes`.
  *
- * @throws {UsageError} When a label selector matches only control planes, which would pass for a match of no node.
+ * @throws {UsageError} When a selector matches only control planes, which would pass for a match of no node.
  */
 export function listNodeViews(source: ListSource, options: ListOptions | undefined): ListedNodeView[] {
   const nodes = source.queries.select('cluster.nodes', 'nodes', options) as Node[]
   const workers = nodes.filter((node) => isWorker(node, source.reader.mirror !== undefined))
-  const labelSelector = options?.labelSelector
-  if (labelSelector && nodes.length > 0 && workers.length === 0)
-    throw new UsageError(
-      `cluster.nodes lists only workers, and "${labelSelector}" matches only control planes. Write get('nodes', { labelSelector: '${labelSelector}' }).`,
-    )
+  if (nodes.length > 0 && workers.length === 0) rejectSelectors(options)
   return toViews(source, NODE_VIEW, workers)
+}
+
+function rejectSelectors(options: ListOptions | undefined): void {
+  const keys = (['labelSelector', 'fieldSelector'] as const).filter((key) => options?.[key])
+  if (keys.length === 0) return
+  const selectors = `{ ${keys.map((key) => `${key}: '${options?.[key]}'`).join(', ')} }`
+  throw new UsageError(
+    `cluster.nodes lists only workers, and ${selectors} matches only control planes. Write get('nodes', ${selectors}).`,
+  )
 }

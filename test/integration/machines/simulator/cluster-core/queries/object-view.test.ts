@@ -203,6 +203,8 @@ describe('a list', () => {
     cluster.apply({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'cp-9', labels: { [role]: '' } } })
     expect(listNames(cluster.nodes())).toEqual(['node-1'])
     expect(() => cluster.nodes({ labelSelector: role })).toThrow('matches only control planes')
+    const fieldSelector = 'metadata.name=cp-9'
+    expect(() => cluster.nodes({ fieldSelector })).toThrow(`get('nodes', { fieldSelector: '${fieldSelector}' })`)
   })
 
   test('holds the very summaries that other queries give', () => {
