@@ -9,6 +9,7 @@ import { RECOVERY_MS } from '#cluster/waits/default-limits'
 import { listWorkloads } from '#cluster/waits/readiness'
 import { MIN_WINDOW_MS } from '#cluster/waits/waiting'
 import { findKillingProbe } from '#cluster-core/diagnosis/pods'
+import { toPodName } from '#cluster-core/names/pod-name'
 import { describeTimer } from '#cluster-core/queries/pending-timers'
 import { getContainerStatuses, getController } from '#cluster-core/queries/workloads'
 import { listScheduledFaults } from '#faults/schedule'
@@ -111,8 +112,8 @@ class LateCrashMonitor {
 
 /** Lists the containers that have gone down more often than faults have hit their pod, and so by themselves. */
 function listCrashedContainers({ system }: Cluster, pod: Pod): string[] {
-  const key = `${pod.metadata.namespace}/${pod.metadata.name}`
-  const faultCount = listScheduledFaults(system).filter(({ pods }) => pods?.includes(key)).length
+  const podName = toPodName(`${pod.metadata.namespace}/${pod.metadata.name}`)
+  const faultCount = listScheduledFaults(system).filter(({ pods }) => pods?.includes(podName)).length
   return getContainerStatuses(pod)
     .filter(({ restartCount, state, lastState }) => {
       const isDown = !state?.running && Boolean((state?.terminated ?? lastState?.terminated)?.exitCode)
