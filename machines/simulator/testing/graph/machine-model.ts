@@ -187,7 +187,8 @@ export function createMachineModel<M extends AnyStateMachine>(
   }
 }
 
-const pathSchema = openObject({ steps: listOf(v.unknown()) })
+/** `replay` refuses `undefined` itself, and says why `getPathTo` may have returned it. */
+const pathSchema = v.optional(openObject({ steps: listOf(v.unknown()) }))
 
 const MODEL_OPTION_NAMES = ['input', 'events', 'runs', 'maxDepth', 'maxStates', ...GRAPH_OPTIONS]
 
