@@ -345,7 +345,8 @@ test.each([
 
 test('bad input and a lost quorum are refused', () => {
   expect(() => createCluster({ etcdQuota: '4MB' })).toThrow('a quantity such as 4Mi')
-  expect(() => createCluster({ etcdQuota: '4m' })).toThrow('at least 1Mi')
+  expect(() => createCluster({ etcdQuota: '4m' })).toThrow('did you mean "4Mi"?')
+  expect(() => createCluster({ etcdQuota: '4Ki' })).toThrow('at least 1Mi')
   const cluster = createCluster({ nodes: 0, controlPlanes: 3 })
   for (const method of ['status', 'compact', 'defragment', 'disarm', 'snapshot'] as const)
     expect(() => Reflect.apply(cluster.etcd[method], cluster.etcd, ['cp-2'])).toThrow(`${method} takes no arguments`)

@@ -91,7 +91,7 @@ test('trafficDistribution keeps requests in the zone of the client', () => {
   const cluster = deployShop({ zones: 3 })
   applyInShop(cluster, 'Service', 'near', { ...selectApp('api'), trafficDistribution: 'PreferClose' })
   const { node, name } = findShopPod(cluster, 'api')
-  expect(countByServer(cluster, { from: `node/${node}` }, 'http://near')).toEqual({ [`shop/${name}`]: 30 })
+  expect(countByServer(cluster, { from: `node/${node}` }, 'http://near')).toEqual({ [`shop/pod/${name}`]: 30 })
 })
 
 test.each([

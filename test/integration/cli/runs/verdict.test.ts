@@ -195,7 +195,6 @@ test.each<[string, Parameters<typeof orrery>]>([
   ['--until applies to manifests', ['run', idle, '--until=quiet']],
   ['syntax.ts', ['run', writeScenario('syntax', '(((')]],
   ['machines', ['run', writeScenario('options', '', '{ machines: 1 }')]],
-  ['scenario takes a name', ['run', writeScenario('arguments', '', '() => {}')]],
   ['--seeds must be at least 1', ['test', idle, '--seeds=0']],
   ['greater than zero', ['test', idle, '--until=0s']],
   ['cannot be combined', ['test', idle, '--faults', 'none', 'crash']],
@@ -211,5 +210,12 @@ test.each<[string, Parameters<typeof orrery>]>([
   const { code, err } = await orrery(...args)
   expect(err).toContain(message)
   expect(err).not.toMatch(/^\s+at /m)
+  expect(code).toBe(2)
+})
+
+test('a scenario without options exits with 2, and names its line in place of a stack trace', async () => {
+  const { code, err } = await orrery('run', writeScenario('arguments', '', '() => {}'))
+  expect(err).toContain('scenario takes a name')
+  expect(err.match(/^\s+at .*/gm)).toEqual([expect.stringMatching(/arguments\.ts:3$/)])
   expect(code).toBe(2)
 })

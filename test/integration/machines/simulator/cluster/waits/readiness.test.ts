@@ -34,6 +34,7 @@ test('healthy workloads of every kind become ready, and only top-level ones are 
   expect(awaitReadiness(cluster, { within: '30s' })).toEqual({
     isStale: false,
     problems: [],
+    relapsed: [],
     unchecked: new Map(),
     workloads: [...SETS, 'Job', 'Pod'].map((kind) => ({
       object: `${kind}/default/${kind.toLowerCase()}`,
