@@ -1,4 +1,7 @@
-/** Runs the README's examples of the three uses on the starter's manifests. */
+/**
+ * Runs the README's diagrams and scenarios on the starter's manifests. The README's model is slow, so the fast tests run
+ * the starter's model instead, and e2e/cli/guides.test.ts runs the README's.
+ */
 import { appendFileSync, cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, expect, test } from 'vitest'
@@ -40,12 +43,6 @@ test("the lines of a component's model are in the file that the reader copies", 
   const removeIndentation = (code: string) => code.replaceAll(/^ +/gm, '')
   const quoted = /^```ts fragment\n(.+?)^```/ms.exec(readme)?.[1] ?? expect.unreachable()
   expect(removeIndentation(readFileSync('node-lifecycle.ts', 'utf8'))).toContain(removeIndentation(quoted))
-})
-
-test('the model passes, and its paths cover it', async () => {
-  const { code, out, err } = await orrery('test release.test.ts')
-  expect(code, out + err).toBe(0)
-  expect(out).toContain('3/3 states, 4/4 transitions')
 })
 
 test('the scenario passes while the processes of Kubernetes crash', async () => {

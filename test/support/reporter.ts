@@ -1,6 +1,6 @@
 /**
  * The Vitest reporter for `npm test`. It prints failures in full, the reasons for skips and a final `N passed, N failed`
- * line, and on a terminal the progress. A run of more than 20 files also lists the slowest.
+ * line, and on a terminal the progress. A run of more than 20 files also lists those that cost the most CPU.
  * `ORRERY_MACHINE_COVERAGE=1` adds each machine's coverage, and `ORRERY_FAILURE_LOG` names a file to which the start of
  * each failure is appended.
  */
@@ -9,6 +9,7 @@ import { appendFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import type { SerializedError, TestCase, TestModule, TestModuleState, TestRunEndReason } from 'vitest/node'
 import { DefaultReporter } from 'vitest/node'
+import type { Cost } from './cost.ts'
 import type { CoverageReport } from './machine-coverage.ts'
 
 /** The task metadata set by `expectFullCoverage` and by the cluster coverage test. */
@@ -19,7 +20,8 @@ interface CoverageMeta {
 }
 
 const LONG_FILE_MS = 10_000
-const SLOWEST_FILE_COUNT = 20
+const COSTLIEST_FILE_COUNT = 20
+const COLUMN_WIDTH = 11
 const MAX_LOGGED_ERROR_LENGTH = 1_500
 
 export default class Reporter extends DefaultReporter {
@@ -41,7 +43,7 @@ export default class Reporter extends DefaultReporter {
     super.onTestRunEnd(modules as TestModule[], errors as SerializedError[], reason)
     const tests = modules.flatMap((module) => [...module.children.allTests()])
     const coverage = process.env['ORRERY_MACHINE_COVERAGE'] ? formatMachineCoverage(tests) : []
-    for (const line of [...coverage, ...formatSlowestFiles(modules), ...formatSkips(tests)]) this.log(line)
+    for (const line of [...coverage, ...formatCostliestFiles(modules), ...formatSkips(tests)]) this.log(line)
     const otherFailures = modules.filter((module) => failedOutsideTests(module)).length
     this.log(formatSummary(tests, otherFailures + errors.length))
     const failureLog = process.env['ORRERY_FAILURE_LOG']
@@ -57,17 +59,29 @@ function getDurationMs(module: TestModule): number {
   return collectDuration + duration
 }
 
-function formatSlowestFiles(modules: readonly TestModule[]): string[] {
-  if (modules.length <= SLOWEST_FILE_COUNT) return []
-  const slowest = modules.toSorted((a, b) => getDurationMs(b) - getDurationMs(a)).slice(0, SLOWEST_FILE_COUNT)
-  const totalMs = modules.reduce((sum, module) => sum + getDurationMs(module), 0)
-  const formatRow = (ms: number, name: string): string => `${(ms / 1_000).toFixed(1).padStart(8)}s  ${name}`
+/** A file that could not be imported has no recorded cost. */
+const getCost = (module: TestModule): Cost => module.meta().cost ?? { cpuMs: 0, steps: 0 }
+
+function formatCostliestFiles(modules: readonly TestModule[]): string[] {
+  if (modules.length <= COSTLIEST_FILE_COUNT) return []
+  const costliest = modules.toSorted((a, b) => getCost(b).cpuMs - getCost(a).cpuMs).slice(0, COSTLIEST_FILE_COUNT)
   return [
-    'Slowest files:',
-    ...slowest.map((module) => formatRow(getDurationMs(module), module.relativeModuleId)),
-    formatRow(totalMs, `all ${modules.length} files`),
+    formatColumns(['CPU', 'Duration', 'Steps'], 'Costliest files'),
+    ...costliest.map((module) => formatTotalCost([module], module.relativeModuleId)),
+    formatTotalCost(modules, `all ${modules.length} files`),
   ]
 }
+
+function formatTotalCost(modules: readonly TestModule[], name: string): string {
+  const sum = (read: (module: TestModule) => number): number => modules.reduce((total, each) => total + read(each), 0)
+  const formatSeconds = (ms: number): string => `${(ms / 1_000).toFixed(1)}s`
+  const cpu = formatSeconds(sum((module) => getCost(module).cpuMs))
+  const steps = sum((module) => getCost(module).steps).toLocaleString('en-US')
+  return formatColumns([cpu, formatSeconds(sum(getDurationMs)), steps], name)
+}
+
+const formatColumns = (numbers: readonly string[], name: string): string =>
+  `${numbers.map((number) => number.padStart(COLUMN_WIDTH)).join('')}  ${name}`
 
 /** Returns whether a file failed without a failing test, for example on import or in a hook. */
 const failedOutsideTests = (module: TestModule): boolean =>

@@ -1,0 +1,462 @@
+/**
+ * The tests that may take more steps than the default limit of `step-limits.ts`. They are listed here and not in their
+ * own files, because users copy the examples' tests, and because a reviewer can then see what CI spends its time on.
+ *
+ * A test takes a few thousand steps more if it is the first in its process to boot its cluster, so leave some room.
+ */
+export interface RaisedStepLimit {
+  /** The path of the test's file, relative to the repository. */
+  readonly file: string
+  /** Matches the titles of the tests, including those of their suites. */
+  readonly tests: RegExp
+  /** The limit of each test. */
+  readonly steps: number
+  /** Why fewer steps would not show the same. */
+  readonly reason: string
+}
+
+const FAILING_SEARCH = 'The test runs a search, which repeats a scenario under many faults, and shrinks what it finds.'
+const PASSING_SEARCH = 'The test runs a search that must try all of its faults, because it passes.'
+const MANIFEST_CHECK = 'The check runs its experiments on the faulty and the sound input, and again to verify a patch.'
+const LOOK_AHEAD_BUDGET = "The test is about the look-ahead's budget, so it has to use up those steps."
+const NO_SKIPPING = 'The test compares with a run that skips no idle time, or waits through a long busy period.'
+const MODEL_PATHS = 'The test runs several paths of a model, each with its stability windows.'
+const RECORDING = 'The replay lasts as long as the recording of the real cluster.'
+
+export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
+  {
+    file: 'docs/examples/bugs/bugs.test.ts',
+    tests: /finds kubernetes#|missed-event exposes/,
+    steps: 110_000,
+    reason: FAILING_SEARCH,
+  },
+  {
+    file: 'docs/examples/bugs/bugs.test.ts',
+    tests: /stale-restart exposes/,
+    steps: 280_000,
+    reason: 'The search tries a stale restart at every write, for the bug and for its fix.',
+  },
+  {
+    file: 'docs/examples/components/components.test.ts',
+    tests: /container-runtime: \d+ paths cover/,
+    steps: 120_000,
+    reason: MODEL_PATHS,
+  },
+  {
+    file: 'docs/examples/custom-controller/controller.test.ts',
+    tests: /with faults/,
+    steps: 60_000,
+    reason: PASSING_SEARCH,
+  },
+  {
+    file: 'docs/examples/lessons/lessons.test.ts',
+    tests: /overload/,
+    steps: 110_000,
+    reason: 'The lesson needs enough requests to overload a container, and each takes steps.',
+  },
+  {
+    file: 'docs/examples/starter/upgrade.test.ts',
+    tests: /release → rollBack/,
+    steps: 50_000,
+    reason: 'The starter sends requests throughout two rollouts.',
+  },
+  {
+    file: 'docs/examples/statechart-controllers/controllers.test.ts',
+    tests: /the agent drains its node/,
+    steps: 40_000,
+    reason: MODEL_PATHS,
+  },
+  {
+    file: 'test/bench/model-mistakes/catalogue.test.ts',
+    tests: /a sound model passes/,
+    steps: 50_000,
+    reason: MODEL_PATHS,
+  },
+  {
+    file: 'test/bench/step-counts.test.ts',
+    tests: /faults-500|check-|sixfold|on many nodes/,
+    steps: 120_000,
+    reason: 'The test counts the steps of a benchmark, whose size is fixed.',
+  },
+  {
+    file: 'test/e2e/cli/guides.test.ts',
+    tests: /^check-manifests.md quotes/,
+    steps: 900_000,
+    reason: 'The test runs an example of a guide as it is written, which is a search, a check or a model.',
+  },
+  {
+    file: 'test/e2e/cli/guides.test.ts',
+    tests:
+      /^(built-in-machines|check-changes|dependencies|helm|histories|models|scenarios|your-own-controller).md quotes/,
+    steps: 400_000,
+    reason: 'The test runs an example of a guide as it is written, which is a search, a check or a model.',
+  },
+  {
+    file: 'test/e2e/helm/oracle.test.ts',
+    tests: /on sequence 1/,
+    steps: 50_000,
+    reason: 'The sequence has commands that wait until their timeouts.',
+  },
+  {
+    file: 'test/e2e/inspector/map.test.ts',
+    tests: /ten nodes and 100 pods/,
+    steps: 40_000,
+    reason: 'The test is about a large cluster.',
+  },
+  {
+    file: 'test/e2e/kubectl/oracle.test.ts',
+    tests: /of the real kubectl/,
+    steps: 270_000,
+    reason: 'One test compares all the command lines of a file with the real kubectl.',
+  },
+  {
+    file: 'test/e2e/operator/search.test.ts',
+    tests: /finds |requeue|ignores renewals|shows the (log|fault)/,
+    steps: 120_000,
+    reason: FAILING_SEARCH,
+  },
+  {
+    file: 'test/e2e/serve/state.test.ts',
+    tests: /3 control planes|"controlPlanes":3/,
+    steps: 50_000,
+    reason: 'Raft sends heartbeats throughout the restart of three control planes.',
+  },
+  {
+    file: 'test/integration/cli/commands/test.test.ts',
+    tests: /deliberate race|short failure report/,
+    steps: 110_000,
+    reason: FAILING_SEARCH,
+  },
+  {
+    file: 'test/integration/cli/input/programs.test.ts',
+    tests: /judged again with a repaired program/,
+    steps: 50_000,
+    reason: FAILING_SEARCH,
+  },
+  {
+    file: 'test/integration/cli/jobs/model-jobs.test.ts',
+    tests: /a model that survives faults/,
+    steps: 40_000,
+    reason: PASSING_SEARCH,
+  },
+  {
+    file: 'test/integration/cli/output/canaries.test.ts',
+    tests: /no output has a credential/,
+    steps: 100_000,
+    reason: 'The test runs every command that has an output.',
+  },
+  {
+    file: 'test/integration/cli/test-files/test-file.test.ts',
+    tests: /is shrunk and replayed/,
+    steps: 80_000,
+    reason: FAILING_SEARCH,
+  },
+  {
+    file: 'test/integration/cloud/zone-outage.test.ts',
+    tests: /recovers from a zone outage/,
+    steps: 40_000,
+    reason: 'The whole example shop goes through an outage that outlasts the eviction timeout.',
+  },
+  {
+    file: 'test/integration/convergence/convergence.test.ts',
+    tests: /^(deployment|endpointslice) >/,
+    steps: 40_000,
+    reason: PASSING_SEARCH,
+  },
+  {
+    file: 'test/integration/dependencies/idle-time.test.ts',
+    tests: /after a long idle time|hours after the script/,
+    steps: 60_000,
+    reason: NO_SKIPPING,
+  },
+  {
+    file: 'test/integration/diagrams/component-table.test.ts',
+    tests: /the setup of the file/,
+    steps: 200_000,
+    reason: 'The pictures are compared with sample runs that start every component.',
+  },
+  {
+    file: 'test/integration/diagrams/flow-runs.test.ts',
+    tests: /every main flow/,
+    steps: 120_000,
+    reason: 'The stories together take the main flow of every machine.',
+  },
+  {
+    file: 'test/integration/equivalence/clusters.test.ts',
+    tests: /the XState engine computes every step/,
+    steps: 50_000,
+    reason: 'The same run is computed by both engines.',
+  },
+  {
+    file: 'test/integration/equivalence/machines.test.ts',
+    tests: /the setup of the file/,
+    steps: 270_000,
+    reason: 'The sample runs supply real inputs for every machine.',
+  },
+  {
+    file: 'test/integration/etcd/control-planes.test.ts',
+    tests: /are replaced under|leaves a learner|a replacement takes/,
+    steps: 90_000,
+    reason: 'Raft sends heartbeats throughout the minutes that a change of members takes.',
+  },
+  {
+    file: 'test/integration/etcd/generate-schedule.test.ts',
+    tests: /stay linearizable|is detected within/,
+    steps: 70_000,
+    reason: FAILING_SEARCH,
+  },
+  {
+    file: 'test/integration/etcd/maintenance.test.ts',
+    tests: /skipping idle time does not change/,
+    steps: 50_000,
+    reason: NO_SKIPPING,
+  },
+  {
+    file: 'test/integration/explanations/causes.test.ts',
+    tests: /generated case 15/,
+    steps: 40_000,
+    reason: 'The run is repeated without each fault, to show which of them is necessary.',
+  },
+  {
+    file: 'test/integration/explanations/failed-conditions.test.ts',
+    tests: /active pods of a deleted workload/,
+    steps: 50_000,
+    reason: LOOK_AHEAD_BUDGET,
+  },
+  { file: 'test/integration/idle-time/cases.test.ts', tests: /skips a good part/, steps: 80_000, reason: NO_SKIPPING },
+  {
+    file: 'test/integration/idle-time/sleeping-probes.test.ts',
+    tests: /with and without sleeping probes/,
+    steps: 50_000,
+    reason: NO_SKIPPING,
+  },
+  {
+    file: 'test/integration/intent/intent.test.ts',
+    tests:
+      /[Hh]ourly|three days|random losses|no pod has|minutely polls|every five minutes|only the number of replicas|nightly backup/,
+    steps: 120_000,
+    reason: "The case is a user's test as it was written, which covers hours or many seeds.",
+  },
+  {
+    file: 'test/integration/library/components.test.ts',
+    tests: /keeps creating objects/,
+    steps: 40_000,
+    reason: 'The actor has to reach the limit that stops it.',
+  },
+  {
+    file: 'test/integration/library/controller-calls.test.ts',
+    tests: /reports its work afterwards/,
+    steps: 40_000,
+    reason: PASSING_SEARCH,
+  },
+  {
+    file: 'test/integration/library/kubectl-callers.test.ts',
+    tests: /timed out after 1h10m/,
+    steps: 70_000,
+    reason: 'The test waits for the default limit of rollout status.',
+  },
+  {
+    file: 'test/integration/library/targets.test.ts',
+    tests: /fails by default if it trusts its cache/,
+    steps: 80_000,
+    reason: FAILING_SEARCH,
+  },
+  {
+    file: 'test/integration/library/verdict-examples.test.ts',
+    tests: /Traffic needs a sender/,
+    steps: 50_000,
+    reason: LOOK_AHEAD_BUDGET,
+  },
+  {
+    file: 'test/integration/library/vitest.test.ts',
+    tests: /an object that appears later/,
+    steps: 50_000,
+    reason: LOOK_AHEAD_BUDGET,
+  },
+  {
+    file: 'test/integration/library/warnings.test.ts',
+    tests: /a systematic search fails on a warning/,
+    steps: 40_000,
+    reason: PASSING_SEARCH,
+  },
+  {
+    file: 'test/integration/machines/simulator/faults/inside-pods.test.ts',
+    tests: /are shrunk/,
+    steps: 40_000,
+    reason: FAILING_SEARCH,
+  },
+  {
+    file: 'test/integration/machines/simulator/testing/engine/api-warnings.test.ts',
+    tests: /the warning of its setup once/,
+    steps: 110_000,
+    reason: MODEL_PATHS,
+  },
+  {
+    file: 'test/integration/machines/simulator/testing/engine/look-ahead/late-failures.test.ts',
+    tests: /has used up its steps/,
+    steps: 50_000,
+    reason: LOOK_AHEAD_BUDGET,
+  },
+  {
+    file: 'test/integration/machines/simulator/testing/engine/look-ahead/late-problems.test.ts',
+    tests: /uses up the steps|reads the servers|lacks a ConfigMap|fails a long Job/,
+    steps: 50_000,
+    reason: LOOK_AHEAD_BUDGET,
+  },
+  {
+    file: 'test/integration/machines/simulator/testing/engine/look-ahead/look-ahead.test.ts',
+    tests: /the budget of steps|whose pod restarts|is n(ever|ot) skipped/,
+    steps: 120_000,
+    reason: LOOK_AHEAD_BUDGET,
+  },
+  {
+    file: 'test/integration/machines/simulator/testing/engine/warnings/late-crashes.test.ts',
+    tests: /with an unrelated always/,
+    steps: 40_000,
+    reason: LOOK_AHEAD_BUDGET,
+  },
+  {
+    file: 'test/integration/machines/simulator/testing/search/convergence/check-convergence.test.ts',
+    tests: /detects a/,
+    steps: 60_000,
+    reason: FAILING_SEARCH,
+  },
+  {
+    file: 'test/integration/machines/simulator/testing/search/systematic/external-client.test.ts',
+    tests: /3 API servers/,
+    steps: 70_000,
+    reason: FAILING_SEARCH,
+  },
+  {
+    file: 'test/integration/machines/simulator/testing/search/systematic/failures-and-downtime.test.ts',
+    tests: /is not ready, unless|is questioned/,
+    steps: 70_000,
+    reason: PASSING_SEARCH,
+  },
+  {
+    file: 'test/integration/machines/simulator/testing/search/systematic/harm.test.ts',
+    tests: /the setup of the file/,
+    steps: 50_000,
+    reason: 'The tests share the results of searches.',
+  },
+  {
+    file: 'test/integration/machines/simulator/testing/search/systematic/races.test.ts',
+    tests: /replaces periodically/,
+    steps: 40_000,
+    reason: PASSING_SEARCH,
+  },
+  {
+    file: 'test/integration/manifest-check/causes.test.ts',
+    tests: /appears only with the faulty input/,
+    steps: 60_000,
+    reason: MANIFEST_CHECK,
+  },
+  {
+    file: 'test/integration/manifest-check/dependencies.test.ts',
+    tests: /the findings for/,
+    steps: 70_000,
+    reason: MANIFEST_CHECK,
+  },
+  {
+    file: 'test/integration/manifest-check/incidents.test.ts',
+    tests: /is found by/,
+    steps: 60_000,
+    reason: MANIFEST_CHECK,
+  },
+  {
+    file: 'test/integration/manifest-check/patches.test.ts',
+    tests: /patches are verified although/,
+    steps: 120_000,
+    reason: MANIFEST_CHECK,
+  },
+  {
+    file: 'test/integration/manifest-check/properties.test.ts',
+    tests: /preStop sleep extends|passes every experiment|does not help/,
+    steps: 60_000,
+    reason: MANIFEST_CHECK,
+  },
+  {
+    file: 'test/integration/manifest-check/references.test.ts',
+    tests: /its Service is renamed|an error with its namespace/,
+    steps: 50_000,
+    reason: MANIFEST_CHECK,
+  },
+  {
+    file: 'test/integration/manifest-check/upgrade.test.ts',
+    tests: /a claim is renamed/,
+    steps: 50_000,
+    reason: MANIFEST_CHECK,
+  },
+  {
+    file: 'test/integration/manifest-check/verdicts.test.ts',
+    tests: /no additional pod|only sleeps/,
+    steps: 50_000,
+    reason: MANIFEST_CHECK,
+  },
+  {
+    file: 'test/integration/model/built-in.test.ts',
+    tests: /the coverage has not fallen/,
+    steps: 160_000,
+    reason: 'The sample runs start every built-in machine.',
+  },
+  {
+    file: 'test/integration/model/faults.test.ts',
+    tests: /neither the model nor|are shrunk|the shrunk path/,
+    steps: 70_000,
+    reason: FAILING_SEARCH,
+  },
+  { file: 'test/integration/model/replay.test.ts', tests: /replayed/, steps: 140_000, reason: FAILING_SEARCH },
+  { file: 'test/integration/model/starter.test.ts', tests: /without preStop/, steps: 60_000, reason: MODEL_PATHS },
+  {
+    file: 'test/integration/model/watches.test.ts',
+    tests: /a hold within the budget/,
+    steps: 60_000,
+    reason: LOOK_AHEAD_BUDGET,
+  },
+  {
+    file: 'test/integration/networking/data-path.test.ts',
+    tests: /survives its node/,
+    steps: 50_000,
+    reason: 'Requests are sent until the pods of a lost node have been evicted, and again in a fork and a replay.',
+  },
+  {
+    file: 'test/integration/nodes/host-loss.test.ts',
+    tests: /the setup of the file/,
+    steps: 50_000,
+    reason: 'The tests share runs that outlast the eviction timeout.',
+  },
+  { file: 'test/integration/oracle/models/models.test.ts', tests: /model 20 >/, steps: 50_000, reason: MODEL_PATHS },
+  {
+    file: 'test/integration/oracle/oracle.test.ts',
+    tests: /^case (0|11)$/,
+    steps: 50_000,
+    reason: 'The generated case runs in several front ends, and again for the judge.',
+  },
+  {
+    file: 'test/integration/recovery/sweep.test.ts',
+    tests: /recovers if/,
+    steps: 50_000,
+    reason: 'The node is interrupted at several moments, and each run ends with the checks at rest.',
+  },
+  {
+    file: 'test/integration/scenarios/example-scenarios.test.ts',
+    tests: /shop > passes/,
+    steps: 60_000,
+    reason: 'The whole example shop goes through a rollout and the loss of a node.',
+  },
+  {
+    file: 'test/reference/controllers/controllers.test.ts',
+    tests: /matches except/,
+    steps: 360_000,
+    reason: RECORDING,
+  },
+  { file: 'test/reference/faults/faults.test.ts', tests: /matches except/, steps: 140_000, reason: RECORDING },
+  {
+    file: 'test/reference/node/node-object.test.ts',
+    tests: /the setup of the file/,
+    steps: 150_000,
+    reason: RECORDING,
+  },
+  { file: 'test/reference/node/node.test.ts', tests: /matches except/, steps: 540_000, reason: RECORDING },
+  { file: 'test/reference/verdicts/verdicts.test.ts', tests: /cron-forbid/, steps: 50_000, reason: RECORDING },
+]
