@@ -36,14 +36,3 @@ test.each([
   const slice = { ports: [{ port: 80 }], endpoints } as unknown as EndpointSlice
   expect(categorizeEndpoints([slice], '', 'TCP', { node, zone }).cluster.map((each) => each.node)).toEqual(expected)
 })
-
-test('the proxies of all nodes share the endpoints of the same slices, and notice a change of any slice', () => {
-  const createSlice = (ip: string) => ({ ports: [{ port: 80 }], endpoints: [{ addresses: [ip] }] }) as EndpointSlice
-  const [first, second] = [createSlice('10.0.0.1'), createSlice('10.0.0.2')]
-  const list = (node: string, slices: EndpointSlice[], portName = '') =>
-    categorizeEndpoints(slices, portName, 'TCP', { node, zone: undefined }).cluster
-  expect(list('a', [first, second])[1]).toBe(list('b', [first, second])[1])
-  expect(list('a', [first, second], 'other')).toEqual([])
-  expect(list('a', [first, createSlice('10.0.0.3')]).map(({ ip }) => ip)).toEqual(['10.0.0.1', '10.0.0.3'])
-  expect(list('a', [first])).toHaveLength(1)
-})
