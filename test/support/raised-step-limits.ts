@@ -16,10 +16,13 @@ export interface RaisedStepLimit {
 }
 
 const FAILING_SEARCH = 'The test runs a search, which repeats a scenario under many faults, and shrinks what it finds.'
-const PASSING_SEARCH = 'The test runs a search that must try all of its faults, because it passes.'
-const MANIFEST_CHECK = 'The check runs its experiments on the faulty and the sound input, and again to verify a patch.'
+const PASSING_SEARCH = 'The test runs a search that finds no failure, and so does not stop early.'
+const MANIFEST_CHECK = 'A check deploys its manifests, and then observes each experiment until the cluster has settled.'
+const TWO_CHECKS = 'The test checks a faulty and a sound input, and each check deploys them and runs an experiment.'
+const PATCH_CHECK = 'The check runs its experiments, and repeats them to verify each patch that it suggests.'
 const LOOK_AHEAD_BUDGET = "The test is about the look-ahead's budget, so it has to use up those steps."
-const NO_SKIPPING = 'The test compares with a run that skips no idle time, or waits through a long busy period.'
+const BUSY_LOOK_AHEAD = 'The cluster never becomes idle, so the default look-ahead uses up its budget of steps.'
+const NO_SKIPPING = 'The test compares with a run that skips no idle time.'
 const MODEL_PATHS = 'The test runs several paths of a model, each with its stability windows.'
 const RECORDING = 'The replay lasts as long as the recording of the real cluster.'
 
@@ -46,7 +49,7 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     file: 'docs/examples/custom-controller/controller.test.ts',
     tests: /with faults/,
     steps: 60_000,
-    reason: PASSING_SEARCH,
+    reason: 'One search finds and shrinks the bug, and the same search then passes with the fix.',
   },
   {
     file: 'docs/examples/lessons/lessons.test.ts',
@@ -64,7 +67,7 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     file: 'docs/examples/statechart-controllers/controllers.test.ts',
     tests: /the agent drains its node/,
     steps: 40_000,
-    reason: MODEL_PATHS,
+    reason: PASSING_SEARCH,
   },
   {
     file: 'test/bench/model-mistakes/catalogue.test.ts',
@@ -113,13 +116,13 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     file: 'test/e2e/operator/search.test.ts',
     tests: /finds |requeue|ignores renewals|shows the (log|fault)/,
     steps: 120_000,
-    reason: FAILING_SEARCH,
+    reason: 'Each test runs a search, which repeats a scenario with a fault at the writes of the operator.',
   },
   {
     file: 'test/e2e/serve/state.test.ts',
     tests: /3 control planes|"controlPlanes":3/,
     steps: 50_000,
-    reason: 'Raft sends heartbeats throughout the restart of three control planes.',
+    reason: 'Raft sends heartbeats while three control planes run, before and after their state is restored.',
   },
   {
     file: 'test/integration/cli/commands/test.test.ts',
@@ -131,7 +134,7 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     file: 'test/integration/cli/input/programs.test.ts',
     tests: /judged again with a repaired program/,
     steps: 50_000,
-    reason: FAILING_SEARCH,
+    reason: 'The replay runs the scenario to its end, including the default look-ahead.',
   },
   {
     file: 'test/integration/cli/jobs/model-jobs.test.ts',
@@ -167,7 +170,7 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     file: 'test/integration/dependencies/idle-time.test.ts',
     tests: /after a long idle time|hours after the script/,
     steps: 60_000,
-    reason: NO_SKIPPING,
+    reason: 'The test compares with a run that skips no idle time, or looks hours ahead under traffic.',
   },
   {
     file: 'test/integration/diagrams/component-table.test.ts',
@@ -203,7 +206,7 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     file: 'test/integration/etcd/generate-schedule.test.ts',
     tests: /stay linearizable|is detected within/,
     steps: 70_000,
-    reason: FAILING_SEARCH,
+    reason: 'The test runs many random schedules of requests and faults against a cluster of etcd members.',
   },
   {
     file: 'test/integration/etcd/maintenance.test.ts',
@@ -215,7 +218,7 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     file: 'test/integration/explanations/causes.test.ts',
     tests: /generated case 15/,
     steps: 40_000,
-    reason: 'The run is repeated without each fault, to show which of them is necessary.',
+    reason: 'The case runs with its causes alone, with a further fault, and without the faults that are named.',
   },
   {
     file: 'test/integration/explanations/failed-conditions.test.ts',
@@ -265,19 +268,19 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     file: 'test/integration/library/verdict-examples.test.ts',
     tests: /Traffic needs a sender/,
     steps: 50_000,
-    reason: LOOK_AHEAD_BUDGET,
+    reason: BUSY_LOOK_AHEAD,
   },
   {
     file: 'test/integration/library/vitest.test.ts',
     tests: /an object that appears later/,
     steps: 50_000,
-    reason: LOOK_AHEAD_BUDGET,
+    reason: BUSY_LOOK_AHEAD,
   },
   {
     file: 'test/integration/library/warnings.test.ts',
     tests: /a systematic search fails on a warning/,
     steps: 40_000,
-    reason: PASSING_SEARCH,
+    reason: 'The test runs a search to its end, because only then is the warning given.',
   },
   {
     file: 'test/integration/machines/simulator/faults/inside-pods.test.ts',
@@ -289,7 +292,7 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     file: 'test/integration/machines/simulator/testing/engine/api-warnings.test.ts',
     tests: /the warning of its setup once/,
     steps: 110_000,
-    reason: MODEL_PATHS,
+    reason: 'A pod never becomes ready, so each run of the model uses up the budget of its look-ahead.',
   },
   {
     file: 'test/integration/machines/simulator/testing/engine/look-ahead/late-failures.test.ts',
@@ -301,19 +304,19 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     file: 'test/integration/machines/simulator/testing/engine/look-ahead/late-problems.test.ts',
     tests: /uses up the steps|reads the servers|lacks a ConfigMap|fails a long Job/,
     steps: 50_000,
-    reason: LOOK_AHEAD_BUDGET,
+    reason: 'The test is about a look-ahead in a cluster that stays busy, which takes most or all of its budget.',
   },
   {
     file: 'test/integration/machines/simulator/testing/engine/look-ahead/look-ahead.test.ts',
     tests: /the budget of steps|whose pod restarts|is n(ever|ot) skipped/,
     steps: 120_000,
-    reason: LOOK_AHEAD_BUDGET,
+    reason: "The test is about the look-ahead's budget, or about work that a look-ahead must not skip.",
   },
   {
     file: 'test/integration/machines/simulator/testing/engine/warnings/late-crashes.test.ts',
     tests: /with an unrelated always/,
     steps: 40_000,
-    reason: LOOK_AHEAD_BUDGET,
+    reason: BUSY_LOOK_AHEAD,
   },
   {
     file: 'test/integration/machines/simulator/testing/search/convergence/check-convergence.test.ts',
@@ -325,13 +328,13 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     file: 'test/integration/machines/simulator/testing/search/systematic/external-client.test.ts',
     tests: /3 API servers/,
     steps: 70_000,
-    reason: FAILING_SEARCH,
+    reason: 'The test runs a whole search on three control planes, where Raft sends heartbeats throughout.',
   },
   {
     file: 'test/integration/machines/simulator/testing/search/systematic/failures-and-downtime.test.ts',
     tests: /is not ready, unless|is questioned/,
     steps: 70_000,
-    reason: PASSING_SEARCH,
+    reason: 'The test runs one or two searches, and in each run a workload never becomes ready.',
   },
   {
     file: 'test/integration/machines/simulator/testing/search/systematic/harm.test.ts',
@@ -349,7 +352,7 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     file: 'test/integration/manifest-check/causes.test.ts',
     tests: /appears only with the faulty input/,
     steps: 60_000,
-    reason: MANIFEST_CHECK,
+    reason: TWO_CHECKS,
   },
   {
     file: 'test/integration/manifest-check/dependencies.test.ts',
@@ -361,19 +364,19 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     file: 'test/integration/manifest-check/incidents.test.ts',
     tests: /is found by/,
     steps: 60_000,
-    reason: MANIFEST_CHECK,
+    reason: TWO_CHECKS,
   },
   {
     file: 'test/integration/manifest-check/patches.test.ts',
     tests: /patches are verified although/,
     steps: 120_000,
-    reason: MANIFEST_CHECK,
+    reason: PATCH_CHECK,
   },
   {
     file: 'test/integration/manifest-check/properties.test.ts',
     tests: /preStop sleep extends|passes every experiment|does not help/,
     steps: 60_000,
-    reason: MANIFEST_CHECK,
+    reason: 'The check runs every experiment, or repeats one to verify the patch that it suggests.',
   },
   {
     file: 'test/integration/manifest-check/references.test.ts',
@@ -385,7 +388,7 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     file: 'test/integration/manifest-check/upgrade.test.ts',
     tests: /a claim is renamed/,
     steps: 50_000,
-    reason: MANIFEST_CHECK,
+    reason: TWO_CHECKS,
   },
   {
     file: 'test/integration/manifest-check/verdicts.test.ts',
@@ -406,7 +409,12 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     reason: FAILING_SEARCH,
   },
   { file: 'test/integration/model/replay.test.ts', tests: /replayed/, steps: 140_000, reason: FAILING_SEARCH },
-  { file: 'test/integration/model/starter.test.ts', tests: /without preStop/, steps: 60_000, reason: MODEL_PATHS },
+  {
+    file: 'test/integration/model/starter.test.ts',
+    tests: /without preStop/,
+    steps: 60_000,
+    reason: "The starter's model sends requests throughout its rollouts.",
+  },
   {
     file: 'test/integration/model/watches.test.ts',
     tests: /a hold within the budget/,
@@ -417,26 +425,26 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     file: 'test/integration/networking/data-path.test.ts',
     tests: /survives its node/,
     steps: 50_000,
-    reason: 'Requests are sent until the pods of a lost node have been evicted, and again in a fork and a replay.',
+    reason: 'Twenty requests a second are sent until a lost node has left the Service, also in a fork and a replay.',
   },
   {
     file: 'test/integration/nodes/host-loss.test.ts',
     tests: /the setup of the file/,
     steps: 50_000,
-    reason: 'The tests share runs that outlast the eviction timeout.',
+    reason: 'The tests share a cluster with three control planes and every add-on, which has to become ready.',
   },
   { file: 'test/integration/oracle/models/models.test.ts', tests: /model 20 >/, steps: 50_000, reason: MODEL_PATHS },
   {
     file: 'test/integration/oracle/oracle.test.ts',
     tests: /^case (0|11)$/,
     steps: 50_000,
-    reason: 'The generated case runs in several front ends, and again for the judge.',
+    reason: 'The generated case is played for the oracle, and may run again in another front end.',
   },
   {
     file: 'test/integration/recovery/sweep.test.ts',
     tests: /recovers if/,
     steps: 50_000,
-    reason: 'The node is interrupted at several moments, and each run ends with the checks at rest.',
+    reason: 'The node is interrupted in the middle of an activity, and the checks of its recovery follow.',
   },
   {
     file: 'test/integration/scenarios/example-scenarios.test.ts',
@@ -455,7 +463,7 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     file: 'test/reference/node/node-object.test.ts',
     tests: /the setup of the file/,
     steps: 150_000,
-    reason: RECORDING,
+    reason: 'The setup tries seeds and phases until a run agrees with the recording.',
   },
   { file: 'test/reference/node/node.test.ts', tests: /matches except/, steps: 540_000, reason: RECORDING },
   { file: 'test/reference/verdicts/verdicts.test.ts', tests: /cron-forbid/, steps: 50_000, reason: RECORDING },
