@@ -69,7 +69,7 @@ function isWorker({ metadata, spec }: Node, isReal: boolean): boolean {
 /**
  * Implements `Cluster.nodes`.
  *
- * @throws {UsageError} When a selector matches only control planes, which would pass for a match of no node.
+ * @throws {UsageError} When labels or a name select only control planes, which would pass for a match of no node.
  */
 export function listNodeViews(source: ListSource, options: ListOptions | undefined): ListedNodeView[] {
   const nodes = source.queries.select('cluster.nodes', 'nodes', options) as Node[]
@@ -79,8 +79,10 @@ export function listNodeViews(source: ListSource, options: ListOptions | undefin
 }
 
 function rejectSelectors(options: ListOptions | undefined): void {
+  // A selector such as `spec.unschedulable=false` rightly matches no worker once all of them are cordoned.
+  const selectsByName = /metadata\.name==?/.test(options?.fieldSelector ?? '')
+  if (!options?.labelSelector && !selectsByName) return
   const keys = (['labelSelector', 'fieldSelector'] as const).filter((key) => options?.[key])
-  if (keys.length === 0) return
   const selectors = `{ ${keys.map((key) => `${key}: '${options?.[key]}'`).join(', ')} }`
   throw new UsageError(
     `cluster.nodes lists only workers, and ${selectors} matches only control planes. Write get('nodes', ${selectors}).`,

@@ -205,6 +205,8 @@ describe('a list', () => {
     expect(() => cluster.nodes({ labelSelector: role })).toThrow('matches only control planes')
     const fieldSelector = 'metadata.name=cp-9'
     expect(() => cluster.nodes({ fieldSelector })).toThrow(`get('nodes', { fieldSelector: '${fieldSelector}' })`)
+    cluster.kubectl('cordon node-1')
+    expect(cluster.nodes({ fieldSelector: 'spec.unschedulable=false' })).toEqual([])
   })
 
   test('holds the very summaries that other queries give', () => {
