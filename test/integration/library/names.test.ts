@@ -542,6 +542,19 @@ test.each<[string, (cluster: Cluster) => unknown, string]>([
   ['a namespace among quantities', (c) => c.load('deployment/web', SHOP), 'has only quantities'],
   ['a misspelt resource of load', (c) => c.load('deployment/web', { memroy: '1Gi' }), 'did you mean "memory"'],
   ['the bare name of a workload in crash', (c) => c.faults.crash('web'), "write 'shop/deployment/web'"],
+  ['a workload without its kind in crash', (c) => c.faults.crash('shop/web'), "write 'shop/deployment/web'"],
+  ['a workload in stop', (c) => c.faults.stop('deployment/web'), "faults.pause('deployment/web')"],
+  [
+    'a count in crash',
+    (c) => call(c.faults, 'crash', 'deployment/web', { count: 'all' }),
+    "{ kind: 'crash', pods: 'deployment/web', count: 'all' }",
+  ],
+  [
+    'a selector in delete',
+    (c) => call(c.kubectl, 'delete', 'pods', { labelSelector: 'app=web' }),
+    "kubectl('delete pods -l app=web')",
+  ],
+  ['a misspelt machine', (c) => c.actors({ machine: 'node-helth' }), 'did you mean "node-health"?'],
   ['the namespace of why', (c) => call(c, 'why', 'deployment/web', 'shop'), "{ namespace: 'shop' }"],
   [
     'the namespace of a static pod',

@@ -70,7 +70,10 @@ export const selectorEntries = {
   fieldSelector: v.optional(v.string(expecting("text such as 'status.phase=Running'"))),
 }
 
-export const namespaceSchema: v.GenericSchema<string> = stringOf('the name of a namespace')
+export const namespaceSchema: v.GenericSchema<string> = stringOf(
+  'the name of a namespace',
+  (name) => name !== '' && !name.includes('/'),
+)
 
 const listOptionsSchema = closedObject(
   { namespace: v.optional(namespaceSchema), ...selectorEntries },
@@ -99,7 +102,12 @@ export function parseSelection(call: string, resource: ResourceInfo, options: un
 export function rejectTextAsOptions(call: string, options: unknown): void {
   if (typeof options !== 'string') return
   const key = /[=!(]/.test(options) ? 'labelSelector' : 'namespace'
-  throw new UsageError(`${call}: expected options, but got the text "${options}". Write { ${key}: '${options}' }.`)
+  const problem = `${call}: expected options, but got the text "${options}".`
+  if (key === 'namespace' && options.includes('/'))
+    throw new UsageError(
+      `${problem} Write options such as { namespace: 'shop' }. The pods of a workload are in its summary, as in cluster.deployment('web').pods.`,
+    )
+  throw new UsageError(`${problem} Write { ${key}: '${options}' }.`)
 }
 
 /**

@@ -6,6 +6,7 @@ import type { podWorkerMachine } from '#node/kubelet/pod-worker'
 import { type core, objectKey, type Pod } from '#protocol/objects'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { checkArguments } from '#runtime/base/options/arguments'
+import { type MemberCures, refuseMembers } from '#runtime/base/options/members'
 import { stringSchema } from '#runtime/base/options/schema'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { requireUnchangedPart, type ViewOf, type ViewSource } from './checked-view.ts'
@@ -77,12 +78,30 @@ function requireContainer(pod: Pod, name: string): void {
   throw new UsageError(`the pod ${objectKey(pod)} has no container "${name}". Its containers are: ${names.join(', ')}.`)
 }
 
+const STATE_CURE = 'Use "ready", "state?.running", "state?.waiting" or "state?.terminated".'
+/** The names that a pod's summary or a command's result has, and a `ContainerStatus` lacks. */
+const CONTAINER_CURES: MemberCures = {
+  restarts: 'Use "restartCount".',
+  statusText: 'Use "state?.waiting?.reason" or "state?.terminated?.reason".',
+  phase: STATE_CURE,
+  status: STATE_CURE,
+  exitCode: 'Use "state?.terminated?.exitCode", or "lastState?.terminated?.exitCode" after a restart.',
+}
+const containerGuard = {}
+refuseMembers(containerGuard, 'the ContainerStatus from container(name)', CONTAINER_CURES)
+
+/** The guard cannot be the status's prototype: the status is shared, and strict comparisons include prototypes. */
+const CONTAINER_HANDLER: ProxyHandler<core.ContainerStatus> = {
+  get: (status, field) => Reflect.get(Object.hasOwn(CONTAINER_CURES, field) ? containerGuard : status, field),
+}
+
 function readContainer(view: ViewOf<Pod>, name: string): core.ContainerStatus | undefined {
   const findStatus = (pod: Pod | undefined) => findContainerStatus(pod, name)
   const present = requireUnchangedPart(view, `the status of the container ${name}`, findStatus)
   if (present !== undefined) requireContainer(present, name)
   // The read goes through the view, so that a failure shows the fields that a condition has used.
-  return findStatus(view.object)
+  const status = findStatus(view.object)
+  return status && new Proxy(status, CONTAINER_HANDLER)
 }
 
 function readPod(source: ViewSource, { name, namespace, object }: QueriedObject<Pod>): OwnFields<PodView> {

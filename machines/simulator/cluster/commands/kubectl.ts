@@ -11,6 +11,7 @@ import { rejectExtraArguments } from '#runtime/base/options/arguments'
 import type { Duration, DurationText } from '#runtime/base/options/duration'
 import { refuseUnknownMembers } from '#runtime/base/options/members'
 import { gracePeriodSchema, parseOptions, toGracePeriodSeconds } from '#runtime/base/options/parse'
+import { UsageError } from '#runtime/base/options/usage-error'
 import type { LimitOptions } from '../waits/waiting.ts'
 import { type CommandLine, createCommandLine, type Stdin } from './kubectl-line.ts'
 import type { KubectlResult } from './kubectl-result.ts'
@@ -168,6 +169,18 @@ function createCommandRunners(runner: KubectlRunner, cluster: ReadableCluster) {
   return { runLine, runOnObject, runOnNode }
 }
 
+/** The method takes one object, so it would read the kind before a selector as a name. */
+function rejectDeletionBySelector(kind: unknown, options: unknown): void {
+  if (typeof kind !== 'string' || kind.includes('/') || !isRecord(options)) return
+  const { labelSelector, namespace } = options
+  if (typeof labelSelector !== 'string') return
+  const selector = labelSelector.includes(' ') ? `"${labelSelector}"` : labelSelector
+  const scope = typeof namespace === 'string' ? ` -n ${namespace}` : ''
+  throw new UsageError(
+    `kubectl.delete takes one object, and no labelSelector. Write kubectl('delete ${kind} -l ${selector}${scope}').`,
+  )
+}
+
 export function createKubectl(runner: KubectlRunner, cluster: ReadableCluster): Kubectl {
   const { runLine, runOnObject, runOnNode } = createCommandRunners(runner, cluster)
   const methods: Pick<Kubectl, keyof Kubectl> = {
@@ -178,6 +191,7 @@ export function createKubectl(runner: KubectlRunner, cluster: ReadableCluster): 
     },
     delete(object, options) {
       rejectExtraArguments('kubectl.delete(object, options)', arguments)
+      rejectDeletionBySelector(object, options)
       return runOnObject('delete', object, [], options)
     },
     scale(object, replicas, options) {

@@ -15,6 +15,7 @@ import type { Selection } from '#cluster-core/names/selection'
 import { createObjectHistory, listStoredVersions, type ObjectHistory } from '#cluster-core/queries/object-history'
 import { findRemovedObject } from '#cluster-core/queries/objects'
 import { findReleaseOfSecretId } from '#cluster-core/queries/release-view'
+import { isControlPlaneHost } from '#cluster-core/topology/control-planes'
 import type { MvccStore } from '#control-plane/etcd/mvcc/store'
 import { getStoreGeneration } from '#control-plane/etcd/mvcc/store'
 import { toEtcdKey } from '#control-plane/kube-apiserver/storage/etcd-keys'
@@ -456,11 +457,17 @@ function checkObjectExisted(id: string, existingIds: readonly string[]): Coverag
     })
   }
   const advice = 'To assert that an object is absent, use cluster.exists.'
-  return createNameCheck(id, `${id} never existed, so nothing was checked. ${suggestName(id, existingIds)} ${advice}`, {
+  let hint = suggestName(id, existingIds)
+  if (isControlPlaneNode(id) && !existingIds.some(isControlPlaneNode))
+    hint = 'Control planes have no Node here. They have one with the cluster option systemPods.'
+  return createNameCheck(id, `${id} never existed, so nothing was checked. ${hint} ${advice}`, {
     object: id,
     mayBeUnreached: !hasSimilarName(id, existingIds),
   })
 }
+
+const isControlPlaneNode = (id: string): boolean =>
+  id.startsWith('Node/') && isControlPlaneHost(id.slice('Node/'.length))
 
 /** Whether `id` looks like a typo. Only names are compared, because a common kind and namespace make IDs look alike. */
 function hasSimilarName(id: string, existingIds: readonly string[]): boolean {

@@ -261,6 +261,26 @@ describe('the status of a container', () => {
     ])
   })
 
+  test.each([
+    ['restarts', '"restartCount"'],
+    ['statusText', '"state?.waiting?.reason"'],
+    ['phase', '"state?.running"'],
+    ['status', '"state?.running"'],
+    ['exitCode', '"state?.terminated?.exitCode"'],
+  ])('refuses %s with its cure', (field, cure) => {
+    const read = (c: Cluster): unknown => Reflect.get(c.pod('api').container('app') ?? {}, field)
+    expect(() => Reflect.get(booted.pod('api').container('app') ?? {}, field)).toThrow(cure)
+    expect(() => booted.fork().runUntil((c) => read(c) === 1, { within: '1s' })).toThrow(cure)
+  })
+
+  test('equals the plain status', () => {
+    const pod = booted.pod('api')
+    const plain = structuredClone(pod.object?.status?.containerStatuses?.[0])
+    expect(pod.container('app')).toEqual(plain)
+    expect(pod.container('app')).toMatchObject({ name: 'app', restartCount: 0 })
+    nodeAssert.deepStrictEqual(pod.container('app'), plain)
+  })
+
   test('is undefined before the kubelet reports it, and without the pod', () => {
     expect([beforeScheduling, booted.pod('missing').container('app')]).toEqual([undefined, undefined])
   })

@@ -102,6 +102,8 @@ describe.each([
 
 test.each<[string, unknown[], string]>([
   ['pods', ['shop'], "Write { namespace: 'shop' }"],
+  ['pods', ['deployment/web'], "cluster.deployment('web').pods"],
+  ['pods', [{ namespace: 'deployment/web' }], 'the name of a namespace'],
   ['nodes', ['gpu=true'], "Write { labelSelector: 'gpu=true' }"],
   ['workloads', ['shop'], "Write { namespace: 'shop' }"],
   ['release', ['web', 'shop'], "Write { namespace: 'shop' }"],

@@ -36,6 +36,10 @@ test('a misspelled name counts beside a correct one, in a wait and in the body',
   expect(runQuickly((s) => expect(s.get('cm', 'a')).toBeUndefined()).status).toBe('inconclusive')
 })
 
+test('a query for the Node of a control plane names the option that adds it', () => {
+  expect(runQuery((c) => c.node('cp-1')).inconclusive[0]?.message).toContain('cluster option systemPods')
+})
+
 test('a misspelled component is an error', () => {
   expect(runQuery((c) => c.actor('kubelet/node-1')).status).toBe('passed')
   expect(() => runQuery((c) => c.actor('kublet/node-1'))).toThrow('did you mean "kubelet/node-1"?')
