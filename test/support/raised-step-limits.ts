@@ -95,16 +95,34 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     reason: 'The test runs an example of a guide as it is written, which is a search, a check or a model.',
   },
   {
+    file: 'test/e2e/cli/invocations.test.ts',
+    tests: /^operators > /,
+    steps: 80_000,
+    reason: 'An operator runs in real time, so the steps of its search vary.',
+  },
+  {
     file: 'test/e2e/helm/oracle.test.ts',
     tests: /on sequence 1/,
     steps: 50_000,
     reason: 'The sequence has commands that wait until their timeouts.',
   },
   {
+    file: 'test/e2e/inspector/frame.test.ts',
+    tests: /a failed model is complete/,
+    steps: 60_000,
+    reason: 'The report needs a model whose failing path has been shrunk.',
+  },
+  {
     file: 'test/e2e/inspector/map.test.ts',
     tests: /ten nodes and 100 pods/,
     steps: 40_000,
     reason: 'The test is about a large cluster.',
+  },
+  {
+    file: 'test/e2e/inspector/model.test.ts',
+    tests: /a report shows the failing path/,
+    steps: 70_000,
+    reason: 'The report needs a model whose failing path has been shrunk.',
   },
   {
     file: 'test/e2e/kubectl/oracle.test.ts',
@@ -123,6 +141,12 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     tests: /3 control planes|"controlPlanes":3/,
     steps: 50_000,
     reason: 'Raft sends heartbeats while three control planes run, before and after their state is restored.',
+  },
+  {
+    file: 'test/e2e/workers/workers.test.ts',
+    tests: /--systematic/,
+    steps: 50_000,
+    reason: 'The test runs a systematic search on the main thread, to compare with that of the workers.',
   },
   {
     file: 'test/integration/cli/commands/test.test.ts',
@@ -219,12 +243,6 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     tests: /generated case 15/,
     steps: 40_000,
     reason: 'The case runs with its causes alone, with a further fault, and without the faults that are named.',
-  },
-  {
-    file: 'test/integration/explanations/failed-conditions.test.ts',
-    tests: /active pods of a deleted workload/,
-    steps: 50_000,
-    reason: LOOK_AHEAD_BUDGET,
   },
   { file: 'test/integration/idle-time/cases.test.ts', tests: /skips a good part/, steps: 80_000, reason: NO_SKIPPING },
   {
