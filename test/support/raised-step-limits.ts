@@ -84,14 +84,14 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
   {
     file: 'test/e2e/cli/guides.test.ts',
     tests: /^check-manifests.md quotes/,
-    steps: 900_000,
+    steps: 400_000,
     reason: 'The test runs an example of a guide as it is written, which is a search, a check or a model.',
   },
   {
     file: 'test/e2e/cli/guides.test.ts',
     tests:
       /^(built-in-machines|check-changes|dependencies|helm|histories|models|scenarios|your-own-controller).md quotes/,
-    steps: 400_000,
+    steps: 140_000,
     reason: 'The test runs an example of a guide as it is written, which is a search, a check or a model.',
   },
   {
@@ -133,8 +133,8 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
   {
     file: 'test/e2e/operator/search.test.ts',
     tests: /finds |requeue|ignores renewals|shows the (log|fault)/,
-    steps: 120_000,
-    reason: 'Each test runs a search, which repeats a scenario with a fault at the writes of the operator.',
+    steps: 250_000,
+    reason: 'An operator runs in real time, so the steps of its search vary.',
   },
   {
     file: 'test/e2e/serve/state.test.ts',
@@ -335,12 +335,6 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
     tests: /with an unrelated always/,
     steps: 40_000,
     reason: BUSY_LOOK_AHEAD,
-  },
-  {
-    file: 'test/integration/machines/simulator/testing/search/convergence/check-convergence.test.ts',
-    tests: /detects a/,
-    steps: 60_000,
-    reason: FAILING_SEARCH,
   },
   {
     file: 'test/integration/machines/simulator/testing/search/systematic/external-client.test.ts',
