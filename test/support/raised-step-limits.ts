@@ -102,9 +102,9 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
   },
   {
     file: 'test/e2e/helm/oracle.test.ts',
-    tests: /on sequence 1/,
-    steps: 50_000,
-    reason: 'The sequence has commands that wait until their timeouts.',
+    tests: /agrees with the real one/,
+    steps: 80_000,
+    reason: 'The cluster keeps running while the real Helm works, so the steps vary with the speed of the machine.',
   },
   {
     file: 'test/e2e/inspector/frame.test.ts',
@@ -127,8 +127,8 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
   {
     file: 'test/e2e/kubectl/oracle.test.ts',
     tests: /of the real kubectl/,
-    steps: 270_000,
-    reason: 'One test compares all the command lines of a file with the real kubectl.',
+    steps: 400_000,
+    reason: 'One test runs all the command lines of a file, and its steps vary with the speed of the real kubectl.',
   },
   {
     file: 'test/e2e/operator/search.test.ts',
