@@ -1,12 +1,15 @@
 import { beforeEach, expect, test } from 'vitest'
+import { API_FOLDER } from '#cli/dev/generate/api-reference/render'
 import { lintMarkdown } from '#test/support/markdown-lint'
 import { skipWithoutTools } from '#test/support/prerequisites'
 import { listProjectFiles, readText } from '#test/support/repository-files'
 
 beforeEach((context) => skipWithoutTools(context))
 
-test('markdownlint reports no problems in any Markdown file', { timeout: 120_000 }, async () => {
-  const paths = listProjectFiles().filter((path) => path.endsWith('.md'))
+test('markdownlint reports no problems in any Markdown file that TypeDoc has not written', {
+  timeout: 120_000,
+}, async () => {
+  const paths = listProjectFiles().filter((path) => path.endsWith('.md') && !path.startsWith(API_FOLDER))
   expect(paths).toContain('docs/README.md')
   const problems = await lintMarkdown(Object.fromEntries(paths.map((path) => [path, readText(path)])))
   expect(problems).toEqual([])

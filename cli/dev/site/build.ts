@@ -1,5 +1,4 @@
-/** `npm run docs:site`: builds the documentation site with TypeDoc and VitePress, from a temporary copy of the pages. */
-import { execFileSync } from 'node:child_process'
+/** `npm run docs:site`: builds the documentation site with VitePress, from a temporary copy of the pages. */
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
@@ -9,34 +8,18 @@ import { renderPlaygroundPage } from '../../inspector/page.ts'
 import { recordWalkthroughs } from '../../inspector/walkthroughs.ts'
 import { areToolsInstalled, importTool, TOOL_MODULES } from '../optional-tools.ts'
 import { listDocFiles } from './doc-links.ts'
-import { API_FOLDER, createSidebar, isImage, renderSitePages } from './pages.ts'
+import { createSidebar, isImage, renderSitePages } from './pages.ts'
 
 const command = new Command('npm run docs:site --')
   .description('build the documentation site into the folder `site`')
   .option('--base <path>', 'the URL path at which the site is served, such as /kube-orrery/', '/')
 const flags = command.parse().opts()
-if (!areToolsInstalled()) command.error('TypeDoc and VitePress are missing. Run `npm run tools` first.')
+if (!areToolsInstalled()) command.error('VitePress is missing. Run `npm run tools` first.')
 
 const SOURCES = join(PACKAGE_ROOT, 'cli/dev/site')
 /** The build folder. The site's tools are linked into it, so any file that imports them must be copied here. */
 const temporary = realpathSync(mkdtempSync(join(tmpdir(), 'orrery-site-')))
-const docsRoot = join(temporary, 'markdown')
 const staging = join(temporary, 'site')
-
-/** Copies the documentation, and replaces the API index with the generated reference. */
-function collectDocs(): void {
-  for (const path of ['docs', 'README.md', 'LICENSE'])
-    cpSync(join(PACKAGE_ROOT, path), join(docsRoot, path), { recursive: true })
-  const plugin = join(temporary, 'typedoc-plugin.mjs')
-  cpSync(join(SOURCES, 'typedoc-plugin.js'), plugin)
-  const args = [
-    ['--options', join(SOURCES, 'typedoc.config.js')],
-    ['--plugin', 'typedoc-plugin-markdown'],
-    ['--plugin', plugin],
-    ['--out', join(docsRoot, API_FOLDER)],
-  ]
-  execFileSync(process.execPath, [join(TOOL_MODULES, 'typedoc/bin/typedoc'), ...args.flat()], { stdio: 'inherit' })
-}
 
 function stageFile(path: string, content: string): void {
   mkdirSync(dirname(join(staging, path)), { recursive: true })
@@ -45,8 +28,7 @@ function stageFile(path: string, content: string): void {
 
 try {
   symlinkSync(TOOL_MODULES, join(temporary, 'node_modules'), 'junction')
-  collectDocs()
-  const pages = renderSitePages(docsRoot)
+  const pages = renderSitePages(PACKAGE_ROOT)
   for (const [path, markdown] of pages) stageFile(path, markdown)
   // Images keep their paths, because the statecharts link to each other.
   for (const image of listDocFiles(PACKAGE_ROOT).filter(isImage))

@@ -1,9 +1,8 @@
 /** Derives the pages and the sidebar of the site from the Markdown in the repository. */
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { join, posix } from 'node:path'
-import { type DocLink, listDocFiles, listDocPages, replaceLinks, unlinkSources } from './doc-links.ts'
+import { listDocFiles, listDocPages, replaceLinks, unlinkSources } from './doc-links.ts'
 
-export const API_FOLDER = 'docs/reference/api'
 const INDEX = 'docs/README.md'
 /** Unlike the package, the site has the pages for contributors. */
 const INTERNALS = '\n## For contributors\n\n- [Internals](internals/README.md)\n'
@@ -21,15 +20,6 @@ function toSitePage(root: string, path: string): string {
   return statSync(join(root, path)).isDirectory() ? `${path}/index.md` : `${path.replace(/\.(\w+)$/, '-$1')}.md`
 }
 
-/** Redirects a link to a section of the API index to the generated page of the export with that name. */
-function resolveApiSection(root: string, link: DocLink): DocLink {
-  if (link.path !== `${API_FOLDER}/README.md` || link.fragment === '') return link
-  const fileName = `/${link.fragment.slice(1)}.md`
-  const path = listDocPages(root).find((page) => page.startsWith(API_FOLDER) && page.toLowerCase().endsWith(fileName))
-  if (path === undefined) throw new Error(`the link to ${link.path}${link.fragment} names no export`)
-  return { ...link, path, fragment: '' }
-}
-
 /** Returns the Markdown of each page, by its path in the site. */
 export function renderSitePages(root: string): Map<string, string> {
   const pages = new Map<string, string>()
@@ -38,7 +28,7 @@ export function renderSitePages(root: string): Map<string, string> {
     const source = unlinkSources(page, readFileSync(join(root, page), 'utf8')) + (page === INDEX ? INTERNALS : '')
     const markdown = replaceLinks(page, page === GALLERY ? addThumbnails(root, source) : source, (link) => {
       if (isImage(link.path) || link.path === page) return undefined
-      const { path, fragment } = resolveApiSection(root, link)
+      const { path, fragment } = link
       linkedPaths.add(path)
       return `[${link.text}](/${toSitePage(root, path)}${fragment})`
     })

@@ -1,6 +1,6 @@
 /** Builds the documentation site, serves it under a sub-path, and uses it in Chromium. */
 import { once } from 'node:events'
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { extname, join } from 'node:path'
@@ -121,35 +121,6 @@ test('the search finds the page of a function', async (context) => {
   await page.locator('#localsearch-input').fill('defineExternalSystem')
   await page.locator('.results a[href*="/functions/defineExternalSystem.html"]').first().click()
   await expectText(page.locator('h1')).toContain('defineExternalSystem()')
-})
-
-/** Returns the text of each page of the API reference, by its path. */
-function readApiPages(): Map<string, string> {
-  const folder = 'site/docs/reference/api'
-  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.html'))
-  const readText = (file: string) =>
-    (/<main.*<\/main>/s.exec(readFileSync(join(folder, file), 'utf8'))?.[0] ?? '').replaceAll(/<[^>]*>/g, '')
-  return new Map(files.map((file) => [file.replaceAll('\\', '/'), readText(file)]))
-}
-
-const findApiPages = (pattern: RegExp): string[] =>
-  [...readApiPages()].filter(([, text]) => pattern.test(text)).map(([file]) => file)
-
-test('the API reference has a page per function, and names every parameter', () => {
-  expect(findApiPages(/createCluster\(/)).toContain('kube-orrery/functions/createCluster.html')
-  expect(findApiPages(/_namedParameters/), 'name the destructured parameter with @param').toEqual([])
-})
-
-test('the API reference shows the cluster options in full, and no union as a row of ellipses', () => {
-  const options = readApiPages().get('kube-orrery/interfaces/ClusterOptions.html')
-  expect(options).toContain('controlPlanes')
-  expect(options).not.toMatch(/( |&lt;)\.\.\./)
-  const advice = 'name the type, or raise maxTypeConversionDepth in typedoc.config.js'
-  expect(findApiPages(/\.\.\.\)? \| \(?\.\.\./), advice).toEqual([])
-})
-
-test("a guide's link to a section of the API index leads to the page of that export", () => {
-  expect(readFileSync('site/docs/guides/scenarios.html', 'utf8')).toContain('/api/kube-orrery/interfaces/Kubectl.html')
 })
 
 test('the gallery shows the statecharts, and pages fit a phone', async (context) => {
