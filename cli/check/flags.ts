@@ -7,19 +7,28 @@ export const createCheckFlags = () =>
   new Command()
     .option(
       '--base <path>',
-      'the manifests before the change: test the upgrade, and fail only on new findings (repeatable)',
+      'the manifests as they were before your change; the check then tests the upgrade from them, and fails only on new findings (repeatable)',
       (path: string, previous: string[] = []) => [...previous, path],
     )
     .addOption(
-      new Option('--base-ref <revision>', 'take the base from the same paths at a Git revision').conflicts('base'),
+      new Option(
+        '--base-ref <revision>',
+        'like --base, but read the earlier manifests from the same paths at this Git revision',
+      ).conflicts('base'),
     )
-    .option('--fail-on-existing', 'with a base: also fail on findings that the base has too, and skip no workload')
+    .option(
+      '--fail-on-existing',
+      'with --base or --base-ref, also fail on findings that the earlier manifests already had, and also test unchanged workloads',
+    )
     .option(
       '--experiment <names>',
-      `comma-separated experiments to run after deploying (default: all): ${EXPERIMENT_NAMES.join(', ')}`,
+      `the experiments to run after deploying your manifests, separated by commas (default: all): ${EXPERIMENT_NAMES.join(', ')}`,
       (text: string, previous: string[] = []) => [...previous, ...text.split(',')],
     )
-    .option('--allow-untested', 'pass although no workload was tested, or a named experiment could not act')
+    .option(
+      '--allow-untested',
+      'let the check pass even if it tested no workload, or could not carry out an experiment that you named',
+    )
     .addOption(
       new Option('--fail-on <severity>', 'the lowest severity that fails the check (default: error)').choices([
         'error',
@@ -29,16 +38,23 @@ export const createCheckFlags = () =>
     )
     .option(
       '--max-failed-requests <n>',
-      'failed requests allowed per Service in a voluntary disruption (default: 0)',
+      'how many requests to a Service may fail during a planned disruption, such as a rollout or a drain (default: 0)',
       parseWholeNumberFlag,
     )
     .option(
       '--max-outage <duration>',
-      'longest outage allowed after an involuntary disruption (default: any)',
+      'the longest outage allowed after an unplanned disruption, such as a node failure (default: no limit)',
       parseDurationFlag,
     )
-    .option('--timeout <duration>', 'how long an operation may stall, in virtual time (default: 5m)', parseDurationFlag)
-    .option('--no-verify', 'do not run the check again with the suggested patches')
-    .option('--fix', 'write the verified patches into plain manifests')
+    .option(
+      '--timeout <duration>',
+      'how much simulated time an operation, such as a rollout or a drain, may spend without progress (default: 5m)',
+      parseDurationFlag,
+    )
+    .option('--no-verify', 'do not verify the suggested patches; by default, the check runs again with them applied')
+    .option(
+      '--fix',
+      'write the suggested patches that were verified into your manifests; only plain YAML files are changed',
+    )
     .addOption(new Option('--diff', 'show what --fix would change, and write nothing').conflicts('fix'))
     .option('--sarif <file>', 'write the findings as SARIF')

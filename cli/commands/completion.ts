@@ -13,6 +13,6 @@ Add the line for your shell to its startup file:
 
 export const completionCommand = (loadCommands: () => Promise<readonly CommandUnknownOpts[]>) =>
   new Command('completion')
-    .addArgument(new Argument('<shell>', 'the shell').choices(SHELLS))
+    .addArgument(new Argument('<shell>', 'the shell for which to print the completion script').choices(SHELLS))
     .addHelpText('after', SETUP_HELP)
     .action(async (shell) => printLine(renderCompletionScript(createProgram(await loadCommands()), shell)))

@@ -23,7 +23,7 @@ export const conformCommand = () =>
     .hook('preAction', removeStaleReports)
     .argument(
       '<machine>',
-      'pod-lifecycle, node-lifecycle, job-lifecycle, claim-lifecycle, FILE.ts[#export] or FILE.json',
+      'the state machine that the objects must follow: pod-lifecycle, node-lifecycle, job-lifecycle, claim-lifecycle, or your own in FILE.ts[#export] or FILE.json',
     )
     .argument('<file>', 'the output of kubectl get KIND --watch --output-watch-events -o json, or - for standard input')
     .addOption(createStateOption())

@@ -24,10 +24,10 @@ const EXAMPLE_SHOP_FOLDER = 'docs/examples/shop'
 
 export const demoCommand = () =>
   new Command('demo')
-    .option('--seed <n>', 'the random seed', parseWholeNumberFlag)
-    .option('--report <file>', 'where to write the inspector report', 'report.html')
-    .option('--no-system-pods', 'run the control plane and add-ons as plain processes')
-    .option('--verbose', 'print every Event')
+    .option('--seed <n>', 'the seed for all random choices; the same seed gives the same run', parseWholeNumberFlag)
+    .option('--report <file>', 'where to write the HTML report, in which you can step through the run', 'report.html')
+    .option('--no-system-pods', 'run the control plane and add-ons as plain processes, and not as pods in kube-system')
+    .option('--verbose', 'print every Kubernetes Event of the run')
     .option('--no-open', 'do not open the report in a browser')
     .action(async ({ seed, report, verbose, open, systemPods }) => {
       assertSafeOutputs({ report })

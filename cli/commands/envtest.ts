@@ -10,8 +10,8 @@ import { formatEnvironmentAssignment } from '../output/shell.ts'
 import { printLine } from '../output/terminal.ts'
 
 const ENVIRONMENT_HELP = `
-The stand-ins read these variables when the tests run:
-  ORRERY_NODES  overrides --nodes; empty means only the API
+The fake binaries read these variables when the tests run:
+  ORRERY_NODES  overrides --nodes; if empty, only the API server and etcd run
   ORRERY_FLAGS  more flags for orrery serve, for example "--speed 10x"`
 
 export const envtestCommand = () =>
@@ -22,7 +22,7 @@ export const envtestCommand = () =>
     .action((directory, { nodes, ...versionFlags }) => {
       if (process.platform === 'win32')
         throw new InvalidInputError(
-          'the stand-ins need a POSIX shell; use WSL, or orrery serve --api-only with USE_EXISTING_CLUSTER=true',
+          'the fake envtest binaries are shell scripts, which need a POSIX shell; use WSL, or orrery serve --api-only with USE_EXISTING_CLUSTER=true',
         )
       const options = toClusterOptions(versionFlags)
       resolveClusterOptions(options)

@@ -10,7 +10,7 @@ type CommandEntry =
 
 const CONTROL_COMMANDS: CommandTable = {
   time: {
-    description: 'show or control the clock: pause, resume, speed 10x, advance 1h',
+    description: 'show or control the simulated clock: pause, resume, speed 10x, advance 1h',
     load: async () => (await import('./time.ts')).timeCommand(),
   },
   fault: {
@@ -37,11 +37,12 @@ const TOOL_COMMANDS: CommandTable = {
     load: async () => (await import('./rules.ts')).rulesCommand(),
   },
   envtest: {
-    description: "write stand-ins for envtest's binaries, so that Go tests use a simulated cluster",
+    description: 'write fake etcd and kube-apiserver binaries for envtest, so that Go tests use a simulated cluster',
     load: async () => (await import('./envtest.ts')).envtestCommand(),
   },
   worker: {
-    description: 'run the jobs that check and test send to a --queue, with the code in this folder',
+    description:
+      'start a worker process for "orrery check --queue" and "orrery test --queue", which uses the code in this folder',
     load: async () => (await import('./worker.ts')).workerCommand(),
   },
   completion: {
@@ -61,7 +62,7 @@ const COMMANDS_BY_HEADING: Readonly<Record<string, CommandTable>> = {
       load: async () => (await import('./inspect.ts')).inspectCommand(),
     },
     why: {
-      description: 'explain why an object or an actor is in its state, or is stuck',
+      description: 'explain how an object or a component reached its state, or why it is stuck',
       load: async () => (await import('./why.ts')).whyCommand(),
     },
   },
@@ -79,17 +80,17 @@ const COMMANDS_BY_HEADING: Readonly<Record<string, CommandTable>> = {
       load: async () => (await import('./replay.ts')).replayCommand(),
     },
     paths: {
-      description: 'print a path to each state of a machine, and the states that were not reached',
+      description: 'print the events that lead to each state of a state machine, and the states that were not reached',
       load: async () => (await import('./paths.ts')).pathsCommand(),
     },
     conform: {
-      description: "check that the objects in a real cluster's watch log follow a lifecycle",
+      description: 'check that the objects of a real cluster changed state only as a state machine allows',
       load: async () => (await import('./conform.ts')).conformCommand(),
     },
   },
   'Manifests:': {
     check: {
-      description: 'find what breaks manifests in rollouts, drains and node losses',
+      description: 'check whether your manifests survive rollouts, node drains and node failures',
       load: async () => (await import('./check.ts')).checkCommand(),
     },
   },

@@ -32,12 +32,20 @@ import { LiveClock } from '../serve/live-clock.ts'
 
 export const inspectCommand = () =>
   createCommandWithInputFlags('inspect')
-    .argument('[paths...]', 'manifests for a live cluster, FILE.ts[#name] with a scenario or a model, or a recording')
-    .option('--port <n>', 'the loopback port; 0 takes any free port', parseWholeNumberFlag, 0)
-    .option('--no-open', 'only print the URL')
+    .argument(
+      '[paths...]',
+      'manifests to apply to a live simulated cluster, FILE.ts[#name] with a scenario or a model, or a recording',
+    )
+    .option(
+      '--port <n>',
+      'the port on which to serve the page, on loopback only; 0 picks a free port',
+      parseWholeNumberFlag,
+      0,
+    )
+    .option('--no-open', 'print the URL, and do not open a browser')
     .option(
       '--playground <file>',
-      'write one HTML file instead, which runs the cluster in the browser and steps through the run',
+      'start no server, and write one HTML file that runs the cluster in the browser and steps through the run',
     )
     .action(async (paths, flags, command) => {
       const options = toClusterOptions(flags)
@@ -94,7 +102,9 @@ async function writePlayground(
   const page = await renderPlaygroundPage([await createLesson(title, await recordInput(paths, options, flags))])
   createOutputFolder(dirname(file))
   writePrivateFile(file, page)
-  printLine(`Playground: ${file}\nThe file holds the input of the run, including the values of any Secrets.`)
+  printLine(
+    `Playground: ${file}\nThe file contains the manifests and commands of the run, including the values of any Secrets.`,
+  )
 }
 
 async function inspectLiveCluster(

@@ -9,12 +9,16 @@ import { postToControlApi, resolveKubeconfigPath } from '../serve/control-client
 export const logsCommand = () =>
   new Command('logs')
     .argument('[pod]', "a pod name or a pattern such as 'web-*' (default: all pods)")
-    .option('-n, --namespace <name>', 'only this namespace (default: all)')
-    .option('-c, --container <name>', 'only this container')
-    .option('--node <name>', 'only this node')
-    .option('--contains <text>', 'only lines that contain this text')
-    .option('--since <duration>', 'only lines newer than this, in virtual time', parseDurationFlag)
-    .option('--tail <n>', 'only the newest lines', parseWholeNumberFlag)
+    .option('-n, --namespace <name>', 'show only the logs of this namespace (default: all)')
+    .option('-c, --container <name>', 'show only the logs of containers with this name')
+    .option('--node <name>', 'show only the logs from this node')
+    .option('--contains <text>', 'show only the lines that contain this text')
+    .option(
+      '--since <duration>',
+      'show only the lines from this much simulated time, such as the last 5m',
+      parseDurationFlag,
+    )
+    .option('--tail <n>', 'show only this many of the newest lines', parseWholeNumberFlag)
     .option('--json', 'print JSON Lines')
     .option('--kubeconfig <file>', 'kubeconfig of the cluster (default: $KUBECONFIG, otherwise orrery.kubeconfig)')
     .action(async (pod, { kubeconfig, json, ...query }) => {

@@ -14,7 +14,7 @@ export const rulesCommand = () =>
     .argument('<node>', 'name of the node, for example node-1')
     .argument(
       '[paths...]',
-      'manifests to run on a new cluster; without them or a cluster flag, orrery serve is queried',
+      'manifests to apply to a new simulated cluster; without manifests or cluster options, the command asks a running orrery serve',
     )
     .option('--kubeconfig <file>', 'kubeconfig of orrery serve (default: $KUBECONFIG, otherwise orrery.kubeconfig)')
     .action(async (node, paths, { kubeconfig, ...flags }) => {

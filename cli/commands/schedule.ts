@@ -29,10 +29,16 @@ import { printErrorLine, printJson, printLine } from '../output/terminal.ts'
 
 export const scheduleCommand = () =>
   addVersionFlags(new Command('schedule'))
-    .requiredOption('--cluster <dump>', 'a cluster dump (kubectl get nodes,pods,… -A -o yaml) or manifests')
-    .requiredOption('--pod <manifest>', 'the pods to schedule; each is evaluated independently')
+    .requiredOption(
+      '--cluster <file>',
+      'the nodes and pods of the cluster, as manifests or as the output of kubectl get nodes,pods,… -A -o yaml',
+    )
+    .requiredOption(
+      '--pod <manifest>',
+      'a manifest with the pods to schedule; each pod is evaluated as if it were the only new one',
+    )
     .option('--config <file>', 'a KubeSchedulerConfiguration, or a TypeScript config file with schedulerPlugins')
-    .option('--no-config', 'do not search for a config file, or run one')
+    .option('--no-config', 'do not look for orrery.config.ts or .yaml, so that no code in such a file runs')
     .option('--json', 'print the result of every plugin as JSON')
     .addOption(
       new Option('--annotations', 'print the results as kube-scheduler-simulator annotations').conflicts('json'),

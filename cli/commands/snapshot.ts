@@ -7,7 +7,14 @@ import type { SnapshotInfo } from '../serve/snapshots.ts'
 
 export const snapshotCommand = () =>
   new Command('snapshot')
-    .addArgument(new Argument('<action>', 'what to do').choices(['save', 'restore', 'list', 'delete'] as const))
+    .addArgument(
+      new Argument('<action>', 'what to do with the snapshot, which is a saved state of the cluster').choices([
+        'save',
+        'restore',
+        'list',
+        'delete',
+      ] as const),
+    )
     .argument('[name]', 'the name of the snapshot')
     .option('--kubeconfig <file>', 'kubeconfig of the cluster (default: $KUBECONFIG, otherwise orrery.kubeconfig)')
     .action(async (action, name, { kubeconfig }) => {

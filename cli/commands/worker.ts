@@ -10,10 +10,13 @@ export const workerCommand = () =>
     .addOption(createWorkersOption())
     .option(
       '--lock-duration <duration>',
-      'how long after this worker dies its jobs are retried (default: 10s)',
+      'if this worker dies, how long it takes until another worker retries its jobs (default: 10s)',
       parseDurationFlag,
     )
-    .option('--operator <command>', 'the only operator that this worker runs; give orrery test the same one')
+    .option(
+      '--operator <command>',
+      'the shell command of the operator that this worker may run; pass the same --operator to orrery test',
+    )
     .action(async ({ queue, operator, workers, lockDuration = 10_000 }) => {
       if (workers === 0) throw new InvalidInputError('--workers must be at least 1')
       if (lockDuration < 1_000 || lockDuration > 3_600_000)

@@ -16,14 +16,14 @@ const SCRIPT_HEADER = '#!/bin/sh\n# Written by "orrery envtest".\n'
 
 /** Answers `--help` without starting Node. envtest runs it before every start, to look for optional flags. */
 const HELP_SCRIPT =
-  'case "$1" in ""|-h|--help|--version) echo "A stand-in for envtest, from kube-orrery."; exit 0;; esac'
+  'case "$1" in ""|-h|--help|--version) echo "A fake binary for envtest, from kube-orrery."; exit 0;; esac'
 
 /** A stub of etcd that only passes envtest's health check. The simulated API server has its own storage. */
 const ETCD_PROGRAM = `
 const { hostname, port } = new URL(/--listen-client-urls[= ]([^ ,]+)/.exec(process.argv.join(" "))[1])
 require("node:http").createServer(({ url }, response) => {
   if (url === "/health") response.end(JSON.stringify({ health: "true" }))
-  else response.writeHead(501).end("This stand-in from kube-orrery serves only /health.")
+  else response.writeHead(501).end("This fake etcd from kube-orrery serves only /health.")
 }).listen(port, hostname.replace(/[[\\]]/g, ""))
 `
 
@@ -65,7 +65,7 @@ export function writeEnvtestAssets(directory: string, options: AssetOptions = {}
   try {
     for (const [name] of scripts)
       if (!isReplaceable(join(directory, name)))
-        throw new Error(`refusing to overwrite ${name}, which is not a stand-in`)
+        throw new Error(`refusing to overwrite ${name}, which orrery tools envtest did not write`)
     for (const [name, script] of scripts)
       writeUnfilteredFile(join(directory, name), `${SCRIPT_HEADER}${script}\n`, 0o755)
   } catch (error) {

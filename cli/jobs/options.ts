@@ -8,7 +8,10 @@ import { parseWholeNumberFlag } from '../input/options.ts'
 const [MAX_DEFAULT_THREADS, MAX_THREADS] = [8, 256]
 
 export const createWorkersOption = () =>
-  new Option('--workers <n>', `threads (default: one per core, at most ${MAX_DEFAULT_THREADS})`)
+  new Option(
+    '--workers <n>',
+    `the number of threads that run simulations (default: one per core, at most ${MAX_DEFAULT_THREADS})`,
+  )
     .env('ORRERY_WORKERS')
     .argParser(parseWholeNumberFlag)
 

@@ -79,7 +79,7 @@ export const createForcedRestartWarning = (changes: readonly string[]): WarningI
   id: 'operator-restarted',
   property: 'the operator requeues by itself',
   message:
-    'the operator fell silent with work left, so it was restarted in place of waiting for its timers. That also hides a missing requeue or watch.',
+    'the operator stopped sending requests before its work was done, so the test restarted it instead of waiting for its timers. A restart reconciles everything, so it would also hide a missing requeue or watch.',
   details: [...formatChangesAfterRestart(changes), 'To test the timers too, make them shorter than --requeue-time.'],
 })
 
@@ -87,7 +87,7 @@ export const createUnseenRetryDiagnostic = (changes: readonly string[]): Diagnos
   kind: 'coverage',
   property: 'the operator retries a failed request',
   message:
-    'after a failed request, the operator went on only when it was restarted. Either it never retries, or it does so later than the search waits.',
+    'after a failed request, the operator continued only when it was restarted. Either it never retries, or it retries later than the test waits.',
   details: [
     ...formatChangesAfterRestart(changes),
     'To decide, set --requeue-time to the longest delay after which the operator should retry.',

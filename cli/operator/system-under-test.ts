@@ -251,7 +251,7 @@ const formatRequeueHint = ({ kind }: Diagnostic, { retryMs }: Pacing): string[] 
 const questionRestartedReference = ({ harms }: Diagnostic, { restarts }: Pacing): string[] =>
   restarts === 'always' && harms?.some(({ difference }) => difference !== undefined)
     ? [
-        'The run without faults may be the wrong one: its final state includes what the operator changed after a restart',
+        'The run without faults, with which this run is compared, may itself be wrong: its final state includes changes that the operator made only after a restart',
       ]
     : []
 

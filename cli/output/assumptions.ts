@@ -144,4 +144,4 @@ export function logSimulatorAssumptions(cluster: Cluster, flags: StrictModeFlag)
 
 /** Stands for the assumptions about software outside Kubernetes, which nearly every test makes. */
 export const ASSUMED_SOFTWARE_LINE =
-  'The behaviour of your images and other software is assumed. To list these assumptions, add --verbose'
+  'The simulator does not run your images or other software, so it assumed how they behave. To list these assumptions, add --verbose'

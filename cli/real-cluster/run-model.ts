@@ -17,7 +17,7 @@ export function createRealModelRunner(plan: ModelPlan, session: RealClusterSessi
   // Only a second run of a path could show when half of a step is over.
   const paths = plan.paths.filter((path) => path.every(({ overlap }) => overlap !== 'halfway'))
   const ignored: string[] = []
-  if (hasFaults(plan.test)) ignored.push('generated faults')
+  if (hasFaults(plan.test)) ignored.push('random faults')
   if (paths.length < plan.paths.length) ignored.push('halfway overlaps')
   const test = { ...plan.test, faults: 'none' } as const
   return new ModelRunner(

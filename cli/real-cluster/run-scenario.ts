@@ -27,7 +27,7 @@ export async function runRealScenario(
   const runner = new ScenarioRunner(scenario, setup)
   const { result, error } = await session.run({
     describePosition: () => `${scenario.name}: waiting in ${locateCall(scenario.file)}`,
-    ignored: hasFaults ? ['generated faults'] : [],
+    ignored: hasFaults ? ['random faults'] : [],
     execute: () => around(() => runner.run()),
   })
   // A `sometimes` condition may need one of the runs that were left out.

@@ -159,7 +159,7 @@ class RealRun {
   checkUse(cluster: object): void {
     if (cluster === this.cluster) return
     this.refuse(
-      "the test uses a simulated cluster, or that of another run, so it confirms nothing. Use the scenario's own cluster, or call createCluster() in the model's setup.",
+      "the test uses a simulated cluster, or the cluster of another run, so it checks nothing on the real cluster. Use the scenario's own cluster, or call createCluster() in the model's setup.",
     )
   }
 

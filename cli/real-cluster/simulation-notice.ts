@@ -2,7 +2,7 @@
 import { simulationStarts } from '#cluster/real-connection/redirect'
 
 const NOTICE =
-  'A test uses the simulator, because ORRERY_CONTEXT applies only inside scenarioTest and testModel. Only a result with the line "Real cluster:" is confirmed.'
+  'A test ran in the simulator, because ORRERY_CONTEXT applies only inside scenarioTest and testModel. Only a result with the line "Real cluster:" comes from the real cluster.'
 
 let hasPrinted = false
 

@@ -53,7 +53,9 @@ export function listPathScenarios<M extends AnyStateMachine, S>(model: ModelTest
   const test = { ...planned, setup: () => withRealClock(planned.setup) }
   if (gaps.length > 0) throw new UsageError(gaps.map(({ message }) => message).join('\n'))
   if (test.overlap)
-    throw new UsageError('overlap needs virtual time, but an operator runs in real time. Remove the option.')
+    throw new UsageError(
+      'the option overlap needs simulated time, but an operator runs in real time. Remove the option.',
+    )
   const cluster = runTaskSync(inspectTask(forkAfterSetup(test, 'operator'), rejectPromise))
   const resultsByPath = new Map<number, readonly RunResult[]>()
   const names = listPathNames(paths)

@@ -11,7 +11,7 @@ import { loadTestFile } from './test-file.ts'
 export const createStateOption = () =>
   new Option(
     '--state <field>',
-    "what names an object's state: a field such as status.health, or a module that exports the function `state`",
+    "where to read an object's state from: a field such as status.health, or a module that exports the function `state`",
   )
 
 export async function loadStateFunction(source: string | undefined): Promise<StateFunction | undefined> {

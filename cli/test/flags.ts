@@ -18,40 +18,70 @@ function parseContextFlag(text: string): string {
 
 const createScenarioFlags = () =>
   new Command()
-    .option('--seeds <n>', 'random runs (default: from the test, or 20; 1 if systematic)', parseWholeNumberFlag)
+    .option(
+      '--seeds <n>',
+      'how many runs to make, each with another random seed (default: from the test, or 20; 1 with --systematic)',
+      parseWholeNumberFlag,
+    )
     .addOption(
       new Option(
         '--faults <kinds...>',
-        'none, all, pods, or kinds from orrery help faults (default: from the test; an exported scenario gets crash, power, partition, pause, reset, delay, and the fault points of your code)',
+        'the faults to inject: none, all, pods (faults in your pods), or kinds from "orrery help faults" (default: from the test; an exported scenario gets crash, power, partition, pause, reset and delay, and faults at the calls that your code makes)',
       ).choices(['none', 'all', 'pods', ...FAULT_KINDS]),
     )
     .option(
       '--budget <limit>',
-      'fault points to try, or their total real time such as 5m (default: 60; 500 runs per seed if systematic)',
+      'how many faults to try at the calls that your code makes, one per run, or how much real time to spend on them, such as 5m (default: 60; with --systematic, 500 runs per seed)',
       parseBudgetFlag,
     )
-    .option('--every <duration>', 'mean time between faults (default: from the scenario, or 30s)', parseDurationFlag)
-    .option('--until <duration>', 'when to stop new faults (default: from the scenario, or 5m)', parseDurationFlag)
-    .option('--settles', 'at the end, every workload must become ready and stay ready')
-    .option('--stable-for <duration>', 'how long a condition must stay true (default: at least 1m)', parseDurationFlag)
-    .option('--within <duration>', 'the limit for conditions and readiness (default: 10m)', parseDurationFlag)
+    .option(
+      '--every <duration>',
+      'the mean simulated time between random faults (default: from the scenario, or 30s)',
+      parseDurationFlag,
+    )
+    .option(
+      '--until <duration>',
+      'how long to keep injecting random faults, in simulated time (default: from the scenario, or 5m)',
+      parseDurationFlag,
+    )
+    .option('--settles', 'also require that every workload becomes ready and stays ready at the end of the test')
+    .option(
+      '--stable-for <duration>',
+      'how long a condition must stay true after it has become true (default: at least 1m)',
+      parseDurationFlag,
+    )
+    .option(
+      '--within <duration>',
+      'how much simulated time to wait for a condition or for readiness (default: 10m)',
+      parseDurationFlag,
+    )
     .option('--context <name>', 'run once on the real cluster of this kubeconfig context', parseContextFlag)
     .addOption(
-      new Option('--systematic', 'inject faults at every API write, singly and then in pairs').conflicts([
-        'every',
-        'until',
-      ]),
+      new Option(
+        '--systematic',
+        'inject faults at every API write of the controllers, first one fault per run and then two',
+      ).conflicts(['every', 'until']),
     )
 
 const createSystematicFlags = () =>
   new Command()
     .optionsGroup('Systematic fault options:')
-    .option('--controllers <names...>', 'whose writes get faults (default: your controllers, or all)')
-    .option('--depth <n>', '1 for single faults, 2 for pairs (default: 2; 1 with --operator)', parseWholeNumberFlag)
-    .option('--accepted <file>', 'a YAML list of known findings, which do not fail the test')
-    .option('--fault-duration <duration>', 'how long caches lag (default: 30s)', parseDurationFlag)
-    .option('--ignore-fields <names...>', 'fields to leave out when comparing final states')
-    .option('--no-final-state', 'do not compare final states with the run without faults')
+    .option(
+      '--controllers <names...>',
+      'the controllers at whose API writes faults are injected (default: your own, or all if you have none)',
+    )
+    .option('--depth <n>', 'the most faults in one run, 1 or 2 (default: 2; 1 with --operator)', parseWholeNumberFlag)
+    .option('--accepted <file>', 'a YAML file that lists known findings, which then do not fail the test')
+    .option(
+      '--fault-duration <duration>',
+      "how long a fault keeps a controller's cache out of date (default: 30s)",
+      parseDurationFlag,
+    )
+    .option(
+      '--ignore-fields <names...>',
+      'fields to ignore when comparing the objects at the end of a run with those of the run without faults',
+    )
+    .option('--no-final-state', 'do not compare the objects at the end of a run with those of the run without faults')
 
 const createOperatorFlags = () =>
   new Command()
@@ -61,25 +91,28 @@ const createOperatorFlags = () =>
         .implies({ systematic: true })
         .conflicts(['every', 'until']),
     )
-    .option('--service-account <ns/name>', "give the operator this account's permissions (default: all)")
+    .option(
+      '--service-account <ns/name>',
+      'run the operator with the RBAC permissions of this ServiceAccount (default: all permissions)',
+    )
     .option(
       '--quiet-time <duration>',
-      'real time without requests that counts as idle (default: 50ms)',
+      'consider the operator idle once it has sent no request for this much real time (default: 50ms)',
       parseDurationFlag,
     )
     .option(
       '--requeue-time <duration>',
-      'real time to wait for a retry or requeue; if you set it, a later retry is a failure (default: 3s)',
+      'how much real time to wait for the operator to retry or requeue; if you set this flag, a later retry fails the test (default: 3s)',
       parseDurationFlag,
     )
     .option(
       '--operator-timeout <duration>',
-      'real time allowed to connect, or to become idle (default: 30s)',
+      'how much real time the operator may take to connect, or to become idle (default: 30s)',
       parseDurationFlag,
     )
     .option(
       '--webhook-port <port>',
-      'a fixed port for webhooks, which allows only one run at a time (default: a free port, passed in ORRERY_WEBHOOK_PORT)',
+      "the port of the operator's webhook server; with a fixed port, only one run can happen at a time (default: a free port, passed in ORRERY_WEBHOOK_PORT)",
       parseWholeNumberFlag,
     )
 

@@ -71,7 +71,7 @@ export async function repeatRecordedTest(
   const divergence = describeDivergence(original, repeated.recording)
   if (divergence !== undefined) changes.push(divergence.message)
   if (changes.length === 0) return repeated
-  const message = `${changes.join('; ')}. The verdict is that of the new run.`
+  const message = `${changes.join('; ')}. The result shown is that of the new run, and not of the recorded one.`
   const atMs = divergence?.atMs ?? 0
   const warning = createWarning({ id: 'changed-replay', property: 'replay', seed: original.seed, atMs, message })
   // The option `warnings` does not apply, because the replay of a test that has been fixed always differs.
@@ -116,7 +116,7 @@ async function runAgain(
       const runner = new ScenarioRunner({ ...scenario, operatorCommand, config }, test.setup)
       const { result, cluster } = runner.run(test.job)
       const missed = (test.job.faults?.length ?? 0) - result.faults.length
-      const message = `${pluralize(missed, 'recorded fault')} did not fire, so the failure was not tried again. Run orrery test.`
+      const message = `${pluralize(missed, 'recorded fault')} did not happen in the replay, so it does not show whether the failure is fixed. Run orrery test to search again.`
       const inconclusive =
         missed > 0 ? [createDiagnostic({ kind: 'coverage', property: 'faults', seed: original.seed, message })] : []
       const isExcerpt = test.setup.strategy.kind !== 'once'

@@ -32,7 +32,7 @@ export const FLAGS = {
   all: { type: 'boolean', description: 'Selects all objects of the type.' },
   allContainers: { type: 'boolean', description: 'Prints the logs of all containers, init containers included.' },
   allNamespaces: { type: 'boolean', short: 'A', description: 'Selects objects in every namespace.' },
-  allPods: { type: 'boolean', description: 'Prints the logs of all pods of the workload, with `--prefix`.' },
+  allPods: { type: 'boolean', description: 'Prints the logs of all pods of the workload, and implies `--prefix`.' },
   annotation: { type: 'list', description: 'An annotation of the Ingress, as `KEY=VALUE`.' },
   annotations: { type: 'list', description: 'An annotation of the pod, as `KEY=VALUE`.' },
   as: { type: 'string', description: 'Impersonates a user, such as `system:serviceaccount:default:app`.' },
@@ -68,7 +68,10 @@ export const FLAGS = {
     description: 'In `create service`, the IP of the Service, or `None` for a headless one.',
   },
   clusterrole: { type: 'string', description: 'The ClusterRole to bind.' },
-  command: { type: 'boolean', description: "The arguments replace the image's command, not its arguments." },
+  command: {
+    type: 'boolean',
+    description: "Uses the arguments after `--` as the container's `command`, and not as its `args`.",
+  },
   container: {
     type: 'string',
     short: 'c',
@@ -85,7 +88,10 @@ export const FLAGS = {
   defaultBackend: { type: 'string', description: 'Where requests go that match no rule, as `SERVICE:PORT`.' },
   deleteEmptydirData: { type: 'boolean', description: 'Also evicts pods with an `emptyDir`, whose data is lost.' },
   description: { type: 'string', description: 'Says when to use the PriorityClass.' },
-  disableEviction: { type: 'boolean', description: 'Deletes the pods, which no PodDisruptionBudget prevents.' },
+  disableEviction: {
+    type: 'boolean',
+    description: 'Deletes the pods instead of evicting them, which bypasses PodDisruptionBudgets.',
+  },
   dockerEmail: { type: 'string', description: 'The email address for the registry.' },
   dockerPassword: { type: 'string', secretData: 'content', description: 'The password for the registry.' },
   dockerServer: { type: 'string', description: 'The registry. Default: Docker Hub.' },
@@ -94,7 +100,8 @@ export const FLAGS = {
     type: 'string',
     values: ['none', 'client', 'server'],
     implied: 'client',
-    description: 'Only prints the result. With `server`, the request is validated and admitted, but not stored.',
+    description:
+      'Prints the result without changing the cluster. With `server`, the API server validates and admits the request, but stores nothing.',
   },
   duration: { type: 'duration', description: 'The lifetime of the token. Default: one hour.' },
   env: { type: 'list', short: 'e', description: 'An environment variable, as `KEY=VALUE`.' },
@@ -116,14 +123,17 @@ export const FLAGS = {
   for: {
     type: 'string',
     description:
-      'For a wait: `condition=NAME[=STATUS]`, `jsonpath={PATH}[=VALUE]`, `create` or `delete`. For Events: the object.',
+      'In `wait`, what to wait for: `condition=NAME[=STATUS]`, `jsonpath={PATH}[=VALUE]`, `create` or `delete`. In `events`, the object whose Events to print.',
   },
   force: {
     type: 'boolean',
     description:
-      'Deletes without a grace period. In a drain, it also evicts pods that have no controller. In `replace`, it deletes the object and creates it again.',
+      'In `delete`, deletes without a grace period. In `drain`, also evicts pods that have no controller. In `replace`, deletes the object and creates it again.',
   },
-  forceConflicts: { type: 'boolean', description: 'Takes over the fields of other managers.' },
+  forceConflicts: {
+    type: 'boolean',
+    description: 'With `--server-side`, takes over fields that another field manager owns.',
+  },
   from: {
     type: 'string',
     description: 'The object to take the content from, such as `configmap/settings` or `cronjob/backup`.',
@@ -141,7 +151,7 @@ export const FLAGS = {
     description: 'A text file as `[KEY=]PATH`, or a directory of them.',
   },
   fromLiteral: { type: 'list', secretData: 'pairs', description: 'An entry, as `KEY=VALUE`.' },
-  globalDefault: { type: 'boolean', description: 'Applies to the pods that name no PriorityClass.' },
+  globalDefault: { type: 'boolean', description: 'Makes the PriorityClass the default for pods that name none.' },
   gracePeriod: { type: 'integer', description: "The grace period in seconds. Default: the pod's own." },
   group: { type: 'list', description: 'A group to bind.' },
   hard: { type: 'string', description: 'The limits of the quota, such as `cpu=2,pods=10`.' },
@@ -175,16 +185,23 @@ export const FLAGS = {
   maxUnavailable: { type: 'string', description: 'The number or percentage of pods that may be unavailable.' },
   min: { type: 'integer', description: 'The smallest number of replicas. Default 1.' },
   minAvailable: { type: 'string', description: 'The number or percentage of pods that must stay available.' },
-  name: { type: 'string', description: 'The name of the new object. Default: that of the existing one.' },
+  name: {
+    type: 'string',
+    description:
+      'The name of the new Service or HorizontalPodAutoscaler. Default: the name of the object for which it is created.',
+  },
   namespace: {
     type: 'string',
     short: 'n',
     description:
-      "The namespace. Default: that of `config set-context`, else the cluster option `namespace`, else `default`. In a container, it is the pod's.",
+      "The namespace. By default, it is the one set with `config set-context`, or else the cluster option `namespace`, or else `default`. In a container, the default is the pod's namespace.",
   },
   nodePort: { type: 'integer', description: 'The port on each node. Default: a free one.' },
   noHeaders: { type: 'boolean', description: 'Leaves out the header of a table.' },
-  nonResourceUrl: { type: 'list', description: 'The paths of the rule, such as `/logs/*`.' },
+  nonResourceUrl: {
+    type: 'list',
+    description: 'The URL paths to which the ClusterRole grants access, such as `/logs/*`.',
+  },
   now: { type: 'boolean', description: 'The same as `--grace-period=1`.' },
   output: {
     type: 'string',
@@ -192,29 +209,32 @@ export const FLAGS = {
     values: ['name', 'wide', 'json', 'yaml', 'jsonpath=', 'go-template=', 'custom-columns='],
     description: 'The output format.',
   },
-  outputWatchEvents: { type: 'boolean', description: 'Adds a column with the type of each change.' },
+  outputWatchEvents: { type: 'boolean', description: 'With `--watch`, adds a column with the type of each change.' },
   overrides: { type: 'string', description: 'A JSON merge patch for the new pod.' },
-  overwrite: { type: 'boolean', description: 'Replaces a value that exists.' },
+  overwrite: {
+    type: 'boolean',
+    description: 'Allows replacing a label, an annotation or a taint that already exists.',
+  },
   ownSelector: { type: 'string', long: 'selector', description: 'The selector of the new Service.' },
   patch: { type: 'string', secretData: 'patch', short: 'p', description: 'The patch, in JSON or YAML.' },
   patchFile: { type: 'string', secretData: 'patch', isPath: true, description: 'A file that holds the patch.' },
   podSelector: { type: 'string', description: 'Evicts only the pods with these labels.' },
   port: { type: 'integer', description: 'The port of the container or Service.' },
   preemptionPolicy: { type: 'string', description: '`PreemptLowerPriority`, which is the default, or `Never`.' },
-  prefix: { type: 'string', description: 'Goes before the names of the variables.' },
+  prefix: { type: 'string', description: 'In `set env`, a prefix for the names of the variables.' },
   previous: { type: 'boolean', short: 'p', description: "Prints the log of the container's previous run." },
   privileged: { type: 'boolean', description: 'Makes the container privileged.' },
   protocol: { type: 'string', description: 'The protocol of the ports, such as `UDP`.' },
   quiet: { type: 'boolean', short: 'q', description: "Leaves out kubectl's own messages." },
   replicas: { type: 'integer', description: 'The number of replicas.' },
   requests: { type: 'string', description: 'Resource requests, such as `cpu=100m,memory=128Mi`.' },
-  resource: { type: 'list', description: 'The resources of the rule, such as `pods,pods/log`.' },
-  resourceName: { type: 'list', description: 'Restricts the rule to an object of this name.' },
+  resource: { type: 'list', description: 'The resources to which the role grants access, such as `pods,pods/log`.' },
+  resourceName: { type: 'list', description: 'Restricts the role to objects of this name.' },
   restart: { type: 'string', values: ['Always', 'OnFailure', 'Never'], description: 'The restart policy.' },
   reviewedSubresource: {
     type: 'string',
     long: 'subresource',
-    description: 'The subresource to ask about, such as `log`.',
+    description: 'In `auth can-i`, the subresource to ask about, such as `log`.',
   },
   revision: { type: 'int64', description: 'The revision to show.' },
   rm: { type: 'boolean', description: 'Deletes the pod when its container has exited.' },
@@ -233,16 +253,24 @@ export const FLAGS = {
   selector: { type: 'string', short: 'l', description: 'Selects objects by label, such as `app=web,tier!=db`.' },
   serverSide: { type: 'boolean', description: 'Uses server-side apply.' },
   serviceaccount: { type: 'list', description: 'A ServiceAccount to bind, as `NAMESPACE:NAME`.' },
-  showContainers: { type: 'boolean', long: 'containers', description: 'Prints a row for each container.' },
+  showContainers: {
+    type: 'boolean',
+    long: 'containers',
+    description: 'In `top pod`, prints a row for each container.',
+  },
   showEvents: { type: 'boolean', description: 'Prints the Events of each object. Default true.' },
   showKind: { type: 'boolean', description: 'Puts the kind before each name.' },
   showLabels: { type: 'boolean', description: 'Adds a column with all labels.' },
-  showSource: { type: 'boolean', long: 'prefix', description: 'Starts each line with its pod and container.' },
+  showSource: {
+    type: 'boolean',
+    long: 'prefix',
+    description: 'In `logs`, starts each line with the names of its pod and container.',
+  },
   since: { type: 'duration', description: 'Prints only the lines that are younger than this.' },
   sinceTime: { type: 'string', description: 'Prints only the lines from this time on, given in RFC 3339 format.' },
   skipWaitForDeleteTimeout: {
     type: 'integer',
-    description: 'Ignores pods that should have been gone this many seconds ago.',
+    description: 'In `drain`, does not wait for pods whose `deletionTimestamp` is more than this many seconds ago.',
   },
   sortBy: {
     type: 'string',
@@ -251,7 +279,7 @@ export const FLAGS = {
   stdin: {
     type: 'boolean',
     short: 'i',
-    description: 'Passes the input on to the container.',
+    description: 'Passes standard input on to the container.',
   },
   subresource: { type: 'string', values: ['status', 'scale', 'resize'], description: 'Acts on a subresource.' },
   tail: {
@@ -263,23 +291,27 @@ export const FLAGS = {
   template: {
     type: 'string',
     description:
-      'The template of `-o go-template`, which it implies, or of `-o jsonpath`. Any verb with `--output` takes it.',
+      'The template for `-o go-template` or `-o jsonpath`. Without `-o`, it is a Go template. Every verb that has `--output` takes this flag.',
   },
-  timeout: { type: 'duration', description: 'How long to wait, in virtual time.' },
+  timeout: { type: 'duration', description: 'How long to wait, in simulated time.' },
   timestamps: { type: 'boolean', description: 'Starts each line with its time.' },
   toRevision: { type: 'int64', description: 'The revision to return to. Default: the previous one.' },
-  tty: { type: 'boolean', short: 't', description: 'Asks for a terminal. As in a script, there is none.' },
+  tty: {
+    type: 'boolean',
+    short: 't',
+    description: 'Asks for a terminal. The simulator never provides one, just as when kubectl runs in a shell script.',
+  },
   type: { type: 'string', description: 'The type of a patch (`strategic`, `merge` or `json`), a Service or a Secret.' },
   types: { type: 'list', description: 'Prints only `Normal` or `Warning` Events.' },
   user: { type: 'list', description: 'A user to bind.' },
   value: { type: 'integer', description: 'The priority. Default 0.' },
-  verb: { type: 'list', description: 'The verbs of the rule, such as `get,list`.' },
+  verb: { type: 'list', description: 'The verbs that the role allows, such as `get,list`.' },
   wait: { type: 'boolean', description: 'Waits until the objects are gone. Default true.' },
   watch: {
     type: 'boolean',
     short: 'w',
     description:
-      'In `get`, [follows](../guides/scenarios.md#follow-logs-and-changes) the changes. In `rollout status`, waits, which is the default.',
+      'In `get`, [follows](../guides/scenarios.md#follow-logs-and-changes) the changes. In `rollout status`, waits for the rollout to finish, which is the default.',
   },
   watchOnly: { type: 'boolean', description: 'Like `--watch`, but prints only the changes.' },
 } as const satisfies Readonly<Record<string, Flag>>

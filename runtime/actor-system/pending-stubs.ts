@@ -46,5 +46,7 @@ export function findPendingActor(system: ActorSystem, root: Address, name: strin
   if (match !== undefined) return match
   const names = [...new Set(pending.map((actor) => actor.names.at(-1)))].join(', ')
   const advice = names === '' ? 'None is pending' : `Choose from ${names}`
-  throw new Error(`${root} has no pending actor "${name}". ${advice}. A sent event arrives only when time advances.`)
+  throw new Error(
+    `${root} has no pending actor "${name}". ${advice}. If you have just sent the event that starts it, let simulated time pass first.`,
+  )
 }

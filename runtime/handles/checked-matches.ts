@@ -8,7 +8,7 @@ import { formatStateValue } from '../statechart/state-value.ts'
 import { isAlwaysTransient } from '../statechart/transient.ts'
 
 const adviseOnSuccessor = (): string =>
-  'Check the state that follows it, or the context. Only an actor with a handle has handle.countEntries(state).'
+  'Check the state that follows it, or the context. For an actor from cluster.actor or cluster.spawn, actor.countEntries(state) counts how often the state is entered.'
 
 interface MatchOptions {
   /** Says how to check the transient state at a dotted path instead. If it returns undefined, the state is not refused. */

@@ -98,7 +98,7 @@ export const isEvaluatingCondition = (): boolean => evaluation !== undefined
 export function rejectWaitInCondition(wait: string): void {
   if (evaluation === undefined) return
   evaluation.refusal = new UsageError(
-    `a condition must not wait, as ${wait} does. Wait in the script or in a model's action, or read the present state, as in cluster.deployment('web').rolledOut`,
+    `a condition must return at once, but this one calls ${wait}, which waits. Wait in the test function or in a model's action, or read the present state, as in cluster.deployment('web').rolledOut`,
   )
   throw evaluation.refusal
 }

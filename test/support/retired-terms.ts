@@ -15,7 +15,7 @@ const term = (source: string, replacement: string): RetiredTerm => ({
 const RETIRED_TERMS = [
   term('unknown programs?', 'say that the simulator cannot run the image or command, and assumed that it works'),
   term('stand-ins?|stands? in for', '"placeholder" for a made-up object, "fake" for a server'),
-  term('the input(?! of)', '"your manifests", or name the file'),
+  term('the input(?! of|\\s+node list)', '"your manifests", or name the file'),
   term('(?:an?|the|your|its) dump|dumps', '"exported objects", or "the output of kubectl get"'),
   term('generated faults?', '"random fault", or "a fault that the search injects"'),
   term('virtual (?:time|clock|seconds?|minutes?|hours?|milliseconds?)', '"simulated time"'),

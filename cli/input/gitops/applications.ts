@@ -154,7 +154,9 @@ export class ApplicationTree {
       const next = queue.find(isReady) ?? queue.find((each) => getRenderer(each) === fluxKustomization) ?? queue[0]
       if (next === undefined) return
       if (this.applications.size >= MAX_APPLICATIONS)
-        throw new InvalidInputError(`${next.file}: the input has more than ${MAX_APPLICATIONS} applications`)
+        throw new InvalidInputError(
+          `${next.file}: your manifests have more than ${MAX_APPLICATIONS} Flux or Argo CD applications`,
+        )
       const hasOtherOrigin = ({ origin }: Definition) => Number(origin !== next.origin)
       const ownFirst = [...definitions, ...fallbacks].sort((a, b) => hasOtherOrigin(a) - hasOtherOrigin(b))
       this.applications.set(getApplicationKey(next), this.render(next, { ...this.context, definitions: ownFirst }))

@@ -70,7 +70,7 @@ function findChart(application: Definition, context: RenderContext): Chart {
     return { ...findSourcePath(chartRef, '.', application, context), valuesFiles: [] }
   const source = findReferencedObject(chartRef, application, context)
   if (source === undefined)
-    throw new UnavailableSourceError(`its source ${getReferenceId(chartRef, application)} is not in the input`)
+    throw new UnavailableSourceError(`its source ${getReferenceId(chartRef, application)} is not in your manifests`)
   if (chartRef.kind === 'HelmChart') return resolveChartSpec(readSpec(source, chartSchema), source, context)
   const { url, ref } = readSpec(source, sourceSchema)
   const version = ref.semver ?? ref.tag ?? ref.digest ?? '*'

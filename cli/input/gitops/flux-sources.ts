@@ -93,7 +93,7 @@ function matchSourceToWorkingTree(
   const isPlausible = reference.kind === 'GitRepository' && posix.join('/', path) !== '/'
   if (source === undefined) {
     if (isPlausible) return [id]
-    throw new UnavailableSourceError(`its source ${id} is not in the input`)
+    throw new UnavailableSourceError(`its source ${id} is not in your manifests`)
   }
   if (reference.kind === 'Bucket') throw new UnavailableSourceError(`its source ${id} is not this repository`)
   const own = readGitSource(source)

@@ -111,7 +111,7 @@ export const csiAttachmentMachine = createSidecarMachine<VolumeAttachment>({
     arrows: {
       'idle > writing': 'a VolumeAttachment changes',
       'writing > callingDriver': 'finalizer added: attach',
-      'idle > callingDriver': 'it is deleted: detach; or a retry',
+      'idle > callingDriver': 'being deleted: detach; or retry a call',
       'callingDriver > writing': 'mark it attached, or remove the finalizer',
       'writing > done': 'nothing left to do',
     },

@@ -115,7 +115,7 @@ export const addonInstallerMachine = setup({
   },
 }).createMachine({
   id: 'addon-installer',
-  description: 'Creates the objects of an add-on or of a container profile.',
+  description: 'Creates the objects of an add-on, or those that an image description lists under "creates".',
   context: contextFromInput((input: AddonInstallerInput, { disk }) =>
     disk?.has('installed') ? { ...input, requests: [] } : input,
   ),

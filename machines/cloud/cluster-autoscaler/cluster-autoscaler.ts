@@ -46,7 +46,7 @@ export const clusterAutoscalerMachine = setup({
       title: 'One scan of the cluster autoscaler',
       states: {
         idle: 'Sleep',
-        filteringPods: 'Find waiting pods: that fit on no node, not even an ordered one',
+        filteringPods: 'Find waiting pods: that fit on no existing or ordered node',
         choosingPool: 'Grow one pool: the one that wastes least',
         findingUnneededNodes: 'Find unneeded nodes: at most half used, and their pods fit elsewhere',
         startingRemovals: 'Remove them: after 10 minutes',
@@ -69,7 +69,7 @@ export const clusterAutoscalerMachine = setup({
         'filteringPods > choosingPool': 'some',
         'filteringPods > findingUnneededNodes': 'none',
         'choosingPool > findingUnneededNodes': '',
-        'findingUnneededNodes > startingRemovals': 'no cooldown',
+        'findingUnneededNodes > startingRemovals': 'no recent scale-up',
         'findingUnneededNodes > idle': 'cooldown',
         'startingRemovals > idle': '',
       },
@@ -148,7 +148,8 @@ export const clusterAutoscalerMachine = setup({
           on: { 'cloud.response': FINISH_DELETION, 'cloud.error': FINISH_DELETION, 'call.lost': FINISH_DELETION },
         },
         checkingHealth: {
-          description: 'A Node counts as unready only from the age of 15 minutes (IsClusterHealthy).',
+          description:
+            'The autoscaler treats a Node as unready only once the Node is 15 minutes old (IsClusterHealthy).',
           always: [
             {
               guard: 'too many nodes are unready',

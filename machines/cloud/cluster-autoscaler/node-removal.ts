@@ -284,7 +284,7 @@ export const nodeRemovalMachine = setup({
       },
       arrows: {
         'tainting > tainted > evicting > waiting > deleting': '',
-        'tainted > failed': 'a pod blocks',
+        'tainted > failed': 'a pod must stay',
         'evicting > failed': 'still refused',
         'waiting > failed': 'after 630 s',
         'deleting > failed': 'the cloud refuses',
@@ -362,7 +362,8 @@ export const nodeRemovalMachine = setup({
           always: [{ guard: 'no pods remain', target: '#node-removal.deleting' }, { target: 'gettingPod' }],
         },
         gettingPod: {
-          description: 'Asks the API server, and not the cache. After an error, the pod counts as still there.',
+          description:
+            'Asks the API server, and not the cache. After an error, the autoscaler assumes that the pod still exists.',
           entry: 'get next pod',
           exit: 'close requests',
           on: {

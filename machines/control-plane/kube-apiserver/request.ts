@@ -416,7 +416,7 @@ export const apiRequestMachine = setup({
       optional: ['authorizing', 'buildingObject', 'admitting', 'validating', 'committing'],
       arrows: {
         'authenticating > authorizing > buildingObject > admitting > validating > committing > done': '',
-        'committing > buildingObject': 'again, with fresh data',
+        'committing > buildingObject': 'conflict: retry with fresh data',
       },
     },
   },

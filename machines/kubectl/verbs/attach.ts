@@ -17,7 +17,8 @@ export function* runAttached(session: Session, given: Pod): Steps {
   const { name } = given.metadata
   const { name: container, stdin } = given.spec.containers[0] as core.Container
   const input = flags.stdin ? (session.readFile('-') as string) : ''
-  if (input !== '' && !stdin) session.warn(`container ${container} has no "stdin: true", so it does not get the input`)
+  if (input !== '' && !stdin)
+    session.warn(`container ${container} has no "stdin: true", so it does not get what you pass on stdin`)
   const annotations = { ...given.metadata.annotations, [AWAITS_STDIN_ANNOTATION]: String(input !== '') }
   const body = stdin ? updateField(given, 'metadata.annotations', () => annotations) : given
   const created = (yield* session.request({ verb: 'create', resource: 'pods', namespace, name, body })).object as Pod

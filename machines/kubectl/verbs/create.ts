@@ -12,7 +12,7 @@ import type { Verbs } from '../verb.ts'
 
 export const createVerbs: Verbs = {
   create: {
-    description: 'Creates the objects of manifests. It fails for one that exists.',
+    description: 'Creates the objects in manifests, and fails if one of them already exists.',
     example: 'create -f job.yaml',
     flags: ['filename', 'saveConfig', 'dryRun', 'output'],
     *run(session) {
@@ -23,7 +23,7 @@ export const createVerbs: Verbs = {
   },
   apply: {
     description:
-      'Creates or updates the objects of manifests, in their order. Unlike `cluster.apply`, it runs no hooks and assumes no CRDs.',
+      'Creates or updates the objects in manifests, in the order in which they appear. Unlike `cluster.apply`, it does not run Helm hooks, and a custom resource needs its CRD to be installed.',
     example: 'apply -f app.yaml',
     flags: ['filename', 'serverSide', 'forceConflicts', 'dryRun', 'output'],
     run: runApply,

@@ -12,7 +12,8 @@ import { waitForEach } from './wait.ts'
 
 export const deleteVerbs: Verbs = {
   delete: {
-    description: 'Deletes objects, and waits until each is gone or replaced by one of its name.',
+    description:
+      'Deletes objects, and waits until each one is gone, or has been replaced by a new object with the same name.',
     example: 'delete pod -l app=web',
     flags: [
       'all',

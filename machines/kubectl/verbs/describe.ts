@@ -15,14 +15,14 @@ import type { Verbs } from '../verb.ts'
 export const describeVerbs: Verbs = {
   describe: {
     description:
-      'Prints the state and Events of objects, given by their names or by the start of a name. For a kind whose layout is not imitated, it lists all fields and warns.',
+      'Prints the state and Events of objects, which you select by name or by the start of a name. For a kind whose kubectl layout the simulator does not imitate, it lists all fields and prints a warning.',
     example: 'describe deployment/web',
     flags: ['allNamespaces', 'selector', 'filename', 'showEvents'],
     isReadOnly: true,
     run: runDescribe,
   },
   events: {
-    description: 'Prints Events, the latest last.',
+    description: 'Prints Events, from the oldest to the newest.',
     example: 'events --for deployment/web --types=Warning',
     flags: ['allNamespaces', 'for', 'types', 'noHeaders'],
     isReadOnly: true,

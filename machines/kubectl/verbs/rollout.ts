@@ -63,7 +63,8 @@ export const rolloutVerbs: Verbs = {
     },
   },
   'rollout history': {
-    description: 'Lists the revisions of a workload. `--revision` prints the pod template of one as YAML.',
+    description:
+      'Lists the revisions of a workload. With `--revision`, prints the pod template of that revision as YAML.',
     example: 'rollout history deployment/web',
     flags: ['selector', 'filename', 'revision'],
     isReadOnly: true,

@@ -14,7 +14,7 @@ import { generateObject } from './generators.ts'
 export const runVerbs: Verbs = {
   run: {
     description:
-      "Creates a pod. With `-i`, it passes the input on and prints the container's output. With `--restart=Never` too, it has the container's exit code.",
+      "Creates a pod. With `-i`, kubectl passes standard input to the container and prints its output. If you also give `--restart=Never`, kubectl exits with the container's exit code.",
     example: 'run probe --image=busybox --rm -it --restart=Never -- nslookup web',
     flags: [
       'image',

@@ -12,7 +12,7 @@ export const DEFAULT_WAIT_TIMEOUT_MS = 30_000
 
 export const waitVerbs: Verbs = {
   wait: {
-    description: 'Waits until a condition holds for each object. The default timeout is 30 s.',
+    description: 'Waits until the condition in `--for` is true for each object. The default timeout is 30 s.',
     example: 'wait --for=condition=Available deployment/web --timeout=2m',
     flags: ['for', 'timeout', 'all', 'allNamespaces', 'selector', 'fieldSelector', 'filename'],
     isReadOnly: true,

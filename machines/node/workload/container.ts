@@ -226,15 +226,15 @@ export const containerMachine = containerSetup.createMachine({
           always: { guard: 'program is not paused', target: 'checkingProgram' },
         },
         scriptHandlingSigterm: {
-          entry: 'close listener if the profile says so',
+          entry: 'close listener if the image closes it on SIGTERM',
           description: 'The script runs its TERM trap, or ignores the signal if it has none.',
         },
         ignoringSigterm: {
-          entry: 'close listener if the profile says so',
+          entry: 'close listener if the image closes it on SIGTERM',
           description: 'The program ignores SIGTERM and runs until SIGKILL.',
         },
         shuttingDown: {
-          entry: ['close listener if the profile says so', 'record start of shutdown'],
+          entry: ['close listener if the image closes it on SIGTERM', 'record start of shutdown'],
           after: { 'shutdown time': { actions: 'record exit after SIGTERM' } },
         },
       },

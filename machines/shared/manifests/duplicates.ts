@@ -26,7 +26,7 @@ function isHarmlessCopy(first: LocatedManifest, second: LocatedManifest): boolea
 }
 
 function describePlace({ source }: LocatedManifest): string {
-  if (source === undefined) return 'earlier in the input'
+  if (source === undefined) return 'earlier in your manifests'
   return `at ${source.file}:${source.line}${source.application ? `, for ${source.application}` : ''}`
 }
 

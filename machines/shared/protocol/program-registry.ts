@@ -36,7 +36,9 @@ export function requireProgram({ name, hash }: ProgramKey): LoadedProgram {
   const program = findProgram({ name, hash })
   if (program !== undefined) return program
   if (!('process' in globalThis))
-    throw new UsageError(`the program ${name} needs Node.js, and cannot run in a browser; give its image a profile`)
+    throw new UsageError(
+      `the program ${name} needs Node.js, and cannot run in a browser; describe its image in the option images, without a program`,
+    )
   throw new UsageError(
     `the program ${name} (hash ${hash.slice(0, 12)}) is not loaded, or has changed; load it with loadProgram or --program`,
   )

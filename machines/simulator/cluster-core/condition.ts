@@ -21,7 +21,7 @@ export function assertSynchronousResult(result: unknown, label: string, advice =
   // The abandoned function may fail later, which must not hide this error behind an unhandled rejection.
   if (typeof then === 'function') then.call(result, undefined, () => undefined)
   throw new UsageError(
-    `${label} cannot be async or a generator: virtual time advances synchronously. Remove async and await, and load data beforehand.${advice}`,
+    `${label} cannot be async or a generator: the simulator runs synchronously, so there is nothing to await. Remove async and await, and load data beforehand.${advice}`,
   )
 }
 
@@ -76,7 +76,7 @@ export function describeLastAttempt(attempt: Attempt): string[] {
   if (attempt.error instanceof NoDataError) return [`The last attempt had no data: ${attempt.error.message}`]
   if ('error' in attempt) return [`The last attempt threw: ${formatException(attempt.error)}`]
   if (attempt.value !== undefined) return []
-  return [`The condition returned undefined, and only true holds. ${PASSES_ADVICE}`]
+  return [`The condition returned undefined, but it must return true. ${PASSES_ADVICE}`]
 }
 
 /** The exceptions are marked instead of wrapped, so that a test runner still prints their diff and their stack. */

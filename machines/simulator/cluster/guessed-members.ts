@@ -32,8 +32,7 @@ export const CLUSTER_CURES: MemberCures = {
   state: 'Write cluster.actor(name).getSnapshot().value.',
   explain: 'Write cluster.explainScheduling(pod), or cluster.why(name) for any object.',
   addObserver: 'Subscribe to cluster.watch$(kind) or cluster.trace$, or use always in a scenario.',
-  profile:
-    "To say how an image behaves, use the cluster option images. To list the API, write cluster.kubectl('api-resources').",
+  profile: 'To say how an image behaves, use the cluster option images.',
   time: 'Write cluster.now, which is in milliseconds.',
 }
 

@@ -37,7 +37,7 @@ import { requireObjectName, requireRemainingHost, UnknownObjectError } from './t
 
 const CONTAINER_FIELDS = {
   ...POD_FIELDS,
-  container: describedField(nameSchema, 'the container in each of the selected pods'),
+  container: describedField(nameSchema, 'the name of the container to affect in each selected pod'),
 }
 
 interface ContainerTarget extends Input<typeof CONTAINER_FIELDS> {

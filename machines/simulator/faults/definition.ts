@@ -255,20 +255,26 @@ export const describedField = <S extends v.GenericSchema>(schema: S, description
   v.pipe(v.optional(schema), v.description(description))
 
 export const WATCH_FILTER_FIELDS = {
-  resource: describedField(nameSchema, 'match a served resource, as kubectl names it, such as pods or deploy'),
-  namespace: describedField(v.string(), 'match a namespace; a list or watch of all namespaces has none'),
-  user: describedField(nameSchema, 'match a user name'),
-  userAgent: describedField(v.string(), "match a part of an external client's User-Agent header"),
+  resource: describedField(nameSchema, 'affect only requests for this resource, such as pods or deploy'),
+  namespace: describedField(
+    v.string(),
+    'affect only requests in this namespace, which excludes lists and watches of all namespaces',
+  ),
+  user: describedField(nameSchema, 'affect only the requests of this user'),
+  userAgent: describedField(v.string(), 'affect only external clients whose User-Agent header contains this text'),
   clients: describedField(
     v.picklist(['external', 'components']),
-    'match "external" clients, or "components": every simulated client but the administrator',
+    'affect only "external" clients, which connect to orrery serve, or only "components", which are all simulated clients except the administrator',
   ),
 }
 export const REQUEST_FILTER_FIELDS = {
-  verb: describedField(v.picklist(VERBS), 'match an API verb, such as create'),
+  verb: describedField(v.picklist(VERBS), 'affect only requests with this API verb, such as create'),
   ...WATCH_FILTER_FIELDS,
-  subresource: describedField(v.string(), 'match a subresource, such as status; "" is the resource itself'),
-  name: describedField(nameSchema, 'match an object name'),
+  subresource: describedField(
+    v.string(),
+    'affect only requests for this subresource, such as status; "" means the resource itself',
+  ),
+  name: describedField(nameSchema, 'affect only requests for the object with this name'),
 }
 /** With `system`, a filter selects the calls to an external system, or those that programs make to `host:port` or answer on `:port`, instead of API requests. */
 export const CALL_FILTER_FIELDS = { system: v.optional(nameSchema), call: v.optional(nameSchema) }

@@ -44,7 +44,7 @@ const MAX_DURATION_MS = 60_000
 function findSkipReason(kind: FaultKind, cluster: ClusterHosts): string | undefined {
   const definition = getFaultDefinition(kind)
   if (definition.pickRandom === undefined && definition.pickRandomForPods === undefined)
-    return 'they need a chosen request or client'
+    return 'such a fault needs you to choose a request or a client, so inject it with faults.inject'
   return (
     definition.findSkipReason?.(cluster) ??
     findWorkerSkipReason(cluster, definition.minRandomWorkers) ??
@@ -56,7 +56,7 @@ function findSkipReason(kind: FaultKind, cluster: ClusterHosts): string | undefi
 function findWorkerSkipReason(cluster: ClusterHosts, needed = 0): string | undefined {
   const planned = listNodePools(cluster.options).reduce((sum, { size, maxSize }) => sum + (maxSize ?? size), 0)
   if (needed <= planned || needed <= listWorkerNames(cluster).length) return undefined
-  if (needed === 1) return 'the cluster has no worker with a host'
+  if (needed === 1) return 'the cluster has no worker nodes, apart from fake ones'
   return 'the cluster must have at least two workers, so that one remains'
 }
 

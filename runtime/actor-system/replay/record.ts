@@ -97,12 +97,14 @@ function advanceTo(system: ActorSystem, { count, steps, at }: Recording['end'], 
   const actual = system.counts
   if (actual.count !== count || actual.steps !== steps)
     throw new ReplayDivergedError(
-      `delivery ${count} (step ${steps}) of the recording became ${actual.count} (step ${actual.steps}): the configuration differs`,
+      `the replay differs from the recording, so the cluster's configuration must have changed: event ${count} (step ${steps}) of the recording is now event ${actual.count} (step ${actual.steps})`,
     )
   system.sleep(at)
 }
 
 function stepOrThrow(system: ActorSystem, count: number, driver: SimulationDriver): void {
   if (!driver(system))
-    throw new ReplayDivergedError(`no events are left after delivery ${system.counts.count} of ${count}`)
+    throw new ReplayDivergedError(
+      `the replay ended early: no events are left after delivery ${system.counts.count} of ${count}`,
+    )
 }

@@ -58,7 +58,7 @@ function formatStub(name: string, kind: AsyncActorKind, isDynamic: boolean): str
 
 export function refuseAsyncAction(self: Address, name: string): never {
   refuse(
-    `${self} reached the async action "${name}", which cannot run in virtual time. ` +
+    `${self} reached the async action "${name}", which cannot run in simulated time. ` +
       'Name it in setup and replace it with machine.provide({ actions }), or invoke a promise actor with a stub.',
   )
 }
@@ -79,7 +79,7 @@ export function refuseReadOfStoppedActor(self: Address, stopped: Address, field:
 
 export function refuseOverlappingTimer(self: Address, id: string): never {
   refuse(
-    `${self} delayed a second event with the id "${id}". XState would deliver both, but here an id has one timer. ` +
+    `${self} delayed a second event with the id "${id}". XState would deliver both, but the simulator keeps only one timer for each id. ` +
       `To replace the first event, add cancel('${id}') before the second. To keep both, give them different ids or none.`,
   )
 }
@@ -92,7 +92,7 @@ export function refuseIfMutation(owner: string, error: unknown): void {
   if (!(error instanceof TypeError && FROZEN_WRITE.test(error.message))) return
   refuse(
     `${owner} mutates the context or other frozen data: ${error.message}. ` +
-      'Forks, searches and the paths of a model share contexts, and replays share input and events. ' +
+      'The simulator shares contexts, input and events between copies of a run, so a change in place would affect the other copies. ' +
       'Work on a copy: use toSorted instead of sort, or [...items, item] instead of push. To keep the copy, return it from assign.',
     { cause: error },
   )

@@ -71,7 +71,7 @@ export class SearchGaps {
       return `the action "${asyncAction.field}" of ${asyncAction.object} returned a promise, which was ignored; invoke a promise actor instead, and give it a stub`
     if (stub !== undefined) return `no actor used the stub "${stub}"; check its name`
     if (lost === undefined) return undefined
-    return `${lost.from} sent "${lost.event.type}" to ${lost.to} before the search, and never after a restart; delay that message with "after"`
+    return `${lost.from} sent "${lost.event.type}" to ${lost.to} before the search began, so the search never tried that message after a restart; delay the message with "after"`
   }
 }
 

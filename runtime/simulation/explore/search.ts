@@ -234,7 +234,7 @@ export class StateSpaceSearch {
     const endless = hasEndProperties ? this.findEndlessState() : undefined
     const unused = faults.find((fault) => !this.injected.has(fault))
     if (Object.keys(always).length === 0 && !hasEndProperties)
-      return { property: 'checks', message: 'there is no property; give "always" or "atEnd"' }
+      return { property: 'checks', message: 'the search has nothing to check; give it the option "always" or "atEnd"' }
     if (unused !== undefined)
       return {
         property: 'faults',
@@ -249,11 +249,14 @@ export class StateSpaceSearch {
     if (!this.hasDelivered)
       return { property: 'events', message: 'no actor received an event; send the first one before the search' }
     if (hasEndProperties && this.terminalNodes.size === 0)
-      return { property: 'atEnd', message: 'no run ends, so "atEnd" was never checked' }
+      return {
+        property: 'atEnd',
+        message: 'no run reaches a state in which nothing more can happen, so "atEnd" was never checked',
+      }
     if (endless !== undefined)
       return {
         property: 'atEnd',
-        message: 'no run ends after these steps, so "atEnd" cannot check it',
+        message: 'after these steps, the run can never come to an end, so "atEnd" cannot check it',
         details: formatPath(endless.path),
       }
     return undefined

@@ -52,8 +52,8 @@ export function describeReorderedTimers(races: readonly (TimerRace | undefined)[
     if (first !== undefined && getDeadlineMs(first) < getDeadlineMs(winner)) {
       const overtaken = formatExplorationChoice({ kind: 'deliver', item: first })
       return [
-        `Timers fire out of order: that of step ${index + 1} is due after ${formatElapsedTime(getDeadlineMs(winner))}, but beats "${overtaken}", which is due after ${formatElapsedTime(getDeadlineMs(first))}.`,
-        'The search ignores delays. If the machines rely on them, run the machines in a scenario with "seeds", which keeps to virtual time.',
+        `Timers fire out of order: the timer of step ${index + 1} is due after ${formatElapsedTime(getDeadlineMs(winner))}, but fires before "${overtaken}", which is due after ${formatElapsedTime(getDeadlineMs(first))}.`,
+        'The search ignores delays. If the machines rely on them, run the machines in a scenario with "seeds", where timers fire in the order of their delays.',
       ]
     }
     elapsedMs = Math.max(elapsedMs, getDeadlineMs(winner))

@@ -152,7 +152,7 @@ test('a model without a cluster offers each payload, and takes one command at a 
   await page.route('**/command', (route) =>
     heldCommands.push(() => route.fulfill({ status: 400, body: 'The setup failed.' })),
   )
-  const branch = page.getByRole('button', { name: 'Go back here to take another' })
+  const branch = page.getByRole('button', { name: 'Go back to choose another event' })
   await branch.click()
   await poll(() => heldCommands.length).toBe(2)
   expect(await branch.isDisabled()).toBe(true)

@@ -268,7 +268,7 @@ describe('a search', { timeout: 600_000 }, () => {
 })
 
 describe("an operator's timers and clock", { timeout: 600_000 }, () => {
-  const RESTARTED = { message: expect.stringContaining('restarted in place of waiting') }
+  const RESTARTED = { message: expect.stringContaining('restarted it instead of waiting') }
   const LOST_RESPONSE = { faults: ['lose-response'], budget: 1 } as const
   const DEFAULTS = { requeueTime: undefined }
 
@@ -288,7 +288,7 @@ describe("an operator's timers and clock", { timeout: 600_000 }, () => {
     expect(failures).toMatchObject([{ object: 'ConfigMap/default/a' }])
     // The search has restarted the operator, which does not bring a stored retry forward.
     expect(failures[0]?.details.join()).toContain('more than 0.7s of real time, raise --requeue-time')
-    expect(failures[0]?.details.join()).toContain('what the operator changed after a restart')
+    expect(failures[0]?.details.join()).toContain('changes that the operator made only after a restart')
   })
 
   test.runIf(IS_SOAK)('an operator that changes something at every restart has no final state', () => {

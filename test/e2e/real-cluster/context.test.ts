@@ -211,6 +211,6 @@ test('under vitest, only scenarioTest and testModel get the real cluster, and th
   expect(out, err).toContain('1 failed | 5 passed')
   for (const heading of ['PASS  passes', 'PASS  note', 'FAIL  fails'])
     expect(err).toMatch(new RegExp(`${heading}.*\\n(  .*\\n)*  ${REAL_CLUSTER_LINE.source}`))
-  expect(err.match(/A test uses the simulator/g)).toHaveLength(1)
+  expect(err.match(/A test ran in the simulator/g)).toHaveLength(1)
   expect(out + err).not.toMatch(SIMULATION_ONLY)
 })

@@ -94,7 +94,7 @@ test('a manifest check accepts a cluster without workers only if a pool can grow
 
 test('an order beyond maxObjects fails as a whole, and a smaller one succeeds', () => {
   const cluster = createCluster(toOptions({ maxSize: 9 }, { maxObjects: 500 }))
-  expect(grow(cluster, 5).error).toMatch('6 workers and 0 fake nodes count as 600 objects')
+  expect(grow(cluster, 5).error).toMatch('6 workers and 0 fake nodes need as much memory as 600 objects')
   expect(listHosts(cluster)).toEqual(['node-1'])
   expect(grow(cluster, 4).result?.targetSize).toBe(5)
 })

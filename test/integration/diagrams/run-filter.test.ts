@@ -36,7 +36,7 @@ test('a timeline', () => {
   expect(listPods(drawTimeline(trace, { object: 'pod/late' }))).toEqual(['late'])
   expect(listPods(drawTimeline(trace, { object: 'node/node-1' }))).toEqual(['early', 'late'])
   expect(drawTimeline(trace, { actors: ['deployment-controller'] })).toContain('>kube-controller-manager<')
-  expect(() => drawTimeline(trace, { object: 'namespace/default' })).toThrow('matches no component, node or pod')
+  expect(() => drawTimeline(trace, { object: 'namespace/default' })).toThrow('match no component, node or pod')
   expect(() => drawTimeline(trace, { actors: ['kublet'] })).toThrow('did you mean kubelet?')
 })
 

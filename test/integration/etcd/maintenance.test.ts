@@ -280,7 +280,7 @@ describe('why', () => {
        1m12.012s  etcd was restored from a snapshot
        1m12.609s  kubectl scale deployment/web --replicas=2
        1m13.015s  kubectl scaled the Deployment from 1 to 2
-       1m33.015s  etcd was restored without a sufficient revision bump, so caches have missed the restore and the writes after it"
+       1m33.015s  etcd was restored from a snapshot without raising its revision far enough (a revision bump), so the caches of its clients have missed the restore and the writes after it"
     `)
     expect(why(cluster, 'configmap/kept')).not.toContain('restore')
   })
@@ -339,7 +339,7 @@ test.each([
   cluster.etcd.restore(snapshot)
   for (let i = 0; cluster.revision <= revision; i++) cluster.apply(configMap(`filler-${i}`))
   const wait = () => cluster.waitForReady({ within: '1m' })
-  if (isStale) expect(wait).toThrow('caches have missed the restore')
+  if (isStale) expect(wait).toThrow('the caches of its clients have missed the restore')
   else expect(wait).not.toThrow()
 })
 

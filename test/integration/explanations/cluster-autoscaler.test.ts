@@ -141,7 +141,7 @@ describe('a Pending pod', () => {
     cluster.apply(requesting('server', '3'))
     cluster.run('15s')
     const text = why(cluster, 'deployment/server')
-    const rule = 'as starting until it is 15 minutes old, at 15m0\\d.000s'
+    const rule = 'as still starting until it is 15 minutes old, at 15m0\\d.000s'
     expect(text).toMatch(inOrder(`${lost} lost power`, `Node ${lost} is not Ready`, rule))
     expect(text).not.toContain('ordered')
     expect(why(cluster, `node/${lost}`)).toMatch(inOrder(rule))

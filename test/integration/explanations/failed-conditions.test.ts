@@ -79,7 +79,7 @@ test.each<[string, ScenarioBody, RegExp]>([
   [
     'a condition that reads no object',
     ({ eventually }) => eventually('late', (c) => c.now < 0, { within }),
-    /It read: +no API object, so the cause is unknown($|\nWARN)/,
+    /It read: +no API object, so the simulator cannot tell the cause($|\nWARN)/,
   ],
   [
     'the object of a view, without the fields that the view itself reads',

@@ -149,7 +149,7 @@ test.each([
   [{ storageClassName: 'local', ...request('2Gi') }, {}, 'StorageClass local provisions no volumes'],
   [{ accessModes: ['ReadWriteMany'] }, {}, 'ProvisioningFailed'],
   [{ volumeName: 'gone' }, {}, 'there is no PersistentVolume gone'],
-  [{}, { nodeName: 'node-1' }, 'which a pod with a nodeName bypasses'],
+  [{}, { nodeName: 'node-1' }, 'a pod with a nodeName bypasses the scheduler'],
 ])('the claim %j of the pod %j is blamed, and not the scheduler', (claimSpec, podSpec, cause) => {
   expect(diagnoseClaim(claimSpec, podSpec)).toEqual(['waits for a volume', expect.stringContaining(cause)])
 })

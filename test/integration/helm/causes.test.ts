@@ -203,7 +203,7 @@ describe('a hook that runs before an object of its chart', () => {
 })
 
 describe("the hint about kube-proxy's next sync", () => {
-  const HINT = /preceded kube-proxy's next sync[^"]*eventually/
+  const HINT = /was sent before kube-proxy had updated its rules[^"]*eventually/
   const NODE_PORT = createObject('Service', 'web', {
     spec: { type: 'NodePort', selector: { app: 'web' }, ports: [{ port: 80, nodePort: 30_080 }] },
   })

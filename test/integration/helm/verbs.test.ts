@@ -338,7 +338,7 @@ describe.for(sampleRows([4, 3] as const, 1))('Helm %i', (major) => {
     ])('is repeated only for the runs that were hit: %j', ([fault, repeats]) => {
       const { reason, details } = install(fault, 'exit 1')
       expect(reason).toBe('HookFailed')
-      expect(details?.filter((line) => line.startsWith('An earlier run failed'))).toHaveLength(repeats)
+      expect(details?.filter((line) => line.startsWith('An earlier run of the hook failed'))).toHaveLength(repeats)
     })
 
     test.for<Fault>([

@@ -25,7 +25,8 @@ spec:
   securityContext: { runAsNonRoot: true }
   containers: [{ name: app, image: example.com/app, readinessProbe: { httpGet: { port: 80, path: /ready } } }]`
 const POLICY = '{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: a}, spec: {podSelector: {}}}'
-const NOTICE = 'The behaviour of your images and other software is assumed. To list these assumptions,'
+const NOTICE =
+  'The simulator does not run your images or other software, so it assumed how they behave. To list these assumptions,'
 const IN_FULL = /Assumptions \(2\).*example.com\/app.*runAsNonRoot/s
 const directory = createTempDirectory()
 

@@ -97,7 +97,7 @@ test('leaving the state stops the command, even before its first request', () =>
 test.each([
   ['scael deployment/web', 'scael'],
   ['apply -f web.yaml', 'cannot read "web.yaml"'],
-  ['get pods --watch', 'only at the end'],
+  ['get pods --watch', 'only when the command has ended'],
   ['config set-context --current --namespace=a', 'no kubeconfig'],
   [undefined as never, '"input" must be'],
 ])('%s is refused in spite of onError', (input, message) => {

@@ -94,5 +94,7 @@ test('a dump of the cluster can be restored', () => {
   const objects = ['nodes', 'pods', 'daemonsets', 'services'].flatMap((resource) => base.get(resource))
   const cluster = createCluster({ objects })
   expect([cluster.get('nodes').length, cluster.get('pods').length]).toEqual([1, 0])
-  expect(() => createCluster({ objects, systemPods: true })).toThrow('cannot be used with a cluster dump')
+  expect(() => createCluster({ objects, systemPods: true })).toThrow(
+    'cannot be used when the cluster starts from exported objects',
+  )
 })

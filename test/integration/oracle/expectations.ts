@@ -53,7 +53,7 @@ export const toSearchOptions = ({ seeds, stableFor, profile }: OracleCase) =>
 export function parseVitestError(message: string | undefined): Outcome {
   if (message === undefined) return { status: 'passed' }
   if (/^(Error: )?INCONCLUSIVE/.test(message)) return { status: 'inconclusive' }
-  if (message.includes('since this summary was made')) return { status: 'invalid' }
+  if (message.includes('since you queried it')) return { status: 'invalid' }
   if (!message.includes('Replay:')) throw new Error(`not a verdict: ${message}`)
   const [property = 'exception'] = /(always|eventually|sometimes) \d+/.exec(message) ?? []
   return { status: 'failed', property }

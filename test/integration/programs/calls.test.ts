@@ -188,11 +188,11 @@ describe('a script', () => {
   })
 
   test.for([
-    [{ kind: 'fail-request', refuse: true }, 'refuse needs system'],
+    [{ kind: 'fail-request', refuse: true }, 'refuse needs the option system'],
     [{ kind: 'fail-request', refuse: true, system: 'ledger:80', times: 1 }, 'omit times'],
     [{ kind: 'lose-response', silent: true, stall: true }, 'not both'],
-    [{ kind: 'lose-response', silent: true, system: ':80' }, "a program's responses"],
-    [{ kind: 'delay-response', delay: 1, system: ':80' }, "a program's responses"],
+    [{ kind: 'lose-response', silent: true, system: ':80' }, 'the responses of a Node.js program'],
+    [{ kind: 'delay-response', delay: 1, system: ':80' }, 'the responses of a Node.js program'],
     [{ kind: 'reset', pods: 'pod/caller', to: 'ledger' }, 'a host and a port'],
   ] as const)('rejects %j', ([fault, message]) => {
     expect(() => cluster.faults.inject(fault)).toThrow(message)
@@ -284,7 +284,7 @@ describe('the default search', () => {
   })
 
   test.for([
-    ['a crash', /^crash .* to ledger:80/, 'A generated crash fault was active; if the request may fail then'],
+    ['a crash', /^crash .* to ledger:80/, 'A random crash fault was active; if the request is allowed to fail'],
     ['an outage', /^take ledger:80 down/, 'A generated fail-request fault was still active'],
   ] as const)('says that %s was active when the script demanded an answer', ([, point, advice]) => {
     const points = listPoints({}).filter((each) => point.test(describeFault(each)))

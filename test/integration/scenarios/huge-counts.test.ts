@@ -138,7 +138,9 @@ describe('maxObjects', () => {
   })
 
   test('nodes count as several objects', () => {
-    expect(() => createCluster({ nodes: 501 })).toThrow('501 workers and 0 fake nodes count as 50100 objects')
+    expect(() => createCluster({ nodes: 501 })).toThrow(
+      '501 workers and 0 fake nodes need as much memory as 50100 objects',
+    )
     expect(() => createCluster({ nodes: 0, fakeNodes: 10_001 })).toThrow(ADVICE)
     const cluster = limited.fork()
     expect(() => cluster.scaleNodePool('default', 6)).toThrow(ADVICE)

@@ -109,7 +109,9 @@ export function ActorPanel({ address, failure, tab, ...props }: ChartPanelProps 
         {...props}
         {...{ statechart, overlay, heading, tools }}
         showsExits
-        note={failure && `This is when its sync failed at ${formatVirtualTime(trace.getTimeMs(step))}.`}
+        note={
+          failure && `This shows the moment at which its sync failed, at ${formatVirtualTime(trace.getTimeMs(step))}.`
+        }
         visitedStates={failure?.visitedStates ?? listVisitedStates(trace, id, step)}
       />
     )

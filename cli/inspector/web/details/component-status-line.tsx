@@ -10,7 +10,7 @@ type Props = PanelProps & { readonly address: string; readonly work: ComponentWo
 /** Says how the chart relates to the selected component. */
 function describeWork({ address, work }: Props): string {
   if (work.leader !== undefined) return `This is the work of the leader, ${work.leader}.`
-  if (work.idleMachine !== undefined) return 'No such work in this trace yet.'
+  if (work.idleMachine !== undefined) return 'The component has not done this work in this run yet.'
   const { main } = findComponentOfActor(address) ?? {}
   if (main?.count === 'one') return ''
   return 'This is its latest work.'

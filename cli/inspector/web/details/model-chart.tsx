@@ -128,7 +128,7 @@ function NextEvents({ trace, model, runner, index }: ModelProps & { runner: Mode
         <>
           <span class="wrap">{trace.modelSteps[index + 1]?.event}</span>
           <button aria-disabled={isBusy} onClick={() => goBack(runner, index)}>
-            Go back here to take another
+            Go back to choose another event
           </button>
         </>
       )}

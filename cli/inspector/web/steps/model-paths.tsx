@@ -37,7 +37,7 @@ export function PathEnd({ model: { pathStatus = 'open' }, trace, runner }: Model
     <p class="pane-note">
       <span>{hasActors(trace) ? 'No look-ahead or verdict yet' : 'No verdict yet'}</span>
       <button
-        title="End the path as a test does: look ahead for late failures, and give its verdict"
+        title="End the path as a test does: keep running to catch late failures, and then report whether the path passed"
         aria-disabled={runner.activity !== undefined}
         onClick={() => runner.run({ type: 'end-path' }, 'Ending the path')}
       >

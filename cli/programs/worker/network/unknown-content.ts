@@ -8,7 +8,7 @@ import type { Readable } from 'node:stream'
 import { replace, replaceIfPresent, requireBuiltin } from '../internals.ts'
 import { throwUnsupported } from '../kernel.ts'
 
-const ADVICE = 'Run a stand-in program as that server.'
+const ADVICE = 'Run a Node.js program as a fake of that server.'
 const READ_EVENTS = ['data', 'readable']
 
 /** The calls of `fetch` that have no response yet, each with the paths on its host that had an unknown body. */

@@ -72,5 +72,5 @@ function describeExcessObject({ flags, cache, isNew, resourceInfo: { name } }: R
   const { size } = getResourceCache(cache, name).objects
   const weight = WEIGHTS.get(name) ?? 1
   if ((size + 1) * weight <= flags.maxObjects) return undefined
-  return `there are already ${size} ${name}${weight !== 1 ? `, which count as ${weight} each` : ''}`
+  return `there are already ${size} ${name}${weight !== 1 ? `, each of which uses ${weight} of the limit` : ''}`
 }

@@ -143,7 +143,7 @@ export const createWebhookCallMachine = (functions: WebhookFunctions) =>
         },
       },
       waitingForServer: {
-        description: 'Only a served cluster has a gateway to real servers.',
+        description: 'Only a cluster from "orrery serve" has a gateway to real servers.',
         entry: 'send review to gateway',
         on: { 'webhook.response': { target: 'done', actions: 'report response' }, 'call.lost': 'answering' },
       },

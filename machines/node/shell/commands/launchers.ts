@@ -161,7 +161,7 @@ function rejectStartupFiles(
   if (dialect === 'bash' && BASH_ENV) throw new UnsupportedScriptError('BASH_ENV')
   const profiles = ['/etc/profile', '/etc/profile.d', `${HOME}/.profile`, `${HOME}/.bash_profile`]
   if (options.includes('login') && profiles.some((path) => getFileEntry(run.files, path) !== undefined))
-    throw new UnsupportedScriptError('the profile of a login shell')
+    throw new UnsupportedScriptError('the startup files of a login shell')
 }
 
 function runShell(invocation: ShellCommandInvocation): ShellCommandOutcome {

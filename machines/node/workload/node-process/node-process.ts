@@ -123,7 +123,7 @@ export const nodeProcessMachine = setup({
   },
 }).createMachine({
   id: 'node-process',
-  description: "Runs one process of the user's Node.js program in virtual time, and connects it to the network.",
+  description: "Runs one process of the user's Node.js program in simulated time, and connects it to the network.",
   context: contextFromInput(createContext),
   initial: 'alive',
   on: {

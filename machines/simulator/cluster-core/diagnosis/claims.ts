@@ -62,7 +62,7 @@ function diagnosePodClaim(reader: DiagnosisReader, pod: Pod, name: string): Bloc
   if (isTerminating(claim) && !pod.spec.nodeName) return diagnoseFinalizers(reader, claim)
   if (!awaitsScheduler(reader, claim)) return diagnoseClaim(reader, claim)
   if (!pod.spec.nodeName) return []
-  const message = `${formatName(claim)} is not bound: its class waits for the scheduler, which a pod with a nodeName bypasses`
+  const message = `${formatName(claim)} is not bound: its StorageClass waits for the scheduler to choose a node (WaitForFirstConsumer), but a pod with a nodeName bypasses the scheduler`
   return [{ reason: 'ClaimNotBound', object: claim, message }]
 }
 

@@ -60,7 +60,7 @@ export function describeScaleUp(autoscaler: AutoscalerState | undefined, pod: Po
 }
 
 const describeStartup = (autoscaler: AutoscalerState, untilMs: number): string =>
-  `counts as starting until it is 15 minutes old, at ${formatTime(autoscaler, untilMs)}`
+  `the autoscaler treats it as still starting until it is 15 minutes old, at ${formatTime(autoscaler, untilMs)}`
 
 /** Pools with the same reason share a line. */
 function describePools(
@@ -159,7 +159,7 @@ function describeNodeFinding(autoscaler: AutoscalerState, finding: NodeFinding, 
     case 'no-place-for-pod':
       return `${keeps} Pod ${finding.pod} fits on no other node`
     case 'recently-unremovable':
-      return `${keeps} a pod kept it when it was last examined; it is examined again at ${formatTime(autoscaler, finding.recheckAtMs)}`
+      return `${keeps} a pod prevented its removal at the last check; the next check is at ${formatTime(autoscaler, finding.recheckAtMs)}`
     case 'unneeded':
       return `has found ${node} unneeded since ${formatTime(autoscaler, finding.sinceMs)}, and may remove it from ${formatTime(autoscaler, finding.removableAtMs)} on; its pods request ${formatUtilization(finding.utilization)}`
     case 'being-removed':

@@ -6,7 +6,8 @@ import { isProxied } from '#protocol/proxy-endpoints'
 import type { DiagnosisReader } from './blocker.ts'
 import { diagnoseService, listEndpointSlices } from './workloads.ts'
 
-export const PROXY_LAG_HINT = "the request preceded kube-proxy's next sync, as it can after any wait"
+export const PROXY_LAG_HINT =
+  'the request was sent before kube-proxy had updated its rules, which can happen right after a wait returns'
 
 /** Whether the request has found no endpoint of the Service, or not even its address, in the rules of a node. */
 export function lacksProxyRule(failure: RequestFailure, { metadata, spec }: Service): boolean {

@@ -31,8 +31,8 @@ export function describeWriteObstacles(id: string, obstacles: ObstaclesNote['obs
   const telling = obstacles.filter(({ reason }) => reason !== 'NotRun' && reason !== 'NoName')
   return (telling.length > 0 ? telling : obstacles).slice(0, MAX_LISTED_WRITERS).map(({ writer, reason, message }) => {
     if (reason === 'NoName')
-      return `${writer} may create ${id}, but ${message}. Check the spelling, or supply the object. Only if the program derives the name itself, list the object under \`creates\` in its profile`
-    return `${writer} is given the name of ${id}, but ${message}. If it is meant to write the object, correct that; otherwise supply the object`
+      return `${writer} may create ${id}, but ${message}. Check the spelling, or add the object to your manifests. If the container computes the name itself, list the object under \`creates\` for its image in the \`images\` option`
+    return `${writer} is given the name of ${id}, but ${message}. If it is meant to write the object, correct that; otherwise add the object to your manifests`
   })
 }
 

@@ -37,7 +37,7 @@ export function findNodeCountProblem(
   const weight = workers * WORKER_WEIGHT + fakeNodes * NODE_WEIGHT
   if (weight <= maxObjects) return undefined
   return formatObjectLimitProblem(
-    `${workers} workers and ${fakeNodes} fake nodes count as ${weight} objects`,
+    `${workers} workers and ${fakeNodes} fake nodes need as much memory as ${weight} objects`,
     maxObjects,
   )
 }

@@ -213,7 +213,7 @@ function getObjectUid(view: unknown): string | undefined {
 export function findViewOfSameObject(views: readonly unknown[], view: unknown): unknown {
   if (!isView(view))
     throw new UsageError(
-      'this list holds summaries, so it cannot contain a name or a Kubernetes object. Look for a summary, or compare names: list.map((each) => each.name).',
+      'this list contains summaries, such as the results of cluster.pod(name), so it cannot contain a name or a Kubernetes object. Look for a summary, or compare names: list.map((each) => each.name).',
     )
   const uid = getObjectUid(view)
   if (uid === undefined) return view
@@ -241,7 +241,7 @@ export function requireUnchangedPart<T>(
   const present = definition.read(handler.findTestedSource()).object
   if (deepEqual(select(fields.object), select(present))) return present
   throw new UsageError(
-    `${description} has changed since this summary was made. Query again: ${definition.formatQuery()}`,
+    `${description} has changed since you queried it, and the result of a query does not update. Query again: ${definition.formatQuery()}`,
   )
 }
 
@@ -249,7 +249,7 @@ function createChangedFieldError(query: string, field: string, earlier: unknown,
   let change = 'has changed'
   if (typeof present !== 'object') change += ` from ${String(earlier)} to ${String(present)}`
   return new UsageError(
-    `"${field}" ${change} since this summary was made. For the present value, query again: ${query}.${field}. ` +
+    `"${field}" ${change} since you queried it, and the result of a query does not update. For the present value, query again: ${query}.${field}. ` +
       `For the earlier value, copy it at that time: const { ${field} } = ${query}`,
   )
 }

@@ -27,7 +27,7 @@ export function restoreEtcdEntries(system: ActorSystem, objects: readonly EtcdRe
     const event: TxnRequest = { type: 'etcd.Txn', compare: [], success: puts, failure: [] }
     while (!isSuccess(sendTxn(system, event, responses))) {
       if (system.now > RESTORE_TIMEOUT_MS)
-        throw new Error('Cannot restore the cluster dump: etcd does not accept writes')
+        throw new Error('Cannot load the exported objects into the cluster: etcd does not accept writes')
       system.run(system.now + RETRY_INTERVAL_MS)
     }
   }

@@ -60,7 +60,8 @@ function splitLine(line: string): readonly string[] {
     return splitWords(line.trim())
   } catch (error) {
     if (!(error instanceof ShellSyntaxError)) throw error
-    const hint = 'No shell runs the line: pass one command, use its result in place of a pipe, and "stdin" for input'
+    const hint =
+      'No shell runs this line, so pipes and redirections do not work. Pass one command, process its result in your code, and give it input with the option "stdin"'
     // The rest of the line may hold a Secret, which cannot be found without parsing it.
     const [prefix = '', verb = ''] = /^(?:kubectl\s+)?([a-z]+ )(?:[a-z]+ )?/.exec(line.trim()) ?? []
     // After another program, such as `echo`, the second word is already data.
@@ -86,7 +87,9 @@ function readFile(
   if (/^https?:\/\//.test(path))
     throw new CommandLineError(`the simulator has no network, so it cannot read a URL; download the file first`)
   if (reader === undefined)
-    throw new CommandLineError(`only Node.js has files, so a path cannot be read; use "-f -" with the option "stdin"`)
+    throw new CommandLineError(
+      'a path cannot be read here, because files are only available in Node.js; use "-f -" with the option "stdin"',
+    )
   const content = reader(path, use)
   return content === undefined ? [] : [[path, content]]
 }

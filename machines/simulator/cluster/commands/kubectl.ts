@@ -137,7 +137,7 @@ function createCommandRunners(runner: KubectlRunner, cluster: ReadableCluster) {
   const runLine = (method: 'run' | 'attempt', line: CommandLine, options: CommandLineOptions = {}): KubectlResult => {
     const { stdin, ...limit } = requireOptions(options)
     if ('namespace' in limit)
-      throw new CommandLineError("a command line has its namespace in a flag, as in kubectl('get pods -n shop')")
+      throw new CommandLineError("give the namespace as a flag in the command line, as in kubectl('get pods -n shop')")
     return runner[method](runner.withContext(createCommandLine(line, stdin)), limit)
   }
   const runMethod = (argv: readonly string[], options: LimitOptions = {}): KubectlResult => {

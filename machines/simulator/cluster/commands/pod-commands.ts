@@ -39,7 +39,7 @@ const logSchema = closedObject({
   tail: v.optional(wholeNumber(0)),
 })
 
-const commandSchema = v.union([v.string(), v.array(v.string())], expecting('a script, or a list of strings'))
+const commandSchema = v.union([v.string(), v.array(v.string())], expecting('a shell script, or a list of strings'))
 
 type PodCommandCluster = ReadableCluster & { readonly kubectl: Kubectl }
 

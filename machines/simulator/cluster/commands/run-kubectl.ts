@@ -77,7 +77,7 @@ function parseInput(scope: AnyActorScope, input: RunKubectlInput): KubectlComman
   throw createRefusal(
     'runKubectl',
     scope,
-    `cannot run "${redactCommandLine(command)}": an actor gets the output only at the end, and has no kubeconfig. Use "wait" in place of following, and --namespace in place of a context`,
+    `cannot run "${redactCommandLine(command)}": an actor gets the output only when the command has ended, and has no kubeconfig. Use "kubectl wait" instead of --watch or --follow, and --namespace instead of a context`,
   )
 }
 

@@ -47,51 +47,57 @@ interface Shorthand {
 const SHORTHANDS: Readonly<Record<string, Shorthand>> = {
   'power on': {
     usage: '<host>',
-    summary: 'Ends power and shutdown.',
+    summary: 'Powers a host on again, after a power or shutdown fault.',
     run({ faults, system, reader }, node) {
       const host = parseNodeName(node, { call: 'power on', profile: reader.profile })
       faults.powerOn(host)
       if (!system.isUp(host))
-        throw new UsageError(`${host} stays off; use start-instance or restore-zone, or add-node if it was removed`)
+        throw new UsageError(
+          `${host} cannot be powered on, because its cloud instance or its zone is down, or it was removed; use start-instance, restore-zone or add-node`,
+        )
     },
   },
   start: {
     usage: '<process>',
-    summary: 'Ends stop.',
+    summary: 'Starts a process again, after a stop fault.',
     run(cluster, process) {
       if (isAlreadyRunning(cluster, process)) throw new UsageError(`${process} is already running`)
       cluster.faults.start(process)
     },
   },
-  resume: { usage: '<process|pods>', summary: 'Ends pause.', run: ({ faults }, process) => faults.resume(process) },
+  resume: {
+    usage: '<process|pods>',
+    summary: 'Lets a process or pods continue, after a pause fault.',
+    run: ({ faults }, process) => faults.resume(process),
+  },
   heal: {
     usage: '<from> [to]',
-    summary: 'Ends partition.',
+    summary: 'Reconnects hosts, after a partition fault.',
     run: ({ faults }, from, to = '*') => faults.heal(from, to),
   },
   'restore-disk': {
     usage: '<host>',
-    summary: 'Ends slow-disk.',
+    summary: "Restores a disk's speed, after a slow-disk fault.",
     run: ({ faults }, host) => faults.repair({ kind: 'slow-disk', host, latency: 0 }),
   },
   'restore-zone': {
     usage: '<zone>',
-    summary: 'Ends zone-outage.',
+    summary: 'Brings a zone back, after a zone-outage fault.',
     run: ({ faults }, zone) => faults.repair({ kind: 'zone-outage', zone }),
   },
   'start-instance': {
     usage: '<node>',
-    summary: 'Ends stop-instance.',
+    summary: 'Starts a cloud instance again, after a stop-instance fault.',
     run: ({ faults }, node) => faults.repair({ kind: 'stop-instance', node }),
   },
   'restore-launches': {
     usage: '<pool>',
-    summary: 'Ends fail-launch.',
+    summary: 'Lets a pool launch nodes again, after a fail-launch fault.',
     run: ({ faults }, pool) => faults.repair({ kind: 'fail-launch', pool }),
   },
   'restore-cloud-api': {
     usage: '',
-    summary: 'Ends fail-cloud-api and throttle-cloud-api.',
+    summary: 'Ends all fail-cloud-api and throttle-cloud-api faults.',
     run({ faults }) {
       faults.repair({ kind: 'throttle-cloud-api' })
       for (const handle of faults.list()) {
@@ -100,7 +106,7 @@ const SHORTHANDS: Readonly<Record<string, Shorthand>> = {
       }
     },
   },
-  'add-node': { usage: '[pool]', summary: 'Adds a worker.', run: (cluster, pool) => cluster.addNode({ pool }) },
+  'add-node': { usage: '[pool]', summary: 'Adds a worker node.', run: (cluster, pool) => cluster.addNode({ pool }) },
   'remove-node': {
     usage: '<node>',
     summary: 'Removes a node without draining it.',
@@ -124,8 +130,11 @@ function isAlreadyRunning(cluster: Cluster, component: string): boolean {
 
 const TIMING_FIELDS = {
   start: durationSchema,
-  after: v.pipe(durationSchema, v.description('start after this much virtual time (default: now)')),
-  duration: v.pipe(durationSchema, v.description('end after this much virtual time (default: when cleared)')),
+  after: v.pipe(durationSchema, v.description('start the fault after this much simulated time (default: now)')),
+  duration: v.pipe(
+    durationSchema,
+    v.description('end the fault after this much simulated time (default: when you end it)'),
+  ),
 }
 
 function formatUsage(kind: FaultKind): string {

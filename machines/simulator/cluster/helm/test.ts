@@ -59,11 +59,11 @@ export function test(session: HelmSession, history: readonly Revision[]): string
   for (const [name] of assumed)
     if (needsServer.has(name))
       warnings.add(
-        `${name} has checked that its server responds, but the rest of its script, such as a search in the response, is only assumed to succeed`,
+        `${name} has checked that its server responds, but the rest of its shell script, such as a search in the response, is only assumed to succeed`,
       )
     else
       warnings.add(
-        `${name} runs a program that is only assumed to succeed, so it is no check. Give it a profile with dependsOn or an exit code`,
+        `${name} runs a command that the simulator cannot run and assumed to succeed, so this Helm test checks nothing. Describe its image in the option images, with dependsOn or exitCode`,
       )
   if (containers.size === 0) warnings.add(NO_TESTS_WARNING)
   if (assumed.length < containers.size || needsServer.size > 0) cluster.clock.checkedWaits++

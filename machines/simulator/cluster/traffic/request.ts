@@ -111,7 +111,7 @@ export function adviseOnFailure(cluster: RequestCluster, { failure }: RequestRes
     ({ status, startedAtMs = 0, endsAtMs = startedAtMs }) => status === 'active' || endsAtMs >= startMs,
   )
   if (met === undefined) return ''
-  return `. A generated ${met.fault.kind} fault was active; if the request may fail then, repeat it with eventually`
+  return `. A random ${met.fault.kind} fault was active; if the request is allowed to fail during a fault, send it inside eventually(…), which retries`
 }
 
 /** Says in the failure's `reason` if the request has preceded kube-proxy's next sync, which the node cannot know. */
@@ -121,7 +121,7 @@ export function withProxyLagHint(cluster: DiagnosedCluster, result: RequestResul
   // A fault may keep kube-proxy from syncing at all.
   if (listScheduledFaults(cluster.system).some(({ status }) => status === 'active')) return result
   if (findUnsyncedService(createLiveReader(cluster), failure) === undefined) return result
-  const reason = `${failure.reason}. A pod is ready, but ${PROXY_LAG_HINT}. Repeat it with eventually`
+  const reason = `${failure.reason}. A pod is ready, but ${PROXY_LAG_HINT}. Send the request inside eventually(…), which retries`
   return deepFreeze({ ...result, failure: { ...failure, reason } })
 }
 

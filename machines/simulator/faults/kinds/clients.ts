@@ -71,7 +71,8 @@ export const CLIENT_FAULTS = {
     { ...REQUEST_FILTER_FIELDS, ...COUNT_FIELDS },
     {
       ...FILTERED,
-      summary: "Executes an external client's request, and kills its process instead of responding.",
+      summary:
+        "Executes a request of an external client, such as your operator, and kills the client's process instead of responding.",
       describe: (fault) => `crash the client after ${describeRequests(fault)}`,
       interceptor: {
         types: ['api.request'],
@@ -90,7 +91,7 @@ export const CLIENT_FAULTS = {
     {
       ...FILTERED,
       summary:
-        'Stops a `process`, or that of the external `client` with this user name, until a matching request has been answered.',
+        'Keeps a `process` down until a matching request has been answered, so that it misses the change. With `client`, stops the external client with that user name.',
       describe: (fault) => `keep ${fault.process ?? fault.client} down during ${describeRequests(fault)}`,
       check(fault, cluster) {
         checkRequestFilter(fault, cluster)
@@ -118,7 +119,7 @@ export const CLIENT_FAULTS = {
     { user: nameSchema, resource: WATCH_FILTER_FIELDS.resource },
     {
       summary:
-        "After the duration, kills an external client's process. Its informers, or only those of `resource`, then list the state at the start of the fault, and catch up 40 s later.",
+        "When the duration ends, kills an external client's process. After the restart, its informers (or only those of `resource`) list the objects as they were when the fault began, and catch up 40 s later.",
       positional: ['user'],
       isAnnounced: true,
       describe: ({ user, resource }) =>

@@ -230,19 +230,25 @@ export const HOST_FAULTS = {
     definePressure(
       'memory',
       'memoryBytes',
-      'Uses memory outside pods. Pods are evicted below 100Mi of free memory, and OOM-killed if none is left.',
+      "Uses up a node's memory outside its pods. The kubelet evicts pods when less than 100Mi is free, and pods are OOM-killed if none is left.",
       ({ getCapacity }, node) => getCapacity(node, 'memory') - 50 * 2 ** 20,
     ),
-    defineConsumptionInPods('memory', 'With `pods`, a container uses it, and is OOM-killed above its limit.'),
+    defineConsumptionInPods(
+      'memory',
+      'With `pods`, a container uses the memory instead, and is OOM-killed if it exceeds its limit.',
+    ),
   ),
 
   'consume-disk': orInPods(
     definePressure(
       'disk',
       'diskBytes',
-      'Uses disk space outside pods. Pods are evicted below 15% of free space.',
+      "Uses up a node's disk space outside its pods. The kubelet evicts pods when less than 15% is free.",
       ({ getCapacity }, node) => getCapacity(node, 'ephemeral-storage') * 0.92,
     ),
-    defineConsumptionInPods('disk', 'With `pods`, a container uses it, and its pod is evicted above its limit.'),
+    defineConsumptionInPods(
+      'disk',
+      'With `pods`, a container uses the space instead, and its pod is evicted if it exceeds its limit.',
+    ),
   ),
 }

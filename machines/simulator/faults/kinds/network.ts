@@ -47,7 +47,7 @@ const planPartition = (from: string, to: string, oneWay: boolean): FaultEffect =
 export const NETWORK_FAULTS = {
   partition: orInPods(
     defineFault(PARTITION_FIELDS, {
-      summary: 'Blocks the traffic between two hosts, or with `oneWay` only what `from` sends.',
+      summary: 'Blocks the traffic between two hosts. With `oneWay`, blocks only what the host `from` sends.',
       positional: ['from', 'to'],
       describe: ({ from, to, oneWay }) => `partition ${from} from ${describePeer(to)}${oneWay ? ' (one way)' : ''}`,
       check: checkPair,

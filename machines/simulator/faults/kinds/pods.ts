@@ -16,7 +16,8 @@ import { isRunning } from '../targets.ts'
 export const CRASH_IN_PODS = defineContainerFault(
   { exitCode: v.optional(wholeNumberSchema(0, 255)), oom: v.optional(v.boolean()) },
   {
-    summary: 'With `pods`, kills a container with `exitCode`, by default 137, or as out of memory with `oom`.',
+    summary:
+      'With `pods`, kills a container, which exits with `exitCode` (default 137), or is reported as OOMKilled if you set `oom`.',
     positional: ['pods'],
     containers: 'first',
     isInstant: true,
@@ -33,7 +34,8 @@ export const CRASH_IN_PODS = defineContainerFault(
 export const PAUSE_IN_PODS = defineContainerFault(
   {},
   {
-    summary: 'With `pods`, freezes containers until they are killed: requests and probes time out, except TCP probes.',
+    summary:
+      'With `pods`, freezes their containers, so that requests and all but TCP probes time out. A container that is killed starts again unfrozen.',
     positional: ['pods'],
     containers: 'all',
     affectsTraffic: true,
@@ -74,7 +76,8 @@ export const POD_FAULTS = {
   'fail-probe': defineContainerFault(
     { probe: v.picklist(['readiness', 'liveness', 'startup']) },
     {
-      summary: 'Fails the `readiness`, `liveness` or `startup` probe, whatever its type. Requests are still served.',
+      summary:
+        "Fails a container's `readiness`, `liveness` or `startup` probe, whatever its type. The container still serves requests.",
       positional: ['pods', 'probe'],
       containers: 'all',
       survivesRestarts: true,
@@ -87,7 +90,8 @@ export const POD_FAULTS = {
   'fail-http': defineContainerFault(
     { status: v.optional(wholeNumberSchema(400, 599)) },
     {
-      summary: "Answers HTTP requests with `status`, by default 500. The kubelet's probes are not affected.",
+      summary:
+        "Makes containers answer HTTP requests with `status`, by default 500. The kubelet's probes are not affected.",
       positional: ['pods', 'status'],
       containers: 'all',
       survivesRestarts: true,
@@ -116,7 +120,7 @@ export const POD_FAULTS = {
   'consume-cpu': {
     ...defineConsumptionInPods(
       'CPU',
-      "Adds to a container's CPU usage, up to its limit. It competes with requests that cost CPU.",
+      "Adds to a container's CPU usage, up to its limit. This slows its requests if its image has a `cpuPerRequest`.",
     ),
     findSkipReason({ options, system }: ClusterHosts) {
       const hasProfile = toImageProfiles(options.images).some(({ requestCpuMs = 0 }) => requestCpuMs > 0)

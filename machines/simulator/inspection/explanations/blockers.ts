@@ -82,7 +82,9 @@ function diagnoseNode(snapshot: TraceSnapshot, node: Node): Diagnosis | undefine
   const drain = node.spec?.unschedulable ? traceDrain(snapshot, node) : undefined
   if (drain !== undefined) return ask(`Why is Node ${name} not drained?`, drain)
   if (!isReady(node)) return ask(`Why is Node ${name} not ready?`, outage)
-  const notes = [`Node ${name} is reported as Ready until its missing heartbeat or runtime is noticed`]
+  const notes = [
+    `Node ${name} is still reported as Ready, because Kubernetes has not yet noticed that its heartbeats or its container runtime have stopped`,
+  ]
   return ask(
     `Why is Node ${name} still ready?`,
     outage && mergeHistories(outage, snapshot.blameControlPlane(CONTROLLER_MANAGER), { notes }),

@@ -154,7 +154,9 @@ function describeRoutineHistory({ trace, step }: TraceSnapshot, key: string): st
   const time = formatVirtualTime(trace.getTimeMs(last.step))
   if (last.json === undefined) return `was deleted at ${time}`
   if (last.step === 0) return 'existed when the run began, and has not changed since'
-  const skipped = trace.listSkips().some((skip) => skip.step <= step) ? '; none are made in skipped idle time' : ''
+  const skipped = trace.listSkips().some((skip) => skip.step <= step)
+    ? '; the simulator skips such updates while the cluster is idle'
+    : ''
   return `has had only routine updates, such as heartbeats, the last at ${time}${skipped}`
 }
 
@@ -239,7 +241,7 @@ function rankLink(change: Change, all: readonly Change[]): number {
   return kind === 'action' || topic === 'removal' || repeatsCommand ? 1 : 2
 }
 
-const POSSIBLE_CAUSE = 'this changed what the container can read, but may be unrelated'
+const POSSIBLE_CAUSE = 'this changed data that the container can read, but may be unrelated'
 
 interface Link {
   readonly change: Change

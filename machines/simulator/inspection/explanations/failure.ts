@@ -67,7 +67,7 @@ function explainWrite(
   const reader = kind === 'assertion' ? 'test' : 'condition'
   const question = write.madeFalse
     ? 'Why did the condition become false?'
-    : `What last changed what the ${reader} read?`
+    : `What was the last change to the objects that the ${reader} read?`
   // An `eventually` is reported at its time limit, so what it read last may be newer than this write.
   const suffix = write.madeFalse && kind === 'eventually' ? ', which made the condition false' : ''
   const lines = explainChange(trace, change, '').lines.map((line) => {

@@ -35,8 +35,8 @@ export function traceProxyLag(
   if (changes.length === 0) return undefined
   const advice =
     role === 'first'
-      ? 'Before the traffic starts, wait for a request to succeed with eventually'
-      : 'Repeat it with eventually'
+      ? 'Before you start the traffic, use eventually(…) to wait until one request succeeds'
+      : 'Send the request inside eventually(…), which retries'
   const note = `${start.getName(service)} had a ready pod, but ${PROXY_LAG_HINT}. ${advice}`
   return { changes: changes.slice(0, 1), notes: [note] }
 }

@@ -83,6 +83,8 @@ export function explainRequests(trace: ClusterTrace, requests: readonly FailedRe
   if (first === undefined || lines.length === 0) return undefined
   const subject = `${first.role === 'single' ? 'the request' : 'requests'} to ${first.destination}`
   const hasCause = lines.some(({ isContext }) => !isContext)
-  const question = hasCause ? `Why did ${subject} fail?` : `What last changed where ${subject} failed?`
+  const question = hasCause
+    ? `Why did ${subject} fail?`
+    : `What was the last change at the place where ${subject} failed?`
   return { question, lines: lines.sort((a, b) => a.atMs - b.atMs), faults: listFaultsAt(trace, Infinity) }
 }

@@ -166,9 +166,11 @@ export function formatChildError(error: unknown): string {
 function describeRestarts(system: ActorSystem, root: Address): string[] {
   const count = countRestarts(system.internals, root)
   if (count === 0) return []
-  const fact = `${root} has restarted ${count === 1 ? 'once' : `${count} times`} from its input, without its earlier state and events.`
+  const fact = `${root} has restarted ${count === 1 ? 'once' : `${count} times`}. A restarted actor begins again in its initial state, and forgets its earlier context and events.`
   const { isStandIn, hasEventsFromTest } = findSupervision(system.internals, root) ?? {}
   // An actor that the test does not drive must survive a restart, so the advice would only hide its bug.
   if (isStandIn || !hasEventsFromTest) return [fact]
-  return [`${fact} If it only helps the test, spawn it with standIn: true, which generated faults spare.`]
+  return [
+    `${fact} If the actor only helps the test, spawn it with standIn: true, so that random faults leave it alone.`,
+  ]
 }

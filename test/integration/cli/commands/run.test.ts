@@ -21,7 +21,7 @@ describe('manifests', () => {
     expect(code).toBe(0)
     expect(out).toMatch(/user +kubectl apply Deployment\/web/)
     expect(out).toMatch(/^default +web +2\/2 +2 +2/m)
-    expect(out).toMatch(/of virtual time, \d+ steps/)
+    expect(out).toMatch(/of simulated time, \d+ steps/)
   })
 
   test('run until the cluster is quiet', async () => {
@@ -132,7 +132,7 @@ items:
     const args = ['--from', dump, '--until', 'pod/web=Ready', '--report', report]
     const { out, code } = await runCliCommand(runCommand(), ...args)
     expect(code).toBe(0)
-    expect(out).toContain(`Inspect: ${report} (cluster dump)`)
+    expect(out).toContain(`Inspect: ${report} (exported objects)`)
     expect(out).toMatch(/^a\.example\.com +Ready/m)
     expect((await runCliCommand(runCommand())).err).toContain('nothing to run')
     expect((await runCliCommand(runCommand(), '--from', web)).err).toMatch(/contains no Node.*kubectl get nodes,/s)

@@ -26,7 +26,7 @@ test.each([
   ['a.yaml', 'check:\n  suppress:\n  - object:\n    reason: to do', ':3: check.suppress[0].object: expected a pattern'],
   ['b.yaml', 'nodes: 1\nnodePool:\n- name: a', ':2: nodePool: unknown field; did you mean "nodePools"?'],
   ['c.yaml', 'nodePools:\n- { name: a, size: 1 }\n- name: b', ':3: nodePools[1].size: is required'],
-  ['d.yaml', 'nodes: 1\n\netcd: 3', ':3: etcd: 3 members need as many control planes'],
+  ['d.yaml', 'nodes: 1\n\netcd: 3', ':3: etcd: 3 etcd members need 3 control planes'],
   ['e.yaml', '- nodes', ':1: expected an object, but got a list'],
   ['f.json', '{\n"__proto__": {} }', ':2: __proto__: unknown field'],
   [

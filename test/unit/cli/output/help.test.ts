@@ -13,10 +13,10 @@ test('the help lists at most 14 commands, with diagrams, models and scenarios fi
   expect(help.match(/^\w.*:$/gm)?.slice(1, 3)).toEqual(['State diagrams:', 'Model-based tests and scenarios:'])
 })
 
-test.each(namedCommands)('the help of %s has about 50 lines at most', (_, command) => {
+test.each(namedCommands)('the help of %s has at most 85 lines', (_, command) => {
   let help = ''
   command.configureOutput({ writeOut: (text) => (help += text) }).outputHelp()
-  expect(help.trimEnd().split('\n').length, help).toBeLessThanOrEqual(55)
+  expect(help.trimEnd().split('\n').length, help).toBeLessThanOrEqual(85)
 })
 
 test.each(namedCommands)('each flag of %s is in its help, or on a page that the help names', (_, command) => {

@@ -210,7 +210,7 @@ export const cronJobMachine = setup({
       states: {
         idle: 'Idle',
         cleaningUpJobs: 'Clean up: finished Jobs beyond the history limits',
-        checkingConcurrency: 'Policy: is an earlier Job still active?',
+        checkingConcurrency: 'Check concurrency: is an earlier Job still active?',
         deletingActiveJob: 'Delete: that Job',
         creatingJob: 'Create: a Job',
         syncingStatus: 'Write: the status',

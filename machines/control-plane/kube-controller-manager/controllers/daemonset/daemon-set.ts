@@ -263,7 +263,7 @@ export const daemonSetMachine = setup({
         'claimingPodsAndRevisions > syncingRevision': '',
         'syncingRevision > creatingPods': 'a node has no pod',
         'syncingRevision > deletingPods': 'a pod must go',
-        'syncingRevision > syncingStatus': 'done, or waiting',
+        'syncingRevision > syncingStatus': 'done, or changes are pending',
         'creatingPods > deletingPods > syncingStatus > idle': '',
       },
       sidePaths: ['backingOff'],

@@ -65,7 +65,7 @@ export const deploymentMachine = deploymentSetup.createMachine({
       title: 'One sync of the Deployment controller',
       states: {
         idle: 'Idle',
-        preparing: 'Claim: adopt matching ReplicaSets',
+        preparing: 'Claim ReplicaSets: adopt those that match',
         creatingReplicaSet: 'Create ReplicaSet: if the template is new',
         'rolling.scalingUpNew': 'Scale up new: within maxSurge',
         'rolling.scalingDownOld': 'Scale down old: within maxUnavailable',
@@ -83,8 +83,8 @@ export const deploymentMachine = deploymentSetup.createMachine({
       arrows: {
         'idle > preparing': 'watch event or requeue',
         'preparing > creatingReplicaSet': 'otherwise',
-        'creatingReplicaSet > rolling.scalingUpNew': 'rolling update: room to surge',
-        'creatingReplicaSet > rolling.scalingDownOld': 'rolling update: pods to spare',
+        'creatingReplicaSet > rolling.scalingUpNew': 'rolling update: may add pods',
+        'creatingReplicaSet > rolling.scalingDownOld': 'rolling update: may remove pods',
         'preparing > recreating.scalingDownOld': 'Recreate strategy',
         'preparing > scaling': 'replicas changed, or paused',
         'creatingReplicaSet > finishing': '',

@@ -16,9 +16,9 @@ export const podDisruptionMachine = createReconcilerMachine({
   flow: {
     title: 'One sync of the controller for stale disruptions',
     trigger: 'a pod is marked for eviction, or its timer ends',
-    compare: 'Check the pod: has the mark been there for 2 minutes?',
+    compare: 'Check the pod: has it been a DisruptionTarget for 2 minutes?',
     difference: 'yes, and the pod was never deleted',
-    act: 'Reset the mark: DisruptionTarget becomes False',
+    act: 'Reset the condition: DisruptionTarget becomes False',
   },
   decide: (view, key, { user }, at) => {
     const pod = view.pods?.objects.get(key)

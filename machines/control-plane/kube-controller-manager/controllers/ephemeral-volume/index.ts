@@ -25,7 +25,7 @@ export const ephemeralVolumesMachine = createReconcilerMachine({
   flow: {
     title: 'One sync of the ephemeral volume controller',
     trigger: 'a pod has ephemeral volumes',
-    compare: 'Check the pod: does each such volume have a claim?',
+    compare: 'Check the pod: does each ephemeral volume have a claim?',
     difference: 'one is missing',
     act: 'Create the claim: owned by the pod, and deleted with it',
   },

@@ -19,7 +19,7 @@ export const garbageAttemptMachine = garbageCollectionAttemptSetup.createMachine
         checkingOwners: 'Look up its owners',
         orphaning: 'Release its dependents: so that they stay',
         deleting: 'Delete the object',
-        droppingReferences: 'Forget lost owners: and keep the object',
+        droppingReferences: 'Drop deleted owners: and keep the object',
         removingFinalizer: 'Remove its finalizer: so that its deletion ends',
         done: 'Done',
       },
@@ -33,7 +33,7 @@ export const garbageAttemptMachine = garbageCollectionAttemptSetup.createMachine
         'starting > checkingOwners': 'otherwise',
         'starting > orphaning': 'deleted with cascade=orphan',
         'starting > removingFinalizer': 'deleted with cascade=foreground, and no blocking dependent is left',
-        'checkingOwners > deleting': 'all are gone, or wait for it',
+        'checkingOwners > deleting': 'all owners are gone, or wait for its deletion',
         'checkingOwners > droppingReferences': 'otherwise',
         'orphaning > removingFinalizer > done': '',
         'deleting > done': '',
@@ -196,7 +196,7 @@ export const garbageAttemptMachine = garbageCollectionAttemptSetup.createMachine
           },
         },
         orphaning: {
-          description: 'Patches all dependents concurrently. A deleted or replaced dependent counts as orphaned.',
+          description: 'Patches all dependents concurrently. A dependent that was deleted or replaced needs no patch.',
           entry: 'orphan all dependents',
           always: [
             { guard: 'all dependents orphaned', target: 'readingOwner' },

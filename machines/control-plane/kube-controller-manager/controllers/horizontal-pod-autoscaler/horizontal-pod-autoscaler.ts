@@ -189,7 +189,7 @@ export const createHpaMachine = (customKinds: readonly DiscoveredResource[]) =>
           'gettingScale > collectingMetrics > computingReplicas': '',
           'gettingScale > scalingTarget': 'below min or above max',
           'computingReplicas > scalingTarget': 'differs',
-          'computingReplicas > syncingStatus': 'same, or unknown',
+          'computingReplicas > syncingStatus': 'same count, or no metrics',
           'scalingTarget > syncingStatus > idle': '',
         },
       },

@@ -89,7 +89,8 @@ export const jobMachine = setup({
           ],
         },
         untrackingExcessPods: {
-          description: 'Excess pods lose their finalizer before deletion, so that they do not count as failed.',
+          description:
+            'Excess pods lose their finalizer before deletion, so that the Job does not record them as failed.',
           entry: 'remove tracking finalizers',
           on: {
             'api.response': { actions: 'record finalizer patch result' },
@@ -202,8 +203,8 @@ export const jobMachine = setup({
       arrows: {
         'idle > claimingPods': 'watch event or requeue',
         'claimingPods > creatingPods': 'too few pods',
-        'claimingPods > deletingPods': 'too many, or outcome decided',
-        'claimingPods > trackingFinishedPods': 'enough, or waiting',
+        'claimingPods > deletingPods': 'too many, or the Job is ending',
+        'claimingPods > trackingFinishedPods': 'enough, or changes are pending',
         'creatingPods > trackingFinishedPods > syncingStatus > idle': '',
         'deletingPods > trackingFinishedPods': '',
       },

@@ -31,7 +31,7 @@ export const orphanedJobPodMachine = createReconcilerMachine({
     title: 'One sync of the controller for orphaned Job pods',
     trigger: 'a Job or its pod changes',
     compare: 'Check the pod: does a Job still track it?',
-    difference: 'none does',
+    difference: 'no Job tracks it',
     act: 'Remove its finalizer: so that it can be deleted',
   },
   decide: (view, key, { user }) => {

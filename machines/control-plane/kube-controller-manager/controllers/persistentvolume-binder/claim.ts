@@ -43,7 +43,7 @@ export const persistentVolumeClaimMachine = setup({
       optional: ['updatingStatus'],
       arrows: {
         'idle > deciding': 'watch event or requeue',
-        'deciding > reserving': 'one fits, or is bound',
+        'deciding > reserving': 'a volume fits, or is already bound',
         'deciding > requestingProvisioning': 'none fits',
         'deciding > updatingStatus': 'otherwise',
         'reserving > updatingStatus > idle': '',

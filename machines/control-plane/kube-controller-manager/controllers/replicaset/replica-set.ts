@@ -153,7 +153,7 @@ export function createReplicaSetMachine(kind: ReplicaControllerKind) {
           'claimingPods > countingPods': '',
           'countingPods > creatingPods': 'too few',
           'countingPods > deletingPods': 'too many',
-          'countingPods > syncingStatus': 'equal, or waiting',
+          'countingPods > syncingStatus': 'equal, or changes are pending',
           'creatingPods > syncingStatus > idle': '',
           'deletingPods > syncingStatus': '',
         },

@@ -405,7 +405,7 @@ describe('why leads to the fault', () => {
     cluster.faults.inject({ kind: 'delete', pods: 'deployment/reader', start: { after: '2s' } })
     const text = explain(cluster, 'deployment/reader', { kind: 'delete', object: 'configmap/settings' }, '10s')
     expect(text).toContain('fault: delete configmap/settings')
-    expect(text).not.toContain('Supply the object')
+    expect(text).not.toContain('Add the missing object')
   })
   test('a restart that was too quick to change the readiness', () => {
     const livenessProbe = { exec: { command: ['wget', '-qO-', 'http://web'] }, periodSeconds: 2 }

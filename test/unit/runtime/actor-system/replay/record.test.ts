@@ -94,7 +94,7 @@ test('detects a replay with a different configuration', () => {
   )
   const later = createLeaseSystem()
   later.run(10_000)
-  expect(() => replayRecording(later, recording)).toThrow('the configuration differs')
+  expect(() => replayRecording(later, recording)).toThrow('configuration must have changed')
 })
 
 test('a fork inherits earlier operations and records later ones separately', () => {

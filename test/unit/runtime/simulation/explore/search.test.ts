@@ -309,7 +309,7 @@ describe('a search', () => {
   test.for([
     [
       'stuck',
-      'INCONCLUSIVE  no run ends after these steps, so "atEnd" cannot check it\n  1. it/a: xstate.after.2.m.try',
+      'INCONCLUSIVE  after these steps, the run can never come to an end, so "atEnd" cannot check it\n  1. it/a: xstate.after.2.m.try',
     ],
     ['try', 'PASS  anything (all 3 states)'],
   ])('checks that atEnd can be reached when a retry leads to %s', ([target, report]) => {
@@ -357,10 +357,10 @@ describe('a search', () => {
   })
 
   test.for<[string, AnyStateMachine, ExplorationOptions]>([
-    ['there is no property', once, { always: {} }],
+    ['the search has nothing to check', once, { always: {} }],
     ['no actor received an event', createMachine({}), ANYTHING],
     ['returned a promise', createMachine({ after: { 1: { actions: () => Promise.resolve() } } }), ANYTHING],
-    ['no run ends', blink, { atEnd: ANYTHING.always }],
+    ['no run reaches a state in which nothing more can happen', blink, { atEnd: ANYTHING.always }],
     ['"resume it/a" was never injected', once, { ...ANYTHING, faults: [{ kind: 'resume', process: 'it/a' }] }],
   ])('is inconclusive when %s', ([reason, machine, options]) => {
     const result = exploreStateSpace(start(machine).simulation, options)

@@ -23,8 +23,8 @@ test('a counterexample in which a long timer beats a short one says so, and advi
   expect(reportRace([15_000], 10_000).split('\n')).toEqual([
     'FAIL  slow fires first: returned false',
     '  1. fast/b: xstate.after.15000.fast.s0',
-    '  Timers fire out of order: that of step 1 is due after 15s, but beats "slow/a: xstate.after.10000.slow.s0", which is due after 10s.',
-    '  The search ignores delays. If the machines rely on them, run the machines in a scenario with "seeds", which keeps to virtual time.',
+    '  Timers fire out of order: the timer of step 1 is due after 15s, but fires before "slow/a: xstate.after.10000.slow.s0", which is due after 10s.',
+    '  The search ignores delays. If the machines rely on them, run the machines in a scenario with "seeds", where timers fire in the order of their delays.',
   ])
 })
 

@@ -10,7 +10,7 @@ import { runModel } from '#testing/model/run-model'
 import { runScenario, type ScenarioBody, scenario } from '#testing/scenario/scenario'
 import { deployed, runBody } from '../../testing/engine/fixtures.ts'
 
-const CHANGED = 'since this summary was made'
+const CHANGED = 'since you queried it'
 const podName = deployed.deployment('web').pods[0]?.name ?? ''
 const scale = ({ kubectl }: Pick<Cluster, 'kubectl'>, replicas: number) => kubectl.scale('deployment/web', replicas)
 const play = (body: ScenarioBody) =>
@@ -33,7 +33,7 @@ describe('a field that has changed since its view was made', () => {
   test('is a usage error that shows both cures', () => {
     expect(() => web.availableReplicas).toThrow(
       new UsageError(
-        '"availableReplicas" has changed from 1 to 0 since this summary was made. ' +
+        '"availableReplicas" has changed from 1 to 0 since you queried it, and the result of a query does not update. ' +
           "For the present value, query again: cluster.deployment('web').availableReplicas. " +
           "For the earlier value, copy it at that time: const { availableReplicas } = cluster.deployment('web')",
       ),

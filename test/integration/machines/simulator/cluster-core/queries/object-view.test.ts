@@ -240,8 +240,8 @@ describe('a list', () => {
     ['a name', 'db-0'],
     ['a Kubernetes object', base.get(DB)],
   ])('refuses the search for %s', (_, item) => {
-    expect(() => expect(base.pods()).not.toContain(item)).toThrow('this list holds summaries')
-    expect(() => base.pods().includes(item as never)).toThrow('this list holds summaries')
+    expect(() => expect(base.pods()).not.toContain(item)).toThrow('this list contains summaries')
+    expect(() => base.pods().includes(item as never)).toThrow('this list contains summaries')
   })
 
   test('fails an assertion with the names of its summaries, and has no whole objects in JSON', () => {

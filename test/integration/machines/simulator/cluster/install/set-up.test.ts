@@ -269,10 +269,10 @@ describe('the options manifests and namespace', () => {
     const withOther = await runCliCommand(runCommand(), FILE_C, file, '--namespace', 'other')
     expect(withOther).toMatchObject({ code: 2, err: expect.stringContaining('"other". Write --namespace shop') })
     const withSame = await runCliCommand(runCommand(), FILE_C, file, '--namespace', 'shop')
-    expect(withSame.out, withSame.err).toContain('of virtual time')
+    expect(withSame.out, withSame.err).toContain('of simulated time')
     rmSync(manifests)
     const replay = await runCliCommand(replayCommand(), recording)
-    expect(replay.out, replay.err).toContain('of virtual time')
+    expect(replay.out, replay.err).toContain('of simulated time')
   })
 
   test('are not taken from a forged recording', () => {

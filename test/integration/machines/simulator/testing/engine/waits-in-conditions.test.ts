@@ -36,7 +36,9 @@ test.each<[string, ScenarioBody]>([
   ['toEventuallySatisfy', (s) => expect(s.cluster).toEventuallySatisfy(isAvailable)],
   ['toAlwaysSatisfy', (s) => expect(s.cluster).toAlwaysSatisfy(isAvailable)],
 ])('a condition cannot call %s (%#)', (name, call) => {
-  expect(() => callInCondition(call)).toThrow(`a condition must not wait, as ${name} does`)
+  expect(() => callInCondition(call)).toThrow(
+    `a condition must return at once, but this one calls ${name}, which waits`,
+  )
 })
 
 test('a condition cannot call helm --wait', (context) => {
@@ -56,7 +58,7 @@ test.each([
 
 test('no kind of condition can hide the refusal by catching it', async () => {
   const timesOut = passes((c: Cluster) => expect(() => c.kubectl(WAIT)).toThrow())
-  const refusal = 'a condition must not wait'
+  const refusal = 'a condition must return at once'
   for (const kind of ['eventually', 'always', 'sometimes'] as const)
     expect(() => runBody((s) => s[kind]('x', timesOut))).toThrow(refusal)
   expect(() => deployed.fork().runUntil(timesOut)).toThrow(refusal)
