@@ -54,7 +54,7 @@ export const createCheckFlags = () =>
     .option('--no-verify', 'do not verify the suggested patches; by default, the check runs again with them applied')
     .option(
       '--fix',
-      'write the suggested patches that were verified into your manifests; only plain YAML files are changed',
+      'write the suggested patches that were verified into your manifests; charts and kustomizations are never changed',
     )
     .addOption(new Option('--diff', 'show what --fix would change, and write nothing').conflicts('fix'))
     .option('--sarif <file>', 'write the findings as SARIF')

@@ -21,7 +21,7 @@ const LETTER_BITS: Readonly<Record<string, number>> = {
 export const chmodTool = defineTool({
   options: { recursive: booleanOption('-R') },
   minOperands: 2,
-  syntax: 'Octal and symbolic modes',
+  syntax: 'Modes can be octal or symbolic.',
   // A mode such as `-x` looks like an option. A leading `+` that adds nothing makes it an operand.
   normalizeArguments: (words) => words.map((word) => word.replace(/^-[rwxXst]/, '+$&')),
   run(invocation) {

@@ -78,7 +78,8 @@ export const curlTool = defineTool({
   minOperands: 1,
   maxSimulatedOperands: 1,
   failureStatus: 2,
-  syntax: 'One URL; no redirects. `-w` has `http_code`, `response_code`, `time_total` and `remote_ip`.',
+  syntax:
+    'Takes one URL, and does not follow redirects. `-w` supports `http_code`, `response_code`, `time_total` and `remote_ip`.',
   run: runCurl,
 })
 

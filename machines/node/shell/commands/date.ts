@@ -21,7 +21,7 @@ export const dateTool = defineTool({
     iso: stringOption('-I'),
   },
   maxOperands: 1,
-  syntax: '`+FORMAT` without ISO weeks; `-d @SECONDS`; UTC only',
+  syntax: 'Supports `+FORMAT`, except for ISO weeks, and `-d @SECONDS`. The time zone is always UTC.',
   normalizeArguments: (words) => words.map((word) => word.replace(/^-u?I$/, '$&date')),
   run(invocation) {
     const { options, operands, process, run } = invocation

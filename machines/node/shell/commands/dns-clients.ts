@@ -24,7 +24,7 @@ export const dnsTools: Tools = {
     options: {},
     minOperands: 1,
     maxSimulatedOperands: 2,
-    syntax: '`hosts`, `ahosts` and `ahostsv4`',
+    syntax: 'The databases `hosts`, `ahosts` and `ahostsv4`',
     run: runGetent,
   }),
 }

@@ -87,7 +87,7 @@ const OPTIONAL_DIRECTORY =
 const mkdir = defineTool({
   options: { parents: booleanOption('-p', '--parents'), mode: stringOption('-m') },
   minOperands: 1,
-  syntax: 'Octal modes',
+  syntax: 'The mode of `-m` must be octal.',
   run(invocation) {
     const { run, options } = invocation
     const { mode, parents } = options
@@ -354,7 +354,7 @@ function runDd(invocation: ToolInvocation): ShellCommandOutcome {
 
 const dd = defineTool({
   options: {},
-  syntax: '`if`, `of`, `bs`, `count`, `status=none`, `conv=fsync`, `oflag=direct`',
+  syntax: 'The operands `if`, `of`, `bs`, `count`, `status=none`, `conv=fsync`, `oflag=direct`',
   stopsEarly: ({ operands }) => operands.some((word) => word.startsWith('count=')),
   run: runDd,
 })

@@ -14,7 +14,7 @@ export const generatorTools: Tools = {
     optionPosition: 'first',
     minOperands: 1,
     maxOperands: 3,
-    syntax: 'Integers',
+    syntax: 'Counts only in integers.',
     run(invocation) {
       const { options, operands } = invocation
       const { separator = '\n' } = options

@@ -48,7 +48,7 @@ const defineGrep = (syntax: ShellPatternSyntax) =>
       ['noNames', 'withNames'],
     ],
     failureStatus: 2,
-    syntax: 'No back-references',
+    syntax: 'Patterns cannot have back-references.',
     stopsEarly: ({ options }) => Boolean(options.quiet || options.onlyNames || options.maxCount),
     streams({ options, operands }) {
       const needsEarlierLines =

@@ -52,7 +52,7 @@ function sliceText(invocation: RangeInvocation, text: string, start: number, end
 const head = defineTool({
   options: RANGE_OPTIONS,
   conflicts: RANGE_CONFLICTS,
-  syntax: '`-N` for `-n N`',
+  syntax: '`-5` is short for `-n 5`.',
   normalizeArguments: (words) => words.map((word, i) => (i === 0 ? word.replace(/^-(?=\d)/, '-n') : word)),
   stopsEarly: () => true,
   streams({ options: { lines = '10', bytes }, operands }) {
@@ -87,7 +87,7 @@ const OOM_DELAY_MS = 300
 const tail = defineTool({
   options: { ...RANGE_OPTIONS, follow: booleanOption('-f'), followName: booleanOption('-F') },
   conflicts: RANGE_CONFLICTS,
-  syntax: '`-N` for `-n N`; `+N` counts from the start',
+  syntax: '`-5` is short for `-n 5`, and `-n +5` starts at the fifth line.',
   normalizeArguments: (words) => words.map((word, i) => (i === 0 && /^[-+]\d/.test(word) ? `-n${word}` : word)),
   run(invocation) {
     const { options, operands, run } = invocation

@@ -131,7 +131,7 @@ function isModeAssumed(invocation: ShellCommandInvocation, name: string): boolea
 const stat = defineTool({
   options: { format: stringOption('-c'), dereference: booleanOption('-L') },
   minOperands: 1,
-  syntax: '`%n %s %a %A %F`',
+  syntax: 'The format of `-c` supports `%n %s %a %A %F`.',
   run(invocation) {
     const { options, operands, run } = invocation
     let status = 0

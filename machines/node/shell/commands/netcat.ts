@@ -25,7 +25,7 @@ type NetcatInvocation = ToolInvocation<typeof NC_OPTIONS>
 
 export const ncTool = defineTool({
   options: NC_OPTIONS,
-  syntax: 'TCP. A listener serves one connection, and does not print what it receives.',
+  syntax: 'Supports only TCP. A listener serves one connection, and does not print what it receives.',
   run: (invocation) => (invocation.options.listen ? listen(invocation) : connect(invocation)),
 })
 

@@ -9,7 +9,7 @@ export const printTools: Tools = {
   echo: defineTool({
     options: {},
     optionPosition: 'nowhere',
-    syntax: '`-n`, `-e` and `-E`',
+    syntax: 'Supports `-n`, `-e` and `-E`.',
     run: runEcho,
   }),
   printf: defineTool({

@@ -40,7 +40,8 @@ interface SedCommand {
 
 export const sedTool = defineTool({
   options: SED_OPTIONS,
-  syntax: '`s d p q =` and one-line `a i c`, with line numbers, `$`, patterns, ranges and `!`',
+  syntax:
+    'The commands `s`, `d`, `p`, `q` and `=`, and the one-line forms of `a`, `i` and `c`. An address can be a line number, `$`, a pattern or a range, and `!` negates it.',
   stopsEarly: ({ argv }) => argv.some((word) => /q *(?:;|$)/m.test(word)),
   run(invocation) {
     const { options, argv } = invocation

@@ -28,7 +28,7 @@ export const sortTool = defineTool({
     separator: stringOption('-t'),
   },
   failureStatus: 2,
-  syntax: 'Keys of whole fields, with `n` and `r`',
+  syntax: 'A key of `-k` selects whole fields, and can have the modifiers `n` and `r`.',
   run(invocation) {
     const { options } = invocation
     const { separator } = options

@@ -31,7 +31,7 @@ import { findFile, recordAssumedOutput } from './tool-io.ts'
 
 const SIGNAL_SENDER = {
   minOperands: 1,
-  syntax: '`-SIGNAL`',
+  syntax: 'The signal can also be given as in `-TERM`.',
   normalizeArguments: (words: readonly string[]) =>
     words.map((word, i) => (i === 0 || words[i - 1] === '-f' ? word.replace(/^-(\d+|\w{3,})$/, '--signal=$1') : word)),
 }
@@ -99,7 +99,7 @@ export const systemTools: Tools = {
   ps: defineTool({
     // BusyBox lists every process in one format, whatever these say.
     options: { all: booleanOption('-A', '-a', '-e'), full: booleanOption('-f') },
-    syntax: '`aux`',
+    syntax: '`ps aux` also works.',
     run(invocation) {
       const { run, operands } = invocation
       for (const word of operands) if (!/^[auxw]+$/.test(word)) refuse(invocation, word)

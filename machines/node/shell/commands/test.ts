@@ -26,7 +26,7 @@ export const expressionTools: Tools = {
     options: {},
     optionPosition: 'nowhere',
     failureStatus: 2,
-    syntax: 'As `test`',
+    syntax: 'The same expressions as `test`',
     run(invocation) {
       if (invocation.operands.at(-1) !== ']') return failShellCommand(invocation, 'missing ]', 2)
       return runTest(invocation, invocation.operands.slice(0, -1))

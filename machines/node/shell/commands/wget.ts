@@ -51,7 +51,7 @@ export const wgetTool = defineTool({
   normalizeArguments: (words) => words.map((word) => (word === '-nv' ? '--no-verbose' : word)),
   minOperands: 1,
   maxSimulatedOperands: 1,
-  syntax: 'One URL; no redirects',
+  syntax: 'Takes one URL, and does not follow redirects.',
   run: runWget,
 })
 
