@@ -1,5 +1,5 @@
 /**
- * Checks the steps of "Add a controller" in docs/CONTRIBUTING.md, so that a forgotten one fails within seconds and
+ * Checks the steps of "Add a controller" in docs/internals/changes.md, so that a forgotten one fails within seconds and
  * names its file. They run before `npm run update`, so they must not depend on what it generates being current.
  */
 import { expect, test } from 'vitest'

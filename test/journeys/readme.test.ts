@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { beforeEach, expect, test } from 'vitest'
 import { type CliResult, createTempDirectory, runCliCommand } from '#test/support/cli'
 import { loadCommand } from '#test/support/commands'
-import { extractExamples } from '#test/support/guides'
+import { extractExamples, parseCodeBlocks } from '#test/support/guides'
 
 const root = process.cwd()
 const readme = readFileSync('README.md', 'utf8')
@@ -81,4 +81,9 @@ test('the janitor deletes only the failed pod, also if it crashes while it waits
   expect(code, out + err).toBe(0)
   expect(out).toMatch(/user +kubectl run bad/)
   expect(out).toMatch(/janitor +kubectl delete pods/)
+})
+
+test('no line of code or output needs sideways scrolling', () => {
+  const lines = parseCodeBlocks(readme).flatMap(({ code }) => code.split('\n'))
+  expect(lines.filter((line) => line.length > 82)).toEqual([])
 })

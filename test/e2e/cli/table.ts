@@ -1,4 +1,4 @@
-/** Every command and flag of `orrery`, with an assertion on its effect. See docs/CONTRIBUTING.md. */
+/** Every command and flag of `orrery`, with an assertion on its effect. See docs/internals/changes.md. */
 import type { Case } from './case.ts'
 import { CHECK_CASES } from './cases/check.ts'
 import { CLIENT_CASES } from './cases/clients.ts'

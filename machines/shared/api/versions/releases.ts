@@ -1,4 +1,4 @@
-/** The Kubernetes releases that can be simulated. docs/CONTRIBUTING.md explains how to add one. */
+/** The Kubernetes releases that can be simulated. docs/internals/changes.md explains how to add one. */
 
 /** Oldest first. */
 export const KUBERNETES_VERSIONS = ['1.32', '1.33', '1.34', '1.35', '1.36', '1.37'] as const

@@ -1,4 +1,4 @@
-/** The interface of a rule, which derives findings from an experiment. CONTRIBUTING.md shows how to add one. */
+/** The interface of a rule, which derives findings from an experiment. See docs/internals/changes.md. */
 
 import { listFacts } from '../observation/facts.ts'
 import type { Harm, HarmSummary } from '../observation/harm.ts'
