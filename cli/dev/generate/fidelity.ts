@@ -5,7 +5,7 @@ import { FEATURE_GATES, type FeatureGateSpec, STORED_GATE_EFFECTS } from '#api/v
 import { KUBERNETES_VERSIONS } from '#api/versions/releases'
 import { replaceSection } from './section.ts'
 
-export const FIDELITY_PAGE = 'docs/reference/fidelity.md'
+export const FIDELITY_PAGE = 'docs/internals/fidelity.md'
 export const ASSUMPTIONS_PAGE = 'docs/reference/assumptions.md'
 
 /** Returns the page with a current table of the gates that are only stored. The rest is written by hand. */

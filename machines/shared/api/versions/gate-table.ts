@@ -23,7 +23,7 @@ export interface FeatureGateSpec extends ReleaseRange {
   readonly stored?: keyof typeof STORED_GATE_EFFECTS
 }
 
-/** `npm run update` writes these texts and their gates to docs/reference/fidelity.md. */
+/** `npm run update` writes these texts and their gates to docs/internals/fidelity.md. */
 export const STORED_GATE_EFFECTS = {
   assumption: 'A manifest that uses the feature raises an assumption.',
   'always-on': 'The feature is simulated in every release, even if the gate is off.',

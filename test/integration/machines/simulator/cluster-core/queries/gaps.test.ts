@@ -454,8 +454,8 @@ test('a running container may fill an expanded volume', () => {
   expect(listFeatures(cluster)).toContain('volume-capacity')
 })
 
-test('the fidelity page links only to assumptions that exist', () => {
-  const links = [...readFileSync(FIDELITY_PAGE, 'utf8').matchAll(/\[`([\w-]+)`\]\(assumptions\.md\)/g)]
+test.each([FIDELITY_PAGE, 'docs/reference/fidelity.md'])('%s links only to assumptions that exist', (page) => {
+  const links = [...readFileSync(page, 'utf8').matchAll(/\[`([\w-]+)`\]\([./\w]*assumptions\.md[^)]*\)/g)]
   expect(links).not.toEqual([])
   expect(Object.keys(SIMULATION_GAPS)).toEqual(expect.arrayContaining(links.map(([, id]) => id)))
 })

@@ -76,10 +76,10 @@ const SKIPPED_RECORDINGS: Readonly<Record<string, string>> = {
   'fieldvalidation-bogus-nested': 'options of the request',
   'update-pod-no-rv': 'the registry fills in the resource version',
   'eventsk8s-notime': 'reported with the group of the storage version',
-  'update-pod-spec-env': 'the diff is formatted differently (docs/reference/fidelity.md)',
-  'update-pod-spec-nodename': 'the diff is formatted differently (docs/reference/fidelity.md)',
-  'update-pod-grace': 'the diff is formatted differently (docs/reference/fidelity.md)',
-  'update-pod-resources': 'the diff is formatted differently (docs/reference/fidelity.md)',
+  'update-pod-spec-env': 'the diff is formatted differently (docs/internals/fidelity.md)',
+  'update-pod-spec-nodename': 'the diff is formatted differently (docs/internals/fidelity.md)',
+  'update-pod-grace': 'the diff is formatted differently (docs/internals/fidelity.md)',
+  'update-pod-resources': 'the diff is formatted differently (docs/internals/fidelity.md)',
 }
 const KINDS = [
   'Pod',
