@@ -32,7 +32,9 @@ export const rulesCommand = () =>
         throw new InvalidInputError('--kubeconfig cannot be combined with manifests or cluster flags')
       const { manifests, scenarios } = await loadInputFiles(paths, getConfiguredProfile(toConfiguredOptions(flags)))
       if (scenarios.length > 0)
-        throw new InvalidInputError('rules takes manifests; in a scenario, use cluster.proxyRules(node)')
+        throw new InvalidInputError(
+          'orrery tools rules takes only manifests; in a scenario, use cluster.proxyRules(node)',
+        )
       const cluster = createCluster(toConfiguredOptions(flags))
       applyManifestInput(cluster, { manifests })
       for (const problem of awaitReadiness(cluster).problems) printErrorLine(`WARN  ${problem}`)

@@ -165,14 +165,19 @@ export function requireAllowedCommand(argv: readonly string[], { mayAct = false 
   const verb = argv[position] ?? ''
   const isActing = mayAct && ACTING_VERBS.includes(verb)
   const syntax = isActing ? ACTING : getOwnProperty(VERBS, verb)
-  if (syntax === undefined) throw new UsageError(`helm ${verb} is refused: the real Helm only plans and reads here`)
+  if (syntax === undefined)
+    throw new UsageError(
+      `helm ${verb} is refused: the simulator runs the real Helm only to plan a release and to read, and never to change anything`,
+    )
   const args = argv.filter((_, i) => i !== position)
   if (args.some((arg) => arg.includes('\0')))
     throw new UsageError(`helm ${verb}: an argument contains a null character`)
   const { flags, operands } = parseArguments(verb, syntax, args)
   const isRendering = getOwnProperty(VERBS, verb) === RENDERING
   if (isRendering && !isActing && verb !== 'template' && !flags.includes('--dry-run=server'))
-    throw new UsageError(`helm ${verb} is refused without --dry-run=server: the real Helm only plans and reads here`)
+    throw new UsageError(
+      `helm ${verb} is refused without --dry-run=server: the simulator runs the real Helm only to plan a release and to read`,
+    )
   let chart: string | undefined
   if (isRendering || syntax === SHOWING) chart = requireLocalChart(operands.pop() ?? '')
   return { verb, flags, operands, chart, isRendering, files: flags.flatMap(listLocalFiles) }

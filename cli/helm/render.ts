@@ -84,7 +84,7 @@ export function renderChart(
   if (schema !== undefined && !quiet)
     reportSkipped(
       schema,
-      'values are not validated, because a schema refers to another document; to fetch it, pass --allow-remote',
+      "the chart's values are not validated, because its schema refers to another document; to fetch that document, pass --allow-remote",
     )
   if (!quiet) reportTemplateCapabilities(chart, files, profile, splitApiVersions(options))
   const flags = [

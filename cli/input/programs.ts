@@ -43,14 +43,16 @@ export const loadProgramFiles = (files: readonly ProgramFile[] = []): Promise<Im
 export async function loadProgramsOfJob(programs: readonly ProgramReference[]): Promise<void> {
   const versionChange = describeNodeVersionChange(programs)
   if (versionChange !== undefined)
-    throw new InvalidInputError(`a worker needs the check's version of Node.js: ${versionChange}.`)
+    throw new InvalidInputError(
+      `a worker must run the same version of Node.js as the command that sent the job: ${versionChange}.`,
+    )
   for (const { name, hash } of programs) {
     // A copy from an earlier check may have the same code, but older files.
     if (findProgram({ name, hash })?.hash === hash) continue
     await loadProgramFile(name)
     if (findProgram({ name, hash }) === undefined)
       throw new InvalidInputError(
-        `a worker's copy of the program ${name}, or of a module that it imports, differs from the check's. Check out the same commit on both, and install the same packages.`,
+        `a worker's copy of the program ${name}, or of a module that it imports, differs from the copy of the command that sent the job. Check out the same commit on both, and install the same packages.`,
       )
   }
 }

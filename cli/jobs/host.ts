@@ -30,7 +30,7 @@ async function createHandlers(context: JobContext): Promise<Handlers> {
   const scenario = scenarios.find(({ name }) => name === reference?.name)
   if (scenario === undefined)
     throw new InvalidTestError(
-      `${reference?.file}: a worker found no scenario "${reference?.name}"; its name must be constant`,
+      `${reference?.file}: a worker found no scenario "${reference?.name}"; a scenario's name must be the same each time the file is loaded`,
     )
   return new Map(Object.entries(HANDLER_FACTORIES[kind](setup as never, { ...scenario, operatorCommand, config })))
 }

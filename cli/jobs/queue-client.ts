@@ -106,7 +106,7 @@ class QueueClient implements JobExecutor {
 
   private async readOutcome(jobId: string): Promise<JobOutcome> {
     const bytes = await this.connection.redis.hgetBuffer(this.key, `outcome:${jobId}`)
-    if (bytes === null) throw new Error('the data of this check is gone. Run it again.')
+    if (bytes === null) throw new Error('the data of this run is no longer in Redis. Run the command again.')
     const outcome = deserialize(bytes) as JobOutcome
     this.verifyInputs(outcome.inputs ?? {})
     return outcome
@@ -118,7 +118,7 @@ class QueueClient implements JobExecutor {
     const different = findDifferentInput(Object.fromEntries(unverified))
     if (different !== undefined)
       throw new InvalidInputError(
-        `a worker's copy of ${different}, which the test reads, differs from the check's. Check out the same commit on both.`,
+        `a worker's copy of ${different}, which the test reads, differs from the copy of the command that sent the job. Check out the same commit on both.`,
       )
     for (const [path, digest] of unverified) this.verifiedInputs.set(path, digest)
   }

@@ -82,7 +82,7 @@ class JobProcessor {
     for (const [file, digest] of digests)
       if (queued.digests[file] !== digest)
         throw new InvalidInputError(
-          `its copy of ${file}, or of a module that it imports, differs from the check's. Check out the same commit on both.`,
+          `its copy of ${file}, or of a module that it imports, differs from the copy of the command that sent the job. Check out the same commit on both.`,
         )
     // Threads cache imported modules, so they are replaced when a file is new or has changed.
     const hasOtherCode =

@@ -99,7 +99,7 @@ const createNoFinalStateError = (changes: readonly string[]): RunEndedError =>
   new RunEndedError('inconclusive', {
     kind: 'coverage',
     property: 'the operator finishes its work',
-    message: `the operator reached no final state: it was restarted ${MAX_RESTARTS} times in place of waiting for its timers, and changed something each time`,
+    message: `the operator never finished its work: the test restarted it ${MAX_RESTARTS} times instead of waiting for its timers, and it changed something after each restart`,
     details: [
       ...changes.map((change) => `After the last restart: ${change}`),
       'An operator that has finished its work should change nothing when it restarts, so this may be a bug.',

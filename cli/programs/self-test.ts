@@ -49,7 +49,9 @@ function findProblem(workerFile: string): string | undefined {
     if (end === undefined) return 'A program with nothing to do did not exit.'
     if (end.type === 'exit' && end.crash !== undefined) return end.crash.message
     const isRepeatable = getFirstLine(effects) === getFirstLine(runScript(workerFile, PRINT_SAMPLES))
-    return isRepeatable ? undefined : "A program sees the host's randomness or clock."
+    return isRepeatable
+      ? undefined
+      : "A program can read this computer's real randomness or clock, so its runs would not be repeatable."
   } catch (error) {
     return getErrorMessage(error)
   }

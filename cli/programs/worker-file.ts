@@ -12,7 +12,7 @@ export async function provideWorkerFile(): Promise<string> {
   const file = join(PACKAGE_ROOT, 'dist/programs/worker.cjs')
   if (existsSync(file)) return file
   throw new InvalidInputError(
-    `Programs need a part that \`npm start\` does not build. Run \`npm run build\` in ${PACKAGE_ROOT}.`,
+    `Running Node.js programs in pods needs a file that \`npm start\` does not build. Run \`npm run build\` in ${PACKAGE_ROOT}.`,
   )
 }
 

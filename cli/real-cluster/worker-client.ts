@@ -45,7 +45,9 @@ export class WorkerClient {
       if (message?.type === 'reply' && message.id === id) return message.value as ReturnType<SessionCalls[Method]>
       if (method !== 'close') this.throwIfFailed()
     }
-    throw this.fail(`the thread of the connection has not answered "${method}". Run the test again.`)
+    throw this.fail(
+      `the thread that holds the connection to the cluster has not answered "${method}". Run the test again.`,
+    )
   }
 
   /** Blocks until there is an event, or until `readClock()` reaches `deadlineMs`. */
@@ -72,7 +74,9 @@ export class WorkerClient {
     try {
       return this.call('close')
     } catch {
-      return [`The cleanup of the context "${this.context}" has not finished. The next run names what is left.`]
+      return [
+        `The cleanup of the context "${this.context}" has not finished. The next run will list the namespaces that are left over.`,
+      ]
     } finally {
       this.worker.terminate()
     }

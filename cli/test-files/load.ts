@@ -112,7 +112,7 @@ export async function loadScenarios(file: string, { hasOperator = false } = {}):
   if (scenarios.length === 0)
     throw new InvalidInputError(
       `${file}: exports no scenario; for example: export default scenario('…', {}, ({ run }) => …). ` +
-        'A call of scenarioTest would do too, and orrery test also takes models.',
+        'A file that calls scenarioTest also works, and orrery test also accepts a file with a model.',
     )
   return scenarios.map((scenario) => ({
     ...scenario,

@@ -113,7 +113,7 @@ const SCHEDULER_TRAP: ProxyHandler<typeof globalThis.setInterval> = {
   apply(target, receiver, args) {
     if (!new Error('the caller').stack?.includes(RXJS_TIMER_METHOD)) return Reflect.apply(target, receiver, args)
     lastRefusal = new UsageError(
-      'an operator of RxJS in a subscriber has set a timer that would run in real time. If you have two copies of rxjs, remove one, or pass rxjsScheduler to the operator.',
+      'an RxJS operator in one of your subscribers has set a timer that would run in real time, and not in simulated time. If you have two copies of rxjs, remove one, or pass rxjsScheduler to the operator.',
     )
     throw lastRefusal
   },

@@ -17,7 +17,7 @@ export function assertMayAct(): void {
   if (!isInsideStep()) return
   const { self } = currentEventDeliveryMetadata
   refuse(
-    `${self} gave a command, injected a fault or advanced time inside an action or guard, which a fork or replay would repeat on the wrong cluster. ` +
+    `${self} gave a command, injected a fault or advanced time inside an action or guard, which is not allowed, because a copy or a replay of the run would repeat that on the original cluster. ` +
       "To call Kubernetes, use invoke: { src: runKubectl, input: 'get pods' }. To reach another actor, use sendTo. Inject faults from the test or from a subscriber.",
   )
 }

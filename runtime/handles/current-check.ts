@@ -18,7 +18,7 @@ export function withCheck<T>(read: () => T, kind: CheckKind = 'condition'): T {
 }
 
 const SEARCH_ADVICE =
-  'exploreStateSpace merges the paths to a state, so it cannot use handle.countEntries(state). Record the entry in the context with assign.'
+  'exploreStateSpace treats all paths to the same state as one, so it cannot use handle.countEntries(state). Record the entry in the context with assign.'
 
 /** Returns undefined outside a check, where a transient state simply does not match. */
 export function adviseOnTransientState(path: string): string | undefined {

@@ -47,5 +47,5 @@ export function freezeDeeply(value: unknown, frozen: WeakSet<object>, isExempt?:
 }
 
 function rejectMutation(): never {
-  throw new TypeError('a Map, Set or Date that an actor holds is read-only; use a changed copy')
+  throw new TypeError('a Map, Set or Date that an actor holds is read-only; make a copy, and change the copy')
 }

@@ -20,7 +20,7 @@ export function explainCaption(states: readonly CaptionedState[], text: string):
       .map(({ path }) => `"${path}"`)
   })
   if (paths.length === 0) return undefined
-  return `"${text}" is a caption in the main flow, and its state is ${paths.join(' or ')}`
+  return `"${text}" is only a label in the diagram of the main flow; the state is named ${paths.join(' or ')}`
 }
 
 /** Applies {@link explainCaption} to the states of a machine. */

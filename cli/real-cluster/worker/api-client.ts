@@ -90,7 +90,7 @@ export class ApiClient {
     if (code >= 500 || code === 429) throw this.createUnreachableError(message)
     if (code === 403)
       throw new Error(
-        `you lack a right that is needed to confine and observe a test (${message.split('\n')[0]}). Use a context whose user has the role cluster-admin.`,
+        `your user lacks a permission that is needed to watch the test and to keep it inside its namespace (${message.split('\n')[0]}). Use a context whose user has the role cluster-admin.`,
       )
     throw new Error(
       `the server has answered ${path} with ${code} (${message}). Check that it is Kubernetes 1.30 or later.`,

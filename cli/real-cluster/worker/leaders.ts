@@ -20,7 +20,9 @@ export async function confirmLeader(api: ApiClient, initial: Lease): Promise<voi
   const { name } = initial.metadata
   const readSpec = async () => (await api.retry(() => api.get<Lease>(`${LEASES_PATH}/${name}`))).spec
   const createError = (problem: string): Error =>
-    new Error(`${name} ${problem}, so the cluster may have stood still. Check ${name}, and run the test again.`)
+    new Error(
+      `${name} ${problem}, so the cluster may have done no work for part of the test. Check ${name}, and run the test again.`,
+    )
   const before = await readSpec()
   const isRenewed = async (): Promise<boolean> => {
     const spec = await readSpec()

@@ -98,7 +98,7 @@ function requireContainerSpec(target: ContainerTarget, cluster: ClusterHosts, co
     )
   if (!coversLaterPods && pods.every((pod) => hasFinishedInit(pod, container)))
     throw new UnknownObjectError(
-      `${description}: the init container ${container} has finished; start the fault while it runs`,
+      `${description}: the init container ${container} has finished; inject the fault while that container is still running`,
     )
   requireRemainingHost(pods, cluster)
   if (pods.every(({ spec }) => spec.nodeName && !cluster.system.hosts.includes(spec.nodeName)))

@@ -36,7 +36,7 @@ export function refuseMissingStub(actor: ActorIdentity, kind: AsyncActorKind, ro
   refuse(
     [
       `${actor.root} started the ${kind} actor "${name}", which has no stub. ` +
-        'A simulation never calls such a function, even one from provide. Pass this to spawn, and fill in the answers:',
+        'The simulator never calls the function of such an actor, even one from machine.provide, so a stub must supply its result. Pass this option to spawn, and fill in the answers:',
       '  stubs: {',
       ...lines.values(),
       '  }',

@@ -244,7 +244,7 @@ export class StateSpaceSearch {
     if (changedClass !== undefined)
       return {
         property: 'mutation',
-        message: `an instance of ${changedClass} was changed, but the states share it; assign a changed copy`,
+        message: `an instance of ${changedClass} was changed in place, but the states of the search share that instance; assign a changed copy instead`,
       }
     if (!this.hasDelivered)
       return { property: 'events', message: 'no actor received an event; send the first one before the search' }

@@ -128,7 +128,7 @@ describe('connecting', () => {
   test('missing rights leave no namespace behind', async () => {
     plane.admin('create clusterrole namespaces --verb=get,list,create,delete --resource=namespaces,priorityclasses')
     await addAccountContext('weak', 'namespaces')
-    expectError(() => connect('weak'), /you lack a right.*validatingadmissionpolicies.*cluster-admin/)
+    expectError(() => connect('weak'), /your user lacks a permission.*validatingadmissionpolicies.*cluster-admin/)
     expect(listActiveRuns()).toBe(shared.namespace)
   })
 

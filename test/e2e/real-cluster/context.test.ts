@@ -89,7 +89,7 @@ test('scenarios pass, fail or are inconclusive, and the result names the cluster
     scenarioTest('has a fault', {}, ({ faults }) => { faults.powerOff('node-1') })`
   const { code, out, err } = await runCli(source, '--context orrery --junit out.xml')
   expect(code, out + err).toBe(1)
-  expect(out).toMatch(/^PASS {2}passes \(1 run, .*\n.*\n {2}Ignored: .*nodes.*generated faults/m)
+  expect(out).toMatch(/^PASS {2}passes \(1 run, .*\n.*\n {2}Ignored: .*nodes.*random faults/m)
   expect(out).toMatch(/^FAIL {2}fails \(context orrery, at .*\n {2}always: no note exists/m)
   expect(out).toMatch(/^NOT CHECKED .*fault.*The test ended at real.test.ts:\d+.*^INCONCLUSIVE {2}has a fault/ms)
   const junit = readFileSync(join(installed.project, 'out.xml'), 'utf8')

@@ -20,7 +20,7 @@ test.each<[ClusterOptions, (cluster: Cluster) => unknown, string]>([
   [{ controlPlanes: 1 }, join, 'no load balancer'],
   [{ controlPlanes: 1 }, (c) => c.removeNode('cp-1'), 'no load balancer'],
   [{ controlPlanes: 1 }, (c) => c.etcd.removeMember('cp-1'), 'the last voting member'],
-  [{ etcd: 1 }, join, 'not each of them runs an etcd member'],
+  [{ etcd: 1 }, join, 'some of them run no etcd member'],
   [{}, (c) => join(c, 'moon'), 'no zone "moon"'],
   [{}, (c) => c.addNode({ role: 'control-plane', pool: 'default' }), 'only to workers'],
   [{}, (c) => c.addNode({ role: 'master' as never }), 'control-plane'],

@@ -350,7 +350,7 @@ test('bad input and a lost quorum are refused', () => {
   const cluster = createCluster({ nodes: 0, controlPlanes: 3 })
   for (const method of ['status', 'compact', 'defragment', 'disarm', 'snapshot'] as const)
     expect(() => Reflect.apply(cluster.etcd[method], cluster.etcd, ['cp-2'])).toThrow(`${method} takes no arguments`)
-  expect(() => cluster.etcd.restore(cluster.fork().etcd.snapshot())).toThrow('on this cluster')
+  expect(() => cluster.etcd.restore(cluster.fork().etcd.snapshot())).toThrow('from this cluster')
   expect(() => cluster.etcd.restore(cluster.etcd.snapshot(), { bumpRevision: -1 })).toThrow('bumpRevision')
   for (const host of ['cp-2', 'cp-3']) cluster.faults.powerOff(host)
   expect(() => cluster.etcd.compact()).toThrow('etcd.compact: etcd/cp-1')
@@ -362,7 +362,7 @@ test('the snapshot of a fork that has made a change of the same size is refused'
   cluster.apply(configMap('settings', 'a'))
   fork.apply(configMap('settings', 'b'))
   cluster.etcd.snapshot()
-  expect(() => cluster.etcd.restore(fork.etcd.snapshot())).toThrow('on this cluster')
+  expect(() => cluster.etcd.restore(fork.etcd.snapshot())).toThrow('from this cluster')
 })
 
 test('waitForReady keeps its limit while etcd is full', () => {

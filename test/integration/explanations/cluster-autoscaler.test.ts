@@ -33,7 +33,7 @@ beforeAll(() => {
 })
 const REASONS = [
   /cannot grow pool full beyond the maxSize of 1/,
-  /does not try pool large again until 5m\d\d\.000s, because an order failed: out of capacity/,
+  /does not try pool large again until 5m\d\d\.000s, because its request for a node failed: out of capacity/,
   /does not grow pools tiny, small, because .* would not fit on a new node: Insufficient cpu/,
   /does not grow pool gpu, because .* would not fit on a new node: node\(s\) had untolerated taint/,
 ]

@@ -82,8 +82,8 @@ describe('with Helm 4', () => {
 
   test.for([
     ['curl -s db | grep version', 1, 'its server responds'],
-    ['curl -s db; ./check', 0, 'no check'],
-    ['curl -s example.com | grep version', 0, 'no check'],
+    ['curl -s db; ./check', 0, 'checks nothing'],
+    ['curl -s example.com | grep version', 0, 'checks nothing'],
   ] as const)('a test that needs its server is a check: %s', ([script, checks, warning]) => {
     const cluster = booted.fork()
     cluster.kubectl('create deployment db --image=example/db')

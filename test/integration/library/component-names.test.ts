@@ -147,7 +147,7 @@ describe.each(ROWS)('$role', (row) => {
     const stranger = trace.actors[trace.findActor('coredns/network', Infinity)]
     for (const name of names) {
       const apply = () => applyRunFilter(trace, { actors: [name] })
-      if (manager === 'cloud-controller-manager') expect(apply).toThrow(`name ${manager} in its place`)
+      if (manager === 'cloud-controller-manager') expect(apply).toThrow(`name ${manager} instead`)
       else expect([actor, stranger].map(apply().hasActor)).toEqual([true, false])
     }
   })

@@ -72,7 +72,7 @@ test('a version of Node.js whose randomness escapes the seed is refused', async 
   const installers = /(?<!function )install(?:Crypto|Containment)\(\)/g
   const code = readFileSync(await provideWorkerFile(), 'utf8').replaceAll(installers, 'undefined')
   const { source } = await loadSource({ 'worker.cjs': code })
-  expect(() => requireWorkingNode(join(source.root, 'worker.cjs'))).toThrow("sees the host's randomness")
+  expect(() => requireWorkingNode(join(source.root, 'worker.cjs'))).toThrow("can read this computer's real randomness")
 })
 
 test('only an untested version of Node.js gets a warning', async () => {

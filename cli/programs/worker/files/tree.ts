@@ -95,7 +95,7 @@ export function reportWithheld({ path, parent, entry }: Location): void {
   if (entry !== undefined) return
   if (parent !== undefined) reportWithheld(parent)
   if (!withheldPaths.has(path) || parent?.entry?.mount !== undefined) return
-  const text = `The program looked for ${path} and did not find it: hidden files and links that leave the package are withheld. If the image has it, mount it from a ConfigMap or a Secret.`
+  const text = `The program looked for ${path} and did not find it: the simulator does not give a program hidden files, or links that lead out of its package. If the image has it, mount it from a ConfigMap or a Secret.`
   emit({ type: 'warning', text })
   files.reportMissing(path)
 }

@@ -122,7 +122,13 @@ export const toDetails = (object: ApiObject, ...messages: readonly (string | und
 
 export function findCycle(object: ApiObject, dependents: Dependents): Blocker[] | undefined {
   if (!dependents.some(({ metadata }) => metadata.uid === object.metadata.uid)) return undefined
-  return [{ reason: 'DependencyCycle', object, message: `${formatName(object)} therefore waits for itself` }]
+  return [
+    {
+      reason: 'DependencyCycle',
+      object,
+      message: `${formatName(object)} therefore waits for itself, which is a deadlock`,
+    },
+  ]
 }
 
 /** Finds the latest Event about one of the objects, by default the latest Warning. They share a namespace. */

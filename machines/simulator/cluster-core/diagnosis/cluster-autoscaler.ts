@@ -84,7 +84,7 @@ function describePoolOutcome(autoscaler: AutoscalerState, outcome: PoolOutcome, 
     case 'at-maximum':
       return `cannot grow ${pools} beyond the maxSize of ${outcome.maxSize}`
     case 'in-backoff':
-      return `does not try ${pools} again until ${formatTime(autoscaler, outcome.untilMs)}, because an order failed: ${outcome.error}`
+      return `does not try ${pools} again until ${formatTime(autoscaler, outcome.untilMs)}, because its request for a node failed: ${outcome.error}`
     case 'would-not-fit': {
       const refusal = `does not grow ${pools}, because ${pod} would not fit on a new node: ${outcome.reason}`
       return outcome.fitsWithoutDaemonSets ? `${refusal}. It would fit without the pods of DaemonSets` : refusal

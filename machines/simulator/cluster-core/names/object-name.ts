@@ -102,7 +102,9 @@ export function splitObjectName(reference: unknown, context: SplitContext): Name
   const text = toNameText(reference, context)
   const standard = convertReportedName(text, context.profile)
   if (standard !== undefined)
-    throw new UsageError(`${context.call}: "${text}" is how a report describes an object. Write '${standard}'.`)
+    throw new UsageError(
+      `${context.call}: "${text}" is how reports print an object, but calls do not accept that form. Write '${standard}'.`,
+    )
   const parts = text.split('/')
   if (parts.length > 3 || parts.includes(''))
     throw new UsageError(
@@ -153,7 +155,7 @@ function toNameText(reference: unknown, { call, profile }: SplitContext): string
     }
   }
   throw new UsageError(
-    `${call}: expected a name such as 'deployment/web', a summary or a Kubernetes object, but got ${describeValue(reference)}.`,
+    `${call}: expected a name such as 'deployment/web', the result of a query such as cluster.pod('web'), or a Kubernetes object, but got ${describeValue(reference)}.`,
   )
 }
 

@@ -105,7 +105,7 @@ export function rejectTextAsOptions(call: string, options: unknown): void {
   const problem = `${call}: expected options, but got the text "${options}".`
   if (key === 'namespace' && options.includes('/'))
     throw new UsageError(
-      `${problem} Write options such as { namespace: 'shop' }. The pods of a workload are in its summary, as in cluster.deployment('web').pods.`,
+      `${problem} Write options such as { namespace: 'shop' }. For the pods of a workload, write cluster.deployment('web').pods.`,
     )
   throw new UsageError(`${problem} Write { ${key}: '${options}' }.`)
 }

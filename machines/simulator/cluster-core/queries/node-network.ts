@@ -15,7 +15,7 @@ export function formatNodeProxyRules({ system, reader }: ReadableCluster, refere
   const node = parseNodeName(reference, { call: 'cluster.proxyRules', profile: reader.profile })
   const tables = readContext(system, netfilterActor.at(node))
   if (tables === undefined)
-    throw new PreconditionError(`"${node}" has no proxy rules; name a node that is powered on and runs kube-proxy`)
+    throw new PreconditionError(`"${node}" has no kube-proxy rules; name a node that is powered on and runs kube-proxy`)
   if (tables.mode === 'ipvs') return formatIpvsRules(tables)
   return (tables.mode === 'iptables' ? formatIptablesRules : formatNftablesRules)(tables.rules, tables)
 }

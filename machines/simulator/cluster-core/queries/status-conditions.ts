@@ -59,5 +59,7 @@ export function isReady(object: Pod | Node | PodView | NodeView | undefined): bo
 /** A name or a list has no conditions, so it would silently count as not ready. */
 function requireObject(call: string, value: unknown): void {
   if (value === undefined || (typeof value === 'object' && !Array.isArray(value))) return
-  throw new UsageError(`${call} takes one object or summary, such as cluster.pod('web'), and not a name or a list`)
+  throw new UsageError(
+    `${call} takes one Kubernetes object, or the result of a query such as cluster.pod('web'), and not a name or a list`,
+  )
 }

@@ -193,7 +193,7 @@ export class EtcdMaintenance {
     const { bumpRevision } = parseOptions(restoreSchema, options, 'etcd.restore')
     if (!system.internals.disks.has(snapshot?.id))
       throw new UsageError(
-        'etcd.restore: expected a result of etcd.snapshot() on this cluster, or on its original before the fork',
+        'etcd.restore: expected a result of etcd.snapshot() from this cluster, or from the cluster that it was forked from (taken before the fork)',
       )
     awaitPrecondition(cluster, () => this.requirePoweredHosts())
     const running = this.listRunning().map(({ self }) => self)

@@ -60,7 +60,11 @@ export function joinControlPlane(cluster: ManagedCluster, request: AddNodeOption
     waitForLoadBalancer(cluster)
     etcd.addLearner(host)
     startControlPlaneHost(cluster, grown, host, planHost(cluster, grown, host))
-    waitFor(cluster, () => system.isUp(host), `the host ${host} did not start; removeNode removes it and its learner`)
+    waitFor(
+      cluster,
+      () => system.isUp(host),
+      `the host ${host} did not start; call removeNode to remove it and its etcd member, which is still a learner`,
+    )
     etcd.promote(host)
     const isServing = () => (readContext(system, kubeApiserverActor.at(host))?.cache.revision ?? 0) > 0
     waitFor(cluster, isServing, `the API server of ${host} did not start`)
@@ -114,7 +118,7 @@ function requireChangeableControlPlanes({ options }: ManagedCluster, method: str
     )
   if (!hasStackedEtcd(options))
     throw new UsageError(
-      `${refusal}, because not each of them runs an etcd member; create it with controlPlanes: 3 or 5, and omit the option etcd`,
+      `${refusal}, because some of them run no etcd member; create it with controlPlanes: 3 or 5, and omit the option etcd`,
     )
 }
 

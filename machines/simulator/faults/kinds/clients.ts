@@ -127,7 +127,9 @@ export const CLIENT_FAULTS = {
       check(fault, cluster) {
         checkRequestFilter(fault, cluster)
         if (!('duration' in fault) || fault.duration === undefined)
-          throw new UsageError('stale-client-restart needs a duration, after which the process restarts')
+          throw new UsageError(
+            'stale-client-restart needs a duration, because the process restarts when the duration ends',
+          )
       },
       plan({ user, resource }, cluster) {
         const revision = findRevision(cluster)

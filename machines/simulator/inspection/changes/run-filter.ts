@@ -67,7 +67,9 @@ function resolveLane(trace: ClusterTrace, name: string): string {
   const program = findComponentOfMachine(role)?.name
   const isHiddenController = isControllerRole(role) && program !== undefined && program !== 'kube-controller-manager'
   if (isHiddenController && !trace.actors.some(({ component }) => component === role))
-    throw new DiagramOptionsError(`diagrams show ${role} as a part of ${program}; name ${program} in its place`)
+    throw new DiagramOptionsError(
+      `diagrams show ${role} as a part of ${program}, and not separately; name ${program} instead`,
+    )
   return resolved
 }
 

@@ -48,7 +48,7 @@ function blameErasedDisks({ trace, changes, step }: TraceSnapshot): History | un
   if (causes.length === 0 || causes.includes(undefined)) return undefined
   return {
     changes: causes,
-    notes: ['etcd has restarted on an erased disk; objects are shown as they were before that'],
+    notes: ['etcd has restarted on an erased disk; the objects are shown as they were before the disk was erased'],
   }
 }
 

@@ -67,7 +67,7 @@ test.each([
   ['kubelet --messages', 'applies to a sequence diagram, not to a component'],
   ['kubelet --statechart --timeline', 'are different views'],
   [`kubelet/node-9 --overlay ${MANIFEST}`, 'kubelet/node-9'],
-  [`kubelet/node-1 --overlay ${MANIFEST} --actors kubelet`, 'both select instances'],
+  [`kubelet/node-1 --overlay ${MANIFEST} --actors kubelet`, 'both choose which instances'],
   ['dokcer', 'did you mean docker'],
   ['etcd --nodes 2', '--nodes applies to a run, not to a machine'],
   [`${MANIFEST} --timeline --sequence`, '--sequence and --timeline are different views'],

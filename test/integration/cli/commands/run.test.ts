@@ -97,7 +97,7 @@ webhooks:
     const settings = writeFixture('settings.yaml', '{apiVersion: v1, kind: ConfigMap, metadata: {name: settings}}')
     const { token } = JSON.parse((await run(settings, '--json')).out)
     const { out } = await runCliCommand(replayCommand(), token)
-    expect(out).toContain('DONE  the recording has nothing to check')
+    expect(out).toContain('DONE  the run was repeated, but the recording has no test')
   })
 
   test('come from the recording in a replay, which says so', async () => {
@@ -135,7 +135,7 @@ items:
     expect(out).toContain(`Inspect: ${report} (exported objects)`)
     expect(out).toMatch(/^a\.example\.com +Ready/m)
     expect((await runCliCommand(runCommand())).err).toContain('nothing to run')
-    expect((await runCliCommand(runCommand(), '--from', web)).err).toMatch(/contains no Node.*kubectl get nodes,/s)
+    expect((await runCliCommand(runCommand(), '--from', web)).err).toMatch(/include no Node.*kubectl get nodes,/s)
   })
 
   test('with an unknown field report its position and are not applied', async () => {

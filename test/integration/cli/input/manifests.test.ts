@@ -58,7 +58,7 @@ test('builds an overlay without its base, and traces objects to their files', (c
     [{ name: 'test-web-admin', namespace: 'default' }, file, 11],
   ])
   writeFixture('app/prod/kustomization.yaml', 'resources: [../base]')
-  expect(load).toThrow(/several overlays of one base; pass one of .*prod, .*test/)
+  expect(load).toThrow(/several kustomize overlays of the same base; pass one of .*prod, .*test/)
 })
 
 test('names the tool that an input needs', ({ onTestFinished }) => {

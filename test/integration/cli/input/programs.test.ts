@@ -185,6 +185,6 @@ test('a worker loads its own copy of a program, which must have the same code an
   const job = { name, hash, nodeVersion: process.version }
   await loadProgramsOfJob([job])
   expect(findProgram(job)?.hash).toBe(hash)
-  await expect(loadProgramsOfJob([{ ...job, hash: 'other' }])).rejects.toThrow("differs from the check's")
+  await expect(loadProgramsOfJob([{ ...job, hash: 'other' }])).rejects.toThrow('differs from the copy of the command')
   await expect(loadProgramsOfJob([{ ...job, nodeVersion: 'v18.0.0' }])).rejects.toThrow('on Node.js v18.0.0')
 })

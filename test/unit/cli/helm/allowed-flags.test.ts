@@ -76,7 +76,7 @@ test.each(['oci://host/web', 'https://host/web.tgz', 'bitnami/nginx', 'docs'])('
 
 test.each([[['uninstall', 'web']], [['plugin', 'list']], [['constructor']], [['install', 'web', CHART]]])(
   'refuses %j, which does more than read',
-  (args) => expect(() => requireAllowedCommand(args)).toThrow('only plans and reads'),
+  (args) => expect(() => requireAllowedCommand(args)).toThrow('only to plan a release and to read'),
 )
 
 test('takes only those paths for ignored that Helm does not read', () => {

@@ -70,7 +70,7 @@ test('a command that has no effect says so', () => {
   const cluster = forkCloudCluster()
   run(cluster, 'zone-outage eu-west-1a')
   expect(() => run(cluster, 'crash kubelet/node-1')).toThrow('had no effect')
-  expect(() => run(cluster, 'power on node-1')).toThrow('stays off')
+  expect(() => run(cluster, 'power on node-1')).toThrow('cannot be powered on')
 })
 
 test('stopFaults ends one fault or all', () => {

@@ -81,7 +81,7 @@ describe('a wait', () => {
 
   test('inside a condition is refused rather than extended', () => {
     const cluster = holdUpPod('1m')
-    expect(() => cluster.runUntil((c) => c.kubectl(WAIT) !== '')).toThrow('must not wait')
+    expect(() => cluster.runUntil((c) => c.kubectl(WAIT) !== '')).toThrow('must return at once')
   })
 
   test('that cannot succeed fails five minutes after the fault', () => {

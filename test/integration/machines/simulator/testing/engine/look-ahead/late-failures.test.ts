@@ -84,7 +84,7 @@ describe('orrery run', () => {
 
   test.each(['--for=2m', '--until=quiet'])('rejects --look-ahead with %s', async (flag) => {
     const { code, err } = await invoke(CRASHING, flag, '--look-ahead=1h')
-    expect([code, err]).toEqual([2, expect.stringContaining('--look-ahead has no effect')])
+    expect([code, err]).toEqual([2, expect.stringContaining('--look-ahead applies only when')])
   })
 })
 
