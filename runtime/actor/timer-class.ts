@@ -1,6 +1,6 @@
 /**
  * How a machine declares that a timer is periodic or housekeeping. Every other timer is ordinary. See
- * docs/reference/idle-time.md.
+ * docs/concepts/simulated-time.md.
  */
 
 import * as v from 'valibot'

@@ -54,7 +54,7 @@ export interface Coverage {
   readonly faults: number
 }
 
-/** The outcome of any test. See docs/reference/verdicts.md. */
+/** The outcome of any test. See docs/concepts/verdicts.md. */
 export interface VerdictFields<C extends Coverage, D extends DiagnosticFields = DiagnosticFields, A = Assumption> {
   readonly status: VerdictStatus
   /** Whether `status` is `passed`. */

@@ -9,8 +9,10 @@ const GENERATED_PAGES = ['docs/reference/cli.md', 'docs/reference/findings.md']
 const PAGES_WITH_OTHER_TESTS = [
   'external-operator.md',
   'real-cluster.md',
+  'troubleshooting.md',
   'two-phase-commit.md',
   'verdicts.md',
+  'waiting.md',
   'warnings.md',
 ]
 
@@ -22,10 +24,10 @@ export const HELM_GUIDE = 'docs/guides/helm.md'
 
 /** Lists the pages whose examples are tested, relative to the root of the repository or the package. */
 export function listGuides(root: string): string[] {
-  const pages = ['docs/guides', 'docs/reference']
+  const pages = ['docs/concepts', 'docs/guides', 'docs/reference']
     .flatMap((folder) => readdirSync(join(root, folder)).map((name) => `${folder}/${name}`))
     .filter((path) => path.endsWith('.md') && !GENERATED_PAGES.includes(path))
-  return ['README.md', 'docs/cheat-sheet.md', ...pages]
+  return ['README.md', 'docs/cheat-sheet.md', 'docs/troubleshooting.md', ...pages]
 }
 
 interface CodeBlock {

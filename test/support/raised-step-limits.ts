@@ -302,7 +302,7 @@ export const RAISED_STEP_LIMITS: readonly RaisedStepLimit[] = [
   },
   {
     file: 'test/integration/library/verdict-examples.test.ts',
-    tests: /Traffic needs a sender/,
+    tests: /traffic whose sender/,
     steps: 50_000,
     reason: BUSY_LOOK_AHEAD,
   },

@@ -18,7 +18,7 @@ const nextTimerOf = (object: string) => ({
   coverage: { pending: [{ description: expect.stringContaining(object) }] },
 })
 
-/** The cases that pass against their author's intent, with what their verdicts do say. See docs/reference/verdicts.md. */
+/** The cases that pass against their author's intent, with what their verdicts do say. See docs/concepts/verdicts.md. */
 const KNOWN_FALSE_PASSES: Readonly<Record<string, object>> = {
   // The engine cannot tell these from sound tests.
   'An expectation inside a wait lacks its matcher.': SILENT,

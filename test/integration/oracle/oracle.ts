@@ -1,6 +1,6 @@
 /**
- * A naive second implementation of docs/reference/verdicts.md. It judges a run from all of its states, and
- * shares no code with the engine. Where the rules leave a tolerance, it judges each extreme and accepts all results.
+ * A naive second implementation of waiting.md and verdicts.md in docs/concepts. It judges a run from all of its
+ * states, and shares no code with the engine. Where the rules leave a tolerance, it judges each extreme and accepts all results.
  */
 import type { Cluster } from '#cluster/cluster'
 import { getPropertyName, type OracleCase, type Step } from './case.ts'

@@ -1,4 +1,4 @@
-/** Judges the time that the calls of a condition take. See docs/reference/verdicts.md#waiting. */
+/** Judges the time that the calls of a condition take. See docs/concepts/waiting.md#send-a-request-in-a-condition. */
 import { formatRoundedDuration } from '#runtime/base/options/duration'
 
 /** The last poll of a condition starts at its limit, so a result may come this much later. */

@@ -1,5 +1,5 @@
 /**
- * The `always`, `sometimes` and `eventually` conditions of one run. See docs/reference/verdicts.md.
+ * The `always`, `sometimes` and `eventually` conditions of one run. See docs/concepts/waiting.md.
  *
  * An action is a command or a fault of the script. A stability window is the time for which an `eventually` must stay
  * true. Generated faults are those that a search injects, and a tested period is a time in which a condition could

@@ -169,7 +169,7 @@ export interface RunResult {
   readonly realCluster?: RealClusterSummary
 }
 
-/** The outcome of a scenario, model, fault search, manifest check or replay. See docs/reference/verdicts.md. */
+/** The outcome of a scenario, model, fault search, manifest check or replay. See docs/concepts/verdicts.md. */
 export interface Verdict<C extends Coverage = Coverage> extends VerdictFields<C, Diagnostic, SimulatorAssumption> {
   readonly warnings: readonly Warning[]
   /** Absent in a simulation. */

@@ -1,4 +1,4 @@
-/** Decides what the result or the exception of a user's condition means. See docs/reference/verdicts.md#conditions. */
+/** Decides what the result or the exception of a user's condition means. See docs/concepts/waiting.md#what-a-condition-may-do. */
 import { type Attempt, evaluateClusterPredicate, isBlockFailure, NoDataError } from '#cluster-core/condition'
 import { isAssertionError } from '#runtime/base/assertion'
 import { isRetryable } from '../errors.ts'
