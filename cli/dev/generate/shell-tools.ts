@@ -1,9 +1,11 @@
-/** Renders the reference of the simulated shell's tools from their records. */
+/** Renders the table of the simulated shell's tools from their records. */
+import { readFileSync } from 'node:fs'
 import { DATABASE_CLIENTS } from '#node/shell/commands/database-pings'
 import type { Tool } from '#node/shell/commands/tool'
 import { SHELL_TOOLS } from '#node/shell/commands/tools'
+import { replaceSection } from './section.ts'
 
-export const SHELL_TOOLS_PAGE = 'docs/reference/shell-tools.md'
+export const SHELL_TOOLS_PAGE = 'docs/reference/shell.md'
 
 const TOOLS = { ...SHELL_TOOLS, ...DATABASE_CLIENTS }
 
@@ -17,6 +19,7 @@ function renderTool(name: string): string {
   return `| \`${name}\` | ${list(false)} | ${list(true)} | ${syntax} |`.replace(/ {2}/g, ' ')
 }
 
+<<<<<<< HEAD
 export const renderShellToolsReference = (): string =>
   [
     '# Tools in containers\n',
@@ -25,7 +28,13 @@ export const renderShellToolsReference = (): string =>
     'Each tool supports only the options and formats in the table. If a shell script uses another one, the shell prints `sh: not simulated`, and the run reports [the assumption](assumptions.md) `shell-syntax`. Simulated files have no owners, times or links, so `ls -l` reports the assumption `process-environment`.\n',
     'An invalid value, such as a port that is not a number, makes a tool fail as it does in BusyBox. The exception is a value that the simulator may not know, because it may come from a placeholder for a missing Secret or ConfigMap, or from a variable that the image sets.\n',
     'The database clients (`pg_isready`, `redis-cli`, `mysqladmin` and `mariadb-admin`) can only [wait for a remote server](container-behaviour.md#waiting-for-a-database). The simulator cannot run them for anything else, so it assumes that such a command succeeds, and reports the assumption `unknown-program`.\n',
+=======
+export function renderShellToolsReference(): string {
+  const table = [
+>>>>>>> 455ed3bc5 (Cut and rewrite the reference of models, the runtime, diagrams and containers)
     '| Tool | Options | Options with a value | Operands and formats |\n|---|---|---|---|',
     ...Object.keys(TOOLS).sort().map(renderTool),
     '',
   ].join('\n')
+  return replaceSection(readFileSync(SHELL_TOOLS_PAGE, 'utf8'), 'machines/node/shell/commands', table)
+}

@@ -34,7 +34,7 @@ function* runExec(session: Session): Steps {
   const { execResult } = yield* session.request({ verb: 'get', ...toPodFields(pod), subresource: 'exec', body })
   const { stdout = '', stderr = '', failure, unsimulated } = execResult ?? {}
   if (unsimulated !== undefined) {
-    const message = `exec in pod ${pod.metadata.name} has no result, because this is not simulated: ${unsimulated}. Use what docs/reference/shell-tools.md lists, or cluster.request.`
+    const message = `exec in pod ${pod.metadata.name} has no result, because this is not simulated: ${unsimulated}. Use what docs/reference/shell.md lists, or cluster.request.`
     throw toNotSimulated(message)
   }
   session.write(stdout)
