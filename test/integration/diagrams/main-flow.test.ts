@@ -80,9 +80,9 @@ test("a built-in controller draws its work, also after provide, but a user's nam
 })
 
 test.each([
-  ['deployment', 'Scale up new', 'its state is "rolling.scalingUpNew"'],
-  ['deployment', 'scale up new: within maxSurge', 'its state is "rolling.scalingUpNew"'],
-  ['node-health', 'Ready', 'its state is "known.health.healthy"'],
+  ['deployment', 'Scale up new', 'the state is named "rolling.scalingUpNew"'],
+  ['deployment', 'scale up new: within maxSurge', 'the state is named "rolling.scalingUpNew"'],
+  ['node-health', 'Ready', 'the state is named "known.health.healthy"'],
   ['node-health', 'unreachable', 'Did you mean "known.health.unreachable"?'],
   ['deployment', 'Scale', 'Its states are: '],
 ])('in %s, the state "%s" is refused with: %s', (id, name, advice) => {
@@ -91,6 +91,6 @@ test.each([
 
 test('a caption is refused as the focus', async () => {
   await expect(drawStatechart(deployment, { focus: 'Recreate' })).rejects.toThrow(
-    'its state is "recreating.scalingDownOld"',
+    'the state is named "recreating.scalingDownOld"',
   )
 })

@@ -65,7 +65,7 @@ describe('with Helm 4', () => {
     expect(stderr).toBe('')
     expect(cluster.assumptions.filter(({ feature }) => feature === 'invalid-profile')).toEqual([])
     expect(cluster.clock.checkedWaits).toBe(expected)
-    expect(warnings).toEqual(expected === 1 ? [] : [expect.stringMatching(/Pod\/default\/hook .* only assumed/)])
+    expect(warnings).toEqual(expected === 1 ? [] : [expect.stringMatching(/Pod\/default\/hook .* assumed to succeed/)])
   })
 
   test.for([['pg_isready'], ['sh', '-c', 'pg_isready'], ['sh', '-c', './check']])(

@@ -225,7 +225,7 @@ test.each<[object, string]>([
   [{ system: 'storge' }, 'no external system "storge"; did you mean "storage"?'],
   [{ system: 'storage', call: 'crate' }, 'no storage call "crate"; did you mean "create"?'],
   [{ call: 'create' }, 'call needs the option system'],
-  [{ system: 'storage', verb: 'create' }, 'verb selects API requests'],
+  [{ system: 'storage', verb: 'create' }, 'verb selects Kubernetes API requests'],
 ])('the filter %j is rejected', (filter, message) => {
   expect(() => booted.fork().faults.inject({ kind: 'fail-request', ...filter })).toThrow(message)
 })

@@ -29,7 +29,7 @@ test('a counterexample in which a long timer beats a short one says so, and advi
 })
 
 test('the delays of timers that follow each other add up', () => {
-  expect(reportRace([6_000, 6_000], 10_000)).toContain('step 2 is due after 12s, but beats')
+  expect(reportRace([6_000, 6_000], 10_000)).toContain('step 2 is due after 12s, but fires before')
 })
 
 test('a timer that began before the search has only its remaining time', () => {

@@ -215,7 +215,9 @@ describe('a period without requests', () => {
 test('a condition cannot read a result of last that was made outside it', () => {
   const cluster = exposed.fork()
   const earlier = startTraffic(cluster).last('5s')
-  expect(() => cluster.runUntil(() => earlier.failed === 0)).toThrow("call it inside: requests.last('5s').failed")
+  expect(() => cluster.runUntil(() => earlier.failed === 0)).toThrow(
+    "call last() inside the condition: requests.last('5s').failed",
+  )
   expect(earlier.failed).toBe(0)
 })
 

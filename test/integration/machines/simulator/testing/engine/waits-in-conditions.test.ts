@@ -43,7 +43,9 @@ test.each<[string, ScenarioBody]>([
 
 test('a condition cannot call helm --wait', (context) => {
   useHelm(context, 4)
-  expect(() => callInCondition((s) => s.helm.attempt('rollback shop --wait'))).toThrow('as helm rollback --wait does')
+  expect(() => callInCondition((s) => s.helm.attempt('rollback shop --wait'))).toThrow(
+    'calls helm rollback --wait, which waits',
+  )
   expect(callInCondition((s) => s.helm.attempt('rollback shop')).status).toBe('passed')
 })
 

@@ -134,7 +134,7 @@ test('mistakes in the check are errors', () => {
   // @ts-expect-error No operation has this event.
   expect(() => play((c, r) => c.linearizable(r, counter, { raed: () => true }))).toThrow('no operation has the event')
   // @ts-expect-error The machine does not accept every event.
-  expect(() => play((c) => c.linearizable(c.traffic('http://web'), counter, {}))).toThrow('the option "operations"')
+  expect(() => play((c) => c.linearizable(c.traffic('http://web'), counter, {}))).toThrow('the option operations')
   expect(() => play((c, r) => c.linearizable(r, counter, { read: () => undefined as never }))).toThrow(
     'must return a boolean',
   )

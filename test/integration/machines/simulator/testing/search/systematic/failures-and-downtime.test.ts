@@ -140,7 +140,7 @@ describe('fail-request', () => {
       'Task/default/t ends with phase Pending; without faults it reaches phase Ready',
       'missing ConfigMap default/a',
     ])
-    expect(formatDiagnostics(verdict)).not.toContain('may itself be wrong')
+    expect(formatDiagnostics(verdict)).not.toContain('may be the wrong one')
   })
 })
 
@@ -251,7 +251,7 @@ describe('the run without faults', () => {
 
   test('is questioned in a report if it has such a flaw', () => {
     expect(formatDiagnostics(search(deployAfterProbe, ONE_FAULT))).toContain(
-      'The run without faults may itself be wrong: Deployment/default/web is not ready',
+      'The run without faults may be the wrong one: Deployment/default/web is not ready',
     )
   })
 
