@@ -38,7 +38,7 @@ test.each<[string, NodeFinding]>([
   ['scale-down-disabled', { kind: 'scale-down-disabled' }],
   ['50.2% of its memory, which is above the threshold of 50%', { kind: 'utilized', utilization, threshold: 0.5 }],
   ['Pod shop/web has no controller', { kind: 'blocked-by-pod', pod: 'shop/web', reason: 'NotReplicated' }],
-  ['examined again at 1.000s', { kind: 'recently-unremovable', recheckAtMs: EPOCH_MS + 1_000 }],
+  ['the next check is at 1.000s', { kind: 'recently-unremovable', recheckAtMs: EPOCH_MS + 1_000 }],
   ['from 2.000s on', { kind: 'unneeded', utilization, sinceMs: EPOCH_MS, removableAtMs: EPOCH_MS + 2_000 }],
 ])('a node is told "%s"', (text, finding) => {
   expect(describeScaleDown(withFindings({ nodes: { 'node-1': finding } }), node)).toContain(text)
