@@ -26,13 +26,12 @@ export interface Assumption<Feature extends string = string> extends GapOccurren
 export const ACTOR_GAPS = {
   'async-action': {
     category: 'unmodelled',
-    assumed: 'A promise that an action returns is ignored.',
-    override: 'Replace the action with `machine.provide({ actions })`.',
+    assumed: "An action of your XState machine returned a promise. The simulator does not wait for promises from actions, so whatever the action does after its first `await` is not simulated.",
+    override: "Replace the action with a synchronous one, using `machine.provide({ actions })`.",
   },
   'uncompiled-machine': {
     category: 'assumed',
-    assumed:
-      'A machine that uses `createActionHelpers` but cannot be compiled runs as an ordinary XState machine, which is slower.',
-    override: 'Change what the message names, if you want the machine to be compiled.',
+    assumed: "The simulator could not compile this machine, which uses `createActionHelpers`. It assumed that running it as an ordinary XState machine is acceptable, which is slower.",
+    override: "Correct the problem that is shown in parentheses, if you want the faster, compiled machine.",
   },
 } as const satisfies Readonly<Record<string, SimulationGap>>

@@ -5,102 +5,92 @@ import type { SimulationGap } from '#runtime/actor/contract'
 export const API_SERVER_GAPS = {
   'admission-webhook': {
     category: 'assumed',
-    assumed: 'A webhook that a simulated pod serves allows every request unchanged, unless the call fails.',
-    override: 'Supply its logic as a function in the `webhooks.admission` option.',
+    assumed: "The simulator does not run the code of this admission webhook. It assumed that the webhook allows every request unchanged, as long as its pod can be reached. The real webhook may reject or modify objects.",
+    override: "Write the webhook's logic as a function in the `webhooks.admission` option.",
   },
   'conversion-webhook': {
     category: 'assumed',
-    assumed: 'A conversion webhook that a simulated pod serves changes only `apiVersion`.',
-    override: 'Supply its logic as a function in the `webhooks.conversion` option.',
+    assumed: "The simulator does not run the code of this conversion webhook, and assumed that it changes only `apiVersion`. Fields that differ between the versions are not converted.",
+    override: "Write the webhook's logic as a function in the `webhooks.conversion` option.",
   },
   'webhook-ca-bundle': {
     category: 'assumed',
-    assumed:
-      'A webhook whose `caBundle` is missing or has no certificate is trusted, because something injects a valid one later.',
-    override: 'Set the `caBundle`, or check on a real cluster that a job or cert-manager injects it.',
+    assumed: "The `caBundle` of this webhook is missing or contains no certificate. The simulator assumed that something injects a valid one. If nothing does, a real API server cannot call the webhook.",
+    override: "Set the `caBundle`, or check on a real cluster that a Job or cert-manager injects it.",
   },
   'webhook-endpoint': {
     category: 'assumed',
-    assumed:
-      "A webhook's Service answers at once if it leads to a fake node or to an address that is not simulated. Without `systemPods`, a call reaches a Service with `internalTrafficPolicy: Local` on any node.",
-    override: "Run the webhook's pod on an ordinary node. For a `Local` Service, set `systemPods: true`.",
+    assumed: "The simulator could not simulate the network path to this webhook, and assumed that the webhook is reachable. That happens if its Service leads to a fake node or an address outside the simulation, or has `internalTrafficPolicy: Local`. A real call may fail.",
+    override: "Run the webhook's pod on an ordinary node. For a Service with `internalTrafficPolicy: Local`, set the option `systemPods: true`.",
   },
   'converted-field-ownership': {
     category: 'unmodelled',
-    assumed:
-      'Server-side apply compares field paths without converting them: it misses conflicts and removals of fields that another version names differently.',
-    override: 'Write each object in one API version.',
+    assumed: "This custom resource is written in several API versions, and the simulator does not convert field ownership between them. Server-side apply therefore misses conflicts and removals of fields whose names differ between the versions.",
+    override: "Write each object in only one API version.",
   },
   'apply-migration': {
     category: 'assumed',
-    assumed:
-      'A server-side apply keeps the fields that it omits and an earlier client-side apply has set. The real kubectl removes them.',
-    override: 'Use `--server-side` from the first apply on.',
+    assumed: "An object that was created with client-side apply is now applied with `--server-side`. The simulator assumed that fields which the new manifest omits stay in the object. The real kubectl removes them.",
+    override: "Use `--server-side` from the first apply on.",
   },
   'converted-field-selector': {
     category: 'unmodelled',
-    assumed: 'Field selectors are evaluated on stored objects, before the conversion webhook is called.',
-    override: 'Select in the storage version, or by labels.',
+    assumed: "The simulator evaluates field selectors on the stored version of a custom resource, without calling its conversion webhook. A selector for another version may therefore match the wrong objects.",
+    override: "Use field selectors only with the storage version, or select by labels.",
   },
   'webhook-url': {
     category: 'unmodelled',
-    assumed: 'A webhook URL is called only while the cluster is served: the object was accepted unchanged.',
-    override: 'Use `orrery serve`, or supply a function in the `webhooks` option.',
+    assumed: "This webhook is configured with a URL, which the simulator calls only under `orrery serve`. The object was accepted unchanged, although the real webhook may reject or modify it.",
+    override: "Use `orrery serve`, or write the webhook's logic as a function in the `webhooks` option.",
   },
   'api-service': {
     category: 'unmodelled',
-    assumed: 'An APIService is Available while it has a ready endpoint, but its API is neither discovered nor served.',
-    override: 'For metrics.k8s.io use the `metricsServer` option; test other APIs on a real cluster.',
+    assumed: "The simulator does not simulate aggregated APIs. This APIService is Available while its Service has a ready endpoint, but its API does not appear in discovery and answers no requests.",
+    override: "Set the `metricsServer` option if you need metrics.k8s.io. Test other aggregated APIs on a real cluster.",
   },
   'node-authorizer': {
     category: 'unmodelled',
-    assumed:
-      'A node may do anything except approve or sign certificates: the Node authorizer and NodeRestriction do not limit it.',
-    override: 'Test the permissions of nodes on a real cluster.',
+    assumed: "The simulator does not simulate the Node authorizer or NodeRestriction. A client with a node's identity may do anything except approve or sign certificates, which is far more than a real cluster allows.",
+    override: "Test the permissions of nodes on a real cluster.",
   },
   audit: {
     category: 'assumed',
-    assumed: 'There is no audit log: what Pod Security or an admission policy only audits is not shown.',
-    override: 'Also warn of it, with the label `pod-security.kubernetes.io/warn` or the action `Warn`.',
+    assumed: "The simulator has no audit log, and assumed that you do not need the violations that Pod Security or an admission policy only audits. They are not shown anywhere.",
+    override: "Report them as warnings too, with the namespace label `pod-security.kubernetes.io/warn` or the validation action `Warn`.",
   },
   'admission-scope': {
     category: 'assumed',
-    assumed:
-      'Admission does not see access and token reviews, and does not mutate Evictions, CONNECT options or webhook configurations.',
-    override: 'Test these rules on a real cluster.',
+    assumed: "The simulator assumed that this admission rule is not needed for a few special requests, and skips it for them. It runs no admission for access reviews and token reviews, and no mutation for Evictions, CONNECT requests such as `exec`, or webhook configurations.",
+    override: "Test these rules on a real cluster.",
   },
   'validation-rule': {
     category: 'assumed',
-    assumed:
-      'The formats `bsonobjectid`, `isbn`, `creditcard` and `rgbcolor` accept any string, and CEL takes no offset as a time zone.',
-    override: 'Use a `pattern`, or a named time zone.',
+    assumed: "The simulator assumed that every string is valid for the schema formats `bsonobjectid`, `isbn`, `creditcard` and `rgbcolor`, which a real API server checks. Its CEL also does not accept an offset such as `+02:00` as a time zone.",
+    override: "Use a `pattern` in place of the format, or a named time zone such as `Europe/Berlin`.",
   },
   'certificate-request': {
     category: 'assumed',
-    assumed: 'The signature of a certificate request is valid. A malformed request fails only when it is signed.',
-    override: 'Check the request with `openssl req -verify`.',
+    assumed: "The simulator assumed that the signature of this CertificateSigningRequest is valid. A real API server rejects a malformed request at once, whereas here it fails only when it is signed.",
+    override: "Check the request with `openssl req -verify`.",
   },
   'ip-family': {
     category: 'assumed',
-    assumed:
-      'The cluster has only IPv4: a Service that prefers dual stack gets one address, and one that requires IPv6 is rejected.',
-    override: 'Test IPv6 on a real cluster.',
+    assumed: "This Service asks for IPv6 or dual stack, and the simulator assumed a cluster with only IPv4. A Service that prefers dual stack gets one address, and a Service that requires IPv6 is rejected.",
+    override: "Test IPv6 on a real cluster.",
   },
   'bootstrap-repair': {
     category: 'assumed',
-    assumed:
-      'An edit of the `kubernetes` Service or its endpoints stays, where the real API server may undo it within 10 s.',
-    override: 'Delete the object, which restores it.',
+    assumed: "The `kubernetes` Service or its endpoints were edited, and the simulator assumed that the edit stays. A real API server may undo it within 10 s.",
+    override: "Delete the object to have the API server restore it.",
   },
   'api-warning': {
     category: 'assumed',
-    assumed:
-      'The API server fills no `status.typeChecking`. It omits the warnings for a TLS key that does not match, unchanged invalid values, unknown fields in a JSON patch over HTTP, and those of webhooks on CONNECT.',
-    override: 'Look for these warnings on a real cluster.',
+    assumed: "The simulator assumed that you do not need some warnings of a real API server. It does not fill a policy's `status.typeChecking`, and does not warn of a TLS key that does not match its certificate, invalid values that an update leaves unchanged, or unknown fields in a JSON patch over HTTP. It also drops webhook warnings for CONNECT requests.",
+    override: "Look for these warnings on a real cluster.",
   },
   'api-path': {
     category: 'unmodelled',
-    assumed: 'The API server answers 404 for its metrics, OIDC discovery, `/flagz`, `/statusz` and the index of paths.',
-    override: 'Verify tokens with a TokenReview, and read the other paths on a real cluster.',
+    assumed: "The simulator does not simulate this path of the API server, and answered 404. It lacks the metrics, OIDC discovery, `/flagz`, `/statusz` and the index of paths.",
+    override: "Read the path on a real cluster. To verify a token without OIDC discovery, use a TokenReview.",
   },
 } as const satisfies Readonly<Record<string, SimulationGap>>
