@@ -13,7 +13,8 @@ import type { ReportedCheck, ReportedFinding } from './types.ts'
 export const LABEL_WIDTH = 10
 
 /** This holds for every check, so it is not counted among the assumptions about the input. */
-export const IMAGE_NOTICE = 'Images are assumed to exist, and are not run unless you give their program.'
+export const IMAGE_NOTICE =
+  'The check assumed that your images exist. It runs only the Node.js programs that you supply.'
 
 export const addLabel = (label: string, lines: readonly string[]): string[] =>
   lines.flatMap((line) => line.split('\n')).map((line, i) => (i === 0 ? `${label}:` : '').padEnd(LABEL_WIDTH) + line)
@@ -50,7 +51,7 @@ export function formatPatchInstructions({ placement, patch }: ReportedFinding): 
   const { set, missing, related, alsoChanges } = placement
   return [
     set.length > 0 && formatSetFlags(set),
-    alsoChanges.length > 0 && `That also changes ${alsoChanges.join(', ')}, which is untried.`,
+    alsoChanges.length > 0 && `That also changes ${alsoChanges.join(', ')}, which was not tested.`,
     missing.length > 0 &&
       `No value of the chart was found that sets ${missing.join(' or ')} like this; change the template.`,
     related.length > 0 && `${formatSetFlags(related)} changes the field in another way, which was not tested.`,

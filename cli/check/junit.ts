@@ -16,7 +16,7 @@ function listTestCases(report: ReportedCheck, experiment: ExperimentName): TestC
   const hasPassed = report.experiments.some(({ name, passed }) => name === experiment && passed)
   return report.workloads.map(({ object: name, results: { [experiment]: status } }) => {
     if (status === 'passed' || status === 'down') return { name }
-    if (status === 'not-run') return { name, element: 'skipped', message: 'no run acted on this object' }
+    if (status === 'not-run') return { name, element: 'skipped', message: 'no experiment acted on this object' }
     const untested = report.untested.find((each) => each.experiment === experiment && each.object === name)
     if (status === 'untested') return { name, element: 'skipped', message: `not tested: ${untested?.reason}` }
     const causes = listFindingsForWorkload(report, name, experiment)

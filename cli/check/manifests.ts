@@ -151,7 +151,7 @@ function addUntestedChanges(
   const advice =
     'List a manifest in its kustomization, or check it by its path. Check a chart with the --values that you deploy. Or pass --allow-untested.'
   const describe = ({ name, problem }: (typeof broken)[number]) =>
-    createGap(name, 'it fails in the same way in the base', problem)
+    createGap(name, 'it fails in the same way before the change', problem)
   const gaps = [
     ...untestedFiles.map((file) => createGap(file, 'no rendered object shows its effect', advice)),
     ...broken.filter(({ hasAlternative }) => !hasAlternative).map(describe),

@@ -63,7 +63,7 @@ export function sortChanges({ changes }: ManifestCheckReport): ObjectChange[] {
 function describeChange({ object, action, tested, reason, differences }: ObjectChange): string {
   const summary = `${object} (${action}) was ${tested ? 'tested' : 'not tested'}: ${reason}`
   if (differences.length === 0) return summary
-  return `${summary}. Images do not run, so the effect on the program is not tested: ${differences.join('; ')}`
+  return `${summary}. The simulator does not run images, so the effect on your application is not tested: ${differences.join('; ')}`
 }
 
 const count = (length: number | undefined, noun: string, suffix = ''): string[] =>
@@ -78,7 +78,9 @@ export function formatOmissions(report: ReportedCheck): string[] {
       kind === 'coverage' && property !== 'late exit' && !untestedChanges.includes(object ?? ''),
   )
   const unchecked = [
-    ...(base?.problems.length ? ['the upgrade (the base does not install, so every finding is new)'] : []),
+    ...(base?.problems.length
+      ? ['the upgrade (the version before the change does not install, so every finding is new)']
+      : []),
     ...count(untestedChanges.length, 'changed object'),
     ...count(changes.flatMap(({ differences }) => differences).length, 'changed setting'),
     ...count(listUntested(report).length + otherGaps.length, 'test', ' that could not run'),
@@ -101,7 +103,8 @@ const listComparisonSections = ({ base, fixed, repository }: ReportedCheck): Sec
   { title: 'Unchanged, and not loaded', items: repository?.notLoaded ?? [] },
   { title: 'Changed files outside the changed applications', items: repository?.otherFiles ?? [] },
   {
-    title: 'The base does not install, so the upgrade was not tested and every finding counts as new',
+    title:
+      'The version before the change does not install, so the upgrade was not tested and every finding is reported as new',
     items: base?.problems ?? [],
   },
   {

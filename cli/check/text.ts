@@ -1,4 +1,5 @@
 /** The result of a manifest check for the terminal: the change and its new findings, or everything. */
+import { wrapWords } from '#runtime/base/wrap-words'
 import { formatAssumptionSummary } from '../output/assumptions.ts'
 import { redactSecrets } from '../output/filter.ts'
 import type { Section } from '../output/sections.ts'
@@ -39,7 +40,7 @@ const truncate = (lines: readonly string[]): readonly string[] =>
 function wrap(text: string, margin = LABEL_WIDTH + 2): string[] {
   // Secrets are redacted first, because a multi-line value would not match afterwards.
   const line = redactSecrets(text).replaceAll(/\n\s*/g, ' ').trim()
-  return line.match(new RegExp(`\\S.{0,${SCREEN_COLUMNS - margin - 1}}(?= |$)|\\S+`, 'gs')) ?? []
+  return wrapWords(line, SCREEN_COLUMNS - margin)
 }
 
 /** Cuts text to one line of the screen. */
@@ -117,6 +118,6 @@ export function formatFullReport(report: ReportedCheck): string[] {
     formatTable(report),
     ...report.findings.map((finding) => [formatHeading(finding), ...formatFindingDetails(finding).map(indent)]),
     ...listSections(report, 'verbose').map(formatSection),
-    formatAssumptionSummary(report.assumptions, Infinity),
+    formatAssumptionSummary(report.assumptions, { isVerbose: true }),
   ])
 }

@@ -3,6 +3,7 @@ import { getSimulatorAssumptionKey, type SimulatorAssumption } from '#api/assump
 import type { Cluster } from '#cluster/cluster'
 import { parseWarningId, WARNINGS } from '#cluster/options/warnings'
 import {
+  formatOverride,
   formatSimulationGapOccurrence,
   formatSimulatorAssumptions,
   isMissingAddress,
@@ -35,17 +36,41 @@ export function applyStrictMode<V extends Verdict>(verdict: V, flags: StrictMode
   return { ...verdict, status: 'inconclusive', ok: false, inconclusive: [...verdict.inconclusive, reason] }
 }
 
-/** Formats the simulator's assumptions under a heading. Returns no lines if there are none. */
-export const formatAssumptionSummary = (
+interface SummaryOptions {
+  /** Whether the summary follows the report of a failure. Default false. */
+  readonly hasFailed?: boolean
+  /** Whether to shorten nothing, and to list every object. Default false. */
+  readonly isVerbose?: boolean | undefined
+}
+
+/** Formats the simulator's assumptions under a heading, for a terminal. Returns no lines if there are none. */
+export function formatAssumptionSummary(
   assumptions: readonly SimulatorAssumption[],
-  maxExamples?: number,
-): readonly string[] =>
-  assumptions.length === 0
-    ? []
-    : [
-        colorize('yellow', `Assumptions (${assumptions.length})`),
-        ...formatSimulatorAssumptions(assumptions, maxExamples),
-      ]
+  { hasFailed = false, isVerbose = false }: SummaryOptions = {},
+): readonly string[] {
+  if (assumptions.length === 0) return []
+  const heading = colorize('yellow', `Assumptions (${assumptions.length})`)
+  if (isVerbose) return [heading, ...formatSimulatorAssumptions(assumptions, Infinity)]
+  if (!hasFailed) return [heading, ...formatSimulatorAssumptions(assumptions)]
+  // Nearly every test has this assumption, and it rarely causes a failure, so it must not bury the others.
+  const images = assumptions.filter(({ feature }) => feature === 'unknown-image')
+  const others = assumptions.filter(({ feature }) => feature !== 'unknown-image')
+  return [heading, ...formatSimulatorAssumptions(others), ...formatUnknownImages(images)]
+}
+
+const MAX_NAMED_IMAGES = 5
+
+/** Reduces the `unknown-image` assumptions, whose details are the images, to one line. */
+function formatUnknownImages(assumptions: readonly SimulatorAssumption[]): string[] {
+  const images = [...new Set(assumptions.map(({ detail }) => detail))]
+  if (images.length === 0) return []
+  const more = images.length > MAX_NAMED_IMAGES ? ` and ${images.length - MAX_NAMED_IMAGES} more` : ''
+  const names = images.slice(0, MAX_NAMED_IMAGES).join(', ') + more
+  const [verb, pronoun] = images.length === 1 ? ['is', 'it'] : ['are', 'them']
+  return [
+    `  assumed: The simulator does not run images, so it assumed that ${names} ${verb} healthy. To change this, describe ${pronoun} in the \`images\` option.`,
+  ]
+}
 
 /** Prints a verdict and its assumptions. They follow a failure, and precede any other closing line. */
 export function printWithAssumptions(
@@ -128,7 +153,7 @@ export function logSimulatorAssumptions(cluster: Cluster, flags: StrictModeFlag)
     for (const assumption of added) {
       logged.add(getSimulatorAssumptionKey(assumption))
       printErrorLine(
-        `assumption (${assumption.category}): ${formatSimulationGapOccurrence(assumption)}: ${assumption.assumed} ${assumption.override}`,
+        `assumption (${assumption.category}): ${formatSimulationGapOccurrence(assumption)}: ${assumption.assumed} ${formatOverride(assumption.override)}`,
       )
     }
     const [error] = findStrictModeErrors(added, flags)

@@ -26,12 +26,14 @@ export interface Assumption<Feature extends string = string> extends GapOccurren
 export const ACTOR_GAPS = {
   'async-action': {
     category: 'unmodelled',
-    assumed: "An action of your XState machine returned a promise. The simulator does not wait for promises from actions, so whatever the action does after its first `await` is not simulated.",
-    override: "Replace the action with a synchronous one, using `machine.provide({ actions })`.",
+    assumed:
+      'An action of your XState machine returned a promise. The simulator does not wait for promises from actions, so whatever the action does after its first `await` is not simulated.',
+    override: 'Replace the action with a synchronous one, using `machine.provide({ actions })`.',
   },
   'uncompiled-machine': {
     category: 'assumed',
-    assumed: "The simulator could not compile this machine, which uses `createActionHelpers`. It assumed that running it as an ordinary XState machine is acceptable, which is slower.",
-    override: "Correct the problem that is shown in parentheses, if you want the faster, compiled machine.",
+    assumed:
+      'The simulator could not compile this machine, which uses `createActionHelpers`. It assumed that running it as an ordinary XState machine is acceptable, which is slower.',
+    override: 'Correct the problem that the report names after the machine, if you want the faster, compiled machine.',
   },
 } as const satisfies Readonly<Record<string, SimulationGap>>

@@ -126,7 +126,8 @@ function fixFile(file: string, targets: readonly PatchTarget[], options: FixOpti
     // The MAC of a SOPS file also covers its unencrypted values, so any edit invalidates the file.
     if (parseEditableYaml(original).some((document) => document.has('sops')))
       throw new Error('an edit would invalidate the SOPS signature of the file')
-    if (!isInsideAllowedFolder(file, paths)) throw new Error('it is a link to a file outside the input')
+    if (!isInsideAllowedFolder(file, paths))
+      throw new Error('it is a link to a file outside the paths that were checked')
     if (write) replaceFile(file, text)
   } catch (error) {
     return { files: [], refused: [...refused, ...objects.map((id) => refuse(id, error))] }

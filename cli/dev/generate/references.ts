@@ -1,9 +1,10 @@
 /** Writes the generated pages, the config schema, the machines' entry point and the inspector's layouts: `npm run update`. */
 import { writeFileSync } from 'node:fs'
 import { FINDINGS_PAGE } from '#check/rules/index'
+import { ASSUMPTIONS_PAGE, renderAssumptionsReference } from './assumptions.ts'
 import { renderCliReference } from './cli-reference.ts'
 import { CONFIG_SCHEMA_PATH, renderConfigSchema } from './config-schema.ts'
-import { ASSUMPTIONS_PAGE, FIDELITY_PAGE, renderAssumptionsReference, renderFidelityReference } from './fidelity.ts'
+import { FIDELITY_PAGE, renderFidelityReference } from './fidelity.ts'
 import { renderFindingsReference } from './findings.ts'
 import { FLOW_LAYOUTS_PATH, renderFlowLayouts } from './flow-layouts.ts'
 import { KUBECTL_PAGE, renderKubectlReference } from './kubectl-reference.ts'

@@ -67,7 +67,7 @@ function runTimeSlice(
 function throttle(run: ShellRunContext, process: Mutable<ShellProcess>): void {
   const periods = Math.max(1, Math.floor(run.steps / HARD_QUOTA))
   process.blocked = { on: 'time', until: run.now + periods * PERIOD_MS, status: process.status }
-  recordShellSimulationGap(run, 'shell-limit', 'busy script slowed down')
+  recordShellSimulationGap(run, 'shell-limit', 'a shell script that never pauses was slowed down')
 }
 
 export function stepWithinLimits(run: ShellRunContext, process: Mutable<ShellProcess>, step = stepShellProcess): void {

@@ -266,7 +266,8 @@ export function abandonUnsupportedShellScript(
   frames: readonly ShellStackFrame[],
 ): void {
   recordAssumedResult(run, process, feature, message)
-  if (isProgramStart(run, process)) recordShellSimulationGap(run, 'skipped-command', `the script from ${message} on`)
+  if (isProgramStart(run, process))
+    recordShellSimulationGap(run, 'skipped-command', `the rest of the shell script, starting at ${message}`)
   const isWaitLoop = isRepeatedCondition(run, process)
   const root = findScriptRoot(run, process)
   // The caller of `kubectl exec` is told at once.

@@ -64,7 +64,10 @@ export function listStartupGaps(container: Container & UnknownAddresses): readon
   const errors = listBehaviourAnnotationErrors(getBehaviourAnnotation(annotations, metadata.name))
   const gaps = errors.map((detail): ContainerSimulationGap => ({ feature: 'invalid-profile', detail }))
   if (behaviour.program !== undefined && behaviour.dependsOn?.length)
-    gaps.push({ feature: 'invalid-profile', detail: 'dependsOn, because a program makes its own calls' })
+    gaps.push({
+      feature: 'invalid-profile',
+      detail: 'dependsOn is ignored, because a Node.js program makes its own calls',
+    })
   for (const detail of container.unknownAddresses ?? []) gaps.push({ feature: 'dependency-address', detail })
   if (assumption !== undefined) gaps.push(assumption)
   gaps.push(...listImageVersionGaps(container.config))
@@ -84,7 +87,10 @@ export function listStartupGaps(container: Container & UnknownAddresses): readon
   const settings = toProcessSettings(container.config, behaviour)
   for (const mount of container.config.mounts) {
     if (hasUnreadableFile(settings, mount))
-      gaps.push({ feature: 'file-ownership', detail: `a mode in the volume ${mount.volume} forbids reading` })
+      gaps.push({
+        feature: 'file-ownership',
+        detail: `the mode of a file in the volume ${mount.volume} forbids reading it`,
+      })
     // The writes of most programs are not simulated, so the mount alone decides.
     if (mount.source?.isCloudDisk && !mount.readonly && mayRefuseWrites(settings, mount))
       gaps.push({ feature: 'file-ownership', detail: `the disk of the volume ${mount.volume} belongs to root` })
@@ -100,7 +106,7 @@ function listImageVersionGaps({ image, mounts }: ContainerConfig): readonly Cont
   const overlapsVolume = (path: string) =>
     database.volumes.some((volume) => isWithinPath(path, volume) || isWithinPath(volume, path))
   if (!listMountPaths().some(overlapsVolume)) return []
-  return [{ feature: 'image-volume', detail: `${image} declares ${database.volumes.join(', ')}` }]
+  return [{ feature: 'image-volume', detail: `${image} is assumed to keep its data in ${database.volumes.join(', ')}` }]
 }
 
 /** Reports a program whose writes are not simulated, and which therefore keeps working on a full disk. */
@@ -158,7 +164,7 @@ export function listThrottlingGaps(settings: CpuSettings): readonly ContainerSim
   // A container does not know how much of the pod's limit the others use.
   const mayExceedPodLimit = steadyMillis > 0 && podLimitMillis > 0
   if (!exceedsLimit && !mayExceedPodLimit) return []
-  return [{ feature: 'cpu-throttling', detail: `${steadyMillis}m is needed` }]
+  return [{ feature: 'cpu-throttling', detail: `the container needs ${steadyMillis}m of CPU` }]
 }
 
 /** Reports writes to persistent storage that a real volume may have refused. Anyone may write to an emptyDir. */
@@ -177,7 +183,7 @@ export function listVolumeWriteGaps(
       gaps.push({ feature: 'file-ownership', detail: `a write to the volume ${volume}` })
     const usedBytes = getOwnProperty(usage?.volumeBytes, volume) ?? 0
     if (source.capacity !== undefined && usedBytes > parseQuantityValue(source.capacity))
-      gaps.push({ feature: 'volume-capacity', detail: `${volume} has ${source.capacity}` })
+      gaps.push({ feature: 'volume-capacity', detail: `the volume ${volume} has a capacity of ${source.capacity}` })
   }
   return gaps
 }

@@ -181,10 +181,11 @@ function describeMissingWorkloads(deployment: RunOutcome): Diagnostic {
     ...deployment.customObjects
       .filter((id) => !deployment.untested.some(({ object }) => object === id))
       .map(
-        (object) => `${object} was not rendered into pods, because operators do not run. Check its rendered manifests.`,
+        (object) =>
+          `${object} got no pods, because the simulator does not run operators. Run the check on the manifests that its operator would create.`,
       ),
   ]
-  const details = reasons.length > 0 ? reasons : ['The input has nothing that creates pods.']
+  const details = reasons.length > 0 ? reasons : ['Your manifests contain nothing that creates pods.']
   return { ...createCoverageGap('workloads', 'no workload was tested'), details }
 }
 

@@ -180,7 +180,10 @@ export function resolveObservation(observation: Observation, rules: readonly Rul
   const [findings, preExisting] = [reported.filter((each) => !isPreExisting(each)), reported.filter(isPreExisting)]
   const measurements = [
     ...causes.filter(({ isInformational }) => isInformational).map(({ violation }) => violation),
-    ...preExisting.map(({ violation: { object, message } }) => ({ object, message: `not in the input: ${message}` })),
+    ...preExisting.map(({ violation: { object, message } }) => ({
+      object,
+      message: `already in the cluster, and not in your manifests: ${message}`,
+    })),
   ].map(({ object, message }) => ({ object, message }))
   const addExperiment = <T>(each: T) => ({ experiment: job.experiment, ...each })
   return {
@@ -202,7 +205,12 @@ export function resolveWhatIf(observation: Observation, whatIf: WhatIf): Resolut
   const violations = candidates.slice(0, 1).map(({ violation }): Violation => {
     if (whatIf.isCertain) return violation
     const message = `fails if ${whatIf.condition}: ${violation.message}`
-    return { ...violation, severity: 'warning', message, assumption: `This is a what-if. ${whatIf.resolution}` }
+    return {
+      ...violation,
+      severity: 'warning',
+      message,
+      assumption: `The check cannot tell from your manifests whether this is so, and assumed it in an extra run. ${whatIf.resolution}`,
+    }
   })
   return { violations, measurements: [], untested: [], harms: [] }
 }

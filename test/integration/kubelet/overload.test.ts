@@ -150,7 +150,7 @@ test('a fault that consumes more than the limit is reported, also without a queu
   const cluster = deploy({ image: 'nginx', behaviour: '' })
   cluster.faults.inject({ kind: 'consume-cpu', pods: 'pod/api', quantity: '2' })
   cluster.run('1s')
-  expect(cluster.assumptions.map(({ detail }) => detail)).toEqual(['2000m is needed'])
+  expect(cluster.assumptions.map(({ detail }) => detail)).toEqual(['the container needs 2000m of CPU'])
 })
 
 test.each(['Deployment', 'StatefulSet'])('a load on a %s is reported, because it overloads nothing', (kind) => {

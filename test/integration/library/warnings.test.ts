@@ -123,7 +123,7 @@ test.each([
 
 test('orrery run lists a CronJob beyond the look-ahead as an assumption, and does not warn', async () => {
   const { out } = await runCliCommand(runCommand(), write('yearly.yaml', CRON_JOB.replace('suspend: true,', '')))
-  expect(out).toMatch(/assumed: The first scheduled run.*\n +CronJob\/default\/report/)
+  expect(out).toMatch(/assumed: The test ended before this CronJob.*\n.*\n +CronJob\/default\/report/)
   expect(out).not.toContain('WARN')
 })
 

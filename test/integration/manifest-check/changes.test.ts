@@ -64,11 +64,11 @@ describe('the coverage of a change', () => {
 
   test.each([
     ['Deployment/default/web', 'tested', 'its pods started'],
-    ['ConfigMap/default/web', 'tested', 'no program read its content'],
+    ['ConfigMap/default/web', 'tested', 'no container read its content'],
     ['Service/default/web', 'tested', 'it got requests'],
     ['Deployment/default/stopped', 'tested', 'the upgrade stopped it'],
     ['Deployment/default/removed', 'tested', 'the upgrade ran without it'],
-    ['Release/default/removed', 'listed', 'the objects that it installed in the base are unknown'],
+    ['Release/default/removed', 'listed', 'the objects that it installed before the change are unknown'],
     ['ConfigMap/default/unread', 'listed', 'no experiment'],
     ['PodDisruptionBudget/default/web', 'listed', 'the drain experiment did not run'],
     ['Middleware/default/web', 'listed', 'no experiment'],
@@ -78,7 +78,7 @@ describe('the coverage of a change', () => {
     ['ConfigMap/default/values', 'blocking', 'HelmRelease/default/labelled uses it'],
     ['Secret/default/token', 'listed', 'an encrypted value has changed'],
     ['Secret/default/secret-values', 'blocking', 'HelmRelease/default/secretive uses it'],
-    ['Release/default/db', 'listed', 'operators do not run'],
+    ['Release/default/db', 'listed', 'the simulator does not run operators'],
     ['Deployment/default/crashing', 'blocking', 'it did not start'],
     ['Deployment/default/idle', 'listed', 'it has no pods'],
     ['Deployment/default/staged', 'listed', 'it has no pods'],

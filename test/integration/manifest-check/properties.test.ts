@@ -23,7 +23,7 @@ test('a client without cluster DNS does not make an isolated Service look broken
   const policy = object('networking.k8s.io/v1', 'NetworkPolicy', { podSelector: selector })
   const report = checkManifests([web(), service({ clusterIP: 'None' }), policy, agent], { experiments: ['deploy'] })
   expect(report.findings).toEqual([])
-  expect(report.measurements[0]?.message).toContain('NetworkPolicies admit no workload')
+  expect(report.measurements[0]?.message).toContain('NetworkPolicies allow none of the workloads')
 })
 
 test.each([

@@ -191,7 +191,7 @@ test.each([
     [web({}, {}, { resources: { requests: { cpu: '2500m' } } })],
     'node-loss',
     TWO_NODES,
-    '(capacity); the nodes are assumed',
+    '(capacity); this is only informational because the check guessed',
   ],
 ])('%s is informational', (_, manifests, experiment, options, text) => {
   const report = check(manifests, experiment, options)

@@ -101,7 +101,7 @@ describe('each experiment disrupts the cluster', () => {
 
 describe('a check without a tested workload is inconclusive', () => {
   test.each<[string, Manifest[]]>([
-    ['The input has nothing that creates pods', [configMap()]],
+    ['Your manifests contain nothing that creates pods', [configMap()]],
     ['Release/default/db was not rendered', [crd, release]],
     ['Deployment/default/web: it has no pods', [web({ replicas: 0 })]],
     ['CronJob/default/web: it is suspended', [cronJob('true', { suspend: true })]],
@@ -327,7 +327,7 @@ describe('a Service that gets no requests', () => {
   const udp = { port: 53, protocol: 'UDP' }
 
   test.each<[string, Manifest[]]>([
-    ['NetworkPolicies admit no workload', [web(), service(), networkPolicy()]],
+    ['NetworkPolicies allow none of the workloads', [web(), service(), networkPolicy()]],
     ['port 53 uses UDP', [web(), service({ ports: [udp] })]],
   ])('warns, or is inconclusive if requests were asked for: %s', (reason, manifests) => {
     const experiments = ['rollout'] as const

@@ -105,7 +105,7 @@ describe('the what-if', () => {
 
   const nginx = web({}, {}, { readinessProbe: undefined })
   test.each([
-    ['a built-in profile', nginx, ['not checked: what happens if the program needs 10s to start']],
+    ['a built-in profile', nginx, ['not checked: what happens if the container needs 10s to start']],
     ["the user's profile", profiled(nginx, 'readyAfter: 10ms'), []],
     ['a probe', web(), []],
   ])('reports what was assumed when %s settles it', (_, workload, details) => {

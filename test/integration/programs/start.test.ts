@@ -339,7 +339,7 @@ describe('stopping', () => {
 test.each([
   [{ image: 'built' }, 'dockerfile', 'Dockerfile starts tini -- entrypoint.sh node dist/server.js'],
   [{ image: 'other' }, 'unused-dockerfile', 'which is not known to run a.js'],
-  [{ command: ['sh', '-c', 'node a.js'] }, 'program-shell', 'sh is ash'],
+  [{ command: ['sh', '-c', 'node a.js'] }, 'program-shell', 'sh is assumed to be ash'],
 ])('%j is reported as %s', (container, feature, detail) => {
   expect(startPod(container).assumptions).toMatchObject([{ feature, detail: expect.stringContaining(detail) }])
 })

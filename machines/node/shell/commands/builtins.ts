@@ -52,7 +52,8 @@ export const SHELL_BUILTINS: Tools = {
     options: {},
     run({ run, operands: [mask = ''] }) {
       if (!/^[0-7]{1,4}$/.test(mask)) throw new UnsupportedScriptError('umask without an octal mask')
-      if (!/^0*22$/.test(mask)) recordShellSimulationGap(run, 'process-environment', `umask ${mask} changes no mode`)
+      if (!/^0*22$/.test(mask))
+        recordShellSimulationGap(run, 'process-environment', `umask ${mask} has no effect on file modes here`)
       return 0
     },
   }),

@@ -59,7 +59,7 @@ export const identityTools: Tools = {
     maxOperands: 0,
     run(invocation) {
       const { run, options } = invocation
-      if (options.machine || options.all) recordShellSimulationGap(run, 'process-environment', 'uname finds x86_64')
+      if (options.machine || options.all) recordShellSimulationGap(run, 'process-environment', 'uname reports x86_64')
       const parts = { system: 'Linux', node: run.hostname, release: KERNEL_VERSION, machine: 'x86_64' }
       const selected = Object.entries(parts).filter(([name]) => options.all || name in options)
       return printLine(invocation, selected.map(([, value]) => value).join(' ') || parts.system)
@@ -100,7 +100,7 @@ function printIds(
     throw new UnsupportedScriptError(`the name of ID ${unnamed.id}`, 'process-environment')
   const isKnown = (kind === 'user' && !isAssumed) || (kind === 'group' && runAsGroup !== undefined)
   if (!isKnown && (isAssumed || (uid !== 0 && run.hasOtherPrograms)))
-    recordShellSimulationGap(run, 'process-environment', `${argv[0]} finds uid ${uid} and gid ${gid}`)
+    recordShellSimulationGap(run, 'process-environment', `${argv[0]} reports uid ${uid} and gid ${gid}`)
   const format = (entries: typeof groups): string =>
     entries.map((each) => (each.name === undefined ? each.id : `${each.id}(${each.name})`)).join(',')
   if (selected === undefined) {

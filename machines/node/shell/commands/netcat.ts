@@ -67,7 +67,7 @@ function connect(invocation: NetcatInvocation): ShellCommandOutcome {
   if (host === '') failArgument(invocation, "bad address ''")
   checkPort(invocation, port)
   if (result === undefined && !options.scan && readStdin(invocation).trim() !== '')
-    recordShellSimulationGap(run, 'network-client', 'the input of nc')
+    recordShellSimulationGap(run, 'network-client', 'the data that is piped to nc')
   if (result === undefined)
     return awaitRequest(invocation, {
       host,

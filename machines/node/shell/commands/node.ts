@@ -58,7 +58,7 @@ export function startNodeProgram(shellInvocation: ShellCommandInvocation): Shell
 
 function assumeEntry(invocation: NodeInvocation, args: readonly string[]): ShellCommandOutcome {
   const { run, argv, image, packageFolder } = invocation
-  recordShellSimulationGap(run, 'program-entry', `${describeCommand(argv)} runs ${image.entry}`)
+  recordShellSimulationGap(run, 'program-entry', `${image.entry} was run in place of ${describeCommand(argv)}`)
   return startNode(invocation, [`${packageFolder}/${image.entry}`, ...args], describeCommand(argv))
 }
 
@@ -94,7 +94,11 @@ function runInOwnProcess(
   if (needsChild(process)) return startChildCommand(run, process, argv)
   const replacesShell = process.isShell && process.pid === process.shellPid
   if (replacesShell && isUnknownShell(run, process.dialect) && !process.isExec)
-    recordShellSimulationGap(run, 'program-shell', `sh is ash, so ${argv[0]} replaces it`)
+    recordShellSimulationGap(
+      run,
+      'program-shell',
+      `sh is assumed to be ash, so ${argv[0]} replaces the shell and receives signals`,
+    )
   Object.assign(process, { title: argv.join(' '), isShell: false })
   return start()
 }
@@ -121,7 +125,7 @@ function findScript(invocation: NodeInvocation, name: string): string | undefine
   if ([path, `${path}.js`].some((each) => getFileEntry(run.files, each)?.kind === 'file')) return path
   const isRunner = TYPESCRIPT_RUNNER.test(invocation.argv[0] ?? '')
   const script = resolveScript(image, packageFolder, isRunner ? toSourcePath(image, packageFolder, path) : path)
-  if (script?.isAssumed) recordShellSimulationGap(run, 'program-entry', `${name} is ${script.file}`)
+  if (script?.isAssumed) recordShellSimulationGap(run, 'program-entry', `${script.file} was run in place of ${name}`)
   return script && `${packageFolder}/${script.file}`
 }
 
@@ -144,7 +148,7 @@ function startNode(invocation: NodeInvocation, words: readonly string[], unknown
   const script = findScript(invocation, parsed.script)
   if (script === undefined) {
     if (!mayAssumeEntry(run, process)) return undefined
-    recordShellSimulationGap(run, 'program-entry', `${parsed.script} is ${image.entry}`)
+    recordShellSimulationGap(run, 'program-entry', `${image.entry} was run in place of ${parsed.script}`)
   }
   for (const option of parsed.unsupportedOptions) recordShellSimulationGap(run, 'unsupported-call', `node ${option}`)
   const isEntry = script === undefined || script === `${packageFolder}/${image.entry}`

@@ -52,7 +52,7 @@ export function runPackageScripts(
     }
     if (!mayAssumeEntry(run, process)) return undefined
     scripts[name] = joinShellWords(['node', entry])
-    recordShellSimulationGap(run, 'program-entry', `the missing script of ${description} runs ${entry}`)
+    recordShellSimulationGap(run, 'program-entry', `${entry} was run in place of the missing script of ${description}`)
   }
   const shell = isBusyBoxImage(run.image) ? 'ash' : 'dash'
   const isSignalCertain = tool === 'npm' && /\bexec\s/.test(command.text ?? scripts[name] ?? '')

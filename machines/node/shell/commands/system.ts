@@ -104,7 +104,7 @@ export const systemTools: Tools = {
       const { run, operands } = invocation
       for (const word of operands) if (!/^[auxw]+$/.test(word)) refuse(invocation, word)
       const { uid, name = String(uid), isAssumed } = resolveUser(run.settings)
-      if (isAssumed) recordShellSimulationGap(run, 'process-environment', `ps finds uid ${uid}`)
+      if (isAssumed) recordShellSimulationGap(run, 'process-environment', `ps reports uid ${uid}`)
       if (run.settings.sharesProcesses) recordShellSimulationGap(run, 'shared-processes', 'ps')
       // A shell runs most tools without a process of their own, and the columns depend on how ps was built.
       recordAssumedOutput(invocation, 'ps has three columns, and omits what shells and programs have started')

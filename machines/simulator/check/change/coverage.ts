@@ -75,7 +75,7 @@ function planTestThroughPods(
     .filter((id) => kind !== 'NetworkPolicy' || requests.some(({ backends }) => backends.includes(id)))
   if (workloads.length === 0) return planNoTest('no experiment shows its effect')
   if (kind === 'PodDisruptionBudget') return { experiment: 'drain', workloads, reason: 'its pods were drained' }
-  const limit = kind === 'ConfigMap' || kind === 'Secret' ? ', but no program read its content' : ''
+  const limit = kind === 'ConfigMap' || kind === 'Secret' ? ', but no container read its content' : ''
   return { experiment: 'deploy', workloads, reason: `pods started with it${limit}` }
 }
 
@@ -100,13 +100,13 @@ export function planChanges(deployed: DeployedApplication): PlannedChange[] {
             reason: 'the upgrade ran without it',
             isRequired: hasPodTemplate(before as ApiObject),
           }
-        : planNoTest('the objects that it installed in the base are unknown')
+        : planNoTest('the objects that it installed before the change are unknown')
     const reason = getNotRenderedReason(object)
     if (reason !== undefined) return planNoTest(reason, !isGenerator(object))
     if (hasPodTemplate(object)) return planWorkloadTest(object, before, deployed.objects)
     if (manifests.some(({ source }) => source?.application === id))
       return { experiment: 'deploy', reason: 'it was rendered, and its objects were applied' }
-    if (custom.has(id)) return planNoTest('it may create pods, but operators do not run')
+    if (custom.has(id)) return planNoTest('it may create pods, but the simulator does not run operators')
     if (before && getUnreadContent(object) && getUnreadContent(object) !== getUnreadContent(before))
       return planNoTest('an encrypted value has changed, and the check has no key')
     return planTestThroughPods(deployed, object, pods)

@@ -35,7 +35,7 @@ import { listSelectedWorkloads } from '../queries/selectors.ts'
 import { pairContainers } from './setting-changes.ts'
 
 const CONNECTION_ASSUMPTION =
-  'The program connects to this address, and no Service outside the input provides the address.'
+  'The container really connects to this address, and your cluster has no Service for it beyond those in your manifests.'
 
 /** Whether the Service, or its given port, fails for every client, which is a finding of its own. */
 const hasKnownFailure = (deployed: DeployedApplication, service: Service, port?: number): boolean =>
@@ -104,11 +104,11 @@ function findMisspeltHost(
     detail: address,
     message: `${workload} cannot reach ${address}, which ${origin} names`,
     evidence: [
-      `Nothing in the input has the name ${host}`,
-      `In the base, the address is ${intended.address}, and ${getId(intended.service)} still exists`,
+      `Nothing in your manifests has the name ${host}`,
+      `Before the change, the address is ${intended.address}, and ${getId(intended.service)} still exists`,
     ],
     assumption: mayWork ? CONNECTION_ASSUMPTION : undefined,
-    fix: `Correct the host to ${intended.host}. If ${host} is meant, add its Service to the input.`,
+    fix: `Correct the host to ${intended.host}. If ${host} is meant, add its Service to your manifests.`,
   }
 }
 
@@ -165,7 +165,7 @@ function compareAddresses(input: DeployedApplication, after: ApiObject, before?:
       message: `${isOld ? 'the old pods of ' : ''}${workload} cannot reach ${address}, which ${origin} names`,
       evidence: [
         ...(failed ? [describeFailure(failed)] : []),
-        ...(provider ? [`In the base, ${previous.address} leads to ${getId(provider)}`] : []),
+        ...(provider ? [`Before the change, ${previous.address} leads to ${getId(provider)}`] : []),
       ],
       assumption: hasPods && (isBrokenByChange || mustWork) ? undefined : CONNECTION_ASSUMPTION,
       fix: fixes.find((each) => typeof each === 'string'),
@@ -192,13 +192,17 @@ function listBadDeclaredCalls(input: DeployedApplication, client: Workload): Bad
     const [failed] = failures
     if (failed === undefined) {
       const reason = service && findBadResponse(input, client, dependency)
-      const fix = 'Correct the path or the timeout in dependsOn, or the profile of the server.'
+      const fix = 'Correct the path or the timeout in dependsOn, or the description of the server in the images option.'
       return reason === undefined ? [] : { ...row, evidence: [`The call fails: ${reason}`], fix }
     }
     const policy = findDenyingPolicy(cluster, failed.failure)
     const evidence = [describeFailure(failed)]
     if (policy) return { ...row, object: getId(policy), evidence, fix: 'Allow this connection in a NetworkPolicy.' }
-    return { ...row, evidence, assumption: service ? undefined : 'No Service outside the input provides the address.' }
+    return {
+      ...row,
+      evidence,
+      assumption: service ? undefined : 'Your cluster has no Service for this address beyond those in your manifests.',
+    }
   })
 }
 
@@ -233,7 +237,7 @@ function findLostHosts(base: DeployedApplication, input: DeployedApplication, af
       object: getId(after),
       detail: name,
       message: `${origin} has an address without a host`,
-      evidence: ['In the base, the address has a host'],
+      evidence: ['Before the change, the address has a host'],
     }))
 }
 
@@ -284,9 +288,10 @@ function compareFields(base: DeployedApplication, input: DeployedApplication, ob
       cause: 'deleted-reference',
       object: getId(object),
       detail: getId(target),
-      message: `${origin} no longer leads to ${getId(target)}, or to any other object of the input`,
+      message: `${origin} no longer leads to ${getId(target)}, or to any other object in your manifests`,
       evidence: [removed.includes(target) ? 'The change removes that object' : 'The name or the port does not match'],
-      assumption: 'The field refers to such an object, and nothing outside the input creates it.',
+      assumption:
+        'The field is meant to name a Kubernetes object, and nothing outside your manifests creates that object.',
     }))
   })
 }
@@ -319,7 +324,7 @@ function compareBackends(base: DeployedApplication, input: DeployedApplication, 
       message: `requests to port ${port} succeed before the change, and fail after it`,
       assumption: 'The clients of the Service are not meant to lose access.',
     })),
-  ].map((each) => ({ ...each, object, evidence: [`In the base, requests reach ${old.join(', ')}`] }))
+  ].map((each) => ({ ...each, object, evidence: [`Before the change, requests reach ${old.join(', ')}`] }))
 }
 
 /** Lists the references that do not work, or that the change redirects. It connects on copies of the clusters. */

@@ -152,7 +152,11 @@ export function followLongJob(run: ExperimentRun, id: string, job: Workload): vo
     const message = `${subject} has not succeeded after ${elapsed}: ${current.problem}`
     const symptoms = observeSymptoms(cluster, current, deployed.cluster.revision)
     run.facts.push({ type: 'stuck', id, stage: 'look-ahead', message, lookAheadMs, ...symptoms })
-  } else run.measure(id, `not checked: how ${subject} ends, because the look-ahead ended after ${elapsed}`)
+  } else
+    run.measure(
+      id,
+      `not checked: how ${subject} ends, because the check stopped waiting after ${elapsed} of simulated time`,
+    )
 }
 
 export function runEachCronJobOnce(run: ExperimentRun): void {

@@ -82,7 +82,9 @@ function planRuns(
     const unknown = plans.flatMap(({ affected }) => affected).find(({ id }) => !known.includes(id))
     if (unknown === undefined) return plans
     const similar = findSimilarName(unknown.id, known)
-    throw new Error(`${unknown.id} is not in the input${similar === undefined ? '' : `; did you mean ${similar}?`}`)
+    throw new Error(
+      `${unknown.id} is not in your manifests${similar === undefined ? '' : `; did you mean ${similar}?`}`,
+    )
   })
 }
 

@@ -165,7 +165,10 @@ export const zoneLoss: Experiment = {
 function powerOff(run: ExperimentRun, nodes: readonly string[]): void {
   const present = listWorkloadsOn(run.deployed, nodes).map(({ id }) => id)
   for (const id of run.affected.filter((each) => !present.includes(each)))
-    run.skip(id, `it had failed or moved in the 15 minutes for which the nodes aged before ${run.description}`)
+    run.skip(
+      id,
+      `its pods had already failed or moved during the 15 minutes that the check lets pass before ${run.description}`,
+    )
   for (const host of nodes) run.cluster.faults.inject({ kind: 'power', host })
   run.monitor.sample()
   run.cluster.run(EVICTION_WAIT)
@@ -196,7 +199,10 @@ function tryOutOfServiceTaint(run: ExperimentRun): void {
     )
     .map(({ workload }) => workload)
   for (const { id } of stranded.filter((workload) => usesDefaultStorage(run.deployed, workload)))
-    run.measure(id, `a pod is not replaced after ${run.description}, which holds its volume`)
+    run.measure(
+      id,
+      `a pod is not replaced after ${run.description}, because its volume is still attached to the lost node`,
+    )
   const movable = stranded.filter((workload) => !usesDefaultStorage(run.deployed, workload))
   if (movable.length === 0) return
   const { trial, unsettled } = run.tryRemedy(movable, taintDeadNodes)

@@ -73,7 +73,7 @@ export const newNode: Experiment = {
     const contention = findContention(deployed)
     if (contention === undefined) return []
     const isDump = getNodesFromClusterDump(deployed.cluster.options.objects).size > 0
-    const skipReason = isDump ? 'nodes cannot join a cluster that was restored from a dump' : undefined
+    const skipReason = isDump ? 'nodes cannot join a cluster that was created from exported objects' : undefined
     return [{ description: 'the start of a new node while pods wait', affected: contention.daemonSets, skipReason }]
   },
   disrupt(run) {

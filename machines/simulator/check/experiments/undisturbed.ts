@@ -28,7 +28,7 @@ export function runLookAhead(run: ExperimentRun): void {
   run.late = late
   const { isOutOfSteps, endMs, pending } = late.lookAhead
   if (isOutOfSteps) {
-    const reason = `what happens after ${formatVirtualTime(endMs)}, because the look-ahead used up its steps`
+    const reason = `what happens after ${formatVirtualTime(endMs)}, because the cluster was so busy that the check reached its limit on simulation work`
     run.measure(pending.find(({ object }) => object !== null)?.object ?? 'the deployment', `not checked: ${reason}`)
   }
   for (const { cluster, workload, reason, description } of late.failures) {

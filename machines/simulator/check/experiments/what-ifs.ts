@@ -55,8 +55,8 @@ const WHAT_IFS: Readonly<Record<string, WhatIfDefinition>> = {
   'slow-start': {
     experiment: 'rollout',
     cause: 'missing-readiness-probe',
-    condition: `the program needs ${SLOW_START_DURATION} to start`,
-    resolution: 'Give the start-up time of the program in an image profile (readyAfter).',
+    condition: `the container needs ${SLOW_START_DURATION} to start`,
+    resolution: 'If it starts faster, set its real start-up time as readyAfter in the images option.',
     traffic: 'voluntary',
     find: findUnprobedServers,
   },
@@ -64,28 +64,28 @@ const WHAT_IFS: Readonly<Record<string, WhatIfDefinition>> = {
     experiment: 'rollout',
     cause: 'multi-attach',
     condition: 'its volume is a disk that attaches to one node at a time',
-    resolution: 'Describe your storage with --cloud, or add its StorageClass to the input.',
+    resolution: 'Describe your storage with --cloud, or add its StorageClass to your manifests.',
     find: findSharedClaims,
   },
   'not-listening': {
     experiment: 'deploy',
     cause: 'broad-selector',
-    condition: 'the program listens only on the ports that it declares',
-    resolution: 'Declare the port, or list it in an image profile (serves).',
+    condition: 'the container listens only on the ports that it declares',
+    resolution: 'Declare the port as a containerPort, or list it under serves in the images option.',
     find: findBackendsWithoutPort,
   },
   'waits-for-peers': {
     experiment: 'deploy',
     cause: 'unpublished-peers',
     condition: 'the pods are ready only once they find each other',
-    resolution: 'If the pods start without their peers, give their start-up time in an image profile (readyAfter).',
+    resolution: 'If the pods start without their peers, set their start-up time as readyAfter in the images option.',
     find: findWorkloadsWithPeers,
   },
   'waits-for-last-peer': {
     experiment: 'pod-loss',
     cause: 'ordered-start',
     condition: 'a pod waits for its peers after all have stopped',
-    resolution: 'If each pod starts without its peers, give its start-up time in an image profile (readyAfter).',
+    resolution: 'If each pod starts without its peers, set its start-up time as readyAfter in the images option.',
     find: findOrderedStatefulSets,
   },
   'slow-scrape': {
@@ -93,7 +93,7 @@ const WHAT_IFS: Readonly<Record<string, WhatIfDefinition>> = {
     cause: 'sidecar-readiness',
     condition: 'a scrape of its metrics takes more than a second',
     resolution:
-      'If scrapes are always faster, give the start-up time of the exporter in an image profile (readyAfter).',
+      'If scrapes are always faster, describe the exporter in the images option, with its start-up time as readyAfter.',
     find: findProbedMetricsSidecars,
   },
 }

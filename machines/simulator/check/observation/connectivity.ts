@@ -134,7 +134,7 @@ export class Connectivity {
         service,
         port,
         backends,
-        `NetworkPolicies admit no workload of the input to port ${port.port}`,
+        `NetworkPolicies allow none of the workloads in your manifests to reach port ${port.port}`,
       )
     const source = sender === undefined ? {} : getClientOptions(sender)
     const isHeadless = service.spec.clusterIP === 'None'
@@ -144,7 +144,7 @@ export class Connectivity {
     const count = backends.length > 1 ? REQUESTS_TO_SHARED_SERVICE : 1
     const [failed] = Array.from({ length: count }, () => tryRequest(cluster, url, source)).flat()
     if (failed !== undefined) return this.recordUnreachable(service, port, backends, failed)
-    if (backends.length === 0) return this.skip(getId(service), 'its pods are not part of the input')
+    if (backends.length === 0) return this.skip(getId(service), 'the pods behind the Service are not in your manifests')
     const response = cluster.request(`http://${address}`, asMeasurement({ ...source, timeout: '5m' }))
     const [scheme, durationMs] = response.failure === undefined ? ['http', response.durationMs] : ['tcp', 0]
     this.requests.push({

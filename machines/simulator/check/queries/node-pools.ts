@@ -24,7 +24,7 @@ export const listScaleDownNotes = (cluster: ClusterView): Measurement[] =>
     experiment: 'deploy',
     object: `NodePool/${name}`,
     message:
-      'not checked: a scale-down. The pool grows in a check, but never shrinks; the experiment drain evicts pods as a scale-down would',
+      'not checked: the removal of nodes by the autoscaler. During a check, a node pool grows but never shrinks. The drain experiment evicts pods in the same way as such a removal',
   }))
 
 const countWorkers = (cluster: ClusterView, name: string): number =>

@@ -57,7 +57,10 @@ export function findPortAssumption(cluster: ClusterView, workload: Workload): st
     ({ object, feature, detail = '' }) =>
       object === workload.id && feature === 'undeclared-port' && closed.includes(detail),
   )
-  return assumption && `The program listens only on its usual and declared ports: ${assumption.detail}.`
+  return (
+    assumption &&
+    `The container listens only on the usual ports of its image and on those that it declares: ${assumption.detail}.`
+  )
 }
 
 /** Finds an assumption about the workload's programs that may explain why they fail. */

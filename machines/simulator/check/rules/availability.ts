@@ -80,12 +80,12 @@ function expectsHighAvailability(observation: ObservationWithHarms, workload: Wo
 }
 
 const REPLICATION_ADVICE =
-  "Use the program's own replication, usually with three members, or suppress this warning. More replicas alone would hold separate data."
+  "Set up the application's own replication, usually with three members, or suppress this warning. Only raising replicas would give each pod separate data."
 
 export const singleReplica = defineRule({
   id: 'single-replica',
   summary:
-    'A workload with one replica is down while its pod is replaced. This is informational, unless a PodDisruptionBudget, an autoscaler or the update strategy shows that the workload should stay available.',
+    'A workload with one replica is down while its pod is replaced. The finding is only informational, unless a PodDisruptionBudget, an autoscaler or the update strategy shows that the workload should stay available.',
   severity: 'warning',
   detect: (observation) =>
     findDowntimesFromPodRemoval(observation).flatMap(
@@ -138,7 +138,7 @@ export const unsafeUpdateStrategy = defineRule({
 
 export const colocatedReplicas = defineRule({
   id: 'colocated-replicas',
-  summary: 'All replicas run on one node or in one zone.',
+  summary: 'All replicas of a workload run on one node or in one zone, so they go down together.',
   severity: 'error',
   detect(observation) {
     const getZones = ({ pods }: Workload) => pods.map(({ spec }) => getZone(observation.before.cluster, spec.nodeName))
@@ -162,7 +162,8 @@ const hasEffectiveDisruptionBudget = (cluster: ClusterView, { pods }: Workload):
 
 export const missingDisruptionBudget = defineRule({
   id: 'no-budget',
-  summary: 'No PodDisruptionBudget makes a drain wait for the pods that the previous drain has evicted.',
+  summary:
+    'A workload goes down when nodes are drained one after another, because no PodDisruptionBudget makes each drain wait until the pods that were evicted earlier have ready replacements.',
   severity: 'warning',
   detect: (observation) =>
     findDowntimes(observation, 'evicted')
@@ -223,7 +224,8 @@ export const sidecarMakesPodUnready = defineRule({
 
 export const downtimeWithoutDependents = defineRule({
   id: 'no-dependents',
-  summary: 'A workload is down for a while, but no Service, host port or budget shows that this matters.',
+  summary:
+    'A workload is down for a while. It has no Service, host port or PodDisruptionBudget, so the check assumes that nothing depends on it.',
   severity: 'info',
   supersedes: ['single-replica', 'update-strategy', 'colocated-replicas', 'no-budget', 'dependent-probe'],
   detect: (observation) =>
@@ -234,7 +236,7 @@ export const downtimeWithoutDependents = defineRule({
 })
 
 const LISTENING_ASSUMPTION =
-  'The program starts and stops listening as its image profile says, and clients do not retry.'
+  'The container starts and stops listening when its image description (the images option or the orrery.dev/behaviour annotation) says, and clients do not retry.'
 
 /** Lists the failed requests that went to a pod which was starting or stopping. */
 const findStartOrStopFailures = (observation: ObservationWithHarms) =>
@@ -289,7 +291,7 @@ function closesListenerEarly(cluster: ClusterView, { object }: Workload): boolea
 }
 
 const CLOSING_ASSUMPTION =
-  'The program stops listening at SIGTERM, unless its profile says `closesOnTerm: false`, and clients do not retry.'
+  'The container stops listening as soon as it gets SIGTERM, and clients do not retry. If it keeps listening, set `closesOnTerm: false` in the images option.'
 
 function adviseOnDroppedRequests({ request, first }: Harm<'failed-requests'>, isStart: boolean, closesEarly: boolean) {
   const assumption = closesEarly && !isStart ? CLOSING_ASSUMPTION : LISTENING_ASSUMPTION
@@ -312,7 +314,8 @@ function adviseOnShell({ assumptions }: ClusterView, { id }: Workload, { first }
 
 export const droppedRequests = defineRule({
   id: 'dropped-requests',
-  summary: 'Requests reach a pod that has stopped listening, or has not begun to.',
+  summary:
+    'Requests fail because a Service sends them to a pod that has already stopped listening, or is not listening yet.',
   severity: 'warning',
   detect: (observation) =>
     findStartOrStopFailures(observation).map((each) => ({

@@ -9,7 +9,8 @@ import { defineRule, findBadReferences } from './rule.ts'
 
 export const settingLost = defineRule({
   id: 'setting-lost',
-  summary: 'A container no longer gets a variable, argument or file that it has in the base, or gets it empty.',
+  summary:
+    'After the change, an environment variable, argument or file that a container used to get is missing or empty.',
   severity: 'warning',
   onlyInitialDeployment: true,
   detect: (observation) =>
@@ -20,18 +21,18 @@ export const settingLost = defineRule({
       message: `container ${container.name} ${isEmptied ? 'now gets an empty' : 'no longer gets the'} ${describeSetting(setting)}`,
       evidence: [
         similarName === undefined
-          ? 'The setting has a value in the base, and no new setting has that value'
+          ? 'The setting had a value before the change, and no new setting has that value'
           : `Its value is now in ${similarName}, which may be a typo`,
       ],
-      assumption: 'The program still needs this setting.',
+      assumption: 'The application still needs this setting.',
     })),
-  fix: 'Restore the setting, unless the program no longer reads it or its default is right.',
+  fix: 'Restore the setting, unless the application no longer reads it or its default is right.',
 })
 
 export const mountLosesData = defineRule({
   id: 'empty-disk',
   summary:
-    'After the change, a container path no longer holds the data that was stored there on a PersistentVolumeClaim.',
+    'After the change, a container no longer finds its data, because the path where it was stored is no longer on the same PersistentVolumeClaim or subPath.',
   severity: 'warning',
   onlyInitialDeployment: true,
   detect: (observation) =>
@@ -40,15 +41,16 @@ export const mountLosesData = defineRule({
       object: getId(after.workload),
       detail: path,
       message: `${path} was on ${from}, and is now on ${to}, which lacks that data`,
-      evidence: [`Container ${before.container.name} of ${getId(before.workload)} mounts it in the base`],
-      assumption: 'The program still needs the data at this path.',
+      evidence: [`Container ${before.container.name} of ${getId(before.workload)} mounted it before the change`],
+      assumption: 'The application still needs the data at this path.',
     })),
   fix: 'Mount the old claim with the same path and subPath, or copy its data before the new pods start.',
 })
 
 export const newUndefinedReference = defineRule({
   id: 'new-reference',
-  summary: 'The change refers to an object, key or node label that nothing provides, and that the base does not lack.',
+  summary:
+    'After the change, a workload needs an object, key or node label that your manifests do not provide. Before the change, it was provided or not needed.',
   severity: 'warning',
   onlyInitialDeployment: true,
   detect: (observation) =>
@@ -56,9 +58,9 @@ export const newUndefinedReference = defineRule({
       property: 'config-follows' as const,
       object: getManifestId(reference.neededBy),
       detail: describeMissingReference(reference),
-      message: `it needs ${describeMissingReference(reference)}, which nothing in the input provides`,
+      message: `it needs ${describeMissingReference(reference)}, which nothing in your manifests provides`,
       evidence: [
-        'The base defines it, or does not need it',
+        'Before the change, it was defined or not needed',
         ...(reference.nearest ? [`The nearest known name is ${reference.nearest}`] : []),
       ],
       assumption: 'The referenced object, key or label exists in your cluster, so the check used a placeholder.',
@@ -68,7 +70,8 @@ export const newUndefinedReference = defineRule({
 
 export const referenceToDeletedObject = defineRule({
   id: 'deleted-reference',
-  summary: 'A field of a custom resource or an ExternalName Service no longer leads to an object of the input.',
+  summary:
+    'After the change, a custom resource or an ExternalName Service refers to an object that is no longer in your manifests.',
   severity: 'warning',
   detect: (observation) => findBadReferences(observation, 'deleted-reference'),
   fix: 'Keep the object, or update the reference. If it is now created elsewhere, suppress this finding.',
@@ -76,7 +79,7 @@ export const referenceToDeletedObject = defineRule({
 
 export const portNoLongerServed = defineRule({
   id: 'no-longer-served',
-  summary: 'A Service port that answered in the base is still declared, but no longer answers.',
+  summary: 'A Service port that answered requests before the change is still declared, but no longer answers.',
   severity: 'warning',
   detect: (observation) => findBadReferences(observation, 'no-longer-served'),
   fix: 'Keep a ready pod behind the Service and allow its clients in NetworkPolicies, or remove the Service too.',

@@ -45,7 +45,7 @@ const UNAPPLIED_VARIABLE = {
 }
 const UNAPPLIED_FILE = {
   detail: 'files',
-  assumption: 'The program does not reload the file while it runs, and nothing else restarts the pods.',
+  assumption: 'The application does not reload the file while it runs, and nothing else restarts the pods.',
   fix: 'Put a hash of the files in the pod annotation checksum/config, or use a configMapGenerator of kustomize.',
 }
 
@@ -88,7 +88,8 @@ function describeStaleFile({ description }: Observation, file: FactOf<'unchanged
 
 export const staleConfiguration = defineRule({
   id: 'stale-configuration',
-  summary: 'A variable or a mounted file changes, but no pod restarts to read it.',
+  summary:
+    'A ConfigMap or Secret changes, but the running pods keep the old environment variable or file, because nothing restarts them.',
   severity: 'warning',
   detect: (observation) => [
     ...listWorkloadsWithOldPods(observation).flatMap((workload) => findUnappliedSettings(observation, workload)),
@@ -100,7 +101,7 @@ export const staleConfiguration = defineRule({
 /** A token names the UID of its ServiceAccount, and the kubelet renews it only after 48 minutes. */
 export const revokedToken = defineRule({
   id: 'revoked-token',
-  summary: 'An apply deletes a ServiceAccount, which invalidates the tokens of its running pods.',
+  summary: 'Applying the manifests deletes a ServiceAccount, which invalidates the tokens of its running pods.',
   severity: 'warning',
   detect: (observation) =>
     listWorkloadsWithOldPods(observation).flatMap((workload) => {
@@ -120,7 +121,7 @@ export const revokedToken = defineRule({
             ? 'The ServiceAccount no longer exists'
             : 'The ServiceAccount was created again, with another UID',
         ],
-        assumption: 'The program calls the Kubernetes API.',
+        assumption: 'The application calls the Kubernetes API.',
       }
     }),
   fix: 'Keep the ServiceAccount as an ordinary object. Helm deletes and recreates a hook in each upgrade.',
@@ -129,7 +130,8 @@ export const revokedToken = defineRule({
 /** The kubelet expands `$(NAME)` only if the variable is defined earlier, and otherwise leaves the text as it is. */
 export const unexpandedVariable = defineRule({
   id: 'unexpanded-variable',
-  summary: 'A variable refers to one that is defined after it, so it keeps the literal text.',
+  summary:
+    'An environment variable uses `$(NAME)` to refer to a variable that is defined later in the list, so Kubernetes does not expand the reference.',
   severity: 'warning',
   onlyInitialDeployment: true,
   detect: ({ before }) =>
@@ -148,7 +150,8 @@ export const unexpandedVariable = defineRule({
 
 export const dataNotPersisted = defineRule({
   id: 'data-not-persisted',
-  summary: 'A well-known database mounts its claim somewhere other than its data directory.',
+  summary:
+    'A well-known database image has its PersistentVolumeClaim mounted somewhere other than its data directory, so the data is lost when the pod is replaced.',
   severity: 'warning',
   detect: (observation) =>
     listFacts(observation, 'lost-file').map(({ container, directory, claimPaths, imageVolume }) => ({

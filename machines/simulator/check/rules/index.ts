@@ -28,7 +28,7 @@ const listRules = <Exports extends object>(exports: Exports) =>
 /** The rules by the title of their section in the reference. */
 export const RULE_GROUPS = {
   'Pods that do not start or stay up': listRules({ ...scheduling, ...startup }),
-  'Requests at rest': listRules({ ...network, ...routes }),
+  'Requests that fail without any disruption': listRules({ ...network, ...routes }),
   Permissions: listRules(permissions),
   'Budgets, autoscalers and spread constraints': listRules(replicaPolicies),
   'Downtime and failed requests': listRules({ ...availability, ...shutdown }),

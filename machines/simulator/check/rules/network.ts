@@ -29,8 +29,8 @@ function findLabelAssumption({ after }: Observation, { service, podPatchers }: F
     if (missing.length === 0 || isSettled) continue
     const wanted = missing.join(' ')
     return {
-      assumption: `The program of ${id} does not label its own pod, although it may patch pods.`,
-      fix: `If the program sets the label, say so in its image profile (labels: ${wanted}). Otherwise correct the selector.`,
+      assumption: `The application in ${id} does not add labels to its own pod, although it has the permission to patch pods.`,
+      fix: `If the application sets the label itself, say so in the images option (labels: ${wanted}). Otherwise correct the selector.`,
     }
   }
   return undefined
@@ -47,7 +47,7 @@ function describeEmptyService(observation: Observation, fact: FactOf<'unreachabl
     property: 'reachable',
     object,
     message: `requests to port ${port.port} fail: the selector ${JSON.stringify(selector)} matches 0 pods`,
-    evidence: [describeFailure(fact), ...(wasServed ? ['In the base, the Service has ready pods'] : [])],
+    evidence: [describeFailure(fact), ...(wasServed ? ['Before the change, the Service has ready pods'] : [])],
     assumption: isLost ? undefined : findMissingOperatorAssumption(observation.after, service, selector)?.assumed,
     ...findLabelAssumption(observation, fact),
   }
@@ -104,7 +104,8 @@ export const portNotServed = defineRule({
 
 export const broadSelector = defineRule({
   id: 'broad-selector',
-  summary: 'A Service also selects pods that do not serve its port, or gains a second workload in a change.',
+  summary:
+    'The selector of a Service also matches pods that do not listen on its port, or a change makes the selector match the pods of a second workload.',
   severity: 'error',
   detect: (observation) => [
     ...findBadReferences(observation, 'broad-selector').map((each) => ({ ...each, label: undefined })),
@@ -134,7 +135,8 @@ export const broadSelector = defineRule({
 
 export const undeclaredPort = defineRule({
   id: 'undeclared-port',
-  summary: 'A probe or Service names a port that no container declares and nothing else mentions.',
+  summary:
+    'A probe or Service uses a port that is not a containerPort of the pod, and that appears nowhere else in its configuration. The number may be a mistake.',
   severity: 'warning',
   onlyInitialDeployment: true,
   detect({ before: { cluster, running, connectivity, preExisting } }) {
@@ -147,7 +149,8 @@ export const undeclaredPort = defineRule({
       .map((port) => ({
         ...port,
         property: 'reachable' as const,
-        assumption: 'The program listens only on the ports that it declares. The experiments treat this one as open.',
+        assumption:
+          'The container listens only on the ports that it declares. For its other findings, the check assumed that this port is open.',
       }))
   },
   fix: 'Correct the port, or declare it as a containerPort.',
@@ -222,7 +225,7 @@ export const dnsFailure = defineRule({
         workload: workload.id,
         message: `${workload.id} cannot resolve DNS names`,
         evidence: [describeFailure(fact)],
-        assumption: isIsolated ? 'The program makes DNS lookups.' : undefined,
+        assumption: isIsolated ? 'The application makes DNS lookups.' : undefined,
         policy,
       }
     }),
@@ -292,7 +295,8 @@ const findFailedStartCalls = (observation: ObservationWithHarms): Detection[] =>
 
 export const unreachableDependency = defineRule({
   id: 'dependency',
-  summary: 'A workload cannot reach an address that its `dependsOn`, variables, arguments or files name.',
+  summary:
+    'A workload cannot reach an address that appears in its environment variables, arguments or mounted files, or under `dependsOn` in the description of its image.',
   severity: 'error',
   supersedes: GENERIC_STARTUP_RULE_IDS,
   detect: (observation): Detection[] => [
@@ -300,5 +304,5 @@ export const unreachableDependency = defineRule({
     ...findFailedStartCalls(observation),
     ...findBadReferences(observation, 'dependency'),
   ],
-  fix: 'Correct the name, namespace or port, or add the Service to the input.',
+  fix: 'Correct the name, namespace or port, or add the Service to your manifests.',
 })

@@ -15,13 +15,13 @@ import { findNodeAssumption, hasCrashed, listCrashEvidence, listStuckInStage } f
 function adviseOnHook({ lateObjects, symptoms }: FactOf<'failed-hook'>): string | undefined {
   if (lateObjects.length > 0) return `${lateObjects.join('. ')}.`
   if (symptoms?.workload.pods.some((pod) => listMissingConfiguration(pod, symptoms.cluster).length > 0))
-    return 'Add the ConfigMap or Secret to the input, or pass --assume-missing if it is created elsewhere.'
+    return 'Add the ConfigMap or Secret to your manifests, or pass --assume-missing if it is created elsewhere.'
   return undefined
 }
 
 export const hookFailed = defineRule({
   id: 'hook-failed',
-  summary: 'A Helm hook fails or does not finish, which ends the release.',
+  summary: 'A Helm hook fails or does not finish, so the installation or upgrade fails.',
   severity: 'error',
   detect: (observation) =>
     listHarmOf(observation, 'failed-hook').map((harm) => ({
@@ -34,7 +34,8 @@ export const hookFailed = defineRule({
 
 export const podsNotUpdated = defineRule({
   id: 'manual-update',
-  summary: 'Pods keep their old template after a change.',
+  summary:
+    'The pods of a workload are not replaced when its pod template changes, because the rollout is paused, has a partition, or uses the OnDelete strategy.',
   severity: 'warning',
   detect(observation) {
     const { job, histories, after } = observation
@@ -71,7 +72,7 @@ export const stuckStatefulSetRollback = defineRule({
 export const scaleUpBlocked = defineRule({
   id: 'scale-limit',
   summary:
-    'A workload cannot double its replicas, but no autoscaler asks for that, or only the simulated nodes are too small.',
+    'The check doubled the replicas of a workload, and not all new pods became ready. This is only informational, because no autoscaler would scale the workload that far, or because your real nodes may be larger than the simulated ones.',
   severity: 'info',
   supersedes: STARTUP_RULE_IDS,
   detect: (observation) =>
@@ -101,7 +102,8 @@ export const noRoomForDaemonPod = defineRule({
 
 export const nonIdempotentStartup = defineRule({
   id: 'unrepeatable-start',
-  summary: 'A script fails when it runs again on the files that its first run has left in a volume.',
+  summary:
+    'The shell script of a container fails when the container restarts, because of files that its first run left in a volume.',
   severity: 'error',
   supersedes: STARTUP_RULE_IDS,
   dependsOnProgram: true,
@@ -114,7 +116,8 @@ export const nonIdempotentStartup = defineRule({
 
 export const expiredJob = defineRule({
   id: 'expired-job',
-  summary: 'An init container waits for a Job that has deleted itself.',
+  summary:
+    'An init container waits for a Job that was deleted after its ttlSecondsAfterFinished, so pods that are created later never start.',
   severity: 'error',
   supersedes: STARTUP_RULE_IDS,
   dependsOnProgram: true,
@@ -148,7 +151,7 @@ function describeConcurrentRuns({ cronJob, timing, isWhatIf, count, waitingPod }
         : []),
     ],
     assumption: isWhatIf
-      ? 'The program can hang. If it cannot, give its run time in an image profile (exitAfter).'
+      ? 'A run of the Job can hang. If it cannot, set its duration as exitAfter in the images option.'
       : undefined,
   }
 }

@@ -109,7 +109,7 @@ export const podStaysOnLostNode = defineRule({
 export const lostCapacity = defineRule({
   id: 'lost-capacity',
   summary:
-    'A pod of a lost node is not replaced, but other replicas serve, or no manifest could have freed its volume.',
+    'After a node is lost, one of its pods is not replaced. This is only informational, because other replicas still serve requests, or because the pod needs a volume that is tied to the lost node or zone.',
   severity: 'info',
   supersedes: STARTUP_RULE_IDS,
   detect: (observation) =>
@@ -118,11 +118,15 @@ export const lostCapacity = defineRule({
       if (shortage === undefined || recoversWithRemedy !== undefined) return []
       const isServed = workload.pods.some((pod) => isServing(cluster, pod))
       if (shortage === 'multi-attach' && !isServed)
-        return { harm, message: `${harm.message}: its volume stays attached until the node is deleted (untried)` }
+        return {
+          harm,
+          message: `${harm.message}: its volume stays attached until the node is deleted (the check did not try that)`,
+        }
       if (shortage === 'capacity' && isServed) {
         // On the user's own nodes, the rule `capacity` reports the shortage.
         if (hasDescribedNodes(cluster)) return []
-        const advice = 'the nodes are assumed, so describe yours with nodePools or --from to make this a warning'
+        const advice =
+          'this is only informational because the check guessed the size of your nodes, which you can describe with nodePools or --from'
         return { harm, message: `${harm.message} (${shortage}); ${advice}` }
       }
       const isVolumeLost =
@@ -135,7 +139,8 @@ export const lostCapacity = defineRule({
 
 export const longOutage = defineRule({
   id: 'long-outage',
-  summary: 'An outage lasts longer than `maxOutage`, or has not ended when the observation ends.',
+  summary:
+    'After a disruption such as the loss of a node, an outage lasts longer than the `maxOutage` setting allows, or is still going on when the experiment ends.',
   severity: 'error',
   detect(observation) {
     const { requests, histories, tolerated, disruption, before, after, description } = observation

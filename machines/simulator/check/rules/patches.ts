@@ -43,7 +43,7 @@ export const useRecreate = setStrategy('Set strategy.type: Recreate, so that the
 export function addReplica(workload: Workload, cluster: ClusterView): SuggestedPatch[] {
   if (!isDeployment(workload) || listExclusiveVolumes(cluster, workload).length > 0) return []
   const replicas = getFewestReplicas(cluster, workload) + 1
-  const goal = `${replicas} replicas of ${workload.object.metadata.name}, if the program allows it.`
+  const goal = `${replicas} replicas of ${workload.object.metadata.name}, if the application can run more than one.`
   const [autoscaler] = listAutoscalers(cluster, workload)
   if (autoscaler === undefined) return patchSpec(workload, true, `Run ${goal}`, { replicas })
   const spec = { minReplicas: replicas, ...(autoscaler.spec.maxReplicas < replicas && { maxReplicas: replicas }) }

@@ -164,11 +164,11 @@ export const missingSubject = defineRule({
         message,
         evidence: [
           accountWithSameName
-            ? `The input has ${getId(accountWithSameName)}`
-            : `The input has no ServiceAccount named ${name}`,
+            ? `Your manifests contain ${getId(accountWithSameName)}`
+            : `Your manifests contain no ServiceAccount named ${name}`,
         ],
-        assumption: 'The ServiceAccount is not created outside the input.',
-        ...(isOutside && !isMisplaced && { severity: 'info' as const, message: `${message} in the input` }),
+        assumption: 'Nothing outside your manifests creates the ServiceAccount.',
+        ...(isOutside && !isMisplaced && { severity: 'info' as const, message: `${message} in your manifests` }),
         account,
         intended: isMisplaced ? accountWithSameName : undefined,
       }

@@ -19,7 +19,8 @@ const CLAIM_TEMPLATE_ADVICE =
 
 export const updateRejected = defineRule({
   id: 'rejected',
-  summary: 'The API server rejects an object when it is applied over the running one.',
+  summary:
+    'The API server rejects the update of an existing object, for example because an immutable field has changed.',
   severity: 'error',
   detect: (observation) =>
     listHarmOf(observation, 'rejection').map((harm) => {

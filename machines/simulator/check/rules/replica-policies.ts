@@ -101,7 +101,7 @@ const hasDefaultMaxUnavailable = ({ object }: Workload): boolean =>
 export const rolloutExceedsBudget = defineRule({
   id: 'rollout-exceeds-budget',
   summary:
-    "A rolling update takes down more pods than a PodDisruptionBudget allows. This is informational with a Deployment's default maxUnavailable of 25%.",
+    'A rolling update takes down more pods than a PodDisruptionBudget allows. The finding is only informational if a Deployment uses the default maxUnavailable of 25%.',
   severity: 'warning',
   detect({ before, after, histories, job, description }) {
     const history = histories.find(({ workload }) => workload.id === job.target)
@@ -163,12 +163,13 @@ export const inactiveAutoscaler = defineRule({
         evidence: [`${failure.reason}: ${failure.message}`],
       }
     }),
-  fix: 'Target an existing workload with replicas, resource requests and no other autoscaler.',
+  fix: 'Point scaleTargetRef at an existing workload that has at least one replica, has resource requests, and is not scaled by another autoscaler.',
 })
 
 export const belowMinReplicas = defineRule({
   id: 'below-minimum',
-  summary: "An apply of spec.replicas takes a workload below its autoscaler's minimum.",
+  summary:
+    "The manifest of an autoscaled workload sets spec.replicas, so applying it scales the workload below the autoscaler's minReplicas.",
   severity: 'error',
   supersedes: ['single-replica'],
   detect: (observation) =>
@@ -241,7 +242,7 @@ export const topologySkewExceeded = defineRule({
         }),
       )
   },
-  fix: "Select the workload's pods, and add matchLabelKeys: [pod-template-hash] so that old pods do not count.",
+  fix: "Make the constraint's labelSelector match the workload's pods, and add matchLabelKeys: [pod-template-hash] so that the pods of the previous rollout are not counted.",
   patches({ topologyKey, kind }) {
     const topologySpreadConstraints = [{ topologyKey, matchLabelKeys: ['pod-template-hash'] }]
     return kind === 'Deployment' ? [patchPodSpec({ topologySpreadConstraints })] : []

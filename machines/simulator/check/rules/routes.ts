@@ -9,7 +9,7 @@ import { getManifestId } from '#manifests/source-position'
 import type { ClusterView } from '../queries/objects.ts'
 import { defineRule } from './rule.ts'
 
-const NO_EXTERNAL_SERVICE_ASSUMPTION = 'The Service is not created outside the input.'
+const NO_EXTERNAL_SERVICE_ASSUMPTION = 'Nothing outside your manifests creates the Service.'
 
 const createLister =
   (cluster: ClusterView): ListObjects =>
@@ -33,12 +33,12 @@ export const detachedRoute = defineRule({
           detail: gateway,
           message: `gets no requests from the Gateway ${gateway}`,
           evidence: [`${reason}: the Gateway ${message}`],
-          assumption: usesSelector ? 'The namespace has only the labels that the input gives it.' : undefined,
+          assumption: usesSelector ? 'The namespace has only the labels that your manifests give it.' : undefined,
         }
       }),
     )
   },
-  fix: 'Name a listener that admits the namespace and the hostnames of the route.',
+  fix: 'In parentRefs, name a listener whose allowedRoutes and hostname accept the namespace and the hostnames of the route.',
 })
 
 function describeHttpRouteBackend({ route, name, namespace, port, problem }: RouteBackend) {
@@ -49,7 +49,7 @@ function describeHttpRouteBackend({ route, name, namespace, port, problem }: Rou
     evidence: [
       `No ReferenceGrant in ${namespace} admits the HTTPRoutes of ${route.metadata.namespace} to Service ${name}`,
     ],
-    assumption: 'No ReferenceGrant is created outside the input.',
+    assumption: 'Nothing outside your manifests creates a ReferenceGrant.',
     fix: `Add a ReferenceGrant to the namespace ${namespace}.`,
   }
 }
@@ -92,5 +92,5 @@ export const invalidRouteBackend = defineRule({
         assumption: pruned?.includes(each.service) ? undefined : each.assumption,
       }))
   },
-  fix: 'Name an existing Service and one of its ports.',
+  fix: 'Set the backend to an existing Service and one of its ports.',
 })

@@ -79,7 +79,7 @@ export const admissionRejection = defineRule({
 
 export const multiAttach = defineRule({
   id: 'multi-attach',
-  summary: 'A pod waits for a volume that another pod or node still holds.',
+  summary: 'A pod cannot start, because its volume is still in use by another pod or attached to another node.',
   severity: 'error',
   detect: (observation) => findUnschedulableWorkloads(observation, 'multi-attach'),
   fix: 'Use the Recreate strategy with one replica, or a StatefulSet with a volume per pod.',

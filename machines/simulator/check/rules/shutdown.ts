@@ -111,11 +111,11 @@ function findCutOffHooks({ after, description }: Observation, { deleted }: Workl
   return {
     message: `its preStop hook outlasts the grace period of ${graceSeconds}s, and was cut off during ${description}`,
     evidence: containers.map(
-      ({ name }) => `FailedPreStopHook for container ${name} after ${graceSeconds}s; the program then has 2s to stop`,
+      ({ name }) => `FailedPreStopHook for container ${name} after ${graceSeconds}s; the container then has 2s to stop`,
     ),
     assumption: isExplained
       ? undefined
-      : 'The preStop hook takes as long with the real program as with the simulated one.',
+      : 'The preStop hook takes as long in the real container as in the simulated one.',
     fix: 'Let terminationGracePeriodSeconds cover the preStop hook and the shutdown, or shorten the hook.',
     neededSeconds: isExplained ? sleepSeconds + SHUTDOWN_SECONDS : undefined,
   }
@@ -146,7 +146,7 @@ function findKilledContainers({ description }: Observation, { deleted }: Workloa
   return {
     message: `${killed.length} of its containers outlasted the grace period of ${deleted[0]?.spec.terminationGracePeriodSeconds}s during ${description}`,
     evidence: killed.slice(0, 2),
-    assumption: 'The real program is as slow to exit on SIGTERM as the simulated one, and has work to finish.',
+    assumption: 'The real container is as slow to exit on SIGTERM as the simulated one, and has work to finish.',
     neededSeconds: undefined,
   }
 }

@@ -73,7 +73,7 @@ export const missingConfiguration = defineRule({
         }))
       },
     ),
-  fix: 'Correct the name, or add the object or key to the input. If it is created elsewhere, pass --assume-missing.',
+  fix: 'Correct the name, or add the object or key to your manifests. If it is created elsewhere, pass --assume-missing.',
 })
 
 const hasDisabledVolume = (pod: Pod, { reader }: ClusterView): boolean =>
@@ -164,7 +164,7 @@ export const containerCrash = defineRule({
       evidence: listCrashEvidence(harm.stuck),
       fix: adviseOnServiceLink(harm.stuck),
     })),
-  fix: 'Correct the command, or describe the program with an image profile.',
+  fix: 'Correct the command. If the real container does not exit, describe its behaviour in the images option.',
   patches: ({ harm, fix }) =>
     fix && isPatchable(harm.stuck) && supportsRollouts(harm.stuck.workload)
       ? [patchPodSpec({ enableServiceLinks: false })]
@@ -185,7 +185,7 @@ function findEarlyRestarts({ before }: ObservationWithHarms): Detection[] {
       object: workload.id,
       message: `became ready only after ${count} container restarts`,
       evidence: listEvidence(before.cluster, workload, 0),
-      fix: 'Wait for dependencies in an init container, or give the program more time with a startupProbe.',
+      fix: 'Wait for dependencies in an init container, or give the container more time with a startupProbe.',
     }
   })
 }
@@ -207,12 +207,17 @@ function describeRestarts(observation: ObservationWithHarms, harm: Harm<'disturb
   const isNew = ({ metadata }: Pod) => !workload?.pods.some((each) => each.metadata.uid === metadata.uid)
   const restarted = disturbances.filter(({ reason }) => reason === 'Restarted').map(({ pod }) => pod)
   if (isStuck || !restarted.every((pod) => isNew(pod) && hasExitedOnCall(after, pod))) return { harm }
-  return { harm, severity: 'warning', fix: 'Wait for the services of dependsOn in an init container.' }
+  return {
+    harm,
+    severity: 'warning',
+    fix: 'Add an init container that waits for the services that are listed in dependsOn.',
+  }
 }
 
 export const containerRestarts = defineRule({
   id: 'restarts',
-  summary: 'Containers restart before they become ready, or when something else is disrupted.',
+  summary:
+    'The containers of a workload restart before they first become ready, or while another part of the cluster is disrupted.',
   severity: 'error',
   dependsOnProgram: true,
   detect: (observation) => [
@@ -223,7 +228,7 @@ export const containerRestarts = defineRule({
     })),
     ...(isInitialDeployment(observation) ? findEarlyRestarts(observation) : []),
   ],
-  fix: 'Make the program and its liveness probe tolerate the absence of other services.',
+  fix: 'Make the application and its liveness probe tolerate the absence of other services.',
 })
 
 /** The commands that must succeed before the pod is ready. */
@@ -298,7 +303,7 @@ export const stuckInitContainer = defineRule({
   severity: 'error',
   dependsOnProgram: true,
   detect: (observation) => findStuckWorkloads(observation, (stuck) => hasReason(stuck, 'InitContainerRunning')),
-  fix: 'Provide what the init container waits for.',
+  fix: 'Add the Service, Job or other object that the init container waits for to your manifests, or correct its command.',
 })
 
 const keepsRunning = (stuck: StuckWorkload): boolean =>
@@ -306,7 +311,7 @@ const keepsRunning = (stuck: StuckWorkload): boolean =>
 
 export const unfinishedJob = defineRule({
   id: 'unfinished',
-  summary: 'A Job has a container that keeps running.',
+  summary: 'A Job never completes, because one of its containers keeps running.',
   severity: 'error',
   dependsOnProgram: true,
   detect: (observation) =>

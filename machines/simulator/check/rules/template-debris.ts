@@ -33,7 +33,7 @@ function findTemplateMistake({ kind, value }: Setting): string | undefined {
 export const brokenTemplateOutput = defineRule({
   id: 'template-debris',
   summary:
-    'A variable, argument or file has text such as `<no value>`, which a template leaves when a value is missing, or an address in it loses its host.',
+    'An environment variable, argument or file looks like the output of a template that lacked a value: it contains text such as `<no value>`, or an address without a host.',
   severity: 'warning',
   onlyInitialDeployment: true,
   detect: (observation) => [

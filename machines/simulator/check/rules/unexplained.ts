@@ -3,8 +3,9 @@ import { defineRule } from './rule.ts'
 /** The resolver applies this rule to each harm that no other rule explains. */
 export const unexplained = defineRule({
   id: 'unexplained',
-  summary: 'The simulation showed harm for which no rule knows the cause.',
+  summary:
+    'Something went wrong in an experiment, such as failed requests or a pod that did not recover, and the check could not identify the cause.',
   severity: 'error',
   detect: ({ harms }) => harms.map((harm) => ({ harm })),
-  fix: 'Open the replay in the inspector to see what led to it.',
+  fix: 'Open the replay of this finding with `orrery inspect` to see what led to the problem.',
 })

@@ -15,7 +15,8 @@ import { findReferencedObject, findStored, getDesiredReplicas } from '../queries
 import { type Detection, defineRule, findBadReferences, type ObservationWithHarms } from './rule.ts'
 import { listStuckInStage } from './stuck.ts'
 
-const PRUNING_ASSUMPTION = 'Objects that leave the input are deleted, as Helm does, and Flux and Argo CD with pruning.'
+const PRUNING_ASSUMPTION =
+  'Your deployment tool deletes objects that you remove from your manifests. Helm does that, and so do Flux and Argo CD if pruning is on.'
 
 const findPruningAssumption = (prunings: readonly { readonly isCertain: boolean }[]): string | undefined =>
   prunings.every(({ isCertain }) => isCertain) ? undefined : PRUNING_ASSUMPTION
@@ -55,14 +56,15 @@ function findPortsThatOldPodsLack(observation: Observation, fact: FactOf<'mixed-
       ...port,
       property: 'no-failed-requests',
       message: `requests fail until the new pods are ready: ${port.message} in the old pods`,
-      assumption: 'The old program listens only on the ports that it declares.',
+      assumption: 'The old container listens only on the ports that it declares.',
       fix: 'Use a named targetPort, which each pod resolves to its own number. Name the port in an earlier change.',
     }))
 }
 
 export const mixedVersions = defineRule({
   id: 'mixed-versions',
-  summary: 'The old pods do not fit the Services, policies or addresses of the new version, which take effect first.',
+  summary:
+    'Requests fail during an upgrade, because the new Services, NetworkPolicies or addresses take effect at once, while the old pods, which do not match them, are still running.',
   severity: 'error',
   supersedes: ['dropped-requests', 'missing-readiness-probe'],
   detect: (observation) => [
@@ -180,7 +182,7 @@ export const deletedData = defineRule({
       .map(({ manifest }) => ({
         object: getManifestId(manifest),
         message: 'the upgrade deletes the definition, and with it every object of its kind in the cluster',
-        evidence: ['The CRD is in the base, but not in the input'],
+        evidence: ['The change removes the CRD from your manifests'],
         fix: 'Keep the definition, or exempt it from pruning in an earlier change.',
       }))
     const common = { property: 'completes', assumption: findPruningAssumption(prunings) } as const
@@ -215,7 +217,8 @@ export const replicasReset = defineRule({
 
 export const scaledToZero = defineRule({
   id: 'scaled-to-zero',
-  summary: "A user's experiment leaves a workload scaled to zero, which counts as ready but serves nothing.",
+  summary:
+    'One of your own experiments leaves a workload scaled to zero. Kubernetes reports such a workload as ready, but it serves no requests.',
   severity: 'error',
   supersedes: ['single-replica', 'no-dependents', 'update-strategy'],
   detect(observation) {
@@ -237,7 +240,8 @@ export const scaledToZero = defineRule({
 
 export const oldPodsCannotStart = defineRule({
   id: 'old-pods-stranded',
-  summary: 'The change removes something that the old pods need, so none can start during the rollout.',
+  summary:
+    'The change removes an object that the old pods need, such as a ConfigMap. An old pod that is lost during the rollout cannot be replaced, and kubectl rollout undo fails.',
   severity: 'warning',
   detect(observation) {
     const prunings = listFacts(observation, 'pruning')
@@ -260,7 +264,8 @@ const ROLLBACK_FAILURES: Partial<Record<Harm['kind'], string>> = {
 
 export const failedRollback = defineRule({
   id: 'failed-rollback',
-  summary: 'The base cannot be applied again after the upgrade, or does not become ready.',
+  summary:
+    'The upgrade cannot be rolled back: applying the previous manifests again fails, or their workloads do not become ready.',
   severity: 'warning',
   supersedes: ['rejected', 'hook-failed'],
   detect: ({ harms }) =>

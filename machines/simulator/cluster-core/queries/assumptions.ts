@@ -15,6 +15,7 @@ import { memoizeByIdentity } from '#base/collections/memoize-by-identity'
 import { MAX_DIAGNOSTIC_NOTES_PER_TOPIC } from '#runtime/actor/contract'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { UsageError } from '#runtime/base/options/usage-error'
+import { wrapWords } from '#runtime/base/wrap-words'
 import { getCloudProvider } from '../options/cloud-options.ts'
 import type { ResolvedClusterOptions } from '../options/options.ts'
 import { detectGatedFieldsInDump, detectOtherDumpRelease, getNodesFromClusterDump } from '../topology/dump.ts'
@@ -132,6 +133,19 @@ export const formatSimulationGapOccurrence = ({ object, field, detail }: Simulat
   `${object} ${field}${detail === undefined ? '' : ` (${detail})`}`
 
 const EXAMPLES_PER_FEATURE = 3
+const TEXT_COLUMNS = 116
+
+/** Wraps a text of the registry, with a deeper indent after the first line. Code in backticks stays on one line. */
+function formatParagraph(firstIndent: string, text: string): string[] {
+  const unbreakable = text.replaceAll(/`[^`]*`/g, (code) => code.replaceAll(' ', '\0'))
+  return wrapWords(unbreakable, TEXT_COLUMNS).map(
+    (line, i) => (i === 0 ? firstIndent : '    ') + line.replaceAll('\0', ' '),
+  )
+}
+
+/** Labels the advice of an assumption. The registry has it as a sentence, because other messages quote it alone. */
+export const formatOverride = (override: string): string =>
+  `To change this: ${override.charAt(0).toLowerCase()}${override.slice(1)}`
 
 /** Indented lines of a summary with one group per feature. */
 export function formatSimulatorAssumptions(
@@ -143,12 +157,12 @@ export function formatSimulatorAssumptions(
     if (uses.length === 0) return []
     const hidden = uses.length - maxExamples
     return [
-      `  ${category}: ${assumed}`,
+      ...formatParagraph('  ', `${category}: ${assumed}`),
       ...uses.slice(0, maxExamples).map((use) => `    ${formatSimulationGapOccurrence(use)}`),
       ...(hidden > 0
         ? [`    and ${uses.length >= MAX_DIAGNOSTIC_NOTES_PER_TOPIC ? 'at least ' : ''}${hidden} more`]
         : []),
-      `    Override: ${override}`,
+      ...formatParagraph('    ', formatOverride(override)),
     ]
   })
 }

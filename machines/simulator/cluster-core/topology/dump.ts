@@ -130,7 +130,7 @@ export function detectOtherDumpRelease(
       feature: 'dump-release',
       object: 'Cluster',
       field: 'kubernetesVersion',
-      detail: `${release}, not ${versions[0]}`,
+      detail: `${release} is simulated, but the nodes run ${versions[0]}`,
     },
   ]
 }

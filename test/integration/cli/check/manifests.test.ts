@@ -123,7 +123,8 @@ test('JUnit has a failure only at or above --fail-on, and an error for an incomp
 
 test('the reports say that images are assumed to exist', () => {
   const files = [junit, sarif, markdown].map((file) => readFileSync(file, 'utf8'))
-  for (const text of [JSON.stringify(report), ...files]) expect(text).toContain('Images are assumed to exist')
+  for (const text of [JSON.stringify(report), ...files])
+    expect(text).toContain('The check assumed that your images exist')
 })
 
 test('SARIF locates each finding', () => {
@@ -214,5 +215,5 @@ test('the output of kubectl get is rejected with advice, which is given once', a
 test('a pass says that images are assumed to exist, which --strict accepts', async () => {
   const file = write('tag.yaml', WEB_DEPLOYMENT_YAML)
   const result = await check(file, '--strict', '--experiment', 'deploy')
-  expect(result).toMatchObject({ code: 0, out: expect.stringContaining('Images are assumed to exist') })
+  expect(result).toMatchObject({ code: 0, out: expect.stringContaining('The check assumed that your images exist') })
 })

@@ -32,7 +32,7 @@ test.each(Object.entries({ run, check, replay }))(
   async (_, command) => {
     expect(await command()).toMatchObject({
       code: 0,
-      out: expect.stringContaining(`all traffic is allowed.\n    ${OBJECT} spec`),
+      out: expect.stringContaining(`may block connections.\n    ${OBJECT} spec`),
     })
     const { code, out } = await command('--strict', '--json')
     expect(code).toBe(2)
@@ -96,4 +96,41 @@ test('run includes assumptions made during the stability window', async () => {
   expect(code).toBe(2)
   expect(out).toContain('--strict: unmodelled features: network-client')
   expect(out).not.toContain('PASS')
+})
+
+const IN_FULL = 'it accepts connections'
+const IN_ONE_LINE = /^ {2}assumed: .* assumed that shop\/api:1, shop\/db:2 are healthy\. .* `images` option\.$/m
+const images = join(directory, 'images.yaml')
+const containers = '[{name: a, image: "shop/api:1"}, {name: b, image: "shop/api:1"}, {name: c, image: "shop/db:2"}]'
+writeFileSync(
+  images,
+  `{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: ${containers}}}\n---\n${POLICY}`,
+)
+
+test('a failure reduces unknown-image to one line, except with --verbose or --json', async () => {
+  const failing = join(directory, 'failing.ts')
+  writeFileSync(
+    failing,
+    "import { scenario } from 'kube-orrery'\nexport default scenario('late', { nodes: 1, cni: 'flannel' }, (s) => { s.run('30s'); s.always('false', (c) => c.now < 0) })",
+  )
+  const runTest = (...flags: string[]) =>
+    runCliCommand(testCommand() as never, failing, images, '--seeds', '1', '--faults', 'none', ...flags)
+  const { code, out } = await runTest()
+  expect(code).toBe(1)
+  expect(out).toMatch(IN_ONE_LINE)
+  expect(out).not.toContain(IN_FULL)
+  expect(out).toContain(`${OBJECT} spec\n    To change this: set the \`cni\` option`)
+  expect((await runTest('--verbose')).out).toContain(IN_FULL)
+  expect((await runTest('--json')).out).toContain(IN_FULL)
+})
+
+test('run and replay shorten unknown-image only after a failure', async () => {
+  const stuck = join(directory, 'stuck.yaml')
+  writeFileSync(stuck, WEB_DEPLOYMENT_YAML.replace(/image: [^\s,}]+/, 'image: missing/web'))
+  const runFiles = (...args: string[]) => runCliCommand(runCommand() as never, '--nodes', '1', images, ...args)
+  expect(await runFiles('--stable-for', '1s')).toMatchObject({ code: 0, out: expect.stringContaining(IN_FULL) })
+  const failure = { code: 1, out: expect.stringMatching(IN_ONE_LINE) }
+  expect(await runFiles(stuck)).toMatchObject(failure)
+  const { token } = JSON.parse((await runFiles(stuck, '--json')).out)
+  expect(await runCliCommand(replayCommand() as never, token)).toMatchObject(failure)
 })

@@ -147,7 +147,7 @@ describe('with a base', () => {
     const text = format({ ...report, findings: [...findings, ...added] })
     expect(text.match(/Deployment\/shop\/.*?dropped-requests.*?Do something.*?orrery replay/gs)).toHaveLength(21)
     expect(text).not.toMatch(/known|gone|idle|no such chart/)
-    expect(text).toContain('the base does not install')
+    expect(text).toContain('the version before the change does not install')
   })
 
   test.each([

@@ -1,11 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import {
-  ASSUMPTIONS_PAGE,
-  FIDELITY_PAGE,
-  renderAssumptionsReference,
-  renderFidelityReference,
-} from '#cli/dev/generate/fidelity'
+import { SIMULATION_GAPS } from '#api/assumptions/features'
+import { ASSUMPTIONS_PAGE, renderAssumptionsReference } from '#cli/dev/generate/assumptions'
+import { FIDELITY_PAGE, renderFidelityReference } from '#cli/dev/generate/fidelity'
 import { defineController } from '#cluster/controller-runtime/define-controller'
 import { formatSimulatorAssumptions } from '#cluster-core/queries/assumptions'
 import { type Cluster, createCluster, UnmodelledFeatureError } from '#machines/index'
@@ -190,6 +187,11 @@ test('unmodelled: "error" rejects unmodelled features and allows assumed behavio
   cluster.apply(pod('image: busybox, command: [ping, web]'))
   expect(() => cluster.fork().run('20s')).toThrow(UnmodelledFeatureError)
   expect(() => cluster.runUntil(() => false, { within: '20s' })).toThrow(UnmodelledFeatureError)
+})
+
+test('the reference has one heading for each assumption', () => {
+  const headings = [...renderAssumptionsReference().matchAll(/^### (.+)$/gm)].map(([, id]) => id)
+  expect(headings.sort()).toEqual(Object.keys(SIMULATION_GAPS).sort())
 })
 
 test('the reference lists the current assumptions and gates', () => {
