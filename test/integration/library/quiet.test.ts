@@ -28,6 +28,7 @@ const POLICY = '{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata
 const NOTICE =
   'The simulator does not run your images or other software, so it assumed how they behave. To list these assumptions,'
 const IN_FULL = /Assumptions \(2\).*example.com\/app.*runAsNonRoot/s
+const AFTER_FAILURE = /Assumptions \(2\).*runAsNonRoot.*\n {2}assumed: [^\n]* that example.com\/app is healthy/s
 const directory = createTempDirectory()
 
 function captureWarnings(): string[] {
@@ -82,7 +83,8 @@ test.each<[string, ScenarioBody]>([
 ])('a scenario with the verdict %s lists them after it', async (verdict, check) => {
   const warnings = captureWarnings()
   const message = await runScenario('a.ts', check).catch((error) => stripVTControlCharacters(error.message))
-  expect(message).toMatch(new RegExp(`^${verdict} .*${IN_FULL.source}`, 's'))
+  const expected = verdict === 'FAIL' ? AFTER_FAILURE : IN_FULL
+  expect(message).toMatch(new RegExp(`^${verdict} .*${expected.source}`, 's'))
   expect(warnings).toEqual([])
 })
 
@@ -100,7 +102,7 @@ test('a path of a model that fails lists what an earlier path has left out', asy
     states: { up: (c) => c.pod('app').ready, good: (c) => c.pod('app').ready, bad: (c) => !c.pod('app').ready },
   })
   await cases[0]?.()
-  await expect(cases[1]?.()).rejects.toThrow(IN_FULL)
+  await expect(cases[1]?.()).rejects.toThrow(AFTER_FAILURE)
   expect(warnings).toEqual([])
 })
 
@@ -108,7 +110,7 @@ test('a plain cluster lists them only when a matcher fails', () => {
   const warnings = captureWarnings()
   const cluster = startPod()
   expect(cluster).toHaveEvent('Started')
-  expect(() => expect(cluster).toHaveEvent('Killing')).toThrow(new RegExp(`Killing.*${IN_FULL.source}`, 's'))
+  expect(() => expect(cluster).toHaveEvent('Killing')).toThrow(new RegExp(`Killing.*${AFTER_FAILURE.source}`, 's'))
   expect(warnings).toEqual([])
 })
 
@@ -143,7 +145,7 @@ test('orrery test prints a failure first, and with --report has one line to insp
   )
   const flags = ['--seeds=1', '--faults=none', '--workers=0', `--report=${file}.html`]
   const { out } = await runCliCommand(testCommand() as never, file, ...flags)
-  expect(out).toMatch(new RegExp(`^FAIL .*Did you mean.*${IN_FULL.source}`, 's'))
+  expect(out).toMatch(new RegExp(`^FAIL .*Did you mean.*${AFTER_FAILURE.source}`, 's'))
   expect(out.match(/Inspect: \S+/g)).toEqual([`Inspect: ${file}.html`])
 })
 

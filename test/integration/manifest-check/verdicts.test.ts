@@ -102,7 +102,7 @@ describe('each experiment disrupts the cluster', () => {
 describe('a check without a tested workload is inconclusive', () => {
   test.each<[string, Manifest[]]>([
     ['Your manifests contain nothing that creates pods', [configMap()]],
-    ['Release/default/db was not rendered', [crd, release]],
+    ['Release/default/db got no pods', [crd, release]],
     ['Deployment/default/web: it has no pods', [web({ replicas: 0 })]],
     ['CronJob/default/web: it is suspended', [cronJob('true', { suspend: true })]],
     ['CronJob/default/web: the API rejected a Job', [cronJob('true'), ...policy('CREATE', 'jobs')]],

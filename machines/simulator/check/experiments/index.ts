@@ -47,7 +47,7 @@ const EXPERIMENTS: Readonly<Record<BuiltInExperimentName, ExperimentEntry>> = {
   deploy: { needs: 'a workload', main: deploy, variants: listWhatIfs('deploy') },
   reapply: { needs: 'an object', main: reapply },
   upgrade: {
-    needs: 'an earlier version of your manifests that differs from this one (--base)',
+    needs: 'a different, earlier version of your manifests (--base)',
     main: upgrade,
     variants: { 'old-pods': oldPodReplacement },
   },
