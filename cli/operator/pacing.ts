@@ -78,9 +78,10 @@ const formatChangesAfterRestart = (changes: readonly string[]): string[] =>
 export const createForcedRestartWarning = (changes: readonly string[]): WarningInput => ({
   id: 'operator-restarted',
   property: 'the operator requeues by itself',
-  message:
-    'the operator stopped sending requests before its work was done, so the test restarted it instead of waiting for its timers. A restart reconciles everything, so it would also hide a missing requeue or watch.',
-  details: [...formatChangesAfterRestart(changes), 'To test the timers too, make them shorter than --requeue-time.'],
+  message: 'The operator stopped sending requests before its work was done, so the test restarted it.',
+  details: formatChangesAfterRestart(changes),
+  why: 'The operator may only have been waiting for a long timer. But a restart reconciles everything, so it also hides a missing requeue or watch.',
+  fix: "make the operator's timers shorter than --requeue-time, or raise --requeue-time.",
 })
 
 export const createUnseenRetryDiagnostic = (changes: readonly string[]): DiagnosticInput => ({

@@ -136,12 +136,14 @@ export class OperatorProcess {
         EXIT_ADVICE[code ?? -1] ?? DEFAULT_EXIT_ADVICE,
       )
     }
-    const message = `the operator ${ending} after a fault, and was restarted`
+    const message = `The operator ${ending} after a fault, and was restarted.`
     this.owner.run.warn({
       id: 'operator-exited',
       property,
       message,
       details: this.log.formatTail(),
+      why: 'Kubernetes would restart it too, but it reconciles nothing until it is back.',
+      fix: "handle the error that its log shows. If the exit is intended, as after a lost leader election, set warnings: { 'operator-exited': 'off' }.",
     })
     this.restart(ending)
   }

@@ -281,7 +281,12 @@ export class OperatorSession implements RealTimePeer {
       property,
       message,
       harms,
-      ...(isEvent && { id: 'operator-events-denied' }),
+      ...(isEvent && {
+        id: 'operator-events-denied',
+        message: `${problem} to ${this.launch.user.name}.`,
+        why: 'The operator cannot record Events, so they will be missing from `kubectl describe`.',
+        fix: 'allow the verbs create and patch on events in its Role or ClusterRole.',
+      }),
     })
   }
 

@@ -82,8 +82,14 @@ export class Settler {
   private wakeUp(sleepMs: number, mayRestart: boolean, minWaitMs = 0): boolean {
     const { idleness, wakeUpRestarts } = this.operator
     if (this.wakeups.size >= MAX_AWAITED_REQUEUES) {
-      const message = `the operator's timers kept causing changes, so the test stopped waiting for the operator to finish after ${MAX_AWAITED_REQUEUES} changes`
-      this.run.diagnostics.require(message, { id: 'operator-busy', property: 'the operator comes to rest', message })
+      const message = `The operator's timers kept causing changes, so the test stopped waiting for the operator to finish after ${MAX_AWAITED_REQUEUES} changes.`
+      this.run.diagnostics.require(message, {
+        id: 'operator-busy',
+        property: 'the operator comes to rest',
+        message,
+        why: 'The operator never became idle, so the test may have judged a state that was not final.',
+        fix: 'make the operator write only when the desired state differs from the present one.',
+      })
       return false
     }
     const afterRestartMs = Math.max(WAIT_AFTER_RESTART_MS, idleness.longestSleepMs * TIMER_WAIT_FACTOR)

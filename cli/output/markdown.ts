@@ -60,9 +60,15 @@ const fold = (summary: string, blocks: readonly string[]): string =>
 export const formatDetails = (summary: string, lines: readonly string[]): string =>
   fold(summary, [formatCodeBlock(lines)])
 
-export function formatSection({ title, items }: Section): string[] {
+export function formatSection({ title, items, subitems = [] }: Section): string[] {
   const rest = items.length > MAX_ITEMS ? [`and ${items.length - MAX_ITEMS} more`] : []
-  const list = [...items.slice(0, MAX_ITEMS), ...rest].map((item) => `- ${escapeText(item)}`)
+  // The last lines of a warning say why it matters and what to do, so a long list loses its first ones.
+  const formatSubitems = (i: number): string[] =>
+    (subitems[i] ?? []).slice(-MAX_ITEMS).map((line) => `  - ${escapeText(line)}`)
+  const list = [
+    ...items.slice(0, MAX_ITEMS).flatMap((item, i) => [`- ${escapeText(item)}`, ...formatSubitems(i)]),
+    ...rest.map((item) => `- ${item}`),
+  ]
   return items.length === 0 ? [] : [`**${title}**\n\n${list.join('\n')}`]
 }
 

@@ -7,6 +7,8 @@ export interface Section {
   readonly items: readonly string[]
   /** The source of each item, for formats that give every diagnostic an entry of its own. */
   readonly diagnostics?: readonly Diagnostic[]
+  /** The lines below each item, for formats that have nested lists. */
+  readonly subitems?: readonly (readonly string[])[]
 }
 
 export const formatDiagnostic = ({ message, details }: Diagnostic): string => [message, ...details].join(' – ')
@@ -14,6 +16,12 @@ export const formatDiagnostic = ({ message, details }: Diagnostic): string => [m
 /** Like `formatDiagnostic`, with the ID by which the option `warnings` selects the warning. */
 export const formatWarning = (warning: Diagnostic): string =>
   formatDiagnostic({ ...warning, message: formatMessage(warning) })
+
+/** Like `formatWarning`, with an indented line for each detail, for a report that keeps line breaks. */
+export const formatWarningLines = (warning: Diagnostic): string[] => [
+  `Warning: ${formatMessage(warning)}`,
+  ...warning.details.map((line) => `  ${line}`),
+]
 
 export const createDiagnosticSection = (title: string, diagnostics: readonly Diagnostic[]): Section => ({
   title,

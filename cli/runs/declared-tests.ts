@@ -96,37 +96,63 @@ export function selectShownTest(
 /** Adds the hooks, tests and options that the CLI skipped to a verdict. A test whose hooks were skipped cannot pass. */
 export function withOmissions<V extends Verdict>(verdict: V, test: Partial<LoadedScenario>): V {
   const { file, model, config, hasHooks, otherTests = [], operatorOptions = [], ignoredOptions = [] } = test
-  const describe = (id: WarningId, property: string, message: string, details: readonly string[]) =>
-    createWarning({ id, property, message, details })
+
   const inconclusive = [...verdict.inconclusive]
   const warnings: Warning[] = []
   if (hasHooks) {
-    const advice = 'Use its test runner, or move their code into the scenario or model.'
+    const advice =
+      'Run the file with its test runner, or move the code of hooks such as beforeEach into the scenario or model.'
     const message = `the hooks of ${file} did not run. ${advice}`
     inconclusive.push(createDiagnostic({ kind: 'coverage', property: 'hooks', message }))
   }
   // The `check` section has no effect on any test, and `warnings` applies to all.
   const configured = Object.keys(config?.values ?? {}).filter((name) => name !== 'check' && name !== 'warnings')
   if (model !== undefined && configured.length > 0) {
-    const message = `these options of ${config?.file} were not applied, because a model's setup creates what it tests`
-    warnings.push(describe('ignored-options', 'config file', message, configured))
+    warnings.push(
+      createWarning({
+        id: 'ignored-options',
+        property: 'config file',
+        message: `These options of ${config?.file} were not applied:`,
+        details: configured,
+        why: 'A model creates its own cluster, so the config file does not shape it.',
+        fix: "set them in the model's `cluster` option, or in its `setup`.",
+      }),
+    )
   }
   if (otherTests.length > 0)
     warnings.push(
-      describe(
-        'skipped-tests',
-        'other tests',
-        `${pluralize(otherTests.length, 'test')} of ${file} did not run`,
-        otherTests,
-      ),
+      createWarning({
+        id: 'skipped-tests',
+        property: 'other tests',
+        message: `${pluralize(otherTests.length, 'test')} of ${file} did not run:`,
+        details: otherTests,
+        why: 'orrery runs only scenarios and models, and leaves out those that `skip` or `only` excludes.',
+        fix: 'run the file with its test runner, such as vitest, and remove any `skip` or `only`.',
+      }),
     )
   if (operatorOptions.length > 0) {
-    const message = 'these options of operatorTest were not read; only the command line applies'
-    warnings.push(describe('ignored-options', 'operatorTest', message, operatorOptions))
+    warnings.push(
+      createWarning({
+        id: 'ignored-options',
+        property: 'operatorTest',
+        message: 'These options of operatorTest were not read:',
+        details: operatorOptions,
+        why: 'orrery takes these settings only from its command line, so the result may differ from that of your test runner.',
+        fix: 'pass them as flags (see orrery test --help), or run the file with its test runner.',
+      }),
+    )
   }
   if (ignoredOptions.length > 0) {
-    const message = 'these options of scenarioTest were not applied; orrery test applies them'
-    warnings.push(describe('ignored-options', 'scenarioTest', message, ignoredOptions))
+    warnings.push(
+      createWarning({
+        id: 'ignored-options',
+        property: 'scenarioTest',
+        message: 'These options of scenarioTest were not applied:',
+        details: ignoredOptions,
+        why: 'This command runs the scenario only once, so it checks less than the full test.',
+        fix: 'run the file with orrery test, which applies them.',
+      }),
+    )
   }
   return addWarnings({ ...verdict, inconclusive }, warnings, getWarningLevels(test))
 }
@@ -188,7 +214,7 @@ export function formatModelTestCoverage(coverage: ModelTestCoverage & { readonly
       ? [`Skipped:       ${pluralize(skippedPaths, 'path')}, in which an overlapping command was refused`]
       : []),
     ...(states.unreached.length > 0 ? [`Not reached:   ${states.unreached.join(', ')}`] : []),
-    ...(hits !== undefined && faults > 0 ? [`Hit your code: ${hits} of ${pluralize(faults, 'generated fault')}`] : []),
+    ...(hits !== undefined && faults > 0 ? [`Hit your code: ${hits} of ${pluralize(faults, 'injected fault')}`] : []),
     ...(singles ? [`Single faults: ${singles.run} of ${singles.total}`] : []),
     ...(pairs ? [`Pairs:         ${pairs.run} of ${pairs.total}`] : []),
   ]

@@ -32,7 +32,7 @@ export async function withModelTimeout<T>(
       if (idleMs > limitMs) resolve()
     }, TICK_MS)
   })
-  const message = `the model's code did not finish within ${limitMs} ms. Look for a promise that never settles or a loop that waits for the virtual Date, or raise realTimeout.`
+  const message = `the model's code did not finish within ${limitMs} ms. Look for a promise that never settles or a loop that waits for Date to change (it shows simulated time), or raise realTimeout.`
   try {
     return await Promise.race([value, expired.then(() => fail(message))])
   } finally {

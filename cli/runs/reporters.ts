@@ -1,4 +1,5 @@
 /** The reporter flags of every command that has a verdict, and the JUnit and Markdown reports of a list of tests. */
+
 import { stripVTControlCharacters } from 'node:util'
 import type { Command, CommandUnknownOpts, OptionValues } from '@commander-js/extra-typings'
 import type { AnyStateMachine } from 'xstate'
@@ -6,12 +7,13 @@ import { formatSimulatorAssumptions, mergeSimulatorAssumptions } from '#cluster-
 import { REDACTED } from '#inspection/redaction/redact'
 import { formatVirtualTime } from '#runtime/base/options/duration'
 import type { Diagnostic, Verdict } from '#testing/engine/verdict'
+import { formatMessage } from '#testing/engine/verdict'
 import { writeOutputFile } from '../output/files.ts'
 import { filterText } from '../output/filter.ts'
 import { formatJunitSuites, type TestCase } from '../output/junit.ts'
 import { escapeText, formatComment, formatDetails } from '../output/markdown.ts'
 import { assertSafeOutputs, removeStaleOutputs } from '../output/overwrite.ts'
-import { formatDiagnostic, formatWarning } from '../output/sections.ts'
+import { formatDiagnostic, formatWarningLines } from '../output/sections.ts'
 import type { TestScope } from '../output/test-scope.ts'
 import { formatFailure } from './verdict.ts'
 
@@ -106,7 +108,7 @@ function toTestCase(test: ReportedTest): TestCase {
     ...(test.coverage === undefined ? [] : [test.coverage]),
     ...verdict.inconclusive.map((reason) => `Not checked: ${formatDiagnostic(reason)}`),
     ...problems.flatMap(({ lines }) => lines),
-    ...verdict.warnings.map((warning) => `Warning: ${formatWarning(warning)}`),
+    ...verdict.warnings.flatMap(formatWarningLines),
     ...(verdict.assumptions.length > 0 ? ['Assumptions:', ...formatSimulatorAssumptions(verdict.assumptions)] : []),
   ].join('\n')
   return { name, element: JUNIT_ELEMENTS[getStatus(test)], message: problems[0]?.message ?? summary, text }
@@ -132,7 +134,11 @@ function formatMarkdown(command: string, tests: readonly ReportedTest[]): string
     sections: [
       { title: 'Tests', items: ranked.map((test) => `${getStatus(test)}: ${test.name} (${test.summary})`) },
       { title: 'Not checked', items: listRemarks('inconclusive', formatDiagnostic) },
-      { title: 'Warnings', items: listRemarks('warnings', formatWarning) },
+      {
+        title: 'Warnings',
+        items: listRemarks('warnings', formatMessage),
+        subitems: ranked.flatMap(({ verdict }) => verdict.warnings.map(({ details }) => details)),
+      },
     ],
     assumptions: mergeSimulatorAssumptions(tests.flatMap(({ verdict }) => verdict.assumptions)),
   })

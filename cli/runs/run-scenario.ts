@@ -204,7 +204,7 @@ export class ScenarioRunner {
 }
 
 function endRunOnProcessExit(run: TestRun): Error {
-  const message = 'the scenario called process.exit before it was judged. Return from the body instead.'
+  const message = 'the scenario called process.exit before it was judged. Return from the test function instead.'
   const error = new RunEndedError('inconclusive', { kind: 'coverage', property: 'process.exit', message })
   run.end(error)
   return error

@@ -52,7 +52,7 @@ export function formatVerdict(exitCode: number): string {
 }
 
 /**
- * Names what was checked and for how long, such as `2 conditions, waits; held until 2m00.000s; no timer is left`.
+ * Names what was checked and for how long, such as `2 conditions, waits; checked until 2m00.000s; nothing more is scheduled`.
  *
  * @param counts Further items of the list, such as `3 generated faults`.
  */
@@ -67,7 +67,7 @@ export function formatFaultCounts({ faults, hits, points }: Coverage): string[] 
   const counts: string[] = []
   if (points !== undefined) counts.push(formatPointCoverage(points))
   if (points?.unfired) counts.push(`${points.unfired} did not fire`)
-  counts.push(pluralize(faults, 'generated fault'))
+  counts.push(pluralize(faults, 'injected fault'))
   if (hits !== undefined && faults > 0) counts.push(`${hits} hit your code`)
   return counts
 }

@@ -85,6 +85,11 @@ export function listPathScenarios<M extends AnyStateMachine, S>(model: ModelTest
   }))
 }
 
+const UNMATCHED_NAME_ADVICE = {
+  why: 'With an operator, each path of the model is judged alone, so this is harmless if another path uses the name.',
+  fix: "correct the name. If another path creates the object, set warnings: { 'unmatched-name': 'off' }.",
+}
+
 /** @throws {UsageError} When `result` is a promise. */
 function rejectPromise(result: unknown): void {
   if (!isPromiseLike(result)) return
@@ -101,7 +106,9 @@ function addWarnings<O extends PathOutcome>(outcome: O, ofModel: readonly Warnin
   const { names } = outcome
   const result = addPathToDiagnostics(outcome)
   const requirements = (names?.checks ?? []).map(({ id, problem }) =>
-    createRequirement(id, problem && { id: 'unmatched-name', ...problem }, { seed: result.seed }),
+    createRequirement(id, problem && { id: 'unmatched-name', ...UNMATCHED_NAME_ADVICE, ...problem }, {
+      seed: result.seed,
+    }),
   )
   return {
     ...outcome,

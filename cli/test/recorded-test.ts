@@ -71,9 +71,16 @@ export async function repeatRecordedTest(
   const divergence = describeDivergence(original, repeated.recording)
   if (divergence !== undefined) changes.push(divergence.message)
   if (changes.length === 0) return repeated
-  const message = `${changes.join('; ')}. The result shown is that of the new run, and not of the recorded one.`
   const atMs = divergence?.atMs ?? 0
-  const warning = createWarning({ id: 'changed-replay', property: 'replay', seed: original.seed, atMs, message })
+  const warning = createWarning({
+    id: 'changed-replay',
+    property: 'replay',
+    seed: original.seed,
+    atMs,
+    message: `The replay differs from the recording: ${changes.join('; ')}.`,
+    why: 'The verdict is that of the new run, and not of the recorded one.',
+    fix: 'nothing, if you are checking a fix. To see the original failure, replay with the code that was recorded.',
+  })
   // The option `warnings` does not apply, because the replay of a test that has been fixed always differs.
   return { ...repeated, verdict: { ...verdict, warnings: [warning, ...verdict.warnings] } }
 }

@@ -7,8 +7,11 @@ import { replaceSection } from './section.ts'
 export const WARNINGS_PAGE = 'docs/reference/warnings.md'
 
 function renderWarning([id, { meaning, cure, subject }]: readonly [string, WarningDefinition]): string[] {
-  const subjectLine = subject === undefined ? [] : [`Subject: ${subject}.`]
-  return [`### \`${id}\``, `${meaning} ${cure}`, ...subjectLine]
+  const subjectLine =
+    subject === undefined
+      ? []
+      : [`To set the level of this warning for one case only, write \`${id}:\` followed by ${subject}.`]
+  return [`### \`${id}\``, meaning, `**Fix:** ${cure}`, ...subjectLine]
 }
 
 /** Returns the page with a current list of IDs. The text before that list is written by hand. */

@@ -9,7 +9,14 @@ import {
 } from '#cluster/options/check-settings'
 import { groupBy } from '#runtime/base/collections'
 import { findSimilarName } from '#runtime/base/nearest'
-import { createDiagnostic, type Diagnostic, judge, type Verdict, type Warning } from '#testing/engine/verdict'
+import {
+  createDiagnostic,
+  createWarning,
+  type Diagnostic,
+  judge,
+  type Verdict,
+  type Warning,
+} from '#testing/engine/verdict'
 import {
   type BaseResults,
   existsInBase,
@@ -101,7 +108,13 @@ function toFailure({ run, violation }: Occurrence): Diagnostic {
 const createCoverageGap = (property: string, message: string, object: string | null = null): Diagnostic =>
   createDiagnostic({ kind: 'coverage', property, message, object })
 
-export const toUntestedWarning = (gap: Diagnostic): Warning => ({ ...gap, id: 'untested-object' })
+export const toUntestedWarning = (gap: Diagnostic): Warning =>
+  createWarning({
+    ...gap,
+    id: 'untested-object',
+    why: 'The result of the check says nothing about what it could not test.',
+    fix: 'remove the cause if you can, or cover this case with a scenario of your own.',
+  })
 
 const toUntestedDiagnostic = ({ experiment, object, reason }: UntestedObject): Diagnostic =>
   createCoverageGap(experiment, `${experiment} did not test ${object}: ${reason}`, object)
@@ -189,13 +202,20 @@ function describeMissingWorkloads(deployment: RunOutcome): Diagnostic {
   return { ...createCoverageGap('workloads', 'no workload was tested'), details }
 }
 
-function describeUnusedSuppression({ reason, ...selector }: Suppression, index: number): Diagnostic {
+function describeUnusedSuppression({ reason, ...selector }: Suppression, index: number): Warning {
   const { cause } = selector
   const nearest = cause === undefined ? cause : findSimilarName(cause, FINDING_CAUSES)
   const hint = nearest === cause || nearest === undefined ? '' : `; did you mean the cause "${nearest}"?`
   const property = `suppress[${index}]`
   const message = `${property} matches no finding: ${JSON.stringify(selector)}${hint}`
-  return createDiagnostic({ kind: 'name', property, message })
+  return createWarning({
+    id: 'unused-entry',
+    kind: 'name',
+    property,
+    message,
+    why: 'The entry suppresses nothing now. If it stays, it may hide a later finding.',
+    fix: 'remove the entry from `suppress` if the problem is fixed, or else correct the entry.',
+  })
 }
 
 /** A verified patch, or only advice if the patch cannot be released safely. */
@@ -245,10 +265,7 @@ function judgeCheck(
       ? []
       : describeUnusedSuppression(suppression, i),
   )
-  const warnings = [
-    ...(needsRequests ? [] : requestGaps.map(toUntestedWarning)),
-    ...unused.map((entry): Warning => ({ ...entry, id: 'unused-entry' })),
-  ]
+  const warnings = [...(needsRequests ? [] : requestGaps.map(toUntestedWarning)), ...unused]
   const remarks = settings.allowUntested
     ? { warnings: [...gaps.map(toUntestedWarning), ...warnings] }
     : { inconclusive: gaps, warnings }

@@ -268,7 +268,7 @@ describe('a search', { timeout: 600_000 }, () => {
 })
 
 describe("an operator's timers and clock", { timeout: 600_000 }, () => {
-  const RESTARTED = { message: expect.stringContaining('restarted it instead of waiting') }
+  const RESTARTED = { message: expect.stringContaining('so the test restarted it') }
   const LOST_RESPONSE = { faults: ['lose-response'], budget: 1 } as const
   const DEFAULTS = { requeueTime: undefined }
 

@@ -197,7 +197,7 @@ test.each([
       assert.ok(requests.latencyMs.p99 < 100)
     }),
   )
-  expect(warnings.filter(({ message }) => /none of their counts|too early/.test(message))).toHaveLength(count)
+  expect(warnings.filter(({ message }) => /only for their latency|too early/.test(message))).toHaveLength(count)
 })
 
 test('a resize changes the limit', () => {

@@ -14,6 +14,7 @@ import { createCluster } from '#cluster/create'
 import { mergeSimulatorAssumptions, toSimulatorAssumption } from '#cluster-core/queries/assumptions'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
 import { useHelm, writeChartOf } from '#test/support/helm'
+import { ADVICE } from '#test/support/warning-text'
 import { createWarning } from '#testing/engine/verdict'
 import { executeScenario, type ScenarioBody } from '#testing/scenario/scenario'
 
@@ -149,6 +150,22 @@ test('orrery test prints a failure first, and with --report has one line to insp
   expect(out.match(/Inspect: \S+/g)).toEqual([`Inspect: ${file}.html`])
 })
 
+test('orrery test prints what was not checked after the failure, and before the assumptions', async () => {
+  captureWarnings()
+  const file = join(directory, 'unchecked.test.ts')
+  writeFileSync(
+    file,
+    `import { scenario } from 'kube-orrery'
+export default scenario('fails', { nodes: 1, cni: 'flannel' }, (s) => {
+  s.apply(${JSON.stringify(POD)})
+  s.run('20s')
+  s.eventually('it is ready', (c) => c.pod('ap').ready, { within: '1s' })
+})`,
+  )
+  const { out } = await runCliCommand(testCommand() as never, file, '--seeds=1', '--faults=none', '--workers=0')
+  expect(out).toMatch(new RegExp(`^FAIL .*\\nNOT CHECKED +Pod/default/ap never existed.*${IN_FULL.source}`, 's'))
+})
+
 const createService = (name: string, type: string) => ({
   apiVersion: 'v1',
   kind: 'Service',
@@ -239,7 +256,12 @@ describe('a note', () => {
       detail: `Secret/default/${name} with the key a`,
     })
   const [tls, other] = [createWritten('tls'), createWritten('tls-2')]
-  const warning = createWarning({ id: 'written-object:Secret/default/tls', property: 'written', message: 'missing' })
+  const warning = createWarning({
+    ...ADVICE,
+    id: 'written-object:Secret/default/tls',
+    property: 'written',
+    message: 'missing',
+  })
   const passed = { ok: true, assumptions: [tls, other], warnings: [warning] }
   const notes = { assumptions: [other], warnings: [warning] }
 
@@ -254,7 +276,7 @@ describe('a note', () => {
   })
 
   test('about the code of a test is printed for each test, but once for the paths of an operator', () => {
-    const unseen = createWarning({ id: 'unseen-step:restart', message: 'restart does nothing' })
+    const unseen = createWarning({ ...ADVICE, id: 'unseen-step:restart', message: 'restart does nothing' })
     const verdict = { ok: true, assumptions: [], warnings: [unseen] }
     const selector = new TestNoteSelector()
     const select = (operatorCommand?: string) => selector.select(verdict, { file: 'a', operatorCommand }).warnings

@@ -9,6 +9,7 @@ import { fromWatch } from '#cluster/controller-runtime/from-watch'
 import { createCluster } from '#cluster/create'
 import { describeFault, type Fault, getTimerTrigger } from '#faults/kinds'
 import { describeFacts } from '#inspection/summaries/facts'
+import { ADVICE } from '#test/support/warning-text'
 import { createRunResult, createWarning, formatDiagnostics } from '#testing/engine/verdict'
 import { combineSearches } from '#testing/model/path-faults'
 import { runModel } from '#testing/model/run-model'
@@ -369,7 +370,7 @@ describe('a search in which only fault points fire', () => {
 
   test('a model warns only if no path has met a random fault', () => {
     const results = [createRunResult({ faults: [{ kind: 'crash', process: 'a' }] })]
-    const warnings = [createWarning({ id: 'no-fault-tested', property: 'random faults', message: '' })]
+    const warnings = [createWarning({ ...ADVICE, id: 'no-fault-tested', property: 'random faults', message: '' })]
     const onlyPoints = { coverage: {}, failed: [], results, warnings }
     const randomFault = { ...onlyPoints, warnings: [] }
     const noFault = { ...randomFault, results: [] }

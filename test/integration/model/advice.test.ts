@@ -99,7 +99,9 @@ describe('the run without an action', () => {
 
   test('causes a warning if it passes, also after an async setup', async () => {
     const { warnings } = await runModel({ ...model, paths, setup: async () => booted.fork() })
-    expect(warnings).toMatchObject([{ message: expect.stringContaining('passes even if `go` does nothing') }])
+    expect(warnings).toMatchObject([
+      { message: expect.stringContaining('Nothing checks the effect of the event `go`') },
+    ])
   })
 
   test.each<[string, Partial<Model>]>([

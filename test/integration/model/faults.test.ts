@@ -123,5 +123,5 @@ test('the paths share their sites and one budget', async () => {
   const paths = [[{ type: 'create' }], [{ type: 'create' }, { type: 'upgrade' }]]
   const verdict = await runModel({ ...model, paths, faults: ['pause'], seeds: 1, budget: 3 })
   expect(verdict).toMatchObject({ status: 'passed', coverage: { runs: 2 + 3 + 2, points: { tried: 3, total: 5 } } })
-  expect(formatDiagnostics(verdict)).toContain('3 of 5 fault points. To try the rest, use --budget 5')
+  expect(formatDiagnostics(verdict)).toMatch(/Only 3 of 5 possible faults.*--budget 5/s)
 })

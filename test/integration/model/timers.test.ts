@@ -119,7 +119,7 @@ test('an assertion that advances time does not hide an early end', async () => {
 
 test('an early target gets a warning if the condition of the state never turns false', async () => {
   const states = { running: (c: Cluster) => c.exists('jobs', 'work') }
-  expect(await run(30, 5, { states })).toMatch(/^passed: WARN .*"running" was not confirmed/)
+  expect(await run(30, 5, { states })).toMatch(/^passed: WARN .*`after` delay of the state "running"/)
   expect(await run(30, 30, { states })).toBe('passed: ')
 })
 
@@ -181,7 +181,7 @@ test('a target with only an assertion gets a warning unless the state is seen to
     })
     return formatDiagnostics(verdict)
   }
-  expect(await listWarnings((c) => c.now > 0)).toContain('was not confirmed')
+  expect(await listWarnings((c) => c.now > 0)).toContain('Nothing checks the `after` delay')
   expect(await listWarnings((c) => c.now < 60_000)).toBe('')
 })
 

@@ -145,7 +145,11 @@ describe('a verdict', () => {
     },
   )
   test.for([
-    ["'locks differ', { code: 'ORRERY_WARNING' }", 'passed', ['a program warns: locks differ']],
+    [
+      "'locks differ', { code: 'ORRERY_WARNING' }",
+      'passed',
+      ['A Node.js program in a pod caused a warning: locks differ'],
+    ],
     ["'LISTEN', 'Warning', 'ORRERY_NOT_SIMULATED'", 'inconclusive', []],
     ["Object.assign(new Error('LISTEN'), { code: 'ORRERY_NOT_SIMULATED' })", 'inconclusive', []],
     ["'ORRERY_WARNING', { code: 'OTHER' }", 'passed', []],
@@ -173,7 +177,10 @@ describe('a verdict', () => {
         assert(holds)
       }),
     )
-    expect(verdict).toMatchObject({ status, warnings: [{ message: 'a program warns: slow' }] })
+    expect(verdict).toMatchObject({
+      status,
+      warnings: [{ message: 'A Node.js program in a pod caused a warning: slow' }],
+    })
   })
   test('is inconclusive if the image of a program is misspelled', () => {
     expect(judgeJob('node, a.js', [{ image: 'apo', program }])).toMatchObject({

@@ -24,7 +24,7 @@ function findTargetProblem(history: ObjectHistory, autoscaler: HorizontalPodAuto
   if (mayOperatorCreate(history, name, namespace)) return undefined
   const workloads = listPodTemplates(history).map(({ workload }) => workload)
   const candidates = listNeighbours(workloads, name, namespace).map(getId)
-  return `no such ${kind} ever existed ${formatAlternatives('workloads', getScaleTargetId(autoscaler), candidates)}`
+  return `that ${kind} never existed ${formatAlternatives('workloads', getScaleTargetId(autoscaler), candidates)}`
 }
 
 export const scaleTarget: ReferenceRule = {

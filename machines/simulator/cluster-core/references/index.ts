@@ -31,6 +31,8 @@ interface ReferenceResult {
   readonly description: string
   /** Undefined unless the reference is broken. */
   readonly message: string | undefined
+  /** What to change if the reference is broken, as a sentence. */
+  readonly fix: string
   /** As in `Reference`. */
   readonly missingService: string | undefined
 }
@@ -41,7 +43,7 @@ export function resolveReferences(history: ObjectHistory, options: ReferenceOpti
     rule.resolve(history, options).map(({ from, claim, problem, missingService, fix = rule.fix }) => {
       const object = getId(from)
       const description = `${object} ${claim}`
-      return { object, description, missingService, message: problem && `${description}, but ${problem}. ${fix}` }
+      return { object, description, missingService, fix, message: problem && `${description}, but ${problem}.` }
     }),
   )
   return groupBy(results, ({ description }) => description).map((all) => all.find(({ message }) => message) ?? all[0])

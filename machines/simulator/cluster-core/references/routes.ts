@@ -116,7 +116,7 @@ export const routeBackend: ReferenceRule = {
       claim: `routes to port ${backend.port ?? '<none>'} of the Service ${backend.namespace}/${backend.name}`,
       ...describeBackendProblem(history, backend),
     })),
-  fix: 'Name a Service that the route may use, and one of its ports.',
+  fix: 'Correct the name or the port of the Service in the route, or add the Service to your manifests.',
 }
 
 const servesHttp = ({ spec }: Gateway): boolean =>
@@ -133,7 +133,7 @@ function wasAccepted(history: ObjectHistory, route: HttpRoute, gateway: string, 
 
 function describeParentProblem(gateways: readonly Gateway[], parent: ResolvedParent): string {
   if (parent.status !== 'refused')
-    return `no such Gateway ever existed ${formatAlternatives('Gateways', parent.gateway, gateways.map(objectKey))}`
+    return `that Gateway never existed ${formatAlternatives('Gateways', parent.gateway, gateways.map(objectKey))}`
   const listeners = listItems(gateways.find((each) => objectKey(each) === parent.gateway)?.spec?.listeners).map(
     ({ name, protocol, port, hostname = 'any host' }) => `${name} for ${hostname} on ${protocol} port ${port}`,
   )
@@ -166,7 +166,7 @@ export const ingressClass: ReferenceRule = {
       // The older annotation kubernetes.io/ingress.class names no object.
       const name = from.spec?.ingressClassName
       if (!name) return []
-      const problem = `no such IngressClass ever existed ${formatAlternatives('classes', name, names)}`
+      const problem = `that IngressClass never existed ${formatAlternatives('classes', name, names)}`
       return { from, claim: `has the class ${name}`, problem: names.includes(name) ? undefined : problem }
     })
   },

@@ -86,7 +86,7 @@ export function describeMissingService(
   const keys = listNeighbours(history.list('services'), name, namespace).map(objectKey)
   const candidates = keys.filter((key) => key !== 'default/kubernetes')
   return {
-    problem: `no such Service ever existed ${formatAlternatives('Services', `${namespace}/${name}`, candidates)}`,
+    problem: `that Service never existed ${formatAlternatives('Services', `${namespace}/${name}`, candidates)}`,
     missingService: `Service/${namespace}/${name}`,
   }
 }

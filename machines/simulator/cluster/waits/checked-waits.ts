@@ -109,7 +109,10 @@ export function runUntil<C extends WaitTarget & { readonly queries: TrackedQueri
   rejectWaitInCondition('runUntil')
   const wait = resolveWait('runUntil', options)
   const { within, stableForMs } = wait
-  if (stableForMs) throw new UsageError('runUntil has no stability window; use eventually or waitForReady')
+  if (stableForMs)
+    throw new UsageError(
+      'runUntil returns as soon as its condition is true. To require that the condition stays true, use eventually or waitForReady',
+    )
   cluster.clock.checkedWaits++
   const name = String(condition).slice(0, 200)
   let lastAttempt: Attempt = { value: false }
@@ -182,6 +185,6 @@ export function waitForReady(cluster: WaitTarget, options: WaitOptions | undefin
 function describeRelapse(names: readonly string[]): string[] {
   if (names.length === 0) return []
   return [
-    `${names.join(', ')} became ready, but did not stay ready for the stability window. To wait only until it is first ready, write waitForReady({ stableFor: 0 }).`,
+    `${names.join(', ')} became ready, but did not stay ready for long enough (the stableFor option, by default at least a minute). To wait only until it is first ready, write waitForReady({ stableFor: 0 }).`,
   ]
 }

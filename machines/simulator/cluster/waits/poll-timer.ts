@@ -49,6 +49,6 @@ export class PollTimer {
   describeLateResult(sinceMs: number): string {
     const result = `The condition returned true only after ${formatRoundedDuration(this.endMs - sinceMs)}`
     const call = `${result}, from a call that took ${formatRoundedDuration(this.durationMs)}`
-    return `${call}. The limit includes the time that conditions take.`
+    return `${call}. The timeout includes the time that conditions take.`
   }
 }

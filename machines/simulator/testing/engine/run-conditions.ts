@@ -276,7 +276,13 @@ export class RunConditions {
       for (const condition of this.activeAlways) {
         const problem = condition.findStaleness(freshness)
         if (problem !== undefined)
-          this.run.warn({ ...condition.describe(problem), id: `stale-status:${condition.name}` })
+          this.run.warn(
+            condition.createWarning('stale-status', {
+              finding: `read a status that nothing was updating: ${problem}`,
+              why: 'An object keeps its last status meanwhile, so a workload can look healthy although it is down.',
+              fix: 'end the fault before the test ends, or check requests from traffic(…) in place of a status.',
+            }),
+          )
       }
     }
     this.pending.complete()

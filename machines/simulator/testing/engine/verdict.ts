@@ -102,7 +102,10 @@ export interface Diagnostic extends DiagnosticFields {
   readonly programActivity?: readonly string[]
 }
 
-/** Advice about a test. The IDs are defined in cluster/options/warnings.ts, and listed in docs/reference/warnings.md. */
+/**
+ * Advice about a test. `message` says what happened. `details` has any evidence, then why it matters, and then a line
+ * that begins with `Fix:`. The IDs are listed in docs/reference/warnings.md.
+ */
 export interface Warning extends Diagnostic {
   readonly id: WarningId
   /**
@@ -186,16 +189,28 @@ export const createDiagnostic = (input: DiagnosticInput): Diagnostic => ({
   ...input,
 })
 
-/** `property` defaults to the ID. A test shows one warning for each property and object. */
-export type WarningInput = Pick<Warning, 'id' | 'message'> & Partial<Warning>
+/** What every warning says after its `message`, which tells what happened. */
+export interface WarningAdvice {
+  /** Why it matters, in full sentences. */
+  readonly why: string
+  /** What to type or change. It follows `Fix: `, and so begins in lower case. */
+  readonly fix: string
+}
 
-export const createWarning = (input: WarningInput): Warning => ({
-  ...createDiagnostic({ kind: 'coverage', property: input.id, ...input }),
+/** `property` defaults to the ID. A test shows one warning for each property and object. */
+export type WarningInput = Pick<Warning, 'id' | 'message'> & WarningAdvice & Partial<Warning>
+
+/** Appends `why` and `fix` to the `details`, which every report prints below the message. */
+export const createWarning = ({ why, fix, details = [], ...input }: WarningInput): Warning => ({
+  ...createDiagnostic({ kind: 'coverage', property: input.id, ...input, details: [...details, why, `Fix: ${fix}`] }),
   id: input.id,
 })
 
+/** Returns a warning without its ID, for a case in which the same problem leaves the test without a result. */
+export const toInconclusiveReason = ({ id: _, ...reason }: Warning): Diagnostic => reason
+
 /** What to report about a requirement that no run meets. See `Requirement` for the further fields. */
-export type RequirementProblem = (DiagnosticInput | WarningInput) & {
+export type RequirementProblem = ((DiagnosticInput & { readonly id?: undefined }) | WarningInput) & {
   readonly mayBeUnreached?: boolean
   readonly hint?: string
 }
@@ -255,7 +270,9 @@ function addProgramWarnings(result: RunResult): RunResult {
         id: 'program',
         property: `program-warning ${detail}`,
         seed: result.seed,
-        message: `a program warns: ${detail}`,
+        message: `A Node.js program in a pod caused a warning: ${detail}`,
+        why: 'The warning comes from Node.js, or from a fake server that differs from the real one. The program may behave differently in production.',
+        fix: "correct the program if the warning applies to it. Otherwise set warnings: { program: 'off' }.",
       }),
     )
   return { ...result, warnings: [...result.warnings, ...warnings] }
@@ -300,9 +317,9 @@ function makeInconclusiveIfUnsimulated(result: RunResult): RunResult {
   const skipped = result.assumptions.filter(({ feature }) => feature === 'skipped-command')
   const limits = result.assumptions.filter(({ feature }) => feature === 'stand-in-limit')
   const reasons = [...skipped, ...calls, ...limits].map(({ feature, object, detail, override }) => {
-    let problem = `the program of ${object} did something that is not simulated: ${detail}`
+    let problem = `the Node.js program of ${object} did something that is not simulated: ${detail}`
     if (feature === 'skipped-command') problem = `\`${detail}\` was skipped in ${object}, and the program may need it`
-    if (feature === 'stand-in-limit') problem = `the stand-in in ${object} differs from the real server: ${detail}`
+    if (feature === 'stand-in-limit') problem = `the fake server in ${object} differs from the real server: ${detail}`
     return createDiagnostic({
       kind: 'coverage',
       property: `${feature} ${detail}`,
@@ -377,7 +394,7 @@ export function judge(
     else if (outcome === 'inconclusive') inconclusive.push(diagnostic)
     else if (!isSample) failures.push(addPolicyGuesses(diagnostic, assumptions))
     else {
-      unmet.push({ ...diagnostic, id: `unreached-sometimes:${diagnostic.property}` })
+      unmet.push(warnOfUnreachedSometimes(diagnostic))
       unreachedSometimesCount++
     }
   }
@@ -432,6 +449,15 @@ export function addWarnings<V extends Verdict>(
   return { ...verdict, ...decideStatus(failures, verdict.inconclusive), failures, warnings }
 }
 
+const warnOfUnreachedSometimes = (diagnostic: Diagnostic): Warning =>
+  createWarning({
+    ...diagnostic,
+    id: `unreached-sometimes:${diagnostic.property}`,
+    message: `The \`sometimes\` condition "${diagnostic.property}" was never true in this run.`,
+    why: 'Such a condition must be true in at least one run of a test, and only one run was made. If no run makes it true, the full test fails.',
+    fix: 'run the test with all its seeds and faults, with `orrery test` or scenarioTest().',
+  })
+
 const MAX_NAMED_OBJECTS = 5
 
 /**
@@ -466,8 +492,8 @@ const NOTHING_CHECKED_DIAGNOSTIC = createDiagnostic({
   kind: 'coverage',
   property: 'checks',
   message:
-    'the test checks nothing. Add always, eventually, a wait or an assertion. ' +
-    "The scenario's assert and vitest's expect are counted; node:assert is not.",
+    'the test checks nothing, so it could never fail. Add always(), eventually(), a wait such as waitForReady(), or an assertion. ' +
+    "The simulator sees vitest's expect and the scenario's own assert, but not node:assert.",
 })
 
 /** Sums up what the runs of a test have checked, and how far the shortest look-ahead got. */
@@ -492,12 +518,13 @@ function findShortestLookAhead(results: readonly RunResult[]): LookAheadResult |
   return all.find(({ pending }) => pending.length > 0) ?? all[0]
 }
 
-/** Says how far a test has looked ahead, if at all, as in `held until 1d0h1m7s; next: Trial/a is requeued at 2d`. */
+/** Says how far a test has looked ahead, if at all, as in `checked until 1d0h1m7s; next: Trial/a is requeued at 2d`. */
 export function formatLookAhead({ heldUntilMs, pending }: Pick<Coverage, 'heldUntilMs' | 'pending'>): string[] {
   if (heldUntilMs === null) return []
   const [next] = pending
-  const rest = next === undefined ? 'no timer is left' : `next: ${next.description} at ${formatVirtualTime(next.atMs)}`
-  return [`held until ${formatVirtualTime(heldUntilMs)}; ${rest}`]
+  const rest =
+    next === undefined ? 'nothing more is scheduled' : `next: ${next.description} at ${formatVirtualTime(next.atMs)}`
+  return [`checked until ${formatVirtualTime(heldUntilMs)}; ${rest}`]
 }
 
 /** Warns, once for the whole test, if look-aheads ran out of steps so early that they may have missed a failure. */
@@ -507,14 +534,20 @@ function warnOfShortLookAhead(results: readonly RunResult[]): Warning[] {
   if (shortest === undefined) return []
   const { endMs, pending, missed } = shortest
   const runs = `${exhausted.length} of ${results.length} ${results.length === 1 ? 'run' : 'runs'}`
-  let [reached] = formatLookAhead({ heldUntilMs: endMs, pending })
-  if (missed !== undefined)
-    reached = `held until ${formatVirtualTime(endMs)}; not reached: ${missed.description} at ${formatVirtualTime(missed.atMs)}`
-  const message =
-    `the look-ahead used up its steps in ${runs} (${reached}). ` +
-    'Set lookAhead (--look-ahead) to the time that matters, which is then followed in full.'
+  const next = missed ?? pending[0]
   const seed = exhausted.find(({ lookAhead }) => lookAhead === shortest)?.seed ?? 0
-  return [createWarning({ id: 'short-look-ahead', property: 'look-ahead', message, atMs: endMs, seed })]
+  return [
+    createWarning({
+      id: 'short-look-ahead',
+      property: 'look-ahead',
+      atMs: endMs,
+      seed,
+      message: `Checking stopped at ${formatVirtualTime(endMs)} of simulated time in ${runs}, so a later failure would be missed.`,
+      details: next === undefined ? [] : [`Not reached: ${next.description} at ${formatVirtualTime(next.atMs)}`],
+      why: 'After your test ends, the simulator keeps running to catch late failures. This cluster was so busy that it reached the default limit on simulation work.',
+      fix: "set how long to keep running, such as lookAhead: '1h' (--look-ahead 1h). The work limit then does not apply.",
+    }),
+  ]
 }
 
 type UnmetRequirement = Requirement & Required<Pick<Requirement, 'unmet'>>

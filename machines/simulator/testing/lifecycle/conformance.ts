@@ -49,7 +49,9 @@ export class ConformanceChecker {
     return {
       id: 'unchecked-guards',
       property,
-      message: `the guards of ${machine.id} were not evaluated, so every guarded transition was treated as allowed`,
+      message: `The guards of the machine ${machine.id} were not evaluated, so every guarded transition was treated as allowed.`,
+      why: 'The check sees only how the objects changed state, and has no events or context to give to a guard. A change that a guard forbids would pass.',
+      fix: "check what the guards require with always(…). Then set warnings: { 'unchecked-guards': 'off' }.",
     }
   }
 

@@ -223,11 +223,13 @@ function deservesWarning(test: ParsedModelTest, from: PlannedStep, step: Planned
 function describeDivergence({ paths }: ParsedModelTest, divergence: Divergence): Warning {
   const [from, step] = getEnds(divergence)
   const { type } = step.event
-  const remedy = Array.isArray(paths) ? 'Follow it with' : 'Add'
+  const remedy = Array.isArray(paths) ? 'follow it with' : 'add'
   return createWarning({
     id: `unseen-step:${type}`,
     property: `unseen effect of ${type}`,
-    message: `\`${type}\` could answer correctly and do nothing: no later answer tells ${formatSnapshot(step.state)} from ${formatSnapshot(from.state)}. ${remedy} an event that both answer, but differently, or give the target a condition.`,
+    message: `Nothing checks the effect of the event \`${type}\` in the state ${formatSnapshot(from.state)}.`,
+    why: `It could return the right answer and change nothing, because no later answer tells ${formatSnapshot(step.state)} from ${formatSnapshot(from.state)}.`,
+    fix: `${remedy} an event whose \`meta.answer\` differs between the two states, or give the target state a condition in \`states\`.`,
     details: [`Step ${divergence.index} of the path: ${formatPath(divergence.path)}`],
   })
 }

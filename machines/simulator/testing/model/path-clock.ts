@@ -33,13 +33,13 @@ const DEFAULT_POLLING_LIMIT_MS = 10_000
 const MIN_POLLS = 10
 
 const describePolling = (timeoutMs: number): string =>
-  `a function of the model has read the same Date for over ${timeoutMs} ms of real time. Date is the virtual clock of the simulated system, which stands still meanwhile. Advance it with run(), measure real time with performance.now(), or give testModel a longer timeoutMs.`
+  `a function of the model has read the same Date for over ${timeoutMs} ms of real time. Date shows simulated time, which stands still meanwhile. Advance it with run(), measure real time with performance.now(), or give testModel a longer timeoutMs.`
 const VIRTUAL_TIMER_MESSAGE =
-  'a function of the model set an RxJS timer on the virtual clock and returned a promise, but that clock stands still while a promise is awaited. To wait in real time, declare the function async.'
+  'a function of the model set an RxJS timer in simulated time and returned a promise, but simulated time stands still while a promise is awaited. To wait in real time, declare the function async.'
 const REAL_TIMER_MESSAGE =
-  'virtual time advanced while an RxJS timer waited in real time, because an async function of the model had set it. Pass the rxjsScheduler of the cluster or simulation to the operator, or subscribe in a function that is not async.'
+  'simulated time advanced while an RxJS timer waited in real time, because an async function of the model had set it. Pass the rxjsScheduler of the cluster or simulation to the operator, or subscribe in a function that is not async.'
 const UNKNOWN_READER_MESSAGE =
-  "Date was read while the model awaited a promise. Without the AsyncLocalStorage of Node.js, that read cannot have the virtual clock. Read Date before the first await, or use the system's now."
+  "Date was read while the model awaited a promise. Without the AsyncLocalStorage of Node.js, that read cannot return simulated time. Read Date before the first await, or use the system's now."
 
 let sharedStorage: ScopeStorage | undefined
 let unknownReadCount = 0

@@ -7,6 +7,7 @@ import { UsageError } from '#runtime/base/options/usage-error'
 import { explainMachineCaption } from '#runtime/statechart/captions'
 import { formatStatePath, listStateNodes, listTransitions } from '#runtime/statechart/coverage'
 import { formatStateValue } from '#runtime/statechart/state-value'
+import type { WarningInput } from '../engine/verdict.ts'
 import { createDiagnostic, createWarning, type Diagnostic, type Warning } from '../engine/verdict.ts'
 import type { ModelCoverage } from '../graph/coverage.ts'
 import { formatValue } from '../graph/identity.ts'
@@ -100,11 +101,12 @@ function planIgnoredEvents(plan: ModelPlan, reject: ThrowIfProblem): ModelPlan {
   if (isRecorded || !(test.sendIgnoredEvents || isWarningOn(test.warnings, 'refused-events'))) return plan
   const ignored = new IgnoredEvents(test, resolveSettings(test.machine, toModelOptions(test)), plan)
   if (test.sendIgnoredEvents) return { ...plan, ...ignored.addToPaths() }
-  const warnings = warnOfItems(
-    'refused-events',
-    'events that a guard refuses were not sent, so the system may accept them. Set sendIgnoredEvents: true to send them and the events that a state does not handle.',
-    ignored.listUnsentRefusals(),
-  )
+  const warnings = warnOfItems(ignored.listUnsentRefusals(), {
+    id: 'refused-events',
+    message: 'These events were never sent in the states where a guard of the model refuses them:',
+    why: 'The test would pass even if your system accepted them there.',
+    fix: "set sendIgnoredEvents: true, which also sends the events that a state does not handle. If the guards only keep the model small, set warnings: { 'refused-events': 'off' }.",
+  })
   return { ...plan, warnings: [...plan.warnings, ...warnings] }
 }
 
@@ -232,8 +234,18 @@ function planRandomPaths(
 }
 
 const warnOfSearch = (impureGuards: Iterable<string>, timerAssumptions: readonly string[]): Warning[] => [
-  ...warnOfItems('impure-guard', 'the paths may miss an outcome of a guard.', [...impureGuards]),
-  ...warnOfItems('timer-order', 'some paths may be impossible.', timerAssumptions),
+  ...warnOfItems([...impureGuards], {
+    id: 'impure-guard',
+    message: 'A guard of the model reads the clock or a random number.',
+    why: 'The paths are generated with one fixed time and one random value, so they may miss an outcome of the guard.',
+    fix: 'use `after` for a deadline, or send the time or the random value in an event.',
+  }),
+  ...warnOfItems(timerAssumptions, {
+    id: 'timer-order',
+    message: "Some paths may fire the model's `after` timers in an impossible order.",
+    why: 'Such a path can fail although your system is correct.',
+    fix: 'leave a short, repeating timer out of the model, or exclude the impossible orders with traversal.filterEvents.',
+  }),
 ]
 
 interface MachineException {
@@ -271,12 +283,17 @@ function classifyUntested(
   const isSelected = Array.isArray(test.paths) || (toState ?? stopWhen ?? filterEvents) !== undefined
   if (isSelected) return { gaps: [], warnings: [] }
   const gaps = untested.filter(({ isAdjacent }) => isAdjacent || test.fromState === undefined).map(({ gap }) => gap)
-  const message = `no path takes these transitions. ${formatCoverageAdvice(test)}.`
-  return { gaps, warnings: warnOfItems('untaken-transitions', message, listUntakenTransitions(test, coverage)) }
+  const warnings = warnOfItems(listUntakenTransitions(test, coverage), {
+    id: 'untaken-transitions',
+    message: 'No path takes these transitions of the model:',
+    why: 'They were not tested. Usually a guard is false for every payload that was tried.',
+    fix: `add an entry to \`payloads\` that satisfies the guard, ${test.paths === 'random' ? 'raise `count` or `length`' : 'raise any limits in `traversal`'}, or list the event in \`allowUnreached\`.`,
+  })
+  return { gaps, warnings }
 }
 
-const warnOfItems = (id: WarningId, message: string, details: readonly string[]): Warning[] =>
-  details.length === 0 ? [] : [createWarning({ id, message, details })]
+const warnOfItems = (details: readonly string[], warning: WarningInput): Warning[] =>
+  details.length === 0 ? [] : [createWarning({ ...warning, details })]
 
 /** Lists the transitions that no path takes. Shortest and simple paths are exempt, as they omit some by design. */
 function listUntakenTransitions(

@@ -192,7 +192,7 @@ function rejectMisplacedOption({ options }: Scenario): void {
   const name = ['warnings', 'lookAhead'].find((each) => each in Object(options))
   if (name !== undefined)
     throw new UsageError(
-      `${name} is an option of the test, and not of its cluster. Move it to the argument after the body.`,
+      `${name} is an option of the test, and not of its cluster. Move it to the argument after the test function.`,
     )
 }
 

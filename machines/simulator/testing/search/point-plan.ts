@@ -95,6 +95,13 @@ export const formatPointCoverage = ({ tried, total }: PointCoverage): string =>
 export function warnOfUntriedPoints(points: PointCoverage): Warning[] {
   const { tried, unfired, total } = points
   if (tried + unfired >= total) return []
-  const message = `the search tried ${formatPointCoverage(points)}. To try the rest, use --budget ${total}, or the option budget: ${total}.`
-  return [createWarning({ id: 'untried-faults', property: 'fault points', message })]
+  return [
+    createWarning({
+      id: 'untried-faults',
+      property: 'fault points',
+      message: `Only ${tried} of ${total} possible faults at the calls and timers of your code were tested.`,
+      why: `Each fault needs a run of its own, and the \`budget\` option ended the test before the other ${total - tried - unfired}.`,
+      fix: `to test them all, set budget: ${total} (--budget ${total}).`,
+    }),
+  ]
 }

@@ -123,7 +123,7 @@ const SEARCHES: readonly Case[] = [
     prepare: withOperator('stall'),
     exitCode: 2,
     async effect(check) {
-      expect(check.output).toMatch(/NOT CHECKED.*timed out after 50s.*INCONCLUSIVE.*3 runs.*2 generated faults/s)
+      expect(check.output).toMatch(/NOT CHECKED.*timed out after 50s.*INCONCLUSIVE.*3 runs.*2 injected faults/s)
       await expectNoProcess(check)
     },
   },
@@ -139,7 +139,7 @@ const SEARCHES: readonly Case[] = [
       await expectNoProcess(check)
     },
   },
-  interruptsWith('SIGINT', ({ output }) => expect(output).toMatch(/INCOMPLETE.*[1-9] generated fault/)),
+  interruptsWith('SIGINT', ({ output }) => expect(output).toMatch(/INCOMPLETE.*[1-9] injected fault/)),
   { ...interruptsWith('SIGKILL', ({ output }) => expect(output).not.toContain('PASS')), soak: true },
   {
     command: 'tools worker --queue=$REDIS --workers=1',

@@ -46,7 +46,7 @@ test('prints a short failure report that ends with a replay command, which shows
   expect(out).toMatch(
     /Reduced to 1 of \d+ faults?\n +hold the watch events for \S+\/pods for 7s at request 1 of: update /m,
   )
-  expect(out).toContain('16 of 16 fault points, 16 generated faults, 16 hit your code')
+  expect(out).toContain('16 of 16 fault points, 16 injected faults, 16 hit your code')
   expect(out.match(/Fault points: .*only the first call.*--systematic/g)).toHaveLength(1)
   expect(out).toMatch(/^ {2}Replay: {2}orrery replay \S+\.json docs\/examples\/custom-controller\/scenario\.ts$/m)
   await expectTwoKeepers(/orrery replay (\S+)/.exec(out)?.[1] ?? '')

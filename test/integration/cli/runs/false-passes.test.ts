@@ -103,7 +103,7 @@ test('a scenario passes only if it checks something', async () => {
   for (const result of [await check(idle), await runCliCommand(runCommand(), idle)])
     expect(result).toMatchObject({
       code: 2,
-      out: expect.stringMatching(/checks nothing.*node:assert is not.*\nINCONCLUSIVE/),
+      out: expect.stringMatching(/checks nothing.*but not node:assert.*\nINCONCLUSIVE/),
     })
   expect((await check(writeScenario('inline', 's.runUntil(() => true); s.assert(1)'))).out).toMatch(
     /PASS .*assertions, waits/,

@@ -9,6 +9,7 @@ import { registerManifestWithFilter } from '#cli/output/filter'
 import { writeTestReports } from '#cli/runs/reporters'
 import type { ApiObject } from '#protocol/objects'
 import { createTempDirectory, runCliCommand } from '#test/support/cli'
+import { ADVICE } from '#test/support/warning-text'
 import { createDiagnostic, createRunResult, createWarning, judge, type RunResult } from '#testing/engine/verdict'
 
 const directory = createTempDirectory()
@@ -111,7 +112,7 @@ test('the worst test decides, warnings are kept, and Secrets are not', () => {
     verdict: judge([createRunResult({ conditions: 1, ...fields })]),
   })
   writeTestReports('test', files, [
-    toTest({ warnings: [createWarning({ id: 'kubectl', message: `weak ${value}` })] }),
+    toTest({ warnings: [createWarning({ ...ADVICE, id: 'kubectl', message: `weak ${value}` })] }),
     toTest({ inconclusive: remarks('interrupted') }),
   ])
   expectReports('test is inconclusive', 'tests="2" failures="0" errors="1"', /^(?=.*Pairs: 0 of 9)(?=.*weak)/s)
@@ -176,5 +177,5 @@ test('the HTML report says how far the test has looked ahead', async () => {
   const page = join(directory, 'held.html')
   const pod = '{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{name: a, image: nginx}]}}'
   await runCliCommand(runCommand(), write('pod.yaml', pod), '--nodes=1', '--report', page)
-  expect(read(page)).toMatch(/Look-ahead: held until [\w.]+; no timer is left/)
+  expect(read(page)).toMatch(/Look-ahead: checked until [\w.]+; nothing more is scheduled/)
 })

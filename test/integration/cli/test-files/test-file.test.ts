@@ -1,4 +1,5 @@
 /** `orrery test` on models, and on the files of vitest and `node:test`. */
+
 import { spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,6 +12,7 @@ import { recordInput } from '#cli/inspector/run-input'
 import { applyModelOverrides } from '#cli/runs/model-overrides'
 import { loadScenarios } from '#cli/test-files/load'
 import { createTempDirectory, runCliCommand, WEB_DEPLOYMENT_YAML } from '#test/support/cli'
+import { withAdvice } from '#test/support/warning-text'
 
 const directory = createTempDirectory()
 function write(text: string, name = 'a.test.ts'): string {
@@ -53,7 +55,7 @@ for (const _ of [1, 2]) test.describe(async () => { await new Promise(setImmedia
 
 test('the options of scenarioTest are the defaults of the flags', async () => {
   const text = `${VITEST} scenarioTest('s', { nodes: 0 }, () => void expect(1).toBe(1), { seeds: 2, lookAhead: 0 })`
-  expect((await runTests(text)).out).toMatch(/PASS {2}s \(2 runs, assertions.*0 generated faults/)
+  expect((await runTests(text)).out).toMatch(/PASS {2}s \(2 runs, assertions.*0 injected faults/)
   expect((await runTests(text, '--seeds=1')).out).toContain('(1 run,')
 })
 
@@ -64,7 +66,7 @@ describe.skip('c', () => testModel(door))`
   const { code, out } = await runTests(text, '--json')
   expect(code).toBe(2)
   expect(JSON.parse(out)).toMatchObject([
-    { status: 'passed', warnings: [{ details: ['plain', 'operatorTest', 'door (3)'] }] },
+    { status: 'passed', warnings: [{ details: withAdvice('plain', 'operatorTest', 'door (3)') }] },
     { status: 'inconclusive', inconclusive: [{ property: 'hooks' }], warnings: [] },
   ])
 })
@@ -87,7 +89,7 @@ test.each([
 test('a model says that the config file was not applied', async () => {
   const text = `${VITEST} testModel(door); scenarioTest('s', {}, () => {}, { lookAhead: 0 })`
   const { out } = await runTests(text, '--json', '--config', write('nodes: 0', 'nodes.yaml'))
-  expect(JSON.parse(out)[1].warnings).toMatchObject([{ property: 'config file', details: ['nodes'] }])
+  expect(JSON.parse(out)[1].warnings).toMatchObject([{ property: 'config file', details: withAdvice('nodes') }])
 })
 
 test('the hooks and tests of node:test, and the options of operatorTest, are recorded', async () => {
@@ -143,7 +145,7 @@ scenarioTest('s', { nodes: 1 }, ({ cluster, eventually }) => eventually('a node'
   expect(code).toBe(2)
   expect(JSON.parse(out)).toMatchObject({
     inconclusive: [{ property: 'hooks' }],
-    warnings: [{ details: ['door', 'skipped'] }, { details: ['seeds'] }],
+    warnings: [{ details: withAdvice('door', 'skipped') }, { details: withAdvice('seeds') }],
   })
   expect((await recordInput([file], {})).outcome).toEqual({ name: 's', status: 'inconclusive' })
   await expect(recordInput([write(`${VITEST} testModel(door)`)], {})).rejects.toThrow('use: orrery inspect')

@@ -12,6 +12,7 @@ import { quoteForShell } from '#cli/output/shell'
 import { EXPERIMENT_NAMES } from '#cluster/options/check-settings'
 import { toSimulatorAssumption } from '#cluster-core/queries/assumptions'
 import type { ApiObject } from '#protocol/objects'
+import { ADVICE } from '#test/support/warning-text'
 import { createWarning, judge } from '#testing/engine/verdict'
 
 afterEach(resetFilter)
@@ -101,7 +102,13 @@ describe('the terminal', () => {
       { experiment: 'drain', object: 'Deployment/shop/web', reason: 'one node' },
     ] as const
     const warnings = [
-      createWarning({ id: 'untested-object', property: 'requests', object: 'Service/shop/dns', message: '' }),
+      createWarning({
+        ...ADVICE,
+        id: 'untested-object',
+        property: 'requests',
+        object: 'Service/shop/dns',
+        message: '',
+      }),
     ]
     const report = createReport([], { untested, warnings })
     expect(formatFullReport(report)).toEqual(['Not tested', '  drain of Deployment/shop/web: one node', ''])
@@ -185,7 +192,7 @@ describe('with a base', () => {
         })),
         fixed: names.map((name) => createFinding(name)),
         warnings: names.map((message) =>
-          createWarning({ id: 'untested-object', property: 'deploy', message, details: names }),
+          createWarning({ ...ADVICE, id: 'untested-object', property: 'deploy', message, details: names }),
         ),
         untested: [{ experiment: 'drain', object: 'Deployment/shop/web', reason: 'one node' }],
         measurements: names.map((object) => ({ object, experiment: 'rollout', message: 'a note' })),
@@ -302,12 +309,12 @@ test('Markdown lists the outages and notes that are no findings', () => {
 })
 
 test('a warning that is not a finding is counted', () => {
-  const warnings = [createWarning({ id: 'late-exit', property: 'late exit', message: 'it exits' })]
+  const warnings = [createWarning({ ...ADVICE, id: 'late-exit', property: 'late exit', message: 'it exits' })]
   expect(formatCounts(createReport([createFinding('web')], { warnings }))).toContain('0 errors, 2 warnings')
 })
 
 test('JUnit says how far the check has looked ahead', () => {
   const report = createReport([])
   const coverage = { ...report.coverage, heldUntilMs: 60_000 }
-  expect(formatJunit({ ...report, coverage }, [])).toContain('held until 1m00.000s; no timer is left')
+  expect(formatJunit({ ...report, coverage }, [])).toContain('checked until 1m00.000s; nothing more is scheduled')
 })

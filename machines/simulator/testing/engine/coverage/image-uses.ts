@@ -72,7 +72,7 @@ export function suggestImage(
 ): string {
   if (findImageUse({ image: profile.image }, uses)) return 'The image matches, but the command does not.'
   const images = listImagesWithoutProfile(profiles, uses)
-  if (images.length === 0 && uses.length > 0) return 'Every container has another profile.'
+  if (images.length === 0 && uses.length > 0) return 'Every container matches another entry of `images`.'
   const image = findSimilarImage(profile, images)
   return image === undefined ? '' : `Did you mean ${image}?`
 }

@@ -27,7 +27,7 @@ import { Emitter } from '#runtime/actor-system/observers'
 import { uniqueBy } from '#runtime/base/collections'
 import { findSimilarName } from '#runtime/base/nearest'
 import { USED_STUB_TOPIC } from '#runtime/engines/xstate/stub'
-import type { RequirementProblem } from '../verdict.ts'
+import type { RequirementProblem, WarningInput } from '../verdict.ts'
 import {
   explainUnstartedProgram,
   findImageUse,
@@ -288,7 +288,13 @@ export class NameTracker implements QueryListener<Cluster> {
         const check = createNameCheck(`fault ${description}`, injected > 0 ? undefined : problem, {
           mayBeUnreached: ahead.has(description),
         })
-        return awaitsRequests || 'pods' in fault ? check : toWarningCheck(check, 'unfired-fault')
+        if (awaitsRequests || 'pods' in fault) return check
+        return toWarningCheck(check, {
+          id: 'unfired-fault',
+          message: `The fault "${description}" never fired${reason === undefined ? '.' : `: ${reason}`}`,
+          why: 'So the test does not show what happens under that fault. Its target may have been down already, or the test may have ended first.',
+          fix: "check the fault's target, and let time pass beyond its `start`, for example with run('1m').",
+        })
       })
     return [...names, ...effects]
   }
@@ -359,10 +365,15 @@ export class NameTracker implements QueryListener<Cluster> {
       const mayBeUnreached = match ? match.object.kind !== 'Pod' : !hasSimilarImage(profile, profiles, uses)
       if (profile.program === undefined) {
         const isUsed = match !== undefined || findImageUse(profile, hookUses) !== undefined
-        const check = createNameCheck(`profile ${pattern}`, isUsed ? undefined : `the profile ${mismatch}`, {
+        const check = createNameCheck(`profile ${pattern}`, isUsed ? undefined : mismatch, {
           mayBeUnreached,
         })
-        return toWarningCheck(check, `unused-profile:${profile.image}`)
+        return toWarningCheck(check, {
+          id: `unused-profile:${profile.image}`,
+          message: `The \`images\` entry ${mismatch}`,
+          why: 'The behaviour that the entry describes was never simulated, so the test may not cover the case that you meant.',
+          fix: 'correct the `image` or the `command` of the entry, or remove the entry.',
+        })
       }
       const { name, hash } = profile.program
       const hasStarted = this.clusters.some(({ system }) => system.notes.get(PROGRAM_START_TOPIC)?.has(hash))
@@ -494,9 +505,9 @@ const createNameCheck = (
 })
 
 /** Gives the check's problem the ID of a warning, so that it no longer makes the test inconclusive. */
-const toWarningCheck = (check: CoverageCheck, id: WarningId): CoverageCheck => ({
+const toWarningCheck = (check: CoverageCheck, warning: WarningInput): CoverageCheck => ({
   id: check.id,
-  problem: check.problem && { ...check.problem, id },
+  problem: check.problem && { ...check.problem, ...warning },
 })
 
 function suggestName(name: string, candidates: readonly string[]): string {

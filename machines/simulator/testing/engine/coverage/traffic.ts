@@ -12,6 +12,7 @@ import type { TrafficContext } from '#node/workload/network/traffic'
 import type { Address } from '#runtime/actor/contract'
 import type { ActorSystem } from '#runtime/actor-system/actor-system'
 import { formatVirtualTime } from '#runtime/base/options/duration'
+import type { WarningAdvice } from '../verdict.ts'
 import type { CoverageCheck } from './names.ts'
 
 /** The longest pause in traffic that causes no warning. A rollout or restart of the sending pod takes less. */
@@ -62,10 +63,16 @@ function checkSenderHadPods({ input, senderLostAtMs, unsent }: TrafficContext): 
   const describe = (reason: string) =>
     ({ kind: 'coverage', property, object, message: `${property}: no request was sent ${reason}` }) as const
   if (senderLostAtMs === undefined) {
-    const gap = describe(`for ${formatVirtualTime(gapMs)} in all, because ${object} had no running pod.`)
     return {
       id: `${property} from ${object}: gap`,
-      problem: { ...gap, id: `timing-gap:${getRequestedHost(request)}` },
+      problem: {
+        id: `timing-gap:${getRequestedHost(request)}`,
+        property,
+        object,
+        message: `The ${property} sent no request for ${formatVirtualTime(gapMs)} in all, because ${object} had no running pod.`,
+        why: "The requests are sent from that workload's pods, so an outage during the pause would not show as failed requests.",
+        fix: 'set `from` to a workload that keeps running, or omit `from`.',
+      },
     }
   }
   const advice = 'Stop the traffic before its sender ends, or send it from a workload that keeps running.'
@@ -74,15 +81,26 @@ function checkSenderHadPods({ input, senderLostAtMs, unsent }: TrafficContext): 
 }
 
 /** Says why the test's reads of a traffic's results could not have shown its failures, if there is a reason. */
-function describeUnreadResults({ sent, failed }: TrafficContext, read: CounterRead | undefined): string | undefined {
+function describeUnreadResults(
+  { sent, failed }: TrafficContext,
+  read: CounterRead | undefined,
+): (WarningAdvice & { readonly finding: string }) | undefined {
   if (read === 'read') return undefined
   const failures = `${failed} of ${sent} requests failed`
   if (read === 'only latency') {
-    const advice = 'Check `failed` too. The latency does not show a failure, because a refused request is fast.'
-    return failed === 0 ? undefined : `were read, but none of their counts, and ${failures}. ${advice}`
+    if (failed === 0) return undefined
+    return {
+      finding: `were read only for their latency, and ${failures}`,
+      why: 'The latency does not show a failure, because a refused request is fast.',
+      fix: 'check `failed` too, as in expect(requests.failed).toBe(0).',
+    }
   }
   const reason = read === 'too early' ? 'were read only before any request had finished' : 'were never read'
-  return `${reason}, and ${failures}. Check the results in an always condition, or after time has passed.`
+  return {
+    finding: `${reason}, and ${failures}`,
+    why: 'A failed request does not fail the test by itself.',
+    fix: "keep the result of traffic(), and check it after time has passed, or with always('no request fails', () => requests.failed === 0).",
+  }
 }
 
 /** Checks that the test has read a traffic's counters. Traffic that was never read and never failed is exempt. */
@@ -95,7 +113,8 @@ function checkCountersWereRead(
   const host = getRequestedHost(traffic.input.request)
   const property = `results of the traffic to ${host}`
   const id = `${property} from ${address}`
-  const reason = describeUnreadResults(traffic, read)
-  if (reason === undefined) return { id, problem: undefined }
-  return { id, problem: { id: `unread-traffic:${host}`, property, message: `the ${property} ${reason}` } }
+  const unread = describeUnreadResults(traffic, read)
+  if (unread === undefined) return { id, problem: undefined }
+  const { finding, ...advice } = unread
+  return { id, problem: { id: `unread-traffic:${host}`, property, message: `The ${property} ${finding}.`, ...advice } }
 }

@@ -61,8 +61,9 @@ export class Diagnostics {
     this.lists[outcome].push(createDiagnostic({ ...this.timeAndSeed, ...diagnostic, details }))
   }
 
-  warn(warning: WarningInput): void {
-    this.warnings.push(createWarning({ ...this.timeAndSeed, ...warning }))
+  /** Records a new warning, or one that another run has already completed. */
+  warn(warning: WarningInput | Warning): void {
+    this.warnings.push('fix' in warning ? createWarning({ ...this.timeAndSeed, ...warning }) : warning)
   }
 
   /** Records a check other than a condition, such as `assertions`, so that the test does not count as empty. */

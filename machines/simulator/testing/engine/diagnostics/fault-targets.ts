@@ -48,11 +48,14 @@ export function requireFaultOnUserCode(
   // A search in which no fault fires has a diagnostic of its own.
   if (names.length === 0 || result.faults.length === 0) return result
   const property = 'hits'
-  const message = `no generated fault hit your code (${formatNames(names)}). Check that it runs while the body lets time pass, or use more seeds.`
-  const requirement = createRequirement(
+  const warning = {
+    id: 'spared-code',
     property,
-    result.hits === 0 ? { id: 'spared-code', property, message } : undefined,
-  )
+    message: `None of the injected faults hit your code (${formatNames(names)}).`,
+    why: 'The faults hit only other parts of the cluster, so the pass does not show that your code survives a fault.',
+    fix: "let time pass while your code is running, for example with run('2m'), or raise `seeds` (--seeds).",
+  } as const
+  const requirement = createRequirement(property, result.hits === 0 ? warning : undefined)
   return { ...result, requirements: [...result.requirements, requirement] }
 }
 
@@ -63,5 +66,7 @@ export function suggestStandInForKilledProgram(cluster: Cluster): string[] {
     .flatMap(({ hits = [] }) => hits.filter(({ type }) => type === 'program'))
   if (killed.length === 0) return []
   const names = formatNames([...new Set(killed.map(({ name }) => name))])
-  return addLabel('Killed', [`${names}. If a program only replaces a dependency, set standIn: true in its profile.`])
+  return addLabel('Killed', [
+    `${names}. If such a program is only a fake of a dependency, set standIn: true in its entry of \`images\`, so that random faults spare it.`,
+  ])
 }

@@ -109,7 +109,7 @@ export class GeneratedFaults {
     const agoMs = now - getEndMs(recent)
     const timing = agoMs < 0 ? 'was still active' : `acted until ${formatVirtualTime(agoMs)} before this failure`
     return addLabel('Timing', [
-      `A generated ${recent.fault.kind} fault ${timing}. Neither run() nor a timeout of your own waits for recovery. If the result may come later, use eventually.`,
+      `An injected ${recent.fault.kind} fault ${timing}. Neither run() nor a timeout of your own waits for recovery. If the result may come later, use eventually.`,
     ])
   }
 

@@ -27,9 +27,15 @@ export function checkDeadlines(run: RunContext, startMs: number, result: LookAhe
   const limitSkip = conditions.sampler?.limitSkip
   const { endMs, pending, isOutOfSteps } = lookAhead(cluster, { limit, maxSteps: MAX_STEPS, limitSkip })
   if (isOutOfSteps && endMs < Math.floor(limitMs)) {
-    const remark = `it reads the clock, but was checked only until ${formatVirtualTime(endMs)}, because no timer was left and the cluster's idle time could not be skipped. Set lookAhead (--look-ahead) to the time that matters`
-    for (const condition of conditions.listClockReaders())
-      run.warn({ ...condition.describe(remark), kind: 'coverage', id: 'short-look-ahead' })
+    for (const { title, name, object } of conditions.listClockReaders())
+      run.warn({
+        id: 'short-look-ahead',
+        property: name,
+        object,
+        message: `${title} reads the clock, but was checked only until ${formatVirtualTime(endMs)} of simulated time.`,
+        why: 'After your test ends, the simulator keeps running to catch late failures. It reached its default limit on simulation work, so a later deadline would be missed.',
+        fix: "set how long to keep running, such as lookAhead: '24h' (--look-ahead 24h). The work limit then does not apply.",
+      })
   }
   return { ...result, endMs, pending }
 }

@@ -9,7 +9,7 @@ import { type Duration, formatVirtualTime } from '#runtime/base/options/duration
 import type { DiagnosticInput, LookAheadResult, WarningInput } from '../verdict.ts'
 import { lookAhead } from './look-ahead.ts'
 
-const SLEEP_ADVICE = 'If its command stands in for a server, use "sleep infinity".'
+const SLEEP_ADVICE = 'If its command only imitates a server, use "sleep infinity".'
 
 interface WorkloadFailure {
   /** Identifies this eviction, crash or failure, so that it is not confused with an earlier one. */
@@ -87,14 +87,21 @@ const isRunningUnready = (pod: Pod): boolean =>
   pod.status?.phase === 'Running' && pod.metadata.deletionTimestamp === undefined && !isReady(pod)
 
 function describeCleanExit({ now }: Cluster, { id }: Workload, description: string): WarningInput {
-  const message = `${id}: ${description} at ${formatVirtualTime(now)}, and is restarted. ${SLEEP_ADVICE}`
-  return { id: 'late-exit', property: 'late exit', object: id, atMs: now, message }
+  return {
+    id: 'late-exit',
+    property: 'late exit',
+    object: id,
+    atMs: now,
+    message: `${id}: ${description} at ${formatVirtualTime(now)}, and is restarted.`,
+    why: 'Kubernetes restarts such a container even after exit code 0, and the pod is not ready meanwhile.',
+    fix: 'give the container a command that does not end, such as "sleep infinity", or run it as a Job.',
+  }
 }
 
 /**
  * Returns lines for a failure's report, which say that it happened in the look-ahead that began at `startMs`.
  *
- * @param remedy Tells the user how to limit an `always` that need not hold that long, such as `set "lookAhead"`.
+ * @param remedy Tells the user how to limit an `always` that need not stay true that long, such as `set "lookAhead"`.
  */
 export function describeLateFailure(
   cluster: Cluster,
@@ -102,7 +109,7 @@ export function describeLateFailure(
   kind: DiagnosticInput['kind'],
   remedy: string,
 ): string[] {
-  const timing = `The failure happened after the script had ended, ${formatVirtualTime(cluster.now - startMs)} into the look-ahead.`
+  const timing = `The failure happened after your test had ended, ${formatVirtualTime(cluster.now - startMs)} into the look-ahead, in which the simulator keeps running to catch late failures.`
   if (kind !== 'always') return [timing]
   const advice = `If the condition need not hold that long, ${remedy}.`
   return [`${timing} ${advice}`, ...describeEndedSleep(cluster)]

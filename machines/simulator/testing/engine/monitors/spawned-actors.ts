@@ -1,6 +1,8 @@
 /** Monitors the watches, calls and loops of the user's spawned actors. It reads the trace, and does not change the run. */
+
 import type { EventObject } from 'xstate'
 import { formatObjectId } from '#api/assumptions/assumption'
+import { capitalize } from '#base/encoding/capitalize'
 import { isAlreadyExists, isConflict, isNotFound, isUnavailable } from '#client/errors'
 import { getRole } from '#cluster-core/names/component-name'
 import {
@@ -30,7 +32,7 @@ import { getRootAddress, listSpawnedActors } from '#runtime/handles/spawned'
 import type { CoverageCheck } from '../coverage/names.ts'
 import { RunEndedError } from '../errors.ts'
 import type { Monitor, RunContext } from '../run-context.ts'
-import { getChangeId, listChangeIds, MAX_SELF_TRIGGERED_RECONCILES } from './user-code.ts'
+import { FAILING_CODE_ADVICE, getChangeId, listChangeIds, MAX_SELF_TRIGGERED_RECONCILES } from './user-code.ts'
 
 /** The events that answer an actor's own calls. */
 export const RESPONSE_EVENTS = ['api.response', 'api.discovered', 'call.lost', 'kubectl.finished']
@@ -276,7 +278,7 @@ function findCallOutcome({ event }: TraceRecord, { before, after }: ActorStepSna
   const property = `every call of "${name}" by the actor ${getRole(root)} failed`
   if (status === 'done') return { property, failure: undefined }
   if (!suggestsMistake(event, before)) return undefined
-  const failure = `${property}, so its success was not tested. Correct the cause of the last error: ${formatChildError(error)}`
+  const failure = `Every call of "${name}" by the actor ${getRole(root)} failed. The last error: ${formatChildError(error)}`
   return { property, failure }
 }
 
@@ -324,7 +326,10 @@ export function monitorActorCalls(run: RunContext): Monitor {
     if (outcome === undefined) return
     const { property, failure } = outcome
     const hasSucceeded = failure === undefined || (problems.has(property) && problems.get(property) === undefined)
-    problems.set(property, hasSucceeded ? undefined : { id: 'failing-code', property, message: failure })
+    problems.set(
+      property,
+      hasSucceeded ? undefined : { id: 'failing-code', property, message: capitalize(failure), ...FAILING_CODE_ADVICE },
+    )
   }
   observeActors(run, () => recordOutcome)
   return {

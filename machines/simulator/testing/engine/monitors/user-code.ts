@@ -5,9 +5,9 @@
  */
 
 import { formatObjectId } from '#api/assumptions/assumption'
+import { capitalize } from '#base/encoding/capitalize'
 import type { ControllerContext, ControllerDefinition } from '#client/controller/definition'
 import { isConflict } from '#client/errors'
-import type { WarningId } from '#cluster/options/warnings'
 import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import type { WriteRequestContext } from '#control-plane/kube-apiserver/request/context'
 import { isTxnSuccessful } from '#control-plane/kube-apiserver/storage/etcd-requests'
@@ -20,6 +20,7 @@ import type { Address } from '#runtime/actor/contract'
 import type { ActorStepSnapshots, TraceRecord, TraceSink } from '#runtime/actor-system/trace'
 import type { CoverageCheck } from '../coverage/names.ts'
 import { RunEndedError } from '../errors.ts'
+import type { WarningAdvice } from '../verdict.ts'
 
 export const MAX_SELF_TRIGGERED_RECONCILES = 100
 
@@ -206,34 +207,49 @@ export class UserCodeMonitor {
 
   /** Checks that each controller, webhook and external system was called, and that no function always threw. */
   checkCalls(): readonly CoverageCheck[] {
-    const toCheck = (id: WarningId, property: string, remark: string | undefined): CoverageCheck => ({
-      id: property,
-      problem: remark === undefined ? undefined : { id, property, message: `${property}: ${remark}` },
-    })
+    const checkUse = (name: string, property: string, wasCalled: boolean, fix: string): CoverageCheck => {
+      const why = 'That code never ran, so the test says nothing about it.'
+      return {
+        id: property,
+        problem: wasCalled
+          ? undefined
+          : { id: `unused-code:${name}`, property, message: `${capitalize(property)}.`, why, fix },
+      }
+    }
+    const checkSuccess = ([description, error]: readonly [string, string | undefined]): CoverageCheck => {
+      const property = `every ${description} threw`
+      if (error === undefined) return { id: property, problem: undefined }
+      return {
+        id: property,
+        problem: { id: 'failing-code', property, message: `${capitalize(property)}: ${error}`, ...FAILING_CODE_ADVICE },
+      }
+    }
     return [
-      ...this.controllers.map(({ name, resource }) => {
-        const wasCalled = this.errors.has(formatReconcile(name))
-        return toCheck(
-          `unused-code:${name}`,
+      ...this.controllers.map(({ name, resource }) =>
+        checkUse(
+          name,
           `the ${name} controller reconciled nothing`,
-          wasCalled ? undefined : `create or change ${resource}, and install the CRD of each kind that it watches`,
-        )
-      }),
+          this.errors.has(formatReconcile(name)),
+          `create or change ${resource} in the test, and install the CRD of each kind that the controller watches.`,
+        ),
+      ),
       ...this.webhooks.map((name) =>
-        toCheck(
-          `unused-code:${name}`,
+        checkUse(
+          name,
           `the webhook ${name} was never called`,
-          this.errors.has(formatWebhookCall(name)) ? undefined : 'check the rules of its webhook configuration',
+          this.errors.has(formatWebhookCall(name)),
+          'check the rules of its webhook configuration, and create an object that they match.',
         ),
       ),
       ...[...this.externalSystems].map(([name, wasCalled]) =>
-        toCheck(
-          `unused-code:${name}`,
+        checkUse(
+          name,
           `the external system ${name} was never called`,
-          wasCalled ? undefined : 'call the system from a reconcile function',
+          wasCalled,
+          'call the system from a reconcile function, or remove it from the test.',
         ),
       ),
-      ...[...this.errors].map(([description, error]) => toCheck('failing-code', `every ${description} threw`, error)),
+      ...[...this.errors].map(checkSuccess),
     ]
   }
 
@@ -261,3 +277,8 @@ export class UserCodeMonitor {
 
 const formatWebhookCall = (webhook = ''): string => `call of the webhook ${webhook}`
 const formatReconcile = (controller: string): string => `reconcile of the ${controller} controller`
+
+export const FAILING_CODE_ADVICE: WarningAdvice = {
+  why: 'That code never succeeded, so the test passed without the work that the code is meant to do.',
+  fix: 'correct the cause of that error.',
+}

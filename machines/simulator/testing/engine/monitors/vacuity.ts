@@ -45,7 +45,11 @@ function requireEachToBeTrueOnce({ diagnostics }: RunContext, conditions: readon
 function describeNeverTrue(condition: Condition): DiagnosticInput {
   const details = describeLastAttempt(condition.lastAttempt)
   if (condition.kind !== 'always') return { ...condition.describe('never true'), details }
-  if (condition.lacksData) return { ...condition.describe('it never had data, so nothing was checked'), details }
+  if (condition.lacksData)
+    return {
+      ...condition.describe('it never had data, such as requests in requests.last(…), so nothing was checked'),
+      details,
+    }
   return condition.describe(NEVER_TRUE_REMARK)
 }
 
@@ -71,8 +75,13 @@ function warnOfLostData(run: RunContext, noDataSinceMs: ReadonlyMap<Condition, n
   for (const [condition, atMs] of noDataSinceMs) {
     // A condition that has never had data is inconclusive.
     if (!condition.wasTrue) continue
-    const remark = `it had no data from the command or fault at ${formatVirtualTime(atMs)} on, so it checked nothing after that. Keep the traffic running, or call stop() on the result of always()`
-    run.warn({ ...condition.describe(remark), id: `no-data:${condition.name}` })
+    run.warn(
+      condition.createWarning('no-data', {
+        finding: `had no requests to look at from the command or fault at ${formatVirtualTime(atMs)} on`,
+        why: 'The condition is skipped while requests.last(…) is empty, so it checked nothing after that time.',
+        fix: 'keep the traffic running, or end the condition earlier by calling stop() on the result of always().',
+      }),
+    )
   }
 }
 

@@ -56,9 +56,14 @@ export class ActionLog {
     if (action === undefined) return
     const counts = { beforeAction: action.checks, afterScript: this.countChecks(), hasLaterCheck }
     if (!isActionUnchecked(counts) || !mayHaveEffect(action, this.run.cluster)) return
-    const message =
-      'the script acts after its last check, and no always is active. Add an eventually, a wait or an assertion at its end.'
-    this.run.warn({ id: 'unchecked-action', property: 'last action', atMs: action.atMs, message })
+    this.run.warn({
+      id: 'unchecked-action',
+      property: 'last action',
+      atMs: action.atMs,
+      message: 'The test ends with a command or a fault, and nothing checks its effect.',
+      why: 'The test would pass even if that last change broke your application.',
+      fix: 'add eventually(…) or waitForReady() after it.',
+    })
   }
 
   /** Counts the run's waits that check something, such as `waitForReady`, on the tested cluster and its forks. */

@@ -10,8 +10,15 @@ export function monitorDroppedCalls({ names, diagnostics }: RunContext): Monitor
     finish() {
       const notes = names.clusters.flatMap(({ system }) => system.notes.get(DROPPED_CALL_TOPIC)?.values() ?? [])
       for (const { object, container, problem } of notes as DroppedCallNote[]) {
-        const message = `The container ${container} of ${object} leaves out a call of its dependsOn, because ${problem}`
-        diagnostics.warn({ id: `undeclared-dependency:${object}`, property: message, object, message })
+        const message = `The container ${container} of ${object} skips a call that its \`dependsOn\` lists, because ${problem}`
+        diagnostics.warn({
+          id: `undeclared-dependency:${object}`,
+          property: message,
+          object,
+          message,
+          why: 'The simulated container never makes that call, so it keeps working even if the server is down.',
+          fix: 'correct `dependsOn` in the `images` option or the `orrery.dev/behaviour` annotation, or the variable that it refers to.',
+        })
       }
     },
   }

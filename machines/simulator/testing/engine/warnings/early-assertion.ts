@@ -51,11 +51,14 @@ export function warnOfEarlyAssertion(
     if (values.length === 0) return
     const changed = awaitChange(fork, values, stableForMs)
     if (changed === undefined) return
-    const message =
-      `the last assertion may have come too early: ${changed.label} was still ${changed.value}, as before the last ` +
-      `command or fault, and became ${changed.read()} after another ${formatVirtualTime(fork.now - atMs)}. ` +
-      'Use eventually to wait for a result, or always to require that a value lasts.'
-    run.warn({ id: 'early-assertion', property: 'early assertion', atMs, message })
+    run.warn({
+      id: 'early-assertion',
+      property: 'early assertion',
+      atMs,
+      message: `The last assertion may have come too early: ${changed.label} was still ${changed.value}, and became ${changed.read()} after another ${formatVirtualTime(fork.now - atMs)}.`,
+      why: 'An assertion checks one instant. It saw the value from before your last command or fault, which had not taken effect yet.',
+      fix: 'use eventually(…) to wait for the new value, or always(…) to require that the old value stays.',
+    })
   })
 }
 

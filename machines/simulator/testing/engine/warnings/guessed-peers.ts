@@ -9,12 +9,17 @@ import type { Monitor, RunContext } from '../run-context.ts'
 import type { WarningInput } from '../verdict.ts'
 
 const DNS: PlatformPeer = 'cluster DNS'
-const DNS_EXPLANATION =
-  'admitted a DNS query only because the simulator guesses that this rule, which has no ports, covers your DNS server. ' +
-  'If it does not, no name resolves. Add a rule for port 53, over UDP and TCP.'
-const POD_EXPLANATION =
-  "admitted a connection only because the simulator guesses that its ipBlock contains your pods' addresses. " +
-  'If it does not, the connection is denied. Select the pods with a podSelector or a namespaceSelector.'
+const DNS_GUESS = {
+  finding:
+    'admitted a DNS query only because the simulator assumed that this rule, which has no ports, covers your DNS server.',
+  why: 'If the rule does not cover the DNS server of your real cluster, the pods cannot resolve any name.',
+  fix: 'add an egress rule for port 53, over UDP and TCP.',
+}
+const POD_GUESS = {
+  finding: "admitted a connection only because the simulator assumed that its ipBlock contains your pods' addresses.",
+  why: 'If the pods of your real cluster have other addresses, the connection is denied there.',
+  fix: 'select the pods with a podSelector or a namespaceSelector.',
+}
 
 export function monitorGuessedPeers({ names, diagnostics }: RunContext): Monitor {
   return {
@@ -25,9 +30,14 @@ export function monitorGuessedPeers({ names, diagnostics }: RunContext): Monitor
   }
 }
 
-const createWarning = ({ object, field, detail }: SimulationGapOccurrence): WarningInput => ({
-  id: `guessed-peer:${object}`,
-  property: `${field} admits the ${detail}`,
-  object,
-  message: `${object} ${field} ${detail === DNS ? DNS_EXPLANATION : POD_EXPLANATION}`,
-})
+function createWarning({ object, field, detail }: SimulationGapOccurrence): WarningInput {
+  const { finding, why, fix } = detail === DNS ? DNS_GUESS : POD_GUESS
+  return {
+    id: `guessed-peer:${object}`,
+    property: `${field} admits the ${detail}`,
+    object,
+    message: `${object} ${field} ${finding}`,
+    why,
+    fix,
+  }
+}

@@ -30,6 +30,8 @@ const MAX_STEPS_IN_FORK = 20_000
 /** A loop sets new timers for ever, and would use up all steps in every test of a sound application. */
 const MAX_STEPS_FOR_NEW_TIMERS = 3_000
 
+const FAIL_ON_RESTART = "always('no restarts', (c) => c.pods().every((pod) => pod.restarts === 0))"
+
 interface WatchedPod {
   readonly id: string
   readonly workloadId: string
@@ -89,11 +91,17 @@ class LateCrashMonitor {
     // A container that the kubelet stops may exit with 0, which alone would not look like a crash.
     const kill = kills.findLast(({ involvedObject }) => involvedObject.fieldPath?.endsWith(`{${crash.container}}`))
     const details = kill ? [`Its last Killing Event: ${kill.message}`] : []
-    const message =
-      `${watched.workloadId}: ${crash.description} at ${formatVirtualTime(now)}, after the script had ended. ` +
-      'To fail on that, add an always on its restarts.'
     const object = watched.workloadId
-    return { id: `late-crash:${object}`, property: 'late crash', object, atMs: now, message, details }
+    return {
+      id: `late-crash:${object}`,
+      property: 'late crash',
+      object,
+      atMs: now,
+      details,
+      message: `${object}: ${crash.description} at ${formatVirtualTime(now)}, after your test had ended.`,
+      why: 'The simulator kept running to catch late failures. No condition of the test noticed this crash, so the test still passed.',
+      fix: `find out why the container crashes. To make such a crash fail the test, add ${FAIL_ON_RESTART}.`,
+    }
   }
 
   /** Returns the time from which no fault or command explains a crash, or Infinity if an active fault has no end. */
@@ -145,16 +153,17 @@ export function listLivenessKills({ cluster }: RunContext, eventually: Eventuall
     const { uid, fieldPath = '', name } = kill.involvedObject
     // The path has the form `spec.containers{web}`.
     const container = fieldPath.slice(fieldPath.indexOf('{') + 1, -1)
-    const message =
-      `${object}: a liveness probe killed container ${container} of Pod ${name} during the stability window of ` +
-      `"${eventually.condition.name}", which held all the same. To fail on that, wait for workloads().ready, or add an always on its restarts.`
+    const message = `${object}: a liveness probe killed container ${container} of Pod ${name} while "${eventually.condition.name}" was being checked.`
+    const why =
+      'That condition stayed true all the same, because a quick restart may not show in the status of a workload.'
+    const fix = `correct the probe or the container. To make a restart fail the test, wait for c.workloads().ready, or add ${FAIL_ON_RESTART}.`
     // Only an Event's message says which probe has failed.
     const failure = events.findLast(
       ({ message = '', involvedObject }) =>
         message.startsWith('Liveness') && involvedObject.uid === uid && involvedObject.fieldPath === fieldPath,
     )
     const details = failure ? [`Its Event ${failure.reason}: ${failure.message?.trim()}`] : []
-    return [{ id: `late-crash:${object}`, property: 'late crash', object, atMs: now, message, details }]
+    return [{ id: `late-crash:${object}`, property: 'late crash', object, atMs: now, message, details, why, fix }]
   })
 }
 

@@ -8,8 +8,12 @@ export function monitorRealTimers({ cluster, names, diagnostics }: RunContext): 
     finish() {
       const calls = new Set(names.clusters.flatMap(({ system }) => [...system.observerTimers.realTimerCalls]))
       for (const name of calls) {
-        const message = `the test called ${name}, whose callback runs in real time, and so not while simulated time passes. To act later, call run() first, or use timer() or interval() of RxJS.`
-        diagnostics.warn({ id: `unused-code:${name}`, message })
+        diagnostics.warn({
+          id: `unused-code:${name}`,
+          message: `The test called ${name}, whose callback does not run while simulated time passes.`,
+          why: `${name} waits in real time, so whatever the callback does or checks is not part of the test.`,
+          fix: "to act later, call run('30s') and then act. In a subscriber, use timer() or interval() of RxJS, which follow simulated time.",
+        })
       }
     },
   }

@@ -52,13 +52,15 @@ export class RegressionMonitor {
   findRegression(): WarningInput | undefined {
     if (!this.isWatching) return undefined
     const { eventually, cause = 'and no write to an object explains why' } = this
-    const describe = (remark: string): WarningInput => ({
-      ...eventually.condition.describe(`the condition passed, but ${remark}`),
-      id: `regression:${eventually.condition.name}`,
-    })
+    const describe = (remark: string): WarningInput =>
+      eventually.condition.createWarning('regression', {
+        finding: `passed, but ${remark}`,
+        why: 'The test gave no further command or fault, so the cluster left the expected state by itself. eventually() had finished checking by then.',
+        fix: 'find out what made the condition false. To make this fail the test, add always(…) with the same condition after the eventually() call.',
+      })
     if (this.observer.observe() === false) return describe(`is false at the end of the run, ${cause}`)
     if (this.lateCause === undefined) return undefined
-    return describe(`was false for a while in the look-ahead, ${this.lateCause}`)
+    return describe(`was false for a while after your test had ended, ${this.lateCause}`)
   }
 
   /** A condition that advances time, as by calling `request`, is not watched: a warning must not change the run. */

@@ -47,8 +47,9 @@ function listWarnings({ system, reader, clock, options }: Cluster): WarningInput
       property: `${object}: ${message}`,
       object,
       atMs: clock.now,
-      message:
-        `${object}: ${message}. Connections to it succeeded only because the simulator assumes that it is open. ` +
-        `${evidence.join('. ')}. Correct the port, or declare it as a containerPort.`,
+      message: `${object}: ${message}.`,
+      details: evidence.map((line) => `${line}.`),
+      why: 'Connections to the port succeeded only because the simulator assumed that it is open. If the number is wrong, they will fail on a real cluster.',
+      fix: 'correct the port, or declare it as a containerPort.',
     }))
 }

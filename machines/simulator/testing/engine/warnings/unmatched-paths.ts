@@ -38,15 +38,15 @@ export function watchUnmatchedPaths({ system }: Cluster): { sink: TraceSink; lis
           (each) => each.destination === destination && isCalledFor(each, { target: path }, false),
         )
         if (isCalled || !isTestRequest(system, packet)) continue
-        const message =
-          `${workload} did not call ${destination} for ${path}, because '${pattern}' in its dependsOn matches only that exact path, which the test never requested. ` +
-          `To include the paths below it, add '${wider}' to paths.`
+        const message = `${workload} did not call ${destination} for ${path}, because '${pattern}' in its dependsOn matches only that exact path, which the test never requested.`
         warnings.set(property, {
           id: `undeclared-dependency:${workload}`,
           property,
           object: workload,
           atMs: at,
           message,
+          why: `So a request for ${path} succeeds in the simulator even if ${destination} is down.`,
+          fix: `to include the paths below '${pattern}', add '${wider}' to paths.`,
         })
       }
   }
@@ -81,10 +81,17 @@ function checkProbes(cluster: Cluster, pod: Pod, { config, dependencies }: Conta
       const path = mentionedPaths.find((each) => matchesAnyPattern(paths, each))
       if (path === undefined) return []
       const property = `the ${probe} of container ${name} of ${workload}`
-      const message =
-        `${property} runs ${program}, which is not simulated, so it never requests ${path} and succeeds even if ${destination} is down. ` +
-        'To test that dependency, use an httpGet probe, curl or wget.'
-      return [{ id: `undeclared-dependency:${workload}`, property, object: workload, atMs: cluster.clock.now, message }]
+      return [
+        {
+          id: `undeclared-dependency:${workload}`,
+          property,
+          object: workload,
+          atMs: cluster.clock.now,
+          message: `The ${probe} of container ${name} of ${workload} runs ${program}, which the simulator cannot run.`,
+          why: `The probe was assumed to succeed. It never requests ${path}, and so succeeds even if ${destination} is down.`,
+          fix: 'to test that dependency, use an httpGet probe, curl or wget.',
+        },
+      ]
     })
   })
 }

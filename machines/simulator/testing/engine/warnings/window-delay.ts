@@ -3,6 +3,7 @@
  * time for which that condition must stay true. For example, a script waits until a Job runs and then kills its pod,
  * but the Job finishes during the window.
  */
+
 import { formatObjectId } from '#api/assumptions/assumption'
 import { findResourceByKind } from '#api/schema/schema'
 import { readTrafficContext } from '#cluster/traffic/traffic'
@@ -12,7 +13,7 @@ import { getRequestedHost } from '#node/workload/network/request-names'
 import type { TrafficContext } from '#node/workload/network/traffic'
 import { type ApiObject, type DaemonSet, type Deployment, isTerminating, type Job, type Pod } from '#protocol/objects'
 import type { Address } from '#runtime/actor/contract'
-import { formatVirtualTime } from '#runtime/base/options/duration'
+import { formatRoundedDuration, formatVirtualTime } from '#runtime/base/options/duration'
 import type { Reads } from '../coverage/reads.ts'
 import { listTrafficGenerators } from '../coverage/traffic.ts'
 import type { RunContext } from '../run-context.ts'
@@ -23,13 +24,13 @@ import type { EventuallyCondition } from '../waiting/eventually.ts'
 export type DelayedCall = 'action' | LoadChange
 
 const CALL_NAMES: Record<DelayedCall, string> = {
-  action: 'the command or fault',
-  start: 'the start of traffic',
-  stop: 'the stop of traffic',
+  action: 'The command or fault',
+  start: 'The start of traffic',
+  stop: 'The stop of traffic',
 }
 
-const INTENDED_DELAY_ADVICE = 'give its length as stableFor'
-const EXHAUSTED_TRAFFIC_ADVICE = 'start the traffic after the eventually, or omit its option requests'
+const INTENDED_DELAY_ADVICE = "state its length, such as { stableFor: '1m' }, in the eventually() call"
+const EXHAUSTED_TRAFFIC_ADVICE = 'start the traffic after the eventually() call, or omit its `requests` option'
 
 /** Numbers of pods, by an adjective such as `ready`. */
 type PodCounts = Readonly<Record<string, number>>
@@ -185,8 +186,8 @@ export class WindowDelay {
     for (const [object, workload] of this.workloads) {
       const change = this.describeChange(workload)
       if (change === undefined) continue
-      const message = this.describeDelay(`${object} ${change}`, INTENDED_DELAY_ADVICE)
-      return { id: `timing-gap:${name}`, property: name, object, message }
+      const texts = this.describeDelay(`${object} ${change}`, INTENDED_DELAY_ADVICE)
+      return { id: `timing-gap:${name}`, property: name, object, ...texts }
     }
     return undefined
   }
@@ -200,8 +201,11 @@ export class WindowDelay {
       const host = getRequestedHost(after.input.request)
       const property = `traffic to ${host}`
       const warn = (change: string, advice: string): void => {
-        const message = this.describeDelay(`the ${property} ${change}`, advice)
-        warnings.push({ id: `timing-gap:${host}`, property, message })
+        warnings.push({
+          id: `timing-gap:${host}`,
+          property,
+          ...this.describeDelay(`the ${property} ${change}`, advice),
+        })
       }
       // The requests of the delay dilute the share of failures, and traffic that starts after it misses the outage.
       const mayHideFailures = isUnexpected && this.call !== 'action' && before.failed > 0
@@ -218,17 +222,16 @@ export class WindowDelay {
   }
 
   /**
-   * Returns a warning's message: which call was delayed by which windows, the `change` that it missed, and what to do.
+   * Returns a warning's texts: which call was delayed by which windows, the `change` that it missed, and what to do.
    */
-  private describeDelay(change: string, advice: string): string {
+  private describeDelay(change: string, advice: string): Pick<WarningInput, 'message' | 'why' | 'fix'> {
     const { now } = this.run.cluster
-    const names = [...this.windowStarts.keys()].map(({ condition }) => `"${condition.name}"`)
-    const target = names.length === 1 ? 'that eventually' : 'each eventually'
-    return (
-      `${CALL_NAMES[this.call]} at ${formatVirtualTime(now)} was delayed by ${formatVirtualTime(now - this.startMs)}, ` +
-      `for the stability window of ${names.join(' and ')}. Meanwhile ${change}. ` +
-      `Such a delay is often intended; if so, ${advice}. ` +
-      `Otherwise give ${target} { stableFor: 0 }, but acting at once can come before the last change takes effect.`
-    )
+    const calls = [...this.windowStarts.keys()].map(({ condition }) => `eventually("${condition.name}")`)
+    const target = calls.length === 1 ? 'that call' : 'each of those calls'
+    return {
+      message: `${CALL_NAMES[this.call]} after ${calls.join(' and ')} ran ${formatRoundedDuration(now - this.startMs)} later than you may expect, at ${formatVirtualTime(now)}.`,
+      why: `eventually() first checks that its condition stays true, and your next change waits for that check. During the wait, ${change}.`,
+      fix: `if the wait is fine, ${advice}. To act without waiting, add { stableFor: 0 } to ${target}, and make sure that the condition is true only at the moment you want.`,
+    }
   }
 }

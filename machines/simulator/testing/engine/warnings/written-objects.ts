@@ -15,10 +15,14 @@ export function monitorWrittenObjects({ cluster, diagnostics }: RunContext): Mon
         if (isHook && isNamedAsObject) continue
         const object = getManifestId(placeholder)
         const alternative = isHook ? 'the name means something else there' : 'it only reads the object'
-        const message =
-          `${object} was missing, and got a placeholder because ${writer} is given its name and may create it. ` +
-          `If that program does so, ${suggestProfile(placeholder.object, writer)}. If ${alternative}, supply the object.`
-        diagnostics.warn({ id: `written-object:${object}`, property: `${object} is written`, object, message })
+        diagnostics.warn({
+          id: `written-object:${object}`,
+          property: `${object} is written`,
+          object,
+          message: `${object} was missing, so the simulator assumed that ${writer} creates it, and made up a placeholder.`,
+          why: "The only evidence is that the workload is given the object's name. If nothing creates the object, the pods that need it will not start on a real cluster.",
+          fix: `if the workload creates the object, ${suggestProfile(placeholder.object, writer)}. If ${alternative}, add the object to your manifests.`,
+        })
       }
     },
   }
@@ -26,7 +30,7 @@ export function monitorWrittenObjects({ cluster, diagnostics }: RunContext): Mon
 
 /** Advises how to declare that `writer`, given as `Kind/namespace/name`, creates the object. */
 function suggestProfile(object: ApiObject, writer: string): string {
-  const advice = 'list the object under `creates` in its profile'
+  const advice = 'list the object under `creates` in the description of its image'
   // The annotation cannot name another namespace.
   if (writer.split('/')[1] !== object.metadata.namespace) return advice
   const path = `${object.kind.toLowerCase()}/${object.metadata.name}`

@@ -96,13 +96,16 @@ export function warnOfUnusedAcceptedFindings(
   if (lists.includes(undefined)) return []
   const isNarrowed = (options.faults ?? options.controllers) !== undefined || options.compareFinalState === false
   const isWhole = !isNarrowed && searches.every(({ ok, coverage }) => ok && coverage.exhausted)
-  const advice = isWhole
-    ? 'Remove the entry if the problem is fixed.'
+  const why = isWhole
+    ? 'The problem that the entry accepts did not occur. If the entry stays, it will hide that problem when it returns.'
     : 'The search was partial, so the entry may still apply.'
+  const fix = isWhole
+    ? 'remove the entry if the problem is fixed.'
+    : 'run the whole search before you remove the entry.'
   return (lists[0] ?? []).flatMap((entry, i) => {
     if (lists.some((list) => list?.[i]?.runs !== 0)) return []
     const property = `accepted[${i}]`
-    const message = `${property} matches no finding: ${describeAcceptedFinding(entry)}. ${advice}`
-    return createWarning({ id: 'unused-entry', kind: 'name', property, message })
+    const message = `The entry ${property} matches no finding: ${describeAcceptedFinding(entry)}.`
+    return createWarning({ id: 'unused-entry', kind: 'name', property, message, why, fix })
   })
 }

@@ -10,6 +10,7 @@ import {
   createDiagnostic,
   createWarning,
   type Diagnostic,
+  toInconclusiveReason,
   type Verdict,
   type Warning,
 } from '../../engine/verdict.ts'
@@ -195,7 +196,7 @@ export function summarizeSearch(
     warnings: [
       ...(request.compareFinalState && !isCompared ? [NO_FINAL_STATE_WARNING] : []),
       ...untried.warnings,
-      ...(uncompared.length > 0 ? [{ ...UNCOMPARED_FIELDS_WARNING, details: [...new Set(uncompared)] }] : []),
+      ...(uncompared.length > 0 ? [warnOfVaryingFields(uncompared)] : []),
     ],
   }
 }
@@ -240,10 +241,19 @@ function reportUntriedFaults(
 ): Pick<Verdict, 'inconclusive' | 'warnings'> {
   const withFaults = (count: number) => results.filter((each) => countFaults(each) === count)
   const listPlanned = (depth: number) => withFaults(depth - 1).flatMap(({ found }) => found?.nextFaults ?? [])
-  const describeUntried = (depth: number, total: number, noun: string): Diagnostic[] => {
+  const describeUntried = (depth: number, total: number, noun: string, fields: Partial<Warning> = {}): Warning[] => {
     const tried = withFaults(depth).length
-    const message = `the budget allowed only ${tried} of ${total} ${noun}. To try more, set a higher budget (--budget).`
-    return tried < total ? [createCoverageDiagnostic(UNTRIED_FAULTS, message)] : []
+    if (tried >= total) return []
+    return [
+      createWarning({
+        id: 'untried-faults',
+        property: UNTRIED_FAULTS,
+        message: `Only ${tried} of ${total} ${noun} were tested.`,
+        why: `Each needs a run of its own, and the test ended before the other ${total - tried}. The \`budget\` option limits the runs.`,
+        fix: 'to test them all, raise `budget` (--budget).',
+        ...fields,
+      }),
+    ]
   }
   const triedSingles = withFaults(1).flatMap(({ job }) => job.faults ?? [])
   const untriedKinds = request.faults.flatMap((kind) => {
@@ -252,17 +262,17 @@ function reportUntriedFaults(
     return untried > 0 ? `${kind} ${untried}` : []
   })
   const details = [`Not tried: ${untriedKinds.join(', ')}`]
-  const singles = describeUntried(1, listPlanned(1).length, 'single faults').map((gap) => ({ ...gap, details }))
-  const toWarning = (gap: Diagnostic): Warning => ({ ...gap, id: 'untried-faults' })
-  if (results.some(hasFailed)) return { inconclusive: [], warnings: singles.map(toWarning) }
-  if (singles.length > 0 && request.budget === undefined) return { inconclusive: singles, warnings: [] }
+  const singles = describeUntried(1, listPlanned(1).length, 'single faults', { details })
+  if (results.some(hasFailed)) return { inconclusive: [], warnings: singles }
+  if (singles.length > 0 && request.budget === undefined)
+    return { inconclusive: singles.map(toInconclusiveReason), warnings: [] }
   const faults = singles.length > 0 ? singles : describeUntried(2, listPlanned(2).length, 'pairs of faults')
-  const seeds = describeUntried(0, request.seeds ?? 1, 'seeds').map((gap) => ({ ...gap, property: 'untried seeds' }))
-  return { inconclusive: [], warnings: [...faults, ...seeds].map(toWarning) }
+  const seeds = describeUntried(0, request.seeds ?? 1, 'seeds', { property: 'untried seeds' })
+  return { inconclusive: [], warnings: [...faults, ...seeds] }
 }
 
 const UNREPEATABLE_SCRIPT_NOTE =
-  'learning which values vary, because the script does not pass when it starts later. Final states had to match a single run.'
+  'learning which values vary, because the test does not pass when it starts later. Final states had to match a single run.'
 
 const FAULT_PREREQUISITES: Readonly<Record<SystematicFaultKind, string>> = {
   crash: 'needs a write',
@@ -273,9 +283,9 @@ const FAULT_PREREQUISITES: Readonly<Record<SystematicFaultKind, string>> = {
   'missed-event': 'needs an informer that receives a change after a write',
   'stale-restart': 'needs a second API server to restart against (controlPlanes: 3)',
   'fail-request': 'needs a request',
-  downtime: 'needs a controller or an operator, and a write of the script that needs none of its webhooks',
+  downtime: 'needs a controller or an operator, and a write by the test function that needs none of its webhooks',
   'hold-request': 'needs a write that is soon followed by a write from another client',
-  'concurrent-write': 'needs a write between two actions of the script',
+  'concurrent-write': 'needs a write between two commands of the test function',
   'delay-request': 'needs a write of a spawned actor',
   disconnect: 'needs a request of a spawned actor',
 }
@@ -288,17 +298,22 @@ export const BUDGET_SPENT = createCoverageDiagnostic(
   'no fault was injected, because the budget ran out first. Set a higher one (--budget).',
 )
 
-const UNCOMPARED_FIELDS_WARNING = createWarning({
-  id: 'uncompared-state',
-  property: 'varying fields',
-  message: 'these fields vary even without faults, so a wrong value in them would go unnoticed:',
-})
+const warnOfVaryingFields = (fields: readonly string[]): Warning =>
+  createWarning({
+    id: 'uncompared-state',
+    property: 'varying fields',
+    message: 'These fields vary even without faults, so they were not compared:',
+    details: [...new Set(fields)],
+    why: 'The search compares the final objects of each run with those of a run without faults. A wrong value in these fields would go unnoticed.',
+    fix: 'check the fields that matter with a condition, and list them in `ignoredFields` (--ignore-fields).',
+  })
 
 const NO_FINAL_STATE_WARNING = createWarning({
   id: 'uncompared-state',
   property: 'final state',
-  message:
-    'final states were not compared, because objects keep changing without faults. List the changing fields in ignoredFields (--ignore-fields).',
+  message: 'Final states were not compared, because objects keep changing even without faults.',
+  why: 'The search normally compares the final objects of each run with those of a run without faults. Now only your own checks can find damage.',
+  fix: 'list the changing fields in `ignoredFields` (--ignore-fields).',
 })
 
 function createIdleControllerDiagnostic(

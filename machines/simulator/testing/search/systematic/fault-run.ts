@@ -78,7 +78,11 @@ function compareWithReference(reference: Reference, run: TestRun, observer: Writ
       ...findExtraWrites(reference, observer).flatMap((extra) => extra.details ?? []),
     ]
     if (details.length > 0)
-      reportUncomparedState(run, 'the fault changed the outcome or order of writes of the script', details)
+      reportUncomparedState(
+        run,
+        'the fault changed the outcome or order of the writes that the test function makes',
+        details,
+      )
     return
   }
   // A different final state ends the run, so extra writes are reported from a callback that runs in any case.

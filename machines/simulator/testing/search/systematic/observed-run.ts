@@ -92,12 +92,14 @@ export function awaitStableState(systemUnderTest: SystemUnderTest, run: TestRun,
 
 export function reportUncomparedState(run: TestRun, reason: string, details: readonly string[] = []): void {
   const faults = listGeneratedFaults(run.cluster).map(({ fault }) => `Fault: ${describeFault(fault)}`)
-  const message = `the final state of a run was not judged, because ${reason}`
+  const message = `The final state of a run was not compared with the run without faults, because ${reason}.`
   run.warn({
     id: 'uncompared-state',
     property: UNJUDGED_RUN,
     message,
     details: [...faults, ...details],
+    why: 'In that run, only your own checks could find damage that the fault has left behind.',
+    fix: 'end the test with eventually(…) on the result that matters.',
   })
 }
 

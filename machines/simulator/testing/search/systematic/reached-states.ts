@@ -5,7 +5,7 @@ import { isRecord } from '#base/collections/records'
 import { listWorkloads } from '#cluster/waits/readiness'
 import type { ApiObject } from '#protocol/objects'
 import type { Verdict, Warning } from '../../engine/verdict.ts'
-import { createDiagnostic, type Diagnostic } from '../../engine/verdict.ts'
+import { createDiagnostic, createWarning, type Diagnostic } from '../../engine/verdict.ts'
 import { getId, readStoredObjects } from '../normalized-state.ts'
 import { WriteHistory } from './write-history.ts'
 import type { WriteObserver } from './writes.ts'
@@ -84,11 +84,7 @@ export const warnOfUnreadyCustomResources = (states: readonly ReachedState[]): r
   states
     .filter(({ conditions }) => (conditions.Ready ?? conditions.Available ?? 'True') !== 'True')
     .map(({ object }) =>
-      createDoubt(
-        `${object} becomes ready`,
-        object,
-        `${object} is not ready at the end of the run without faults, so any later work of the operator was not searched`,
-      ),
+      createDoubt(`${object} becomes ready`, object, `${object} is not ready at the end of the run without faults`),
     )
 
 /** Lists the signs that the operator does not work even without faults, so that a comparison would prove little. */
@@ -113,6 +109,13 @@ export function judgeReferenceRun(observer: WriteObserver): Pick<Verdict, 'incon
       return createDoubt('owned workloads are ready without faults', history.maskGeneratedName(id), message)
     })
   const doubts = [...warnOfUnreadyCustomResources(states), ...unready]
-  const warnings = doubts.map((doubt): Warning => ({ ...doubt, id: 'unready-without-faults' }))
+  const warnings = doubts.map((doubt) =>
+    createWarning({
+      ...doubt,
+      id: 'unready-without-faults',
+      why: 'Faults are injected only into the work that this run did, so whatever your controller does once the object is ready was not tested.',
+      fix: 'add what the object is waiting for to the test, or let the test wait until it is ready.',
+    }),
+  )
   return { inconclusive: [...failed, ...rejected], warnings }
 }

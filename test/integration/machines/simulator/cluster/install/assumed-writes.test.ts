@@ -138,7 +138,7 @@ test.each([
 const MIGRATION = createWriterJob({ ...WRITER, args: ['migrate'], env: [{ name: 'DB_NAME', value: 'tls' }] })
 const STRAY_NAME_WARNING = {
   id: 'written-object:Secret/default/tls',
-  message: expect.stringContaining('something else'),
+  details: [expect.any(String), expect.stringContaining('something else')],
 }
 
 test.each([
@@ -306,7 +306,7 @@ test('orrery run warns of a writer that is no hook', async () => {
   const items = [...createRights(), createOperator(WRITER), createGate()]
   writeFileSync(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }))
   const { out, err } = await runCliCommand(runCommand(), file, '--nodes', '1')
-  expect(out + err).toContain('Secret/default/tls was missing, and got a placeholder')
+  expect(out + err).toContain('Secret/default/tls was missing, so the simulator assumed')
 })
 
 test.each([

@@ -5,6 +5,7 @@ import type { Traffic } from '#cluster/traffic/traffic'
 import { NoDataError } from '#cluster-core/condition'
 import { readContext } from '#cluster-core/queries/actor-context'
 import { runModel } from '#machines/testing'
+import { withAdvice } from '#test/support/warning-text'
 import { passes } from '#testing/engine/evaluation/passes'
 import type { Verdict } from '#testing/engine/verdict'
 import type { ScenarioContext } from '#testing/scenario/context'
@@ -124,7 +125,9 @@ describe('a period without requests', () => {
 
     test('does not satisfy a sometimes', () => {
       const { warnings } = afterTraffic((s, requests) => s.sometimes('x', createCondition(requests)))
-      expect(warnings).toMatchObject([{ id: 'unreached-sometimes:x', details: [expect.stringContaining(UNKNOWN)] }])
+      expect(warnings).toMatchObject([
+        { id: 'unreached-sometimes:x', details: withAdvice(expect.stringContaining(UNKNOWN)) },
+      ])
     })
 
     test('is skipped by an always that has data at other times, and waited out by runUntil', () => {

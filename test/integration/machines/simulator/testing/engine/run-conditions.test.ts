@@ -500,7 +500,7 @@ test('sometimes warns in a single run if it was never true', () => {
   })
   expect({ status, warnings, coverage }).toMatchObject({
     status: 'passed',
-    warnings: [{ message: 'sometimes: never (never true)' }],
+    warnings: [{ message: 'The `sometimes` condition "never" was never true in this run.' }],
     coverage: { conditions: 2 },
   })
 })

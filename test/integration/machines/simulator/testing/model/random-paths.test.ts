@@ -4,6 +4,7 @@ import { assign, createMachine, setup } from 'xstate'
 import { drawStatechart } from '#machines/diagrams'
 import { createMachineModel, type ModelTest, runModel, testModel } from '#machines/testing'
 import { sampleRows } from '#test/support/soak'
+import { withAdvice } from '#test/support/warning-text'
 import { followEvents, formatPath } from '#testing/model/path'
 import { ModelRunner } from '#testing/model/run-model'
 import { planModelTest } from '#testing/model/test-plan'
@@ -83,7 +84,7 @@ describe('walks', () => {
       status: 'inconclusive',
       inconclusive: [{ property: 'event withdraw' }, { property: 'event thaw' }],
       warnings: [
-        { details: [expect.stringContaining('withdraw'), expect.stringContaining('thaw')] },
+        { details: withAdvice(expect.stringContaining('withdraw'), expect.stringContaining('thaw')) },
         { id: 'refused-events' },
       ],
     })

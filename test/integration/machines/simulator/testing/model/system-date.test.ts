@@ -142,7 +142,7 @@ test.for<[string, (simulation: Simulation) => unknown]>([
   ['never yields after an await', () => sleep(1).then(spin)],
 ])('a loop that waits for a later Date and %s ends after realTimeout', async ([, action]) => {
   await expect(runAction(action, { realTimeout: 20 })).rejects.toThrow(
-    'over 20 ms of real time. Date is the virtual clock',
+    'over 20 ms of real time. Date shows simulated time',
   )
 })
 
@@ -165,7 +165,7 @@ test('without AsyncLocalStorage, only a read after an await is refused', async (
   vi.spyOn(process, 'getBuiltinModule').mockReturnValue(undefined)
   expect((await runAction(async () => assert.equal(Date.now(), EPOCH_MS))).status).toBe('passed')
   await expect(runAction(() => Promise.resolve().then(() => Date.now()))).rejects.toThrow(
-    'cannot have the virtual clock',
+    'cannot return simulated time',
   )
 })
 

@@ -35,7 +35,7 @@ test.each<[string, (context: ScenarioContext) => unknown]>([
   ['did you mean "within"', (s) => s.eventually('x', () => true, { withn: '1s' } as never)],
   ['within: expected a duration', (s) => s.waitForReady({ within: 'soon' as never })],
   ['but got Infinity', (s) => s.runUntil(() => true, { within: Infinity })],
-  ['runUntil has no stability window', (s) => s.runUntil(() => true, { stableFor: '1s' } as never)],
+  ['runUntil returns as soon as its condition is true', (s) => s.runUntil(() => true, { stableFor: '1s' } as never)],
   ['is not a valid duration', (s) => s.run(Number.NaN)],
   ['no objects passed to apply', (s) => s.apply('# nothing\n')],
   ['two different hosts', (s) => s.faults.partition('node-1', 'node-1')],

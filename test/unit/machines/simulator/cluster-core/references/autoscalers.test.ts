@@ -25,7 +25,7 @@ test.each<Case>([
 
 test('the problem says what exists instead', () => {
   expect(describeBroken(scaleTarget, [autoscaler(), workload('other/web'), workload('api')])).toBe(
-    'scales the Deployment web, but no such Deployment ever existed (workloads: Deployment/other/web)',
+    'scales the Deployment web, but that Deployment never existed (workloads: Deployment/other/web)',
   )
   expect(describeBroken(scaleTarget, [autoscaler({ apiVersion: 'v1' }), workload('web')])).toBe(
     'scales the Deployment web, but that has the apiVersion apps/v1, and not v1',

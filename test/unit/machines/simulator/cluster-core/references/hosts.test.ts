@@ -53,7 +53,7 @@ test.each([
   'DB_HOST=web-0.pears',
   'DB_HOST=web-0.peers.prod',
 ])('%s leads nowhere', (variable) => {
-  expect(describeBroken(clusterHost, [...SERVICES, client(variable)])).toContain('no such Service ever existed')
+  expect(describeBroken(clusterHost, [...SERVICES, client(variable)])).toContain('that Service never existed')
 })
 
 test.each([
@@ -155,5 +155,5 @@ test('the problem shows the address without its credentials', () => {
       object('v1', 'Secret', 'db', { data: { URL: btoa('postgres://u:p@db/shop') } }),
       workload('web', { container: { envFrom: [{ secretRef: { name: 'db' } }] } }),
     ]),
-  ).toBe('names db in the variable URL, but no such Service ever existed (Services: none)')
+  ).toBe('names db in the variable URL, but that Service never existed (Services: none)')
 })

@@ -55,7 +55,7 @@ test('the problem of a backend says what exists instead', () => {
       ...['kubernetes', 'a', 'b', 'c', 'd', 'e', 'webx', 'other/f'].map((key) => service(key)),
     ]),
   ).toBe(
-    'routes to port 80 of the Service default/web, but no such Service ever existed (Services: default/webx, default/a, default/b, default/c, default/d and 1 more)',
+    'routes to port 80 of the Service default/web, but that Service never existed (Services: default/webx, default/a, default/b, default/c, default/d and 1 more)',
   )
   expect(describeBroken(routeBackend, [web, route({ port: 8080 })])).toBe(
     'routes to port 8080 of the Service default/web, but the Service never had that port (ports: 80 named http)',
@@ -89,7 +89,7 @@ test.each<Case>([
 
 test('the problem of a parent says what exists instead', () => {
   expect(describeBroken(routeParent, [child(), gateway('infra/edge')])).toBe(
-    'attaches to the Gateway default/edge, but no such Gateway ever existed (Gateways: infra/edge)',
+    'attaches to the Gateway default/edge, but that Gateway never existed (Gateways: infra/edge)',
   )
   expect(describeBroken(routeParent, [child({ sectionName: 'https' }), gateway('edge')])).toBe(
     'attaches to the Gateway default/edge, but the Gateway has no listener with that sectionName and port (listeners: http for any host on HTTP port 80)',
@@ -113,7 +113,7 @@ test('the class of the add-on does not come from the manifests', () => {
     describeBroken(ingressClass, [ingress({}, 'traefk'), createClass('nginx'), createClass('traefik')], {
       ingress: true,
     }),
-  ).toBe('has the class traefk, but no such IngressClass ever existed (classes: traefik, nginx)')
+  ).toBe('has the class traefk, but that IngressClass never existed (classes: traefik, nginx)')
 })
 
 test('the advice for a reference that is not permitted is a ReferenceGrant', () => {

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { WarningLevels } from '#cluster/options/warnings'
+import { ADVICE } from '#test/support/warning-text'
 import type { Diagnostic } from '#testing/engine/verdict'
 import {
   addWarnings,
@@ -16,7 +17,7 @@ import {
 const diagnostic = (property: string, kind: DiagnosticKind = 'always', seed = 0) =>
   createDiagnostic({ kind, property, message: property, seed })
 const warning = (property: string, seed = 0) =>
-  createWarning({ id: `regression:${property}`, property, message: property, seed })
+  createWarning({ ...ADVICE, id: `regression:${property}`, property, message: property, seed })
 const run = (fields: Partial<RunResult> = {}) => createRunResult({ conditions: 1, ...fields })
 const unmet = (outcome: 'failed' | 'inconclusive', kind?: DiagnosticKind) =>
   run({ requirements: [{ id: 'a', unmet: { outcome, diagnostic: diagnostic('a', kind) } }] })
@@ -98,7 +99,11 @@ describe('the option warnings', () => {
 
   test('a failing warning says why it fails', () => {
     const [failure] = judgeWith({ '*': 'fail' }).failures
-    expect(failure?.details).toEqual(['The option "warnings" makes regression:v fail the test.'])
+    expect(failure?.details).toEqual([
+      'It matters.',
+      'Fix: change it.',
+      'The option "warnings" makes regression:v fail the test.',
+    ])
   })
 
   test('a warning that is off does not hide another about the same property', () => {

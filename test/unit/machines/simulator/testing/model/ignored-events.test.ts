@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { assign, createMachine } from 'xstate'
 import { runModel } from '#machines/testing'
+import { withAdvice } from '#test/support/warning-text'
 import { formatModelCoverage } from '#testing/graph/coverage'
 
 const add = { type: 'add' }
@@ -22,7 +23,7 @@ const runCart = (limit: number, options: object = {}) =>
 
 it('warns that refused events were not sent, unless the test has declined them', async () => {
   const { warnings, coverage } = await runCart(Infinity)
-  expect(warnings).toMatchObject([{ id: 'refused-events', details: ['add in the context {"count":2}'] }])
+  expect(warnings).toMatchObject([{ id: 'refused-events', details: withAdvice('add in the context {"count":2}') }])
   expect(formatModelCoverage(coverage)).toBe('1/1 transitions')
   expect(await runCart(Infinity, { warnings: { 'refused-events': 'off' } })).toMatchObject({
     status: 'passed',

@@ -277,12 +277,12 @@ test('an unused container profile warns', () => {
   expect(runWithOptions({ images }, webDeployment('command: [serve], args: [fast]'))).toMatchObject({
     status: 'passed',
     warnings: [
-      { message: 'the profile ngnix matched no container. Every container has another profile.' },
+      { message: 'The `images` entry ngnix matched no container. Every container matches another entry of `images`.' },
       { property: 'profile nginx other' },
     ],
   })
   expect(runWithOptions({ images }, webDeployment('command: [serve]')).warnings).toContainEqual(
-    expect.objectContaining({ message: 'the profile ngnix matched no container. Did you mean nginx?' }),
+    expect.objectContaining({ message: 'The `images` entry ngnix matched no container. Did you mean nginx?' }),
   )
 })
 

@@ -140,5 +140,5 @@ test.each<[string, ScenarioBody, { lookAhead?: number }]>([
 test('a deadline that is out of reach, because no time can be skipped, gets a warning', () => {
   const verdict = runBody(holdPermit(20 * HOUR), { cluster: createCluster({ nodes: 0, skipIdle: false }) })
   expect(verdict).toMatchObject({ status: 'passed', warnings: [{ id: 'short-look-ahead' }] })
-  expect(verdict.warnings[0]?.message).toContain('always: it is valid')
+  expect(verdict.warnings[0]?.message).toContain('`always` condition "it is valid"')
 })

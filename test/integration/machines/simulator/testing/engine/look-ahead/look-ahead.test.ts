@@ -47,14 +47,14 @@ describe('a node that loses power at the end of the script', () => {
     const [failure] = runOn({ nodes: 2 }, losingTheNode, options).failures
     expect(failure?.atMs).toBeGreaterThan(6 * MINUTE)
     expect(failure?.details[0]).toMatch(
-      /^The failure happened after the script had ended, .* into the look-ahead\. .* call stop\(\)/,
+      /^The failure happened after your test had ended, .* into the look-ahead, .*\. .* call stop\(\)/,
     )
   })
 
   test.each([0, '2m'] as const)('names the pending eviction if lookAhead is %s', (lookAhead) => {
     const { status, warnings, coverage, cluster } = runOn({ nodes: 2 }, losingTheNode, { lookAhead })
     expect([status, warnings, coverage.heldUntilMs]).toEqual(['passed', [], Math.round(cluster.now)])
-    expect(formatLookAhead(coverage)[0]).toMatch(/^held until \dm\S*; next: Pod\/default\/db is evicted at 7m\S*$/)
+    expect(formatLookAhead(coverage)[0]).toMatch(/^checked until \dm\S*; next: Pod\/default\/db is evicted at 7m\S*$/)
     expect(coverage.pending).toMatchObject([{ object: 'Pod/default/db', description: 'Pod/default/db is evicted' }])
   })
 
@@ -193,7 +193,9 @@ describe('a timer that repeats', () => {
       always('it exists', (c) => c.exists('trials', 'a'))
     })
     expect(warnings).toEqual([])
-    expect(formatLookAhead(coverage)[0]).toMatch(/^held until 1d0h1m[\d.]+s; next: Trial\/default\/a is requeued at 2d/)
+    expect(formatLookAhead(coverage)[0]).toMatch(
+      /^checked until 1d0h1m[\d.]+s; next: Trial\/default\/a is requeued at 2d/,
+    )
   })
 })
 
@@ -237,7 +239,7 @@ describe('the budget of steps', () => {
     expect(warnings).toMatchObject([
       {
         message: expect.stringMatching(
-          /steps in 2 of 3 runs \(held until .*not reached: Pod.*report reaches .* at 23h.*lookAhead/,
+          /steps in 2 of 3 runs \(checked until .*not reached: Pod.*report reaches .* at 23h.*lookAhead/,
         ),
       },
     ])

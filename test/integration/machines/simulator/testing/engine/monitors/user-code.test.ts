@@ -211,7 +211,7 @@ describe('an ordinary error', () => {
     expect(runController(() => ({ requeue: true }))).toMatchObject({ status: 'passed', warnings: [] })
     expect(runController(throwTimes(Infinity))).toMatchObject({
       status: 'passed',
-      warnings: [{ message: 'every reconcile of the thing controller threw: not yet' }],
+      warnings: [{ message: 'Every reconcile of the thing controller threw: not yet' }],
     })
   })
 
@@ -367,7 +367,7 @@ test('a controller that no run or fork calls gets a warning', () => {
   reconcile = () => undefined
   expect(runScript((cluster) => cluster.run('1s'))).toMatchObject({
     status: 'passed',
-    warnings: [{ message: expect.stringContaining('the thing controller reconciled nothing') }],
+    warnings: [{ message: expect.stringContaining('The thing controller reconciled nothing') }],
   })
   const onFork = runScript((cluster) => {
     const fork = cluster.fork()

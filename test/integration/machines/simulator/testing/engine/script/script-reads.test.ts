@@ -164,7 +164,7 @@ describe('the warning of an early assertion', () => {
       },
     ],
   ])('says that %s', (text, body) => {
-    expect(report(body)).toMatch(new RegExp(`^WARN .* too early: ${text}.*eventually.*always[^\n]*$`))
+    expect(report(body)).toMatch(new RegExp(`^WARN .* too early: ${text}.*\n.*\n  Fix: .*eventually.*always[^\n]*$`))
   })
 
   test.each<[string, Body]>([

@@ -351,6 +351,6 @@ describe('at the end of the run', () => {
       s.assert(true)
       end(s)
     })
-    expect(warnings).toEqual(warns ? [expect.stringContaining('acts after its last check')] : [])
+    expect(warnings).toEqual(warns ? [expect.stringContaining('nothing checks its effect')] : [])
   })
 })

@@ -107,7 +107,9 @@ test('the warning of an optional host says how to turn it off', () => {
   const commands = ['set env deployment/web AI_URL=http://ai:5001/']
   const id = 'broken-reference:Deployment/default/web'
   const advice = "If the program works without the host, set this warning's ID to 'off' in the option warnings."
-  expect(play(commands).warnings).toMatchObject([{ id, message: expect.stringContaining(advice) }])
+  expect(play(commands).warnings).toMatchObject([
+    { id, details: expect.arrayContaining([expect.stringContaining(advice)]) },
+  ])
   expect(play(commands, { warnings: { [id]: 'off' } }).warnings).toEqual([])
 })
 

@@ -6,6 +6,7 @@ import { createCluster } from '#cluster/create'
 import type { RequestOptions } from '#cluster/traffic/traffic'
 import type { NetworkPolicyObject } from '#protocol/cni'
 import { appPod, block, egressPolicy, ingressPolicy, namespaces } from '#test/support/network-policies'
+import { withFullMessage } from '#test/support/warning-text'
 import { formatDiagnostics } from '#testing/engine/verdict'
 import { runModel } from '#testing/model/run-model'
 import { type ScenarioBody, scenario } from '#testing/scenario/scenario'
@@ -72,7 +73,9 @@ test.each<[string, NetworkPolicyObject, string, RequestOptions, advice?: string]
     cluster: forkWith(policy),
   })
   expect(status).toBe('passed')
-  expect(warnings).toMatchObject(advice ? [{ id: WARNING, message: expect.stringContaining(advice) }] : [])
+  expect(warnings.map(withFullMessage)).toMatchObject(
+    advice ? [{ id: WARNING, message: expect.stringContaining(advice) }] : [],
+  )
 })
 
 const VPN_ONLY = admit(block('172.20.0.0/16'))

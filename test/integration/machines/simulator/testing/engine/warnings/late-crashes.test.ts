@@ -91,7 +91,7 @@ test.each([
 test('the warning names a liveness probe', () => {
   const manifest = pod('failsAfter: 20m', 'livenessProbe: {httpGet: {port: 80}}').replace('busybox', 'app')
   expect(listCrashes(runBody(deploy(manifest)))).toMatchObject([
-    { details: [expect.stringContaining('failed liveness probe')] },
+    { details: expect.arrayContaining([expect.stringContaining('failed liveness probe')]) },
   ])
 })
 
@@ -125,8 +125,8 @@ describe('a kill by a liveness probe in a stability window', () => {
     expect(warnings).toMatchObject([
       {
         id: 'late-crash:Deployment/default/web',
-        message: expect.stringMatching(/killed container web of Pod web-.* window of "it rolls out"/),
-        details: [expect.stringMatching(/Liveness probe failed: .*:81/)],
+        message: expect.stringMatching(/killed container web of Pod web-.* while "it rolls out" was being checked/),
+        details: expect.arrayContaining([expect.stringMatching(/Liveness probe failed: .*:81/)]),
       },
     ])
   })
@@ -136,7 +136,7 @@ describe('a kill by a liveness probe in a stability window', () => {
       s.apply(webDeployment('livenessProbe: {httpGet: {port: 81}}, readinessProbe: {httpGet: {port: 82}}'))
       s.eventually('it exists', (c) => c.exists('deployment', 'web'))
     })
-    expect(listCrashes(verdict)).toMatchObject([{ details: [expect.stringContaining(':81')] }])
+    expect(listCrashes(verdict)).toMatchObject([{ details: expect.arrayContaining([expect.stringContaining(':81')]) }])
   })
 
   test('is reported for the state of a model', async () => {

@@ -8,6 +8,7 @@ import { runModel } from '#machines/testing'
 import type { Service } from '#protocol/objects'
 import { createTempDirectory } from '#test/support/cli'
 import { useHelm } from '#test/support/helm'
+import { withFullMessage } from '#test/support/warning-text'
 import type { Verdict } from '#testing/engine/verdict'
 import { listExternalAddresses } from '#testing/engine/warnings/denied-addresses'
 import type { RunScenarioOptions, ScenarioBody } from '#testing/scenario/scenario'
@@ -24,7 +25,8 @@ booted.apply(`${createApp('db', { port: 5432 })}
 {apiVersion: v1, kind: Secret, metadata: {name: settings}, stringData: {DSN: '${URL}'}}`)
 booted.waitForReady({ stableFor: 0 })
 
-const listWarnings = ({ warnings }: Verdict) => warnings.filter(({ id }) => id.startsWith('undeclared-dependency'))
+const listWarnings = ({ warnings }: Verdict) =>
+  warnings.filter(({ id }) => id.startsWith('undeclared-dependency')).map(withFullMessage)
 const listIds = (verdict: Verdict) => listWarnings(verdict).map(({ id }) => id)
 const command =
   (line: string): ScenarioBody =>
@@ -53,7 +55,7 @@ function play(manifests: string, steps: ScenarioBody[], options: RunScenarioOpti
 test('the warning names the client, the Service, the setting and the line to add', () => {
   const message =
     'Deployment/default/api answered a request while Service/default/db, which the variable DATABASE_URL names, had no ready endpoint. ' +
-    "The simulator assumes that it calls nothing. If it needs that Service, add to images: { image: 'example/api', dependsOn: ['$(DATABASE_URL)'] }. " +
+    "The simulator does not run images, so it assumed that this container calls nothing. On a real cluster, it may have failed. Fix: if the container needs that Service, add to images: { image: 'example/api', dependsOn: ['$(DATABASE_URL)'] }. " +
     'If it needs no Service, write dependsOn: [].'
   expect(listWarnings(play(API, [stopDatabase, request]))).toMatchObject([{ id: WARNING, message }])
 })
@@ -248,7 +250,7 @@ test('the warning for a denied address names the policy, and the profile that it
   expect(warning?.message.replaceAll(/(api|db)-\w+-\w+/g, '$1-x')).toBe(
     'Deployment/default/api answered a request while Service/default/db, which the variable DATABASE_URL names, was out of its reach, ' +
       'because no ingress rule of NetworkPolicy default/guard allows 5432/TCP from pod default/api-x to pod default/db-x (allowed: 6379/TCP from anywhere). ' +
-      "The simulator assumes that it calls nothing. If it needs that Service, allow the connection, and add to images: { image: 'example/api', dependsOn: ['$(DATABASE_URL)'] }. " +
+      "The simulator does not run images, so it assumed that this container calls nothing. On a real cluster, it may have failed. Fix: if the container needs that Service, allow the connection, and add to images: { image: 'example/api', dependsOn: ['$(DATABASE_URL)'] }. " +
       'If it needs no Service, write dependsOn: [].',
   )
   const declared = createApp('api', { container: VARIABLE, behaviour: 'dependsOn: $(DATABASE_URL) timeout=500ms' })
@@ -384,7 +386,7 @@ test.each([
   const container = `env: [{name: HOST, value: db}, {name: URL, value: '${url}'}]`
   const warnings = listWarnings(play(createApp('api', { container, behaviour: `dependsOn: ${entry}` }), [request]))
   const message = expect.stringContaining(
-    `Deployment/default/api leaves out a call of its dependsOn, because ${problem}`,
+    `Deployment/default/api skips a call that its \`dependsOn\` lists, because ${problem}`,
   )
   expect(warnings).toMatchObject(problem === undefined ? [] : [{ id: WARNING, message }])
   expect(JSON.stringify(warnings)).not.toContain('hunter22')

@@ -29,11 +29,14 @@ const play = (manifests: string, use: ScenarioBody) =>
 
 test('the warning names the port, the declared ones and the cure', () => {
   const { status, warnings } = play(createApp(DECLARED, 8000), sendRequest)
-  const message =
-    'Service/default/app: targetPort names port 8000, which no container declares. Connections to it succeeded only because the simulator assumes that it is open. ' +
-    'Deployment/default/app declares these ports: 3000. Correct the port, or declare it as a containerPort.'
+  const message = 'Service/default/app: targetPort names port 8000, which no container declares.'
+  const details = [
+    'Deployment/default/app declares these ports: 3000.',
+    expect.stringContaining('only because the simulator assumed that it is open'),
+    'Fix: correct the port, or declare it as a containerPort.',
+  ]
   expect(status).toBe('passed')
-  expect(warnings).toMatchObject([{ id: SERVICE_WARNING, object: 'Service/default/app', message }])
+  expect(warnings).toMatchObject([{ id: SERVICE_WARNING, object: 'Service/default/app', message, details }])
 })
 
 test.each<[string, string, number, readonly string[]]>([

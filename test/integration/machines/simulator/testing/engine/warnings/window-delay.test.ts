@@ -1,11 +1,13 @@
 import { describe, expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
+import { withFullMessage } from '#test/support/warning-text'
 import type { Verdict } from '#testing/engine/verdict'
 import type { ScenarioContext } from '#testing/scenario/context'
 import type { ScenarioBody } from '#testing/scenario/scenario'
 import { configMap, getSeconds, runBody, START_MS } from '../fixtures.ts'
 
-const listGaps = ({ warnings }: Verdict) => warnings.filter(({ id }) => id.startsWith('timing-gap'))
+const listGaps = ({ warnings }: Verdict) =>
+  warnings.filter(({ id }) => id.startsWith('timing-gap')).map(withFullMessage)
 const hasBegun = (c: Cluster): boolean => c.job('migrate').pods.length > 0
 
 /** Starts a Job that runs for `seconds`, waits with `wait`, and then acts. */
@@ -25,7 +27,7 @@ describe('a workload that changes while an action waits', () => {
         id: 'timing-gap:it has begun',
         object: 'Job/default/migrate',
         message: expect.stringMatching(
-          /delayed by 1m00\.000s.*from 0 to 1 succeeded pods.*often intended.*\{ stableFor: 0 \}.*before the last change takes effect/,
+          /ran 1m later.*from 0 to 1 succeeded pods.*if the wait is fine.*\{ stableFor: 0 \}.*only at the moment you want/,
         ),
       },
     ])
@@ -56,7 +58,9 @@ describe('a workload that changes while an action waits', () => {
       s.eventually('web is up', (c) => c.deployment('web').available)
       waitForJob(s)
     }
-    const message = expect.stringContaining('window of "web is up". Meanwhile Job/default/migrate')
+    const message = expect.stringMatching(
+      /after eventually\("web is up"\) ran .* During the wait, Job\/default\/migrate/,
+    )
     expect(listGaps(runBody(interruptJob(45, wait)))).toMatchObject([{ message }])
   })
 

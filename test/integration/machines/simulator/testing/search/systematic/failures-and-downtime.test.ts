@@ -3,6 +3,7 @@ import { ApiError, type Cluster, createCluster, defineController, scenario } fro
 import { type ExploreFaultsOptions, exploreFaults, formatDiagnostics } from '#machines/testing'
 import type { ApiRequest } from '#protocol/api'
 import { IS_SOAK } from '#test/support/soak'
+import { withAdvice } from '#test/support/warning-text'
 import { runTaskSync, toTaskFunction } from '#testing/engine/task'
 import type { ScenarioBody } from '#testing/scenario/scenario'
 import type { SearchHints } from '#testing/search/search'
@@ -275,7 +276,7 @@ describe('values that vary', () => {
   test('cause a warning in a pass, except times', () => {
     expect(search(writeValues, { faults: ['lose-response'] })).toMatchObject({
       status: 'passed',
-      warnings: [{ property: 'varying fields', details: ['ConfigMap/default/a data.checksum'] }],
+      warnings: [{ property: 'varying fields', details: withAdvice('ConfigMap/default/a data.checksum') }],
     })
   })
 

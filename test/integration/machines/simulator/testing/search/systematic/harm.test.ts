@@ -3,6 +3,7 @@ import { parse } from 'yaml'
 import { formatAcceptedFileEntry } from '#cli/runs/verdict'
 import { defineController, scenario } from '#machines/index'
 import { type AcceptedFinding, type ExploreFaultsOptions, exploreFaults, formatFaultCoverage } from '#machines/testing'
+import { readWarning, withAdvice } from '#test/support/warning-text'
 import type { SearchVerdict } from '#testing/search/search'
 
 type Reconcile = Parameters<typeof defineController>[0]['reconcile']
@@ -51,7 +52,7 @@ describe('a controller that does not resume', () => {
 
   test('passes with the entries that it prints, and still names the untried faults', () => {
     const accepted = search(reconcile, { accepted: pasteEntries(verdict), budget: 1 })
-    expect(accepted).toMatchObject({ status: 'passed', warnings: [{ details: ['Not tried: crash 2'] }] })
+    expect(accepted).toMatchObject({ status: 'passed', warnings: [{ details: withAdvice('Not tried: crash 2') }] })
     expect(formatFaultCoverage(accepted.coverage)).toContain('Secret/default/z (missing) in 1 run: known')
   })
 })
@@ -82,7 +83,7 @@ describe('a controller that does several kinds of harm after a restart', () => {
     const accepted = [{ ...fields, differences: ['data.app.*'] }, object, { ...extra, faults: ['conflict'] as const }]
     const rest = search(reconcile, { budget: 1, accepted })
     expect(listHarms(rest)).toEqual([[harms[1], harms[3]]])
-    expect(rest.warnings.at(-1)?.message).toMatch(/^accepted\[2] matches no finding.*may still apply/)
+    expect(rest.warnings.map(readWarning).at(-1)).toMatch(/^The entry accepted\[2] matches no finding.*may still apply/)
   })
 })
 
@@ -110,7 +111,9 @@ describe('an accepted condition', () => {
 
   test('is stale after a complete search', () => {
     const verdict = search((_, { client }) => void client.apply(secret('start')), { accepted, faults: undefined })
-    expect(verdict.warnings).toMatchObject([{ message: expect.stringContaining('Remove the entry') }])
+    expect(verdict.warnings).toMatchObject([
+      { details: expect.arrayContaining([expect.stringContaining('remove the entry if')]) },
+    ])
   })
 
   test('still fails without faults', () => {

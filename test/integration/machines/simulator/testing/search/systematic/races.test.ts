@@ -188,7 +188,7 @@ test('a run in which a write of the script misses its object is reported, and no
   )
   const verdict = search(systemUnderTest, ['crash'])
   expect(formatDiagnostics(verdict)).toMatch(
-    /^WARN.*not judged.*script \[uncompared-state\]\n {2}Fault: crash.*missing ConfigMap/s,
+    /^WARN.*not compared.*test function makes\. \[uncompared-state\]\n {2}Fault: crash.*missing ConfigMap/s,
   )
   expect(verdict.coverage).toMatchObject({
     singles: { run: 1, total: 2 },

@@ -22,7 +22,7 @@ test.each([
   [{ image: 'registry.example/shop/report:1' }, '*', ''],
   [{ image: 'registry.example/shop/wbe' }, '*', `Did you mean ${WEB}?`],
   [{ image: 'web:2' }, 'other', `Did you mean ${WEB}?`],
-  [{ image: 'web:2' }, WEB, 'Every container has another profile.'],
+  [{ image: 'web:2' }, WEB, 'Every container matches another entry of `images`.'],
   [{ image: WEB, command: 'c' }, '*', 'The image matches, but the command does not.'],
 ])('the profile %j, beside one for %s, gets the hint %j', (profile, image, hint) => {
   expect(suggestImage(profile, [profile, { image }], listUses('Pod', template))).toBe(hint)
