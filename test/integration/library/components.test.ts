@@ -158,7 +158,7 @@ describe('fromWatch', () => {
   ])('a misspelt custom resource is reported if passing is %s', (isPassing, label) => {
     const text = formatDiagnostics(judgeActor(createWatcher('databsaes.example.com'), isPassing))
     expect(text).toMatch(
-      new RegExp(`${label} +a watch of watcher/node-1 has never listed databsaes.example.com: the server could not`),
+      new RegExp(`${label} +[aA] watch of watcher/node-1 has never listed databsaes.example.com: the server could not`),
     )
   })
 

@@ -116,10 +116,7 @@ test.each([
 
 test.each([
   ['20s', []],
-  [
-    '2m',
-    [expect.stringMatching(/no request was sent for 2m.* because Deployment\/default\/client had no running pod/)],
-  ],
+  ['2m', [expect.stringMatching(/sent no request for 2m.* because Deployment\/default\/client had no running pod/)]],
 ] as const)('a sender that is gone for %s gives the warnings %j', (duration, messages) => {
   const { warnings } = runBody(({ traffic, kubectl, run, always }) => {
     const requests = traffic('http://web', FROM_CLIENT)

@@ -285,7 +285,7 @@ describe('the default search', () => {
 
   test.for([
     ['a crash', /^crash .* to ledger:80/, 'A random crash fault was active; if the request is allowed to fail'],
-    ['an outage', /^take ledger:80 down/, 'A generated fail-request fault was still active'],
+    ['an outage', /^take ledger:80 down/, 'An injected fail-request fault was still active'],
   ] as const)('says that %s was active when the script demanded an answer', ([, point, advice]) => {
     const points = listPoints({}).filter((each) => point.test(describeFault(each)))
     const verdict = runScenario(withStandIn(order('/repaired')), { seed: 1, faults: points.slice(0, 1) })

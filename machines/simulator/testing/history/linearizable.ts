@@ -138,7 +138,7 @@ function toResponse(property: string, { response, server }: HistoryEntry): Opera
     headers,
     get body() {
       if (body !== undefined) return body
-      const message = `${property}: the body that ${server} sends is not simulated. Give its entry of \`images\` a Node.js program, with the \`program\` field.`
+      const message = `${property}: the response body that ${server} sends is not simulated. Give its entry of \`images\` a Node.js program, with the \`program\` field.`
       throw new RunEndedError('inconclusive', { kind: 'coverage', property, message })
     },
   }

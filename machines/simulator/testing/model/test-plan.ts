@@ -202,7 +202,7 @@ function createFiniteModel(
   }
   if (!model.complete && !isBounded)
     reject(
-      "the model has too many snapshots; leave the context that does not matter out of traversal.serializeState, limit the context with guards, set traversal.maxDepth, or use paths: 'random'",
+      "the model has too many snapshots (combinations of state and context) to generate paths for; leave the context that does not matter out of traversal.serializeState, limit the context with guards, set traversal.maxDepth, or use paths: 'random'",
     )
   return model
 }
@@ -349,9 +349,9 @@ function findMissingActionOrCheck(
   const hint = unknown === undefined ? '' : `. There is one for "${unknown}", which the model never takes`
   for (const { event, state } of steps) {
     if (event.type !== 'xstate.init' && !isTimerEvent(event) && !Object.hasOwn(test.events, event.type))
-      return `events: add an action for "${event.type}"${hint}`
+      return `events: a path sends an event that has no function to carry it out; add an action for "${event.type}"${hint}`
     if (!hasCheck(test, state))
-      return `states: add a condition or an assertion for "${listActiveKeys(state).at(-2) ?? '*'}"`
+      return `states: a path reaches a state in which nothing is checked; add a condition or an assertion for "${listActiveKeys(state).at(-2) ?? '*'}"`
   }
   return unknown && `events: the model never takes "${unknown}", so its action would never run`
 }

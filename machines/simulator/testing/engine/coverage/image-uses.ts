@@ -103,6 +103,7 @@ const getBaseName = (image: string): string => parseImageName(image).path.replac
 
 /** Says why the user's program in a profile has never run, although the profile matches this container. */
 export function explainUnstartedProgram({ object, command }: ImageUse): string {
-  if (object.kind !== 'Pod') return `${getId(object)} names its image, but had no such pod. Wait until one runs.`
+  if (object.kind !== 'Pod')
+    return `${getId(object)} names the program's image, but had no such pod. Wait until one runs.`
   return `the container of ${getId(object)} did not reach it${command && ` with the command "${command}"`}. Start it with node or npm start, and wait until the pod runs.`
 }

@@ -470,7 +470,9 @@ function checkObjectExisted(id: string, existingIds: readonly string[]): Coverag
   const advice = 'To assert that an object is absent, use cluster.exists.'
   const lacksSystemPods = isControlPlaneNode(id) && !existingIds.some(isControlPlaneNode)
   let hint = suggestName(id, existingIds)
-  if (lacksSystemPods) hint = 'Control planes have no Node here. They have one with the cluster option systemPods.'
+  if (lacksSystemPods)
+    hint =
+      'By default, the simulator creates no Node objects for the control plane. To get them, set the cluster option systemPods.'
   return createNameCheck(id, `${id} never existed, so nothing was checked. ${hint} ${advice}`, {
     object: id,
     mayBeUnreached: !lacksSystemPods && !hasSimilarName(id, withoutSiblings(id, existingIds)),

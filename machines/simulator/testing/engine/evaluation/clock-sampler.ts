@@ -80,7 +80,7 @@ export class ClockSampler {
     const lastTrueMs = this.lastTrueMs.get(condition) ?? this.startMs
     if (!condition.readsClock || this.clock.now - lastTrueMs <= EVALUATION_GAP_MS) return []
     return [
-      `The condition reads the clock, and was last true at ${formatVirtualTime(lastTrueMs)}. Idle time since then was skipped. To find when it turned false, set "lookAhead" to a duration that reaches the failure.`,
+      `The condition reads the clock, and was last true at ${formatVirtualTime(lastTrueMs)}. The cluster was idle after that, so the simulator skipped ahead without checking the condition. To find when it turned false, set "lookAhead" to a duration that reaches the failure.`,
     ]
   }
 }

@@ -111,7 +111,7 @@ export function describeLateFailure(
 ): string[] {
   const timing = `The failure happened after your test had ended, ${formatVirtualTime(cluster.now - startMs)} into the look-ahead, in which the simulator keeps running to catch late failures.`
   if (kind !== 'always') return [timing]
-  const advice = `If the condition need not hold that long, ${remedy}.`
+  const advice = `If the condition need not stay true that long, ${remedy}.`
   return [`${timing} ${advice}`, ...describeEndedSleep(cluster)]
 }
 

@@ -174,6 +174,7 @@ export function awaitDecision(
   every: 'step' | 'observation' = 'observation',
 ): void {
   if (clock.advance(isDecided, { every, wakeAtMs: () => Infinity })) return
-  const message = 'the simulation ran out of events before the conditions were decided, because nothing runs any more'
-  throw new RunEndedError('inconclusive', { kind: 'coverage', property: 'settle period', message })
+  const message =
+    'the conditions could not be decided, because nothing in the simulation runs any more and simulated time cannot advance'
+  throw new RunEndedError('inconclusive', { kind: 'coverage', property: 'undecided conditions', message })
 }

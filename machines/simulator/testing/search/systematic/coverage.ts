@@ -272,7 +272,7 @@ function reportUntriedFaults(
 }
 
 const UNREPEATABLE_SCRIPT_NOTE =
-  'learning which values vary, because the test does not pass when it starts later. Final states had to match a single run.'
+  'learning which values vary between runs without faults, because the test does not pass when it starts later. Final states had to match a single run.'
 
 const FAULT_PREREQUISITES: Readonly<Record<SystematicFaultKind, string>> = {
   crash: 'needs a write',

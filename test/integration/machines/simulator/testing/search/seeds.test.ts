@@ -103,7 +103,7 @@ test.each<[string, ScenarioBody, string | undefined]>([
   const { failures } = runScenario(failing, {
     faults: [{ kind: 'pause', process: 'kube-scheduler/cp-1', duration: '2s' }],
   })
-  expect(/A generated pause fault (.*?)\. /.exec(failures[0]?.details.join() ?? '')?.[1]).toBe(timing)
+  expect(/An injected pause fault (.*?)\. /.exec(failures[0]?.details.join() ?? '')?.[1]).toBe(timing)
 })
 
 test('a limit in milliseconds is reported with a unit', () => {

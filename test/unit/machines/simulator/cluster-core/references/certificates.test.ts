@@ -86,6 +86,6 @@ test('the problem says what is missing', () => {
 })
 
 test('the advice for a reference that is not permitted is a ReferenceGrant', () => {
-  const messages = resolveReferences(toHistory(foreign), OPTIONS).map(({ message }) => message)
+  const messages = resolveReferences(toHistory(foreign), OPTIONS).map(({ message, fix }) => `${message} ${fix}`)
   expect(messages.join()).toContain('to it. Add such a ReferenceGrant to the namespace other.')
 })

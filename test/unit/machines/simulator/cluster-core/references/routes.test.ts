@@ -117,6 +117,6 @@ test('the class of the add-on does not come from the manifests', () => {
 })
 
 test('the advice for a reference that is not permitted is a ReferenceGrant', () => {
-  const messages = resolveReferences(toHistory(foreign), OPTIONS).map(({ message }) => message)
+  const messages = resolveReferences(toHistory(foreign), OPTIONS).map(({ message, fix }) => `${message} ${fix}`)
   expect(messages.join()).toContain('to it. Add such a ReferenceGrant to the namespace other.')
 })

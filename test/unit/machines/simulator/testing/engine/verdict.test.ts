@@ -77,7 +77,9 @@ test('coverage adds up, and a repeated remark is listed once, with its first see
 test('the diagnostics of the test as a whole count, and can be printed', () => {
   const failures = [{ ...diagnostic('f'), details: ['why'] }]
   const verdict = judge([run()], { failures, inconclusive: [diagnostic('i')], warnings: [warning('w')] })
-  expect(formatDiagnostics(verdict)).toBe('FAIL  f\n  why\nINCONCLUSIVE  i\nWARN  w [regression:w]')
+  expect(formatDiagnostics(verdict)).toBe(
+    'FAIL  f\n  why\nINCONCLUSIVE  i\nWARN  w [regression:w]\n  It matters.\n  Fix: change it.',
+  )
 })
 
 describe('the option warnings', () => {

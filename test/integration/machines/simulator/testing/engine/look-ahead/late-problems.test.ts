@@ -217,7 +217,7 @@ describe('toAlwaysSatisfy', () => {
     const cluster = deployed.fork()
     cluster.apply(pod('exitAfter: 30m; exitCode: 1'))
     const { message } = matchers.toAlwaysSatisfy.call({} as never, cluster, hasNoRestart)
-    expect(message()).toContain('need not hold that long, set "lookAhead" in the options of toAlwaysSatisfy.')
+    expect(message()).toContain('need not stay true that long, set "lookAhead" in the options of toAlwaysSatisfy.')
   })
 })
 

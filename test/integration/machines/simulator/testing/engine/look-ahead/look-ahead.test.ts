@@ -5,6 +5,7 @@ import { defineController } from '#cluster/controller-runtime/define-controller'
 import type { Traffic } from '#cluster/traffic/traffic'
 import type { ClusterOptions } from '#cluster-core/options/options'
 import { sampleRows } from '#test/support/soak'
+import { withFullMessage } from '#test/support/warning-text'
 import { setLookAheadListener } from '#testing/engine/look-ahead/progress'
 import { formatLookAhead, judge } from '#testing/engine/verdict'
 import {
@@ -236,10 +237,10 @@ describe('the budget of steps', () => {
       besideCronJob('30 23 * * *')(context)
     })
     const { warnings } = judge([run.result, runBody(forEver, { lookAhead: 0 }).result, { ...run.result, seed: 2 }])
-    expect(warnings).toMatchObject([
+    expect(warnings.map(withFullMessage)).toMatchObject([
       {
         message: expect.stringMatching(
-          /steps in 2 of 3 runs \(checked until .*not reached: Pod.*report reaches .* at 23h.*lookAhead/,
+          /Checking stopped at .* in 2 of 3 runs.*Not reached: Pod.*report reaches .* at 23h.*lookAhead/,
         ),
       },
     ])

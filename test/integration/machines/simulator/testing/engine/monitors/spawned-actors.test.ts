@@ -60,7 +60,7 @@ test.each<[string, (client: ControllerClient) => unknown, string]>([
   const verdict = judge([runCall(call)])
   expect(verdict).toMatchObject({ status: 'passed', warnings: [{ id: 'failing-code' }] })
   expect(verdict.warnings[0]?.message).toMatch(
-    new RegExp(`^every call of "sweep" by the actor sweeper failed.*${error}`),
+    new RegExp(`^Every call of "sweep" by the actor sweeper failed.*${error}`),
   )
 })
 
