@@ -131,8 +131,8 @@ test.each([
     else cluster.kubectl('apply -f - --server-side', { stdin: objects })
     cluster.waitForReady()
   })
-  const message = expect.stringContaining(`"creates: ${kind.toLowerCase()}/tls/auth"`)
-  expect(warnings).toMatchObject([{ id: `written-object:${kind}/default/tls`, message }])
+  const fix = expect.stringContaining(`"creates: ${kind.toLowerCase()}/tls/auth"`)
+  expect(warnings).toMatchObject([{ id: `written-object:${kind}/default/tls`, details: [expect.any(String), fix] }])
 })
 
 const MIGRATION = createWriterJob({ ...WRITER, args: ['migrate'], env: [{ name: 'DB_NAME', value: 'tls' }] })
