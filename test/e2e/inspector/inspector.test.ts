@@ -279,7 +279,7 @@ test('the command line and the fault menu act on a live cluster', async (context
   await page.locator('[data-place="kubelet/node-1"]').click()
   await openFaultMenu()
   expect(await page.locator('.fault-menu button').count()).toBeLessThanOrEqual(8)
-  // The answer to this fault is checked until the next menu is open, which it must not close.
+  // The answer to this fault is held until the next menu is open, which it must not close.
   let answerStop: (() => Promise<void>) | undefined
   await page.route('**/command', async (route) => {
     if (answerStop !== undefined) return route.continue()

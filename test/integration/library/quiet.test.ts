@@ -159,7 +159,8 @@ test('orrery test prints what was not checked after the failure, and before the 
 export default scenario('fails', { nodes: 1, cni: 'flannel' }, (s) => {
   s.apply(${JSON.stringify(POD)})
   s.run('20s')
-  s.eventually('it is ready', (c) => c.pod('ap').ready, { within: '1s' })
+  s.always('no restarts', (c) => c.pod('ap').restarts === 0)
+  s.eventually('it is not ready', (c) => !c.pod('app').ready, { within: '1s' })
 })`,
   )
   const { out } = await runCliCommand(testCommand() as never, file, '--seeds=1', '--faults=none', '--workers=0')
