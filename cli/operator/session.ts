@@ -276,18 +276,15 @@ export class OperatorSession implements RealTimePeer {
     const message = `${problem} to ${this.launch.user.name}. Add the permission to its roles.`
     const isEvent = resourcePath.split('/').slice(-2).includes('events')
     const harms = [{ property, object: null, message }]
-    this.run.diagnostics.require(property, {
-      kind: 'name',
-      property,
-      message,
-      harms,
-      ...(isEvent && {
-        id: 'operator-events-denied',
-        message: `${problem} to ${this.launch.user.name}.`,
-        why: 'The operator cannot record Events, so they will be missing from `kubectl describe`.',
-        fix: 'allow the verbs create and patch on events in its Role or ClusterRole.',
-      }),
-    })
+    const denial = { kind: 'name', property, message, harms } as const
+    const warning = {
+      ...denial,
+      id: 'operator-events-denied',
+      message: `${problem} to ${this.launch.user.name}.`,
+      why: 'The operator cannot record Events, so they will be missing from `kubectl describe`.',
+      fix: 'allow the verbs create and patch on events in its Role or ClusterRole.',
+    } as const
+    this.run.diagnostics.require(property, isEvent ? warning : denial)
   }
 
   private reportUnsupported({ path }: HttpRequest): void {

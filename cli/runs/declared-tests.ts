@@ -1,7 +1,7 @@
 /** How the commands treat models, and the tests that a file declares for a test runner. */
 
 import type { CommandUnknownOpts } from '@commander-js/extra-typings'
-import { mergeWarningLevels, type WarningId, type WarningLevels } from '#cluster/options/warnings'
+import { mergeWarningLevels, type WarningLevels } from '#cluster/options/warnings'
 import type { ResolvedClusterOptions } from '#cluster-core/options/options'
 import { addWarnings, createDiagnostic, createWarning, type Verdict, type Warning } from '#testing/engine/verdict'
 import { formatModelCoverage } from '#testing/graph/coverage'

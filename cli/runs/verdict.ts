@@ -54,7 +54,7 @@ export function formatVerdict(exitCode: number): string {
 /**
  * Names what was checked and for how long, such as `2 conditions, waits; checked until 2m00.000s; nothing more is scheduled`.
  *
- * @param counts Further items of the list, such as `3 generated faults`.
+ * @param counts Further items of the list, such as `3 injected faults`.
  */
 export function formatChecks(coverage: Coverage, ...counts: readonly string[]): string {
   const { conditions, checks } = coverage
@@ -62,7 +62,7 @@ export function formatChecks(coverage: Coverage, ...counts: readonly string[]): 
   return [[checked, ...counts].join(', '), ...formatLookAhead(coverage)].join('; ')
 }
 
-/** Returns items of a summary, such as `9 generated faults` and `5 hit your code`. */
+/** Returns items of a summary, such as `9 injected faults` and `5 hit your code`. */
 export function formatFaultCounts({ faults, hits, points }: Coverage): string[] {
   const counts: string[] = []
   if (points !== undefined) counts.push(formatPointCoverage(points))

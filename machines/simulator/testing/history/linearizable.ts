@@ -89,7 +89,7 @@ export function createLinearizable(run: TestRun) {
   }
 }
 
-function describeUnchecked(property: string, history: readonly HistoryEntry[]): DiagnosticInput {
+function describeUnchecked(property: string, history: readonly HistoryEntry[]): Omit<DiagnosticInput, 'id'> {
   const failure = history.findLast((entry) => entry.failure)?.failure
   const advice = failure ? `The last failure: ${failure.reason}` : 'Give an event a function, and let time pass.'
   return { kind: 'coverage', property, message: `${property}: no function got a response to check. ${advice}` }

@@ -1,7 +1,7 @@
 /** Validates a model test and generates its paths. */
 
 import type { AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate'
-import { isWarningOn, parseWarningId, type WarningId } from '#cluster/options/warnings'
+import { isWarningOn, parseWarningId } from '#cluster/options/warnings'
 import { builtInMachines } from '#machines/catalogue'
 import { UsageError } from '#runtime/base/options/usage-error'
 import { explainMachineCaption } from '#runtime/statechart/captions'

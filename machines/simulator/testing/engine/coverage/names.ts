@@ -9,7 +9,6 @@
 import type { ResourceInfo } from '#api/schema/schema'
 import { findNearestName } from '#base/collections/nearest'
 import type { Cluster } from '#cluster/cluster'
-import type { WarningId } from '#cluster/options/warnings'
 import type { QueryListener } from '#cluster/waits/tracked-queries'
 import type { Selection } from '#cluster-core/names/selection'
 import { createObjectHistory, listStoredVersions, type ObjectHistory } from '#cluster-core/queries/object-history'

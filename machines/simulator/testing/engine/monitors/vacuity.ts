@@ -37,7 +37,9 @@ function requireEachToBeTrueOnce({ diagnostics }: RunContext, conditions: readon
     // Conditions that share a name are numbered, so that each has its own ID and one cannot satisfy another.
     const label = `${kind}: ${name}`
     counts.set(label, (counts.get(label) ?? 0) + 1)
-    const problem = wasTrue ? undefined : (vacuousTruth ?? describeNeverTrue(condition))
+    const problem: Omit<DiagnosticInput, 'id'> | undefined = wasTrue
+      ? undefined
+      : (vacuousTruth ?? describeNeverTrue(condition))
     diagnostics.require(`${label} #${counts.get(label)}`, problem, outcome)
   }
 }

@@ -21,7 +21,9 @@ const warning = (property: string, seed = 0) =>
 const run = (fields: Partial<RunResult> = {}) => createRunResult({ conditions: 1, ...fields })
 const unmet = (outcome: 'failed' | 'inconclusive', kind?: DiagnosticKind) =>
   run({ requirements: [{ id: 'a', unmet: { outcome, diagnostic: diagnostic('a', kind) } }] })
-const unmetWarning = run({ requirements: [createRequirement('a', warning('a'))] })
+const unmetWarning = run({
+  requirements: [createRequirement('a', { ...ADVICE, id: 'regression:a', property: 'a', message: 'a' })],
+})
 const met = run({ requirements: [{ id: 'a' }] })
 const failed = run({ failures: [diagnostic('f')] })
 const undecided = run({ inconclusive: [diagnostic('i')] })
