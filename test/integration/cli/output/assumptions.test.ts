@@ -126,7 +126,8 @@ test('a failure reduces unknown-image to one line, except with --verbose or --js
 
 test('run and replay shorten unknown-image only after a failure', async () => {
   const stuck = join(directory, 'stuck.yaml')
-  writeFileSync(stuck, WEB_DEPLOYMENT_YAML.replace(/image: [^\s,}]+/, 'image: example.com/missing/web'))
+  const spec = '{nodeSelector: {disk: none}, containers: [{name: a, image: nginx}]}'
+  writeFileSync(stuck, `{apiVersion: v1, kind: Pod, metadata: {name: stuck}, spec: ${spec}}`)
   const runFiles = (...args: string[]) => runCliCommand(runCommand() as never, '--nodes', '1', images, ...args)
   expect(await runFiles('--stable-for', '1s')).toMatchObject({ code: 0, out: expect.stringContaining(IN_FULL) })
   const failure = { code: 1, out: expect.stringMatching(IN_ONE_LINE) }
