@@ -78,6 +78,16 @@ export const corednsMachine = setup({
   },
 }).createMachine({
   id: 'coredns',
+  meta: {
+    slide: {
+      title: 'How CoreDNS resolves names',
+      states: {
+        loading: 'Load the records: and answer SERVFAIL meanwhile',
+        serving: 'Answer queries: from the Services and EndpointSlices that it watches',
+      },
+      arrows: { 'loading > serving': 'all caches have synced' },
+    },
+  },
   description: 'Resolves cluster DNS names.',
   context: contextFromInput((input: CorednsInput) => ({
     ...input,

@@ -1,5 +1,7 @@
 /** The texts around the rows of a sequence diagram, which all formats share: times, headings, the caption and the key. */
+
 import { formatElapsedTime, formatVirtualTime } from '../../base/options/duration.ts'
+import { formatNameKey } from '../name-key.ts'
 import type { SequenceDiagram, SequenceMessage } from '../sequence.ts'
 
 /** Formats the time of a row: exactly if it is that of the run, and rounded if it counts from `originMs`. */
@@ -21,18 +23,11 @@ export const listGroupSpans = ({ groups = [], lanes }: SequenceDiagram) =>
     return first === undefined || last === undefined ? [] : [{ title: group.title, first, last }]
   })
 
-const padNumbers = (name: string): string => name.replaceAll(/\d+/g, (digits) => digits.padStart(6, '0'))
-
 /** Lists the paragraphs below the picture. The key explains only the short names that lanes and rows use. */
 export function listFootnotes(diagram: SequenceDiagram): string[] {
   const { lanes, messages, omitted, caption = '', names = [] } = diagram
   const titles = lanes.map((lane) => getLaneTitle(diagram, lane))
   const labels = messages.map(({ label, sublabel = '' }) => `${label} ${sublabel}`)
-  const words = new Set([...titles, ...labels].flatMap((text) => text.match(/[\w.-]*\w/g)))
-  const key = names
-    .filter(({ short, full }) => short !== full && words.has(short))
-    .sort((a, b) => (padNumbers(a.short) < padNumbers(b.short) ? -1 : 1))
-    .map(({ short, full }) => `${short}=${full}`)
   const limit = omitted > 0 ? `${omitted} more rows; choose an object or a shorter time range` : ''
-  return [limit, caption, key.join(', ')].filter(Boolean)
+  return [limit, caption, formatNameKey(names, [...titles, ...labels])].filter(Boolean)
 }

@@ -1,5 +1,7 @@
 /** A timeline diagram as plain data. Times are virtual, in milliseconds. */
 
+import type { ShortName } from '../sequence.ts'
+
 /** What a colour says about a state. `median` and `tail` are the percentiles of a latency. */
 export type TimelineTone =
   | 'healthy'
@@ -76,4 +78,6 @@ export interface TimelineDiagram {
   readonly maxGapMs?: number
   readonly marks: readonly TimelineMark[]
   readonly sections: readonly TimelineSection[]
+  /** A key below the picture gives the full name for each of these short names that a lane or a mark uses. */
+  readonly names?: readonly ShortName[]
 }

@@ -21,8 +21,9 @@ import {
   openPage,
   poll,
   readSubject,
+  waitUntilRendered,
 } from './pages.ts'
-import { readInSight } from './screen.ts'
+import { listClippedTexts, readInSight } from './screen.ts'
 
 const SMALL_WINDOW = { viewport: { width: 1_280, height: 720 } }
 const directory = createTempDirectory()
@@ -75,6 +76,45 @@ test('one click on a component shows its main flow, its active state and what ca
     await poll(() => readInSight(page, '.canvas .active')).toMatch(active)
     expect(await readInSight(page, '.state-exits p'), address).toMatch(exits)
   }
+})
+
+test("a container's heading has its name and its pod, and not its ID", async (context) => {
+  const page = await openPage(context, getUrl(), SMALL_WINDOW)
+  await page.locator('[data-place="containerd/node-1"]').click()
+  await expectText(page.locator('.subject h3')).toMatch(/^\w+ in web-A\d: /)
+})
+
+test('a flow that loses some height keeps its last box, and in any case its active state', async (context) => {
+  const page = await openPage(context, getUrl(), SMALL_WINDOW)
+  await page.locator('[data-place="kubelet/node-1"]').click()
+  await expectText(page.locator('.canvas[aria-busy=false]')).toContain('Start container')
+  const limitHeight = (px: number) => page.evaluate(`document.querySelector('.canvas').style.maxHeight = '${px}px'`)
+  await limitHeight(200)
+  await poll(() => readInSight(page, '.canvas .active')).toContain('Watch')
+  // A longer explanation takes this much, which is less than the margins and the dot at the start.
+  await limitHeight((await page.evaluate<number>(`document.querySelector('.canvas').scrollHeight`)) - 35)
+  await waitUntilRendered(page)
+  expect(await readInSight(page, '.canvas [data-state]')).toMatch(/Admit.*Start container/s)
+})
+
+test('zones are not clipped, commands have real names, and an ingress pod shows its work', async (context) => {
+  const cluster = createCluster({ nodes: 2, cloud: 'gcp', zones: 2, ingress: true })
+  cluster.apply(createSampleManifest(1))
+  cluster.run('20s')
+  const command = `kubectl delete pod ${cluster.get('pods')[0]?.metadata.name}`
+  const file = join(directory, 'zones.html')
+  await writeReport(
+    recordTrace(cluster, () => cluster.kubectl(command.replace('kubectl ', ''))),
+    file,
+  )
+  const page = await openPage(context, `${pathToFileURL(file).href}#view=map`, SMALL_WINDOW)
+  expect.soft(await readInSight(page, '.placement')).toContain('europe-west1-b')
+  expect.soft((await listClippedTexts(page)).filter((text) => text.startsWith('europe'))).toEqual([])
+  expect.soft(await page.locator('.entry-text').allTextContents()).toEqual([command])
+  await click(page, 'Events')
+  expect.soft(await page.locator('.events .wrap').allTextContents()).toContain(command)
+  await page.locator('[data-place^="pods/ingress-nginx/"]').first().click()
+  await expectText(page.locator('.canvas')).toContain('Route requests')
 })
 
 test('a stopped or idle component shows its main flow too, and its own chart is one click away', async (context) => {

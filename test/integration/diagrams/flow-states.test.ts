@@ -38,6 +38,12 @@ function listSuccessors(statechart: Statechart, state: StatechartState): string[
     .flatMap(({ targets }) => targets.flatMap((target) => listInitialStatePaths(statechart, target)))
 }
 
+test('the name of each delay can follow the word "after", as it does on an arrow', () => {
+  const names = builtInMachines.flatMap(({ implementations }) => Object.keys(implementations.delays))
+  expect(names).toContain('request timeout')
+  expect(names.filter((name) => /^(until|after|before) /.test(name))).toEqual([])
+})
+
 describe.each(flows)('the main flow of $id', ({ id, statechart, flow }) => {
   const leaves = statechart.states
     .filter(({ type }) => type === 'atomic' || type === 'final')

@@ -5,6 +5,7 @@ import type { Cluster } from '#cluster/cluster'
 import { createCluster } from '#cluster/create'
 import { drawSequence } from '#inspection/pictures/draw'
 import { selectSequence } from '#inspection/pictures/sequence'
+import { hasFailed, selectTimeline } from '#inspection/pictures/timeline-diagram'
 import { recordTrace } from '#inspection/recording/recorder'
 import type { ClusterTrace } from '#inspection/trace/trace'
 import { defineController, fromClient } from '#machines/index'
@@ -134,13 +135,38 @@ test('a stalled rollout and the loss of the last endpoint are failures, and an e
     given: [{ ...web(1), spec: { ...web(1).spec, progressDeadlineSeconds: 60 } }, service('web')],
     steps: [
       ['set image deployment/web web=registry.invalid/web:2', '70s'],
-      ['scale deployment/web --replicas=0', '3s'],
+      ['delete deployment/web', '3s'],
     ],
   })
   expect(story).toMatch(/^! .*Progressing=False \(ProgressDeadlineExceeded/m)
   expect(story).toMatch(/^! .*1 → 0 ready endpoints/m)
   expect(story).toMatch(/^fold /m)
   expect(story.match(/failed to pull and unpack/g)).toHaveLength(1)
+})
+
+test.each([
+  ['scale deployment/web --replicas=0', false],
+  ['delete pods --all', true],
+])('after `%s`, whether the loss of the last endpoint is a failure is %s', (command, isFailure) => {
+  const trace = record({ given: [web(1), service('web')], steps: [[command, '3s']] })
+  const row = listRows(trace).find((each) => each.includes('→ 0'))
+  expect(row).toContain('EndpointSlice of web')
+  expect(row?.startsWith('!')).toBe(isFailure)
+})
+
+test.each([undefined, 'aws'] as const)('the removal of a node is one command and no fault (cloud: %s)', (cloud) => {
+  const trace = record({ options: { ...(cloud && { cloud }) }, steps: [[(c) => c.removeNode('node-2'), '5s']] })
+  expect(listRows(trace).filter((row) => /^(! |fault )|instance|remove node-2/.test(row))).toEqual([
+    'command > kube-apiserver: remove node-2 from its node pool',
+  ])
+  const { marks, sections } = selectTimeline(trace)
+  expect(marks.map(({ kind }) => kind)).toEqual(['command', 'command', 'command'])
+  expect(sections.flatMap(({ lanes }) => lanes).filter(hasFailed)).toEqual([])
+})
+
+test('a fault that deletes an instance stays a fault', () => {
+  const deletion: Step = [(c) => c.faults.inject({ kind: 'delete-instance', node: 'node-2' }), '1s']
+  expect(tell({ options: { cloud: 'aws' }, steps: [deletion] })).toMatch(/^fault .*instance of node-2 was deleted/m)
 })
 
 test('a fold does not hide the same failure of another workload', () => {
@@ -404,6 +430,30 @@ test('the routes of new nodes are drawn, with their errors', () => {
   expect(story).toMatch(/> cloud-api: create the route for \S+ to node-3/)
   expect(story.match(/^! cloud-api > cloud-controller-manager: error/gm)).toHaveLength(2)
   expect(story).toContain('recovery > kube-apiserver: add host node-2')
+})
+
+test('a call that a fault rejects has one red row, which is its error', () => {
+  const trace = record({
+    options: { cloud: 'gcp', nodes: 1 },
+    given: web(1),
+    steps: [
+      [(c) => c.faults.inject({ kind: 'fail-cloud-api', call: 'EnsureLoadBalancer', times: 1 }), '0s'],
+      [exposeWeb, '2s'],
+    ],
+  })
+  expect(listRows(trace).filter((row) => row.startsWith('!'))).toEqual([
+    '! cloud-api > cloud-controller-manager: error (service unavailable)',
+  ])
+  expect(findWrongRows(trace, selectSequence(trace))).toEqual([])
+})
+
+test('a namespace that waits for its pods says so, although none of its conditions does', () => {
+  const story = tell({
+    given: (c) => [c.kubectl('create namespace shop'), c.kubectl('run slow -n shop --image=busybox -- sleep 999')],
+    steps: [['delete namespace shop --wait=false', '10s']],
+  })
+  expect(story).toContain('Namespace shop: update the status conditions (none reports a problem; waiting for 1 pod')
+  expect(story).not.toContain('Failure=False')
 })
 
 test('a namespace that cannot go names the finalizer that holds it', () => {

@@ -54,11 +54,22 @@ test('a picture gives a pod its short name and a tooltip, and JSON its real name
   const svg = drawTimeline(recorded)
   for (const picture of [svg, ...drawTimeline(recorded, { slide: true })]) {
     expect(picture).toContain('>web-A1</text>')
-    expect(picture.match(/<text.*?<\/text>/g)?.join()).not.toContain(name)
+    // Only the key has the real name.
+    const texts = picture.match(/<text.*?<\/text>/g)?.join() ?? ''
+    expect(texts).toContain(`web-A1=${name}`)
+    expect(texts.replace(`web-A1=${name}`, '')).not.toContain(name)
   }
   expect(svg).toContain(`<title>pods/default/${name}</title>`)
   expect(drawSequence(recorded)).toContain(`web-A1=${name}`)
   expect(drawTimeline(recorded, { format: 'json' })).not.toContain('web-A1')
+})
+
+test('a name is shortened before any punctuation', () => {
+  const name = deployed.get('pods')[0]?.metadata.name
+  const recorded = trace((cluster) => cluster.kubectl(`delete pod ${name}`))
+  expect(shortenNames(recorded, `Why ${name}? It is ${name}. See '${name}', not ${name}.web.`)).toBe(
+    `Why web-A1? It is web-A1. See 'web-A1', not ${name}.web.`,
+  )
 })
 
 test('a pod keeps its short name while a live trace grows', () => {

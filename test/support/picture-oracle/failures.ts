@@ -31,6 +31,13 @@ function listProblems({ kind, status }: StoredObject): string[] {
 const isServing = ({ endpoints }: StoredObject): boolean =>
   (endpoints ?? []).some(({ conditions }) => conditions?.ready !== false)
 
+/** A call of the cloud that a fault rejects at `step` fails where its caller receives the error. */
+function findCloudError(trace: ClusterTrace, step: number): number | undefined {
+  if (trace.steps[step]?.actor !== -1) return undefined
+  const delivery = trace.steps.findIndex(({ cause, actor }) => cause === step && actor >= 0)
+  return delivery >= 0 && Object(trace.getDetails(delivery).event).type === 'cloud.error' ? delivery : undefined
+}
+
 export function listFailures(trace: ClusterTrace): Failure[] {
   const failures: Failure[] = []
   // A probe has failed only when it reaches its `failureThreshold`.
@@ -39,7 +46,8 @@ export function listFailures(trace: ClusterTrace): Failure[] {
     // Counts and delays differ between repetitions, but an exit code tells one failure from another.
     const kind = type === 'exit' ? label : label.replaceAll(/\d+/g, 'N')
     // Events are sent on a best-effort basis, and no picture draws them.
-    if (isFailure && !key.startsWith('events/') && !tolerated.has(step)) failures.push({ step, key, kind })
+    if (isFailure && !key.startsWith('events/') && !tolerated.has(step))
+      failures.push({ step: findCloudError(trace, step) ?? step, key, kind })
   }
   for (const revisions of trace.objects.values()) {
     let before: StoredObject = {}

@@ -5,7 +5,7 @@ import type { SampleRun } from '#testing/graph/record'
 import { BUILT_IN_SAMPLE_RUNS } from '#testing/graph/runs/index'
 
 const REUSED_RUNS =
-  /^run(Rollouts|Pods|ApiRequests|DataPath|Jobs|PodResources|NodeFailure|Scheduling|ControlPlaneChanges|Autoscaling|Cloud|ClusterAutoscaler|Storage|NodeBootstrap)Scenario$/
+  /^run(Rollouts|Pods|ApiRequests|DataPath|Jobs|PodResources|NodeFailure|Scheduling|ControlPlaneChanges|Autoscaling|Cloud|ClusterAutoscaler|Storage|NodeBootstrap|FakeNodes)Scenario$/
 
 function reclaimVolumes(cluster: Cluster): void {
   // The controller cannot delete a directory outside /tmp, so the last volume fails.
@@ -51,9 +51,15 @@ function registerApiService(cluster: Cluster): void {
   cluster.run('1s')
 }
 
+function throttleCloudApi(cluster: Cluster): void {
+  cluster.faults.inject({ kind: 'throttle-cloud-api', perSecond: 1, duration: '1s' })
+  cluster.run('2s')
+}
+
 export const FLOW_STORIES: readonly SampleRun[] = [
   ...BUILT_IN_SAMPLE_RUNS.filter(({ run }) => REUSED_RUNS.test(run.name)),
   { options: { nodes: 1 }, run: reclaimVolumes },
   { options: { nodes: 1 }, run: registerApiService },
   { options: { nodes: 1, cloud: 'aws' }, run: addNodeAndLoseRuntime },
+  { options: { nodes: 0, cloud: 'aws' }, run: throttleCloudApi },
 ]

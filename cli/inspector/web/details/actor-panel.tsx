@@ -5,6 +5,7 @@ import { shortenGeneratedNames } from '#inspection/pictures/rows/names'
 import { formatTimerName, shortenAddress, toProgramMachineId } from '#inspection/recording/labels'
 import { findServedRequest, listActiveStates, listVisitedStates } from '#inspection/summaries/component-state'
 import { formatStatus, getComponentStatus, hasFinished } from '#inspection/summaries/component-status'
+import { findPodContainer } from '#inspection/summaries/containers'
 import { getActorState } from '#inspection/trace/actor-state'
 import { findLastAtMost } from '#inspection/trace/trace'
 import { formatVirtualTime } from '#runtime/base/options/duration'
@@ -50,7 +51,10 @@ function ActorHeading({ trace, step, id }: PanelProps & { id: number }) {
     state = `${hasFinished(trace, id, step) ? 'ended' : 'stopped'} at ${formatTime(actor.stoppedAt)}`
   // The breadcrumb has the machine and the host.
   let name = shortenAddress(actor.address).split(`/${actor.host}/`).at(-1)
+  if (/^\d+$/.test(name ?? '')) name = `${actor.machine} ${name}`
   if (actor.machine === 'api-request') name = findServedRequest(trace, id) ?? name
+  const container = findPodContainer(trace, actor.address)
+  if (container !== undefined) name = `${container.name} in ${container.podKey.split('/').at(-1)}`
   return (
     <>
       <span class="clip" title={actor.address}>

@@ -78,14 +78,21 @@ function useRoom(canvas: RefObject<HTMLElement | null>): Size | undefined {
   return room
 }
 
-/** Unlike `scrollIntoView`, this never scrolls the page. */
+/**
+ * Centres `element`. If the canvas is high enough for all states, without the margins, it keeps them all in view instead.
+ * Unlike `scrollIntoView`, this never scrolls the page.
+ */
 function scrollToCenter(canvas: Element, element: Element): void {
   const outer = canvas.getBoundingClientRect()
   const inner = element.getBoundingClientRect()
-  canvas.scrollBy(
-    inner.x - outer.x + (inner.width - outer.width) / 2,
-    inner.y - outer.y + (inner.height - outer.height) / 2,
-  )
+  const boxes = [
+    inner,
+    ...[...canvas.querySelectorAll('[data-state] > .box')].map((box) => box.getBoundingClientRect()),
+  ]
+  const top = Math.min(...boxes.map((box) => box.top))
+  const bottom = Math.max(...boxes.map((box) => box.bottom))
+  const centerY = bottom - top <= outer.height ? (top + bottom) / 2 : inner.y + inner.height / 2
+  canvas.scrollBy(inner.x - outer.x + (inner.width - outer.width) / 2, centerY - outer.y - outer.height / 2)
 }
 
 /** @param wanted Default: the form that suits the size of the canvas. */

@@ -6,6 +6,7 @@ import type { Change } from '#inspection/changes/types'
 import { listFaultsAt } from '#inspection/explanations/faults'
 import { getComponentStatus } from '#inspection/summaries/component-status'
 import { type ComponentWork, findComponentWork } from '#inspection/summaries/component-work'
+import { findPodContainer } from '#inspection/summaries/containers'
 import { findReportedSyncFailure, type SyncFailure } from '#inspection/summaries/failed-sync'
 import { getProgram, listReplicas, skipOpeningSteps } from '#inspection/summaries/processes'
 import { explainRun, findDefaultSelection } from '#inspection/summaries/summary'
@@ -113,6 +114,13 @@ export function findExplainedActor(trace: ClusterTrace, step: number): string | 
   return trace.actors.find(({ machine }) => machine === 'scheduler')?.address ?? trace.actors[0]?.address
 }
 
+/** The ingress controller has no box on the Map, so its pod stands for it while it runs. */
+const findIngressController = (trace: ClusterTrace, podKey: string, step: number): string | undefined =>
+  trace.actors.find(({ machine, address, firstStep, stoppedAt }) => {
+    const isRunning = machine === 'ingress-controller' && firstStep <= step && step < stoppedAt
+    return isRunning && findPodContainer(trace, address)?.podKey === podKey
+  })?.address
+
 /** Returns the worker of a pod, the kubelet of a node, or else the actor that changed the object last. */
 function findActorOfObject(trace: ClusterTrace, key: string, step: number): string | undefined {
   const [resource, namespace, name] = key.split('/')
@@ -123,7 +131,7 @@ function findActorOfObject(trace: ClusterTrace, key: string, step: number): stri
       ({ machine, address, firstStep }) =>
         machine === 'pod-worker' && firstStep <= step && `${address}/`.includes(`/${namespace}/${name}/`),
     )
-  if (worker) return worker.address
+  if (worker) return findIngressController(trace, key, skipOpeningSteps(trace, step)) ?? worker.address
   const latest = listChanges(trace).findLast(
     (change) => change.key === key && change.step <= step && isByComponent(change),
   )

@@ -144,7 +144,7 @@ export function WhyPanel(props: WhyPanelProps) {
             >
               <time>{formatVirtualTime(atMs)}</time>
               <span class={`wrap cause ${kind === 'fault' || isBlocker ? 'root-cause' : ''}`}>
-                <Words trace={trace} text={text} />
+                <Words trace={trace} text={text} isCommand={kind === 'command'} />
               </span>
             </button>
           )

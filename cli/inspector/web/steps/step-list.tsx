@@ -104,7 +104,9 @@ function EntryLabel({ trace, entry, index }: PanelProps & { entry: Entry; index:
         {modelStep ? (
           <b class="entry-text">{text}</b>
         ) : (
-          <span class="entry-text">{call ? <SourceText text={text} /> : <Words trace={trace} text={text} />}</span>
+          <span class="entry-text">
+            {call ? <SourceText text={text} /> : <Words trace={trace} text={text} isCommand={kind === 'command'} />}
+          </span>
         )}
         {call && (
           <>
@@ -156,7 +158,7 @@ function Changes({ trace, step, select, from, to }: PanelProps & { from: number;
           }
         >
           <span>
-            <Words trace={trace} text={change.sentence} />
+            <Words trace={trace} text={change.sentence} isCommand={change.kind === 'command'} />
           </span>
         </button>
       ))}

@@ -89,7 +89,7 @@ function Events({ trace, step, select }: PanelProps) {
             <time>{formatVirtualTime(trace.getTimeMs(marker.step))}</time>
             <span class={`kind ${isRecovery(marker) ? 'recovery' : marker.kind}`}>{marker.kind}</span>
             <span class="wrap" title={marker.text}>
-              <Words trace={trace} text={marker.text.split('\n')[0] ?? ''} />
+              <Words trace={trace} text={marker.text.split('\n')[0] ?? ''} isCommand={marker.kind === 'command'} />
             </span>
           </button>
         ))}

@@ -291,6 +291,7 @@ function toIntervention(trace: ClusterTrace, marker: TimelineMarker): UnlinkedCh
     ...(faultId && { faultId }),
     ...(marker.purpose && { purpose: marker.purpose }),
     ...(marker.endsFault && { endsFault: true }),
+    ...(marker.isScaleDown && { isScaleDown: true }),
     ...(failedZone && { failedZone }),
     ...(marker.endedFaultId && { endedFaultId: marker.endedFaultId }),
     ...(marker.affected && { affected: marker.affected }),

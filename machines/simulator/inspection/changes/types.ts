@@ -60,6 +60,8 @@ export interface Change extends WriteFacts, Pick<TracedAction, 'probe' | 'isRequ
   readonly outage?: Outage
   /** Set at the end of a fault that is not an outage. */
   readonly endsFault?: boolean
+  /** @internal Set if `removeNode` or `scaleNodePool` removes a host or its instance. */
+  readonly isScaleDown?: boolean
   /** The zone whose outage begins. */
   readonly failedZone?: string
   /** @internal The UID of the pod on which a node acted. */

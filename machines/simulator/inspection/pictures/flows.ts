@@ -95,7 +95,7 @@ export function getChangeFlow(trace: ClusterTrace, change: Change): Flow {
     legs,
     key,
     sentence: reason === undefined ? sentence : `${sentence}: ${reason}`,
-    isFailure: kind === 'fault' ? !isRecovery(change) : isFailure && kind !== 'write',
+    isFailure: kind === 'fault' ? !isRecovery(change) && !change.isScaleDown : isFailure && kind !== 'write',
   }
 }
 

@@ -19,7 +19,7 @@ import { applyRunFilter, getSinceMs, getUntilMs, type RunFilter } from '../chang
 import type { Change } from '../changes/types.ts'
 import { getBoxAddress, listProcesses } from '../summaries/processes.ts'
 import { collectCommandFailures, formatFailedCommand } from '../trace/command-failures.ts'
-import { getPartitionKey, isRecovery } from '../trace/outages.ts'
+import { formatScaleDown, getPartitionKey, isRecovery } from '../trace/outages.ts'
 import type { ClusterTrace, TimelineMarker, TracedTrafficResult } from '../trace/trace.ts'
 import { listComponentLanes, listProcessLanes } from './component-lanes.ts'
 import { plotConflict } from './conflict-diagram.ts'
@@ -190,7 +190,10 @@ export function listSummaryMarkers(trace: ClusterTrace): TimelineMarker[] {
     .filter(({ isBackground }) => !isBackground)
     .map(({ step, sentence }): TimelineMarker => ({ kind: 'command', step, text: sentence }))
   const failures = collectCommandFailures(trace)
-  const markers = foldPartitionMarkers(trace).map((marker) => {
+  const markers = foldPartitionMarkers(trace).flatMap((marker): TimelineMarker | [] => {
+    // The removal of the host already stands for the deletion of its instance.
+    if (marker.isScaleDown)
+      return marker.outage ? { ...marker, kind: 'command', text: formatScaleDown(marker.outage) } : []
     // The exit code of a read, such as `diff` or `auth can-i`, may be its answer.
     const isWrite = marker.kind === 'command' && marker.purpose !== 'read'
     return isWrite && failures.has(marker.step) ? { ...marker, text: formatFailedCommand(marker.text) } : marker

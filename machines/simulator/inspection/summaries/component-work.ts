@@ -65,5 +65,9 @@ function findWorkerOfAddon(trace: ClusterTrace, address: string, step: number): 
     const isWorker = actor.address !== address && getBoxAddress(actor) === address && !isPlumbing(actor.machine)
     return isWorker ? id : []
   })
-  return trace.actors[findLastWorker(trace, workers, step)]?.address
+  // The other actors mostly keep up a heartbeat, as KWOK does with its Leases.
+  const withFlow = workers.filter((id) => hasMainFlow(trace, trace.actors[id]?.machine ?? ''))
+  const worker =
+    trace.actors[findLastWorker(trace, withFlow, step)] ?? trace.actors[findLastWorker(trace, workers, step)]
+  return worker?.address
 }

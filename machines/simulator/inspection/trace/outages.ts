@@ -102,6 +102,13 @@ export function isRepair(operation: ExternalOperation, diskMs: number): boolean 
   }
 }
 
+/** Whether an operation is a part of `removeNode` or `scaleNodePool`: the removal of the host, or of its instance. */
+export function shrinksPool(operation: ExternalOperation): boolean {
+  if (operation.op === 'removeHost') return operation.shrinksPool === true
+  const command = operation.op === 'send' ? (operation.event as CloudCommand) : undefined
+  return command?.type === 'cloud.controlInstance' && command.shrinksPool === true
+}
+
 /** The part of an actor that a fault impairs or repairs without taking the actor out of service. */
 export interface AffectedPart {
   readonly part: 'watches' | 'disk' | 'rate-limit' | 'launches'
@@ -125,6 +132,9 @@ export function findFailedZone(operation: ExternalOperation): { readonly failedZ
   const command = operation.event as CloudCommand
   return command.type === 'cloud.failZone' ? { failedZone: command.zone } : undefined
 }
+
+/** Labels the removal of a host by `removeNode` or `scaleNodePool`, which pictures draw as a command. */
+export const formatScaleDown = ({ hosts: [host] }: Outage): string => `remove ${host} from its node pool`
 
 /** For example `node-2 lost power`. */
 export function formatOutage({ kind, hosts: [host, peer], process, isOver, instance }: Outage): string {

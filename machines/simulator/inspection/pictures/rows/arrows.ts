@@ -3,7 +3,7 @@ import { isContainerRuntimeName } from '#protocol/container-runtimes'
 import { getLeadership } from '../../summaries/component-status.ts'
 import { formatFailedCommand, listCommandFailures } from '../../trace/command-failures.ts'
 import { memoizeByTrace } from '../../trace/memoize.ts'
-import { formatOutage, isRecovery } from '../../trace/outages.ts'
+import { formatOutage, formatScaleDown, isRecovery } from '../../trace/outages.ts'
 import type { ClusterTrace } from '../../trace/trace.ts'
 import { API_SERVER, type LaneResolver, USER_LANES } from './lanes.ts'
 import { shortenNames } from './names.ts'
@@ -77,11 +77,12 @@ function toFacts(trace: ClusterTrace, group: EventGroup): NonNullable<Row['facts
   const family = getFamily(trace, first)
   const count = first.scale ?? first.readyCount
   const action = count === undefined ? (isBinding ?? label) : Math.sign(count.after - count.before)
+  const losesLastEndpoint = isAboutSlice(first) && group.at(-1)?.readyCount?.after === 0
   // What a user does to one pod never stands for what they do to another.
   const scope = USER_LANES.includes(first.component) ? first.key : family
   return {
     family,
-    shape: [scope, topic, container, action, endpointIps?.length === 0].join(),
+    shape: [scope, topic, container, action, endpointIps?.length === 0 || losesLastEndpoint].join(),
     subjects: REPLICA_RESOURCES.has(getResource(first))
       ? group.map((event) => shortenNames(trace, getName(event)))
       : [],
@@ -110,6 +111,8 @@ function describeFaultEnd({ faults }: ClusterTrace, { endedFaultId }: SequenceEv
 function toBanner(trace: ClusterTrace, group: EventGroup, kind: 'command' | 'fault'): Row {
   const [first] = group
   const { step, atMs, outage } = first
+  if (first.isScaleDown && outage)
+    return { step, atMs, from: API_SERVER, to: API_SERVER, kind: 'command', label: formatScaleDown(outage) }
   const links = group.length > 1 && outage && { ...outage, hosts: outage.hosts.with(1, `${group.length} hosts`) }
   const label = links ? formatOutage(links) : first.sentence
   const row: Row = { step, atMs, from: API_SERVER, to: API_SERVER, kind: isRecovery(first) ? 'recovery' : kind, label }

@@ -89,13 +89,15 @@ export function listChangeRows(
     if (event.key === key || isNoted(event) || (isClassic && isCreationStep(event))) return true
     return actors.some((actor) => involvesActor(trace, event, actor, getLane))
   })
-  const drawn = events.filter((event) => selected.has(event) && event.callee === undefined)
-  const groups = groupEvents(trace, drawn, getLane)
-  const reactions = groups.filter(([first]) => !isIntervention(first))
   const calls = listExternalCallRows(
     trace,
     events.filter((event): event is Change => event.callee !== undefined),
   )
+  const isToldByCall = ({ callee, isLostRequest, step }: SequenceEvent): boolean =>
+    callee !== undefined || (isLostRequest === true && calls.failedSteps.has(step))
+  const drawn = events.filter((event) => selected.has(event) && !isToldByCall(event))
+  const groups = groupEvents(trace, drawn, getLane)
+  const reactions = groups.filter(([first]) => !isIntervention(first))
   const rows = groups.map((group) => ({
     ...toRow(trace, group, getLane),
     ...(isClassic && findStore(trace, group[0], getLane)),

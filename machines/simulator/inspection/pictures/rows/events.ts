@@ -33,6 +33,8 @@ function listRequests(trace: ClusterTrace, changes: readonly Change[]): Sequence
   )
   return changes.flatMap((change): SequenceEvent[] => {
     const { kind, topic, decisionStep, revision } = change
+    // The removal of the host already stands for the deletion of its instance.
+    if (change.isScaleDown && change.outage === undefined) return []
     if (topic === 'rejection') return [toRequest(trace, change), change]
     if (kind !== 'write') return [{ ...change, key: change.cloudCall?.objectKey ?? change.key }]
     if (topic !== 'delete') {

@@ -16,12 +16,14 @@ function formatValues(values: readonly unknown[]): string {
   return text.length > MAX_VALUES_LENGTH ? '…' : text
 }
 
+interface CallRows extends Readonly<Record<'requests' | 'responses', SequenceMessage[]>> {
+  /** The steps between a call of the cloud and its error. A fault that rejects the call there needs no row of its own. */
+  readonly failedSteps: ReadonlySet<number>
+}
+
 /** Returns the request of each call, and its response if that reached the caller. */
-export function listExternalCallRows(
-  trace: ClusterTrace,
-  calls: readonly Change[],
-): Record<'requests' | 'responses', SequenceMessage[]> {
-  if (calls.length === 0) return { requests: [], responses: [] }
+export function listExternalCallRows(trace: ClusterTrace, calls: readonly Change[]): CallRows {
+  if (calls.length === 0) return { requests: [], responses: [], failedSteps: new Set() }
   const getComponent = (actor: number) => trace.actors[actor]?.component
   const callees = new Set(calls.map(({ callee }) => callee))
   const callsByStep = new Map<number, Change>()
@@ -55,7 +57,12 @@ export function listExternalCallRows(
     const sublabel = argumentsByCall.get(call) ?? shortenNames(trace, reason)
     return { step, atMs, from: component, to: callee, label: shortenNames(trace, label), ...(sublabel && { sublabel }) }
   })
-  return { requests, responses }
+  const errorSteps = new Set(responses.filter(({ isFailure }) => isFailure).map(({ step }) => step))
+  const hasError = (call: Change): boolean => responseSteps.get(call)?.some((step) => errorSteps.has(step)) === true
+  const failedSteps = new Set(
+    [...callsByStep].flatMap(([step, call]) => (call.cloudCall && hasError(call) ? step : [])),
+  )
+  return { requests, responses, failedSteps }
 }
 
 /** Each change of an object makes its controller sync again, and repeat a call that has just succeeded, to no effect. */

@@ -2,6 +2,7 @@
 import { describePodState } from '#cluster-core/queries/pod-state'
 import type { Condition } from '#cluster-core/queries/views'
 import type { ApiObject, Deployment, Pod } from '#protocol/objects'
+import { findWorkloadKey } from '../../application/workloads.ts'
 import { listChanges } from '../../changes/changes.ts'
 import { type ClusterTrace, findAtStep } from '../../trace/trace.ts'
 import {
@@ -74,6 +75,16 @@ function followsScaleDown(trace: ClusterTrace, event: SequenceEvent): boolean {
   return listChanges(trace).some(({ step, cloudCall }) => step < event.step && cloudCall?.instances.includes(host.name))
 }
 
+/** Whether each endpoint that a slice has lost was a pod of a workload that has been scaled to zero. */
+function followsScaleToZero(trace: ClusterTrace, { key, step, endpoints }: SequenceEvent): boolean {
+  const [, namespace] = key.split('/')
+  const isUnwanted = (pod: string): boolean => {
+    const workload = readSubject(trace, { key: findWorkloadKey(trace, `pods/${namespace}/${pod}`, step), step })
+    return (workload as Partial<Deployment> | undefined)?.spec?.replicas === 0
+  }
+  return endpoints?.removed.every(isUnwanted) === true
+}
+
 export function markFailure(trace: ClusterTrace, event: SequenceEvent): SequenceEvent {
   const { topic, readyCount, condition } = event
   // A heartbeat is routine only until it fails.
@@ -84,7 +95,7 @@ export function markFailure(trace: ClusterTrace, event: SequenceEvent): Sequence
   if (event.isFailure && isExpectedCondition(trace, event)) return { ...event, isFailure: false }
   if (event.isFailure && followsScaleDown(trace, event))
     return { ...event, isFailure: false, detail: 'expected, because the instance has been deleted' }
-  if (isAboutSlice(event) && readyCount?.after === 0) return { ...event, isFailure: true }
+  if (isAboutSlice(event) && readyCount?.after === 0) return { ...event, isFailure: !followsScaleToZero(trace, event) }
   if (!isAboutPod(event)) return event
   const pod = readSubject(trace, event) as Pod
   // A pod that is being deleted is meant to lose its readiness.

@@ -20,8 +20,8 @@ const MAX_LISTED_NAMES = 4
 const UID = /([0-9a-f]{4})[0-9a-f]{4}-[0-9a-f-]{27}/g
 /** Such as the name of a VolumeAttachment, the digest of an image, or the ID of a container. */
 const HASH = /([0-9a-f]{4})[0-9a-f]{28,}/g
-/** Matches the words of a row, of which some are names. */
-export const WORD = /[^\s,:;"()/]+/g
+/** Matches the words of a row, of which some are names. A name can contain a full stop, but cannot end with one. */
+export const WORD = /[^\s,:;"'()/?!]*[^\s,:;"'()/?!.]/g
 
 /** The order in which the pods of each trace have been numbered, by key. A pod keeps its number while a live trace grows. */
 const ranksByTrace = new WeakMap<ClusterTrace, Map<string, number>>()
@@ -91,7 +91,8 @@ export function shortenTimelineNames(trace: ClusterTrace, diagram: TimelineDiagr
     plots: plots.map(shortenLabel),
     lanes: lanes.map(shortenLabel),
   }))
-  return { ...diagram, sections, marks: diagram.marks.map(shortenLabel) }
+  const names = [...getNames(trace).values()].map(({ short, full }) => ({ short, full }))
+  return { ...diagram, sections, marks: diagram.marks.map(shortenLabel), names }
 }
 
 function listUsedNames(trace: ClusterTrace, texts: readonly string[]): ShortName[] {

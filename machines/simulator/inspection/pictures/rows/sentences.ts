@@ -11,6 +11,7 @@ import type {
 } from '#protocol/objects'
 import { uniqueBy } from '#runtime/base/collections'
 import { findPodVersion } from '../../application/pod-versions.ts'
+import { readObjects } from '../../application/workloads.ts'
 import { isReleaseKey } from '../../changes/changes.ts'
 import { describeWrite } from '../../changes/describe-write.ts'
 import { listTaints } from '../../changes/edits.ts'
@@ -24,6 +25,7 @@ import {
   isAboutPod,
   isAboutSlice,
   isAboutWorkload,
+  listConditions,
   readPreviousSubject,
   readSubject,
   usesRecreate,
@@ -201,6 +203,26 @@ function describeRelease(trace: ClusterTrace, event: SequenceEvent): Sentence | 
   return { label: `release ${name}, revision ${version}: status ${status}`, details: ['recorded in a Secret'] }
 }
 
+/**
+ * The namespace controller writes five conditions at once, and the first of them says nothing about the deletion. While it
+ * waits for the pods, which it deletes first, none of the five reports them.
+ */
+function describeNamespaceConditions(trace: ClusterTrace, group: EventGroup): Sentence | undefined {
+  const [first] = group
+  const reportsProblem = (event: SequenceEvent): boolean =>
+    listConditions(readSubject(trace, event)).some(({ status }) => status === 'True')
+  if (getResource(first) !== 'namespaces' || first.condition === undefined || group.some(reportsProblem))
+    return undefined
+  const names = group.map(getName)
+  const count = readObjects(trace, 'pods', first.step).filter(({ key }) =>
+    names.includes(key.split('/')[1] ?? ''),
+  ).length
+  return {
+    label: `${formatObjects(trace, group)}: update the status conditions`,
+    details: ['none reports a problem', count > 0 && `waiting for ${count} ${count === 1 ? 'pod' : 'pods'} to end`],
+  }
+}
+
 function shortenTaintKeys(node: ApiObject): Node {
   const taints = listTaints(node).map((taint) => {
     const [domain = '', key = domain] = taint.key.split('/')
@@ -220,8 +242,8 @@ function describeWrites(trace: ClusterTrace, group: EventGroup): Sentence {
   const [first] = group
   const { topic, label, scale } = first
   const objects = formatObjects(trace, group)
-  const release = describeRelease(trace, first)
-  if (release !== undefined) return release
+  const summary = describeRelease(trace, first) ?? describeNamespaceConditions(trace, group)
+  if (summary !== undefined) return summary
   const details = [...listDetails(trace, group), ...listCircumstances(trace, first)]
   if (first.isBinding) return { label: formatBindings(trace, group), details }
   if (scale !== undefined) {

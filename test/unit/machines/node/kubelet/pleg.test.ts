@@ -39,7 +39,7 @@ test('sends the kubelet a full list at startup', () => {
 test('notifies the pod worker of a container event at the next tick', () => {
   const actor = startIdle().on(started)
   expect(actor.state).toBe('waitingForTick')
-  const ticked = actor.after('until the next relist', { at: START_TIME_MS + 1_250 })
+  const ticked = actor.after('relist period', { at: START_TIME_MS + 1_250 })
   expect(ticked.state).toBe('idle')
   expect(ticked.effectsOfType('send')).toMatchObject([
     { to: 'kubelet/node-1', event: { type: 'runtime.podChanged' } },
@@ -53,7 +53,7 @@ test('tells the kubelet of a sandbox that becomes ready between the two lists', 
     .on(criResponse({ sandboxes: [createSandboxStatus('NOTREADY')] }))
     .on({ type: 'cri.events', events: [{ kind: 'CONTAINER_STARTED_EVENT', pod: sandbox.metadata, sandbox }] })
     .on(criResponse({ containers: [] }))
-    .after('until the next relist')
+    .after('relist period')
   expect(actor.effectsOfType('send')[0]?.event).toMatchObject({
     type: 'runtime.podChanged',
     changed: { sandboxes: [sandbox] },
@@ -63,7 +63,7 @@ test('tells the kubelet of a sandbox that becomes ready between the two lists', 
 test('notifies a waiting worker even if nothing changed', () => {
   const actor = startIdle().on({ type: 'relist.awaited' }, { from: 'pod-worker/node-1/default/other' })
   expect(actor.state).toBe('waitingForTick')
-  expect(actor.after('until the next relist').effectsOfType('send')).toMatchObject([
+  expect(actor.after('relist period').effectsOfType('send')).toMatchObject([
     { to: 'pod-worker/node-1/default/other', event: { changed: { containers: [], sandboxes: [] } } },
   ])
 })
@@ -75,7 +75,7 @@ test('retries an unreachable runtime at every tick with a full list', () => {
     startPleg().after('runtime request timeout'),
   ]) {
     expect(unreachable.state).toBe('runtimeUnreachable')
-    expect(unreachable.after('until the next relist').state).toBe('connecting.listingSandboxes')
+    expect(unreachable.after('relist period').state).toBe('connecting.listingSandboxes')
   }
   expect(startIdle().on({ type: 'stream.ended', channel: 'events', reason: 'reset' }).state).toBe('runtimeUnreachable')
 })
