@@ -163,7 +163,9 @@ describe('an annotation of the simulator', () => {
     const body = { metadata: { annotations: { 'orrery.dev/behaviour': 'failsAfter: 1s' } } }
     const target = { resource: 'pods', namespace: 'default', name: 'nginx' } as const
     const { warnings } = kubectl.request({ ...target, verb: 'patch', patchType: 'merge', body, wantsWarnings: true })
-    expect(warnings).toEqual([expect.stringMatching(/^kube-orrery: container c: .* next restart .*`fail-probe`/)])
+    expect(warnings).toEqual([
+      expect.stringMatching(/^kube-orrery: container c: .* until the container restarts\. .*`fail-probe`/),
+    ])
   })
 
   test('is reported if it is misplaced or malformed in a workload', () => {
