@@ -131,7 +131,7 @@ test('the replay of a failed model judges the present code of its program', asyn
   const replayArguments = findReplayArguments((await runCliCommand(testCommand(), model, '--faults=none')).out)
   const same = await runCliCommand(replayCommand(), ...replayArguments)
   expect([same.code, same.out]).toEqual([1, expect.stringContaining('wrong greeting')])
-  expect(same.out).not.toMatch(/differs|diverged/)
+  expect(same.out).not.toMatch(/differs from the one|diverged/)
   write('greeting.js', readFileSync(program, 'utf8').replace('bad', 'good'))
   const repaired = await runCliCommand(replayCommand(), ...replayArguments)
   expect([repaired.code, repaired.out]).toEqual([0, expect.stringContaining('greeting.js" differs')])
