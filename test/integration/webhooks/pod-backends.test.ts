@@ -181,6 +181,11 @@ test.each([
   ['a block', '{from: [{ipBlock: {cidr: 172.16.0.0/28}}]}', 'assumed'],
   ['a tunnel in the pod range', '{from: [{ipBlock: {cidr: 10.244.0.0/32}}]}', 'assumed'],
   [
+    'the agent of a tunnel',
+    '{from: [{namespaceSelector: {}, podSelector: {matchLabels: {k8s-app: konnectivity-agent}}}]}',
+    'assumed',
+  ],
+  [
     'kube-system',
     '{from: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: kube-system}}}]}',
     'assumed',
