@@ -11,13 +11,23 @@ import { MAX_TIMEOUT_MS } from '#testing/model/test-model'
 import type { Scenario, ScenarioBody } from '#testing/scenario/scenario'
 import { type CheckScenarioOptions, checkScenarioEntries } from '#testing/search/seeds'
 
-/** How `scenarioTest` runs its scenario. */
+/** The last argument of `scenarioTest`, which sets random faults, timeouts and warnings. */
 export interface ScenarioTestOptions extends CheckScenarioOptions {
-  /** The number of random runs, with consecutive seeds from `seed`. Default 1, or 10 with faults. */
+  /**
+   * How many times to run the scenario, with consecutive seeds that start at `seed`. The default is 1, or 10 with
+   * random faults.
+   */
   readonly seeds?: number | undefined
-  /** The kinds of random fault to inject. Default: those of the scenario's fault profile, otherwise none. */
+  /**
+   * The kinds of random fault to inject, such as `['crash', 'power']`, or one of the sets `'default'`, `'all'`,
+   * `'pods'` and `'none'`. By default there are no faults, unless the scenario has its own settings for faults, or you
+   * set `budget`, `every` or `until`. See docs/reference/faults.md#random-faults.
+   */
   readonly faults?: CheckScenarioOptions['faults']
-  /** The timeout of the test case, in real time. Default `'10m'`. A real cluster has none. */
+  /**
+   * The timeout of the test case, in real time. Default `'10m'`. It does not apply when the test runs on a real
+   * cluster.
+   */
   readonly realTimeout?: Duration | undefined
 }
 const realTimeoutSchema = v.optional(millisecondsSchema, '10m')

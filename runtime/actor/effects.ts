@@ -365,7 +365,7 @@ export function syncDisk(key = ''): SyncDiskEffect {
 }
 /**
  * Lets the runtime pick one of `options`, so that state-space exploration can branch on the choice. The actor receives
- * `chosen` at the same virtual time, before any other message.
+ * `chosen` at the same simulated time, before any other message.
  */
 export function choose(key: string, options: readonly string[]): NondeterministicChoiceEffect {
   rejectExtraArguments('choose(key, options)', arguments)

@@ -12,7 +12,9 @@ type Untyped = AnyEventObject[string]
  * but a TypeError, ReferenceError or RangeError is a mistake that ends the run.
  */
 export interface ActorStub<Input = Untyped, Output = unknown> {
-  /** The virtual time before the result, and before each emitted item or reply. A number is milliseconds. Default 0. */
+  /**
+   * The simulated time before the result, and before each emitted item or reply. A number is milliseconds. Default 0.
+   */
   readonly after?: Duration
   /** The result of a promise. */
   readonly output?: ((input: Input) => Output) | (unknown extends Output ? Value : Output)

@@ -1,7 +1,10 @@
 /** The fields of a verdict, which tests of a cluster share with `exploreStateSpace`. All of it is JSON data. */
 import type { Assumption } from '../actor/assumptions.ts'
 
-/** `inconclusive` means that nothing failed, but something that the test names was not checked. */
+/**
+ * The result of a test. `inconclusive` means that nothing failed, but the test did not check what it claims to check,
+ * for example because a name matched no object.
+ */
 export type VerdictStatus = 'passed' | 'failed' | 'inconclusive'
 
 /**
@@ -30,11 +33,14 @@ export type DiagnosticKind =
 /** A failure, a reason for an inconclusive verdict, or a warning. */
 export interface DiagnosticFields {
   readonly kind: DiagnosticKind
-  /** Identifies the property across runs, such as the name of a condition. It contains no times or counts. */
+  /**
+   * Names what was checked, such as the name of a condition. It contains no times or counts, so it is the same in every
+   * run.
+   */
   readonly property: string
   /** The object concerned, as `Kind/namespace/name` or `Kind/name`, or null if there is none. */
   readonly object: string | null
-  /** Virtual time since power-on. */
+  /** When it happened, in simulated milliseconds since power-on. */
   readonly atMs: number
   /** The seed of the run. */
   readonly seed: number
@@ -45,27 +51,34 @@ export interface DiagnosticFields {
 
 /** What a verdict rests on. Each sort of test adds fields of its own. */
 export interface Coverage {
+  /** The number of runs of the test. */
   readonly runs: number
   /** The largest number of conditions in one run. */
   readonly conditions: number
-  /** The other sorts of check, such as `waits` and `assertions`. */
+  /** The kinds of check that the test made besides its conditions, such as `waits` and `assertions`. */
   readonly checks: readonly string[]
-  /** The number of generated faults that fired, over all runs. */
+  /** The number of faults that the simulator chose and injected, over all runs. */
   readonly faults: number
 }
 
 /** The outcome of any test. See docs/concepts/verdicts.md. */
 export interface VerdictFields<C extends Coverage, D extends DiagnosticFields = DiagnosticFields, A = Assumption> {
+  /** Whether the test passed, failed or was inconclusive. */
   readonly status: VerdictStatus
   /** Whether `status` is `passed`. */
   readonly ok: boolean
+  /** The checks that failed. */
   readonly failures: readonly D[]
-  /** What could not be checked, and why. A failure outranks these. */
+  /** What could not be checked, and why. If there are also `failures`, the status is `failed`. */
   readonly inconclusive: readonly D[]
   /** Advice, which does not affect the status. */
   readonly warnings: readonly D[]
+  /** What the test has and has not checked. */
   readonly coverage: C
-  /** What the simulator assumed or did not model, over all runs. */
+  /**
+   * What the simulator assumed, and which features it did not simulate, over all runs. A pass depends on these
+   * assumptions.
+   */
   readonly assumptions: readonly A[]
 }
 

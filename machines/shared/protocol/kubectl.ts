@@ -183,9 +183,10 @@ export type TransportFailureReason = 'ConnectionRefused' | 'ConnectionReset' | '
 /** One error of a kubectl command. */
 export interface KubectlFailure {
   /**
-   * The reason of `status`, such as `NotFound`. Without a Status: `ConnectionRefused`, `ConnectionReset`,
-   * `RequestTimeout`, `WaitTimeout` when the command's own timeout expired, or `CommandFailed` when kubectl itself
-   * gave up, as it does for a rollout past its progress deadline. `NotSimulated` means that the result is unknown.
+   * Why the command failed. If the API server returned an error, this is its reason, such as `NotFound`. If no response
+   * arrived, it is `ConnectionRefused`, `ConnectionReset` or `RequestTimeout`. `WaitTimeout` means that the command's
+   * own timeout expired. `CommandFailed` means that kubectl gave up, as it does for a rollout past its progress
+   * deadline. `NotSimulated` means that the simulator cannot tell what the result would be.
    */
   readonly reason: TransportFailureReason | 'WaitTimeout' | 'CommandFailed' | 'NotSimulated' | (string & {})
   /** The API server's response, if there was one. */

@@ -33,7 +33,7 @@ export interface Violation {
   readonly recoversWithFix?: boolean
   /** An assumption behind the violation that may not hold in the user's cluster. Such a violation is a warning. */
   readonly assumption?: string | undefined
-  /** For a delayed failure, the time since the deployment, in virtual milliseconds. */
+  /** For a delayed failure, the time since the deployment, in simulated milliseconds. */
   readonly lookAheadMs?: number
   /** Patches to try, in order. */
   readonly patches?: readonly SuggestedPatch[]

@@ -25,7 +25,10 @@ type NameField = 'host' | 'node' | 'from' | 'to' | 'pods' | 'object' | 'target'
 
 type WithReferences<F> = { [Field in keyof F]: Field extends NameField ? F[Field] | ObjectReference : F[Field] }
 
-/** A `Fault` in which a summary or a Kubernetes object may stand for a name. */
+/**
+ * The argument of `faults.inject`. It is a {@link Fault}, except that the result of a query or a Kubernetes object may
+ * be given in place of a name.
+ */
 export type FaultInput<K extends FaultKind = FaultKind> = WithReferences<Fault<K>>
 
 /** A pod or a workload in any form of a name, or a selector. */

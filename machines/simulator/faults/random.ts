@@ -18,7 +18,7 @@ export interface FaultProfile {
   readonly kinds: readonly RandomFaultKind[]
   /** The mean interval between the starts of faults. */
   readonly every: Duration
-  /** The virtual time since power-on by which every fault has ended. */
+  /** The simulated time since power-on by which every fault has ended. */
   readonly until: Duration
 }
 

@@ -4,7 +4,7 @@ import { UsageError } from './usage-error.ts'
 type Amount<Unit extends string> = `${number}${Unit}`
 type Parts<Larger extends string, Smaller extends string> = Larger | Smaller | `${Larger}${Smaller}`
 
-/** A span of virtual time: milliseconds, or text such as `'500ms'`, `'1h30m'` or `'30d'`. A day is 24 hours. */
+/** A span of simulated time: milliseconds, or text such as `'500ms'`, `'1h30m'` or `'30d'`. A day is 24 hours. */
 export type Duration =
   | number
   | Parts<Amount<'d'>, Parts<Amount<'h'>, Parts<Amount<'m'>, Parts<Amount<'s'>, Amount<'ms'>>>>>

@@ -22,8 +22,8 @@ export interface SchedulerNodeInfo {
 
 /**
  * A Filter or Score plugin, or both, for the `schedulerPlugins` option. Its functions must be synchronous and depend
- * only on their arguments and the virtual `Date`. An exception or an invalid result crashes the scheduler, which fails
- * a test.
+ * only on their arguments and the simulated `Date`. An exception or an invalid result crashes the scheduler, which
+ * fails a test.
  *
  * @example
  * const plugin: CustomSchedulerPlugin = {

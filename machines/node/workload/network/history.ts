@@ -14,9 +14,14 @@ export interface OperationPlan {
   readonly seed: number
 }
 
-/** One request of traffic that has `operations`. Times are in milliseconds, on the scale of `cluster.now`. */
+/**
+ * One request in the `history` of traffic that has the option `operations`. Times are simulated milliseconds since
+ * power-on, like `cluster.now`.
+ */
 export interface HistoryEntry<Event extends EventObject = EventObject> {
+  /** The `event` of the operation that was sent. */
   readonly event: Event
+  /** When the client sent the request. */
   readonly startMs: number
   /** When the client got a response or gave up. Absent while the request is open. */
   readonly endMs?: number

@@ -1,11 +1,15 @@
 import type { RequestFailure } from './types.ts'
 
-/** A period in which requests failed, with the cause of its first failure. Times are on the scale of `cluster.now`. */
+/**
+ * A period in which requests failed. The fields that it shares with {@link RequestFailure} describe its first failed
+ * request. Times are simulated milliseconds since power-on, like `cluster.now`.
+ */
 export interface TrafficOutage extends RequestFailure {
   /** When the first failed request was sent. */
   readonly startMs: number
-  /** When the request after the last failed one was due. */
+  /** When the first request after the last failed one was due to be sent. */
   readonly endMs: number
+  /** The length of the outage in milliseconds. */
   readonly durationMs: number
   /** The number of failed requests. Others in the period may have succeeded. */
   readonly failed: number

@@ -55,21 +55,26 @@ export interface NetworkRequest {
 
 /** Where and why a request failed. */
 export interface RequestFailure {
-  /** `client` means that the node which should send the request did not respond. */
+  /**
+   * The stage at which the request failed, such as `dns`, `service` or `container`. `client` means that the node which
+   * should have sent the request did not respond.
+   */
   readonly hop: NetworkHopKind | 'client'
   /**
-   * What a real client would see. `status` is an HTTP status of 400 or above. Inside the cluster, a refusal at the hop
-   * `service`, as by a Service without endpoints, takes 1 s, so a request with the default timeout sees `timeout`.
+   * The error that a real client would see. `status` means an HTTP status of 400 or above. Inside the cluster, a
+   * Service without endpoints takes one second to refuse a connection, so a request with the default timeout gets
+   * `timeout`, and not `refused`.
    */
   readonly error: 'unknown-host' | 'refused' | 'unreachable' | 'reset' | 'timeout' | 'status'
-  /** The cause, which a real client would not see. */
+  /** The cause of the failure in words. The simulator knows it, although a real client would not. */
   readonly reason: string
   /**
-   * The pod, node or Service at which the request ended, through any dependencies, such as `Service/default/db`.
-   * Undefined if it ended at none of them, or on a real cluster.
+   * The pod, node or Service at which the request failed, such as `Service/default/db`. If the server failed because of
+   * something that it depends on, this names that dependency. It is undefined if the request failed elsewhere, and on a
+   * real cluster.
    */
   readonly object?: string
-  /** Set if the request, or the last call of `dependency`, reached a port on which nothing listened. */
+  /** The port, if the request or a call to a dependency failed because nothing was listening on it. */
   readonly refusedPort?: number
   /** What was requested, if the ingress controller had no rule for it. */
   readonly unrouted?: {
@@ -80,17 +85,20 @@ export interface RequestFailure {
     readonly method: string
   }
   /**
-   * Set if the server has failed, or was still waiting, because of a call from its `dependsOn`. `hop` is then
-   * `container`, and `reason` starts with the calls, as in `web → api → db:5432: …`.
+   * Set if the request failed because of a call that the server makes, as listed in its image's `dependsOn`. `hop` is
+   * then `container`, and `reason` starts with the chain of calls, as in `web → api → db:5432: …`.
    */
   readonly dependency?: DependencyFailure
-  /** The NetworkPolicies that denied it, as `namespace/name`. */
+  /** The NetworkPolicies that denied the request, as `namespace/name`. */
   readonly policies?: readonly string[]
-  /** The injected fault that caused the failure. */
+  /** The `id` of the injected fault that caused the failure, if any. */
   readonly faultId?: number
-  /** Set if the name server failed, rather than found no record. */
+  /** Set if a DNS lookup failed because the name server failed, and not because the name does not exist. */
   readonly isServerFailure?: true
-  /** Set if the hop dropped an earlier attempt, and the fate of the latest one is unknown. It may reach a server. */
+  /**
+   * Set if the request was dropped at `hop` and then sent again. The simulator does not know whether that last attempt
+   * reached a server.
+   */
   readonly isResent?: true
 }
 /** A request of a container's script or probe that has failed, and that the container does not ignore. */
@@ -110,15 +118,18 @@ export interface PendingConnection extends FailedConnection {
   /** In milliseconds since the Unix epoch, without clock skew. */
   readonly startedAt: number
 }
-/** The result of one request. */
+/** The result of `cluster.request`. A request that failed has a `failure`. */
 export interface RequestResult {
-  /** Undefined if the request succeeded. */
+  /** Where and why the request failed. It is undefined if the request succeeded. */
   readonly failure?: RequestFailure
   /** The HTTP status, if there was a response. */
   readonly status?: number | undefined
-  /** Undefined unless a program, a script or a stock web server served known content. */
+  /**
+   * The response body. It is undefined unless the simulator knows the content, which it does for a Node.js program, a
+   * shell script and a well-known web server such as nginx.
+   */
   readonly body?: string | undefined
-  /** Set if `body` is undefined because a program has sent one that is not UTF-8, such as an image or gzip. */
+  /** Set if `body` is undefined because a Node.js program sent a body that is not UTF-8 text, such as an image. */
   readonly hasBinaryBody?: true
   /** The response headers that are known, with names in lower case. A repeated header has a list of values. */
   readonly headers?: HttpMessage['headers']
@@ -134,12 +145,12 @@ export interface RequestResult {
    * @internal
    */
   readonly kubectl?: KubectlFinished
-  /**
-   * What responded: a pod such as `shop/pod/web-0`, `coredns`, `kube-proxy`, or the IP address of another host. Between
-   * machines, a pod is `shop/web-0`.
-   */
+  /** What responded: a pod such as `shop/pod/web-0`, `coredns`, `kube-proxy`, or the IP address of another host. */
   readonly server?: string
-  /** The CPU time that the response has waited for, and what slowed it. Undefined unless the server has `requestCpuMs`. */
+  /**
+   * Says how long the response waited for CPU time, and why. It is undefined unless the server's entry in the `images`
+   * option has a `cpuPerRequest`.
+   */
   readonly delayReason?: string
   /** The name of the pod that responded, as `cluster.pod` takes it. Undefined if no pod did. */
   readonly pod?: string
@@ -149,6 +160,7 @@ export interface RequestResult {
   readonly records: readonly DnsRecord[]
   /** The stages that the request passed, in order. */
   readonly hops: readonly NetworkHop[]
+  /** How long the request took, in simulated milliseconds. */
   readonly durationMs: number
 }
 

@@ -18,7 +18,7 @@ export interface ExternalSystemOptions<State, Calls> {
   readonly state: State
   /** Synchronous functions that depend only on their arguments. Arguments and results are JSON data. */
   readonly calls: Calls
-  /** The virtual time from the execution of a call to its response. Default `'100ms'`. */
+  /** The simulated time from the execution of a call to its response. Default `'100ms'`. */
   readonly latency?: Duration
 }
 

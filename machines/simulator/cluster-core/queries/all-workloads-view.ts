@@ -11,14 +11,14 @@ import { assessClusterWorkloads, listRemovals } from './workload-coverage.ts'
 import type { Workload } from './workloads.ts'
 
 /**
- * A summary of all workloads, apart from the cluster's own components. Like the other summaries, it does not update:
- * reading a field whose value has changed since the summary was made throws a `UsageError`.
+ * The result of `cluster.workloads()`, which covers all workloads except the cluster's own components. It describes the
+ * moment of the query. Reading `ready` after its value has changed throws a `UsageError`.
  */
 export interface WorkloadsView {
   /**
-   * Whether there is a workload or a CronJob, and every workload is ready, as for `Cluster.waitForReady`. A workload that
-   * is scaled to 0 is ready, and one that has been deleted does not count. In a wait, a container's restart restarts
-   * the stability window.
+   * Whether the cluster has at least one workload or CronJob, and every workload is ready, as `waitForReady` defines
+   * it. A workload that is scaled to 0 is ready. If `eventually` is checking that this field stays true, a container
+   * restart makes that check start again.
    */
   readonly ready: boolean
 }

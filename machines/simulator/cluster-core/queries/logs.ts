@@ -26,7 +26,7 @@ export interface LogQuery {
   readonly node?: ObjectReference | undefined
   /** Text that the line must contain. */
   readonly contains?: string | undefined
-  /** The maximum age in virtual time: milliseconds, or text such as `'90s'`. */
+  /** The maximum age in simulated time: milliseconds, or text such as `'90s'`. */
   readonly since?: Duration | undefined
   /** Keeps only this many of the newest matches. */
   readonly tail?: number | undefined

@@ -17,11 +17,17 @@ import {
 import { type ListedPodView, POD_LISTS, withPodLists } from './pod-view.ts'
 import { isReady } from './views.ts'
 
+/**
+ * A summary of a node, as `cluster.node(name)` returns it. The summary describes the moment of the query, and does not
+ * update. Reading a field whose value has changed since then throws a `UsageError`, so query again after time has
+ * passed.
+ */
 export interface NodeView extends ObjectView<Node>, ViewWithActor<typeof kubeletMachine> {
   /** The label `topology.kubernetes.io/zone`. */
   readonly zone: string | undefined
   /** `spec.taints`, such as `[{ key: 'gpu', value: 'true', effect: 'NoSchedule' }]`. */
   readonly taints: readonly core.Taint[]
+  /** Whether the node exists and its status condition `Ready` is True. */
   readonly ready: boolean
   /** Whether the node is cordoned: `spec.unschedulable`. */
   readonly unschedulable: boolean
@@ -34,7 +40,7 @@ export interface NodeView extends ObjectView<Node>, ViewWithActor<typeof kubelet
   readonly activePods: readonly ListedPodView[]
 }
 
-/** The summary of a node in a list. Such a node exists. */
+/** A summary of a node in the result of `cluster.nodes()`. The node exists, so `object` is always defined. */
 export interface ListedNodeView extends NodeView {
   readonly object: Node
 }

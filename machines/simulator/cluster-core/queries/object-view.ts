@@ -27,25 +27,31 @@ import { reportFieldRead, toQueryResult, toSummaryList, traceSummaryField } from
  * `metadata`, which are fields of `object`.
  */
 export interface ObjectView<T> extends NamedSummary {
-  /** It stays readable after the object has gone, as `namespace` does. */
+  /** The object's name. You can still read `name` and `namespace` after the object has been deleted. */
   readonly name: string
-  /** Undefined for a node. */
+  /** The object's namespace. It is undefined for a node. */
   readonly namespace: string | undefined
+  /** The object's `metadata.labels`, or `{}` if it has none. */
   readonly labels: Readonly<Record<string, string>>
   /**
-   * The Kubernetes object as it was when the summary was made, so it can be read after it has changed. It is left out
-   * of JSON, of comparisons of whole summaries, and of their diffs.
+   * The whole Kubernetes object as it was at the time of the query, or undefined if it did not exist. You can still
+   * read this field after the object has changed. It is left out when the query's result is converted to JSON or
+   * compared as a whole.
    */
   readonly object: T | undefined
 }
 
 /** The summary of an object that has a namespace. */
 export interface NamespacedView<T> extends ObjectView<T> {
+  /** The object's namespace. */
   readonly namespace: string
 }
 
 export interface ViewWithActor<M extends AnyStateMachine> {
-  /** The actor responsible for the object: its reconciler in the current leader, its pod worker or its kubelet. */
+  /**
+   * The XState actor that manages the object. For a workload, this is the actor that reconciles it in the leading
+   * controller manager. For a pod it is the kubelet's pod worker, and for a node it is the kubelet.
+   */
   readonly actor: ActorHandle<M>
 }
 

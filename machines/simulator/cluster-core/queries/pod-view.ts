@@ -25,40 +25,58 @@ import { findProgramActor, type ProgramActorSnapshot } from './programs.ts'
 import { isReady } from './views.ts'
 import { getContainerStatuses } from './workloads.ts'
 
+/**
+ * A summary of a pod, as `cluster.pod(name)` returns it. The summary describes the moment of the query, and does not
+ * update. Reading a field whose value has changed since then throws a `UsageError`, so query again after time has
+ * passed.
+ */
 export interface PodView extends NamespacedView<Pod>, ViewWithActor<typeof podWorkerMachine> {
-  /** Undefined until the pod is scheduled. Once it is set, it stays readable after the pod has gone. */
+  /**
+   * The name of the pod's node, or undefined until the pod is scheduled. You can still read the name after the pod has
+   * been deleted.
+   */
   readonly nodeName: string | undefined
-  /** `status.podIP`. Once it is set, it stays readable after the pod has gone. */
+  /**
+   * The pod's `status.podIP`, or undefined until it has one. You can still read the address after the pod has been
+   * deleted.
+   */
   readonly ip: string | undefined
   /** The image of the first container, as the pod's spec gives it. */
   readonly image: string | undefined
+  /** The pod's `status.phase`, such as `Pending` or `Running`. It is undefined if the pod does not exist. */
   readonly phase: string | undefined
   /** The STATUS column of `kubectl get pods`, such as `CrashLoopBackOff`. It is empty for a missing pod. */
   readonly statusText: string
+  /** Whether the pod exists and its status condition `Ready` is True. */
   readonly ready: boolean
-  /** The sum over all containers. */
+  /** The sum of the restart counts of the pod's containers. */
   readonly restarts: number
   /**
    * Returns the status of one container: a regular or init container, a sidecar or an ephemeral container. It is
    * undefined if the pod does not exist, or if its kubelet has not reported the container yet.
    *
-   * @throws {UsageError} When the pod has no such container, or the status has changed since the summary was made.
+   * @throws {UsageError} When the pod has no such container, or the status has changed since you queried the pod.
    * @example
    * cluster.runUntil((c) => c.pod('api-0').container('migrate')?.state?.terminated?.exitCode === 0)
    */
   container(name: string): core.ContainerStatus | undefined
   /**
-   * Returns the present snapshot of an XState actor inside one of the pod's Node.js programs, or undefined if no running
-   * program has started such an actor. Conditions see every step of it.
+   * Returns the current snapshot of an XState actor inside a Node.js program that runs in this pod. It returns
+   * undefined if no running program has started such an actor. A condition that calls this method is evaluated each
+   * time the actor handles an event.
    *
-   * @param id The ID of the actor, or of its machine. Of several that match, it is the one that took a step last.
+   * @param id The ID of the actor, or of its machine. If several actors match, the one that most recently handled an
+   *   event is used.
    * @example
    * cluster.runUntil((c) => c.pod('api-0').machine('checkout')?.matches('paying'))
    */
   machine(id: string): ProgramActorSnapshot | undefined
 }
 
-/** The summary of a pod in a list. Such a pod exists. */
+/**
+ * A summary of a pod in a list, such as the result of `cluster.pods()`. The pod exists, so `object`, `image` and
+ * `phase` are always defined.
+ */
 export interface ListedPodView extends PodView {
   readonly object: Pod
   readonly image: string

@@ -7,17 +7,25 @@ import { computeLater, type NamespacedView, type ViewKind } from './object-view.
 import { selectsPod } from './pod-templates.ts'
 import { type ListedPodView, POD_VIEW } from './pod-view.ts'
 
+/**
+ * A summary of a Service, as `cluster.service(name)` returns it. The summary describes the moment of the query, and
+ * does not update. Reading a field whose value has changed since then throws a `UsageError`, so query again after time
+ * has passed.
+ */
 export interface ServiceView extends NamespacedView<Service> {
   /** `ClusterIP`, `NodePort`, `LoadBalancer` or `ExternalName`. */
   readonly type: string | undefined
-  /** `None` for a headless Service. */
+  /** The Service's `spec.clusterIP`, which is `None` for a headless Service. */
   readonly clusterIP: string | undefined
   /**
-   * The IP addresses of the ready endpoints in the Service's EndpointSlices, sorted as text. A dual-stack Service lists
-   * those of its first family. The nodes' proxies learn of a change a moment later.
+   * The IP addresses of the ready endpoints in the Service's EndpointSlices, sorted as text. kube-proxy learns of a
+   * change a moment later, so a request may briefly still go to an address that is no longer listed.
    */
   readonly endpoints: readonly string[]
-  /** The pods that the Service's selector matches, whether they are ready or not. Without a selector, it has none. */
+  /**
+   * The pods that the Service's selector matches, whether they are ready or not. The list is empty if the Service has
+   * no selector.
+   */
   readonly pods: readonly ListedPodView[]
 }
 

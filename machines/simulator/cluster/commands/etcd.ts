@@ -102,7 +102,7 @@ export class EtcdMaintenance {
     this.cluster = cluster
   }
 
-  /** Returns each member's role, revision, size and alarms. Virtual time does not advance. */
+  /** Returns each member's role, revision, size and alarms. Simulated time does not advance. */
   status(...none: []): EtcdMemberStatus[] {
     refuseArguments('status', none, 'lists every member')
     const { system, options } = this.cluster

@@ -9,22 +9,37 @@ import type { Status } from '#protocol/api'
 import type { KubectlCommand, KubectlFailure, KubectlFinished, WarnedObject } from '#protocol/kubectl'
 import type { ApiObject } from '#protocol/objects'
 
-/** The exit code and output of a kubectl command. The optional fields are absent on success. */
+/** The exit code and output of a kubectl or Helm command. The optional fields are absent if the command succeeded. */
 export interface KubectlResult {
   readonly exitCode: number
   readonly stdout: string
   readonly stderr: string
-  /** The warnings of the API server or about a likely mistake, such as `unknown field "spec.replica"`. */
+  /**
+   * The warnings that the API server returned, such as `unknown field "spec.replica"`, and the simulator's warnings
+   * about likely mistakes in the command.
+   */
   readonly warnings: readonly string[]
   /** @internal */
   readonly warnedObjects?: readonly WarnedObject[]
-  /** Every error, in order. A command continues after an object that it could not handle, so it can have several. */
+  /**
+   * All errors of the command, in order. There can be several, because kubectl continues with the next object after one
+   * has failed.
+   */
   readonly failures?: readonly KubectlFailure[]
-  /** The reason of the first error that a retry cannot resolve, or else of the first error. */
+  /**
+   * Why the command failed, such as `NotFound` or `ConnectionRefused`. If there were several errors, this is the reason
+   * of the first one that a retry cannot resolve, or else of the first one.
+   */
   readonly reason?: KubectlFailure['reason']
-  /** The API Status of that error, if the server responded. */
+  /**
+   * The Status object that the API server returned for the error in `reason`. It is absent if the server did not
+   * respond.
+   */
   readonly status?: Status
-  /** The causes, one per line: what holds up the objects of a wait, or the immutable fields that an update changes. */
+  /**
+   * Lines that explain the failure, such as why the objects that the command waited for were not ready, or which
+   * immutable fields an update tried to change.
+   */
   readonly details?: readonly string[]
 }
 
@@ -70,15 +85,18 @@ export function formatCommandFailure(title: string, result: KubectlResult): stri
 }
 
 /**
- * Thrown when a kubectl command exits with a non-zero code. Use `Kubectl.attempt` when a failure is expected.
- * Classify it with `isNotFound`, `isConflict`, `isUnavailable` and the like, not by its message.
+ * Thrown when a kubectl command exits with a non-zero code. If you expect the command to fail, call `kubectl.attempt`,
+ * which does not throw. To tell errors apart, use functions such as `isNotFound` and `isConflict`, and not the message.
  */
 export class KubectlError extends Error {
   override name = 'KubectlError'
   readonly result: KubectlResult
   readonly exitCode: number
   readonly stderr: string
-  /** The reason of `status`, such as `NotFound`, or why there is none, such as `ConnectionRefused`. */
+  /**
+   * Why the command failed: the API server's reason, such as `NotFound`, or a reason such as `ConnectionRefused` if the
+   * server did not respond.
+   */
   readonly reason: KubectlFailure['reason']
   /** The API server's Status, with `code`, `reason` and `details.causes`, if it responded with an error. */
   readonly status: Status | undefined
@@ -100,7 +118,10 @@ export class KubectlError extends Error {
     this.status = result.status
   }
 
-  /** Leaves out the fields that can quote a Secret, because vitest's reporters print this form. The message has their text. */
+  /**
+   * Returns the error without the fields that could contain the value of a Secret, because vitest's reporters print
+   * this form.
+   */
   toJSON(): object {
     const { name, message, exitCode, reason } = this
     // Vitest would fill a missing `cause` with the original.

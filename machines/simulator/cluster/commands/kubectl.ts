@@ -40,21 +40,25 @@ interface WiderFlags {
 type KeyValues = Readonly<Record<string, string | null>>
 
 /**
- * Runs simulated kubectl commands as the cluster administrator. A command advances virtual time until it exits, and
- * throws `KubectlError` if it fails. The methods take every form of a name, such as `'deploy/web'` or a summary.
+ * Runs simulated kubectl commands as the cluster administrator. A command advances simulated time until it exits, and
+ * throws a `KubectlError` if it fails. The methods take a name such as `'deploy/web'`, the result of a query, or a
+ * Kubernetes object.
  *
- * Every command takes `within`, after which it fails with the reason `WaitTimeout`. The default is ten minutes beyond
- * the command's own `--timeout`. Until then, a request that fails only because of a random fault is retried every five
- * seconds. A warning of the API server, such as an unknown field in a patch, becomes a warning of the test.
- * Without `within`, `rollout status` waits up to an hour longer for a Deployment whose progress deadline is running.
+ * Every command takes the option `within`, a timeout after which it fails with the reason `WaitTimeout`. The default is
+ * ten minutes more than the command's own `--timeout`. By default, `rollout status` waits up to an hour longer while a
+ * Deployment's progress deadline has not passed.
+ *
+ * If a request fails only because of a random fault, it is retried every five seconds. A warning from the API server,
+ * such as one about an unknown field in a patch, becomes a warning of the test.
  */
 export interface Kubectl {
   /**
    * Runs a command line, and returns its stdout. See docs/reference/kubectl.md for the verbs and flags.
    *
-   * @param line Text that is quoted as in a shell, or the arguments. A leading `kubectl` is optional. Nothing is expanded.
+   * @param line The command as text with shell quoting, or as a list of arguments. A leading `kubectl` is optional.
+   *   Variables and wildcards are not expanded.
    * @throws {KubectlError} When the command fails. The error has `exitCode` and `stderr`.
-   * @throws {UsageError} When a verb or flag is unknown, or only the real kubectl has it.
+   * @throws {UsageError} When a verb or flag is unknown, or is not simulated.
    * @example
    * kubectl('taint nodes node-1 maintenance=yes:NoExecute')
    * kubectl("get pods -l app=web -o jsonpath='{.items[*].spec.nodeName}'")
@@ -63,7 +67,10 @@ export interface Kubectl {
   (line: CommandLine, options?: CommandLineOptions): string
   /** Runs a command line, and returns its result whatever the exit code. Use it when a failure is expected. */
   attempt(line: CommandLine, options?: CommandLineOptions): KubectlResult
-  /** Runs `kubectl delete`. Unless `wait` is false, it waits until the object is gone or replaced by one of its name. */
+  /**
+   * Runs `kubectl delete`. Unless `wait` is false, it waits until the object is gone, or has been replaced by a new
+   * object with the same name.
+   */
   delete(
     object: ObjectReference,
     options?: FlagOptions<'wait' | 'gracePeriod' | 'force' | 'cascade' | 'ignoreNotFound' | 'timeout' | 'dryRun'>,
@@ -117,11 +124,11 @@ export interface Kubectl {
     options?: FlagOptions<'ignoreDaemonsets' | 'deleteEmptydirData' | 'force' | 'gracePeriod' | 'timeout' | 'dryRun'>,
   ): KubectlResult
   /**
-   * Sends one API request and waits for its response. `resource` is any name that a query takes, such as `deploy` or
-   * `deployments.apps`. A missing `apiVersion` or `name` is that of the body, and the response has that version.
+   * Sends one request to the Kubernetes API, and waits for the response. `resource` takes any spelling that kubectl
+   * accepts, such as `deploy` or `deployments.apps`.
    *
-   * A missing `namespace` is that of the body, else that of `config set-context` or of the cluster, but a `list`
-   * without one spans all namespaces. A cluster-scoped resource ignores it.
+   * If you omit `apiVersion`, `name` or `namespace`, they are taken from `body`. If the body has no namespace either,
+   * kubectl's default namespace is used, except that a `list` then covers all namespaces.
    *
    * @throws {UsageError} For a resource or `apiVersion` that is not served, for the verb `watch`, and for a `create`,
    *   `update` or `patch` without a `body`.

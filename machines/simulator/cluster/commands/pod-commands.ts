@@ -12,19 +12,24 @@ import { createCommandLine } from './kubectl-line.ts'
 import { KubectlError } from './kubectl-result.ts'
 import { toOperand } from './operands.ts'
 
-/** Selects a container. */
+/** The options of `cluster.exec`, which say in which container the command runs. */
 export interface ContainerOptions extends LimitOptions {
-  /** Default: the cluster option `namespace`, or else `default`. */
+  /** The pod's namespace. Default: the cluster option `namespace`, or else `default`. */
   readonly namespace?: string | undefined
-  /** Default: the one in the `kubectl.kubernetes.io/default-container` annotation, or else the first. */
+  /**
+   * The container's name. The default is the container in the pod's `kubectl.kubernetes.io/default-container`
+   * annotation, or else the first container.
+   */
   readonly container?: string
 }
+/** The options of `cluster.logs`. */
 export interface LogOptions extends ContainerOptions {
   /** Reads the log of the container's previous run. Default false. */
   readonly previous?: boolean
   /** Returns only this many lines from the end. Default: all lines. */
   readonly tail?: number
 }
+/** The exit code and output of a command that `cluster.exec` ran in a container. */
 export interface ExecResult {
   readonly exitCode: number
   readonly stdout: string

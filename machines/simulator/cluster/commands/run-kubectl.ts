@@ -14,7 +14,10 @@ import { type ClientLogic, createRefusal, getConnection, hideSecrets } from './a
 import { createCommandLine } from './kubectl-line.ts'
 import { createCommandError, toResult } from './kubectl-result.ts'
 
-/** A command line that is quoted as in a shell, its arguments, or either of them with the input for `-f -` or `-i`. */
+/**
+ * The input of `runKubectl`: a command as text with shell quoting, or as a list of arguments. To give the command a
+ * standard input, as for `apply -f -`, write `{ command, stdin }`.
+ */
 export type RunKubectlInput =
   | string
   | readonly string[]
@@ -23,11 +26,12 @@ export type RunKubectlInput =
 type CommandSnapshot = Snapshot<string> & { readonly command: KubectlCommandLine }
 
 /**
- * Runs one kubectl command for an actor from `cluster.spawn`, which invokes or spawns it. The output is stdout, and a
- * non-zero exit code reaches `onError` as a `KubectlError`. Leaving the state stops the command.
+ * XState actor logic that runs one kubectl command. Invoke it from a machine that you start with `cluster.spawn`.
+ * `onDone` gets the command's stdout, and `onError` gets a `KubectlError` if the command fails. Leaving the state stops
+ * the command.
  *
- * The requests leave from the actor's host as the user `orrery:actor`, who may do everything. They are not retried.
- * The default namespace is the cluster option `namespace`, or else `default`.
+ * The command's requests are sent from the machine's host as the user `orrery:actor`, who has all permissions. They are
+ * not retried. The default namespace is the cluster option `namespace`, or else `default`.
  *
  * @throws {UsageError} From the call that advances time, when the command is malformed or not simulated, reads a file,
  *   follows logs or changes, or changes the kubeconfig.

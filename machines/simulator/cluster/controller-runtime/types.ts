@@ -49,7 +49,7 @@ export interface Scale extends ApiObject {
 
 /**
  * The API client of a reconcile. Watched resources are read from informer caches, which can be stale; other reads and
- * all writes go to the API server and take virtual time. Results are copies that may be modified. The namespace
+ * all writes go to the API server and take simulated time. Results are copies that may be modified. The namespace
  * defaults to that of the reconciled object. A failed request throws an {@link ApiError}. An unknown option throws a
  * `UsageError`, and so does a missing namespace if the reconciled object has none.
  */
@@ -100,7 +100,7 @@ export interface ControllerClient {
 export interface ReconcileContext {
   readonly client: ControllerClient
   /**
-   * Returns the calls of a system outside Kubernetes. Each happens once and takes virtual time. It throws what the
+   * Returns the calls of a system outside Kubernetes. Each happens once and takes simulated time. It throws what the
    * system's function throws, or an `ExternalCallError` after a fault.
    *
    * @throws {UsageError} When the system is not in the cluster's `externalSystems`.

@@ -107,9 +107,9 @@ const createSettingsSchema = (names: readonly ExperimentName[]) =>
     failOnExisting: v.optional(booleanSchema, false),
     /** The findings to hide. Default: none. */
     suppress: v.optional(listOf<Suppression, Suppression>(createSuppressionSchema(names)), []),
-    /** How long an operation may make no progress, in virtual time. Default `'5m'`. */
+    /** How long an operation may make no progress, in simulated time. Default `'5m'`. */
     timeout: v.optional(durationSchema, '5m'),
-    /** How far `deploy` follows the pending timers, in virtual time. 0 turns that off. Default `'24h'`. */
+    /** How far `deploy` follows the pending timers, in simulated time. 0 turns that off. Default `'24h'`. */
     lookAhead: v.optional(durationSchema),
     /** The failed requests allowed per Service in one voluntary disruption. Default 0. */
     maxFailedRequests: v.optional(wholeNumber(0)),

@@ -54,7 +54,7 @@ export interface ExperimentContext {
   readonly description: string
   /** The workloads to act on, as `Kind/namespace/name`. */
   readonly affected: readonly string[]
-  /** Advances virtual time until `isDone`, or until nothing has made progress for the check's `timeout`. */
+  /** Advances simulated time until `isDone`, or until nothing has made progress for the check's `timeout`. */
   waitUntil(isDone: () => boolean): void
   /** Records a finding. */
   report(finding: ExperimentFinding): void

@@ -35,7 +35,10 @@ interface TimeoutDetails extends Partial<Pick<WaitTimeoutError, 'details' | 'obj
   readonly reads?: ConditionReads | undefined
 }
 
-/** Thrown when a wait reaches its limit. The message gives the seed, the virtual time and the details. */
+/**
+ * Thrown when a wait, such as `runUntil` or `waitForReady`, times out. The message gives the seed, the simulated time,
+ * and what was holding things up.
+ */
 export class WaitTimeoutError extends Error {
   override name = 'WaitTimeoutError'
   /** What was waited for. */
@@ -44,7 +47,11 @@ export class WaitTimeoutError extends Error {
   readonly details: readonly string[]
   /** The object that was waited for, as `Kind/namespace/name`, if known. */
   readonly object: string | undefined
-  /** Whether the result is unknown, because the status was stale or nothing runs a workload. A test is then inconclusive. */
+  /**
+   * Whether the simulator cannot tell if the wait should have succeeded. That is so if the control plane could not
+   * update the objects' status, or if a workload needs an operator that does not run. A test is then inconclusive, and
+   * not failed.
+   */
   readonly isInconclusive: boolean
   /** @internal */
   readonly reads: ConditionReads | undefined

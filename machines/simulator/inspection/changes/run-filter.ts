@@ -21,9 +21,9 @@ export interface RunFilter {
   readonly namespace?: string | undefined
   /** Keeps what these actors did or received: components such as `scheduler`, or instances such as `etcd/cp-1`. */
   readonly actors?: readonly string[] | undefined
-  /** The virtual time since power-on at which the picture begins, such as `'90s'` or a value of `cluster.now`. */
+  /** The simulated time since power-on at which the picture begins, such as `'90s'` or a value of `cluster.now`. */
   readonly since?: Duration | undefined
-  /** The virtual time since power-on at which the picture ends. Default: the end of the trace. */
+  /** The simulated time since power-on at which the picture ends. Default: the end of the trace. */
   readonly until?: Duration | undefined
 }
 

@@ -12,9 +12,9 @@ import type { FaultPeriod } from '../trace/trace.ts'
 const MIN_TIME_WIDTH = '59m59.999s'.length
 
 /**
- * Formats an explanation: the question, and then each line with its virtual time. For a failed condition, it gives the
- * write that changed what the condition read, and then the causes of that write, oldest first. The faults in
- * effect follow, with the last that has ended.
+ * Formats an explanation: the question, and then each line with its simulated time. For a failed condition, it gives
+ * the write that changed what the condition read, and then the causes of that write, oldest first. The faults in effect
+ * follow, with the last that has ended.
  *
  * @example
  * console.log(formatExplanation(cluster.why('deployment/web')))

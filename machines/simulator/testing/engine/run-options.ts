@@ -13,12 +13,18 @@ import { durationSchema, parseOptions } from '#runtime/base/options/parse'
  */
 export interface CommonRunOptions extends WaitOptions {
   /**
-   * How far to advance virtual time after the test script, so that pending timers fire while the `always` conditions
-   * and the invariants are still checked. It is followed in full, and 0 disables it. By default, a run with an active
-   * `always` looks ahead for 24 hours, within a budget of steps, and a scenario without one only looks for a crash.
+   * How long to keep simulating after the test function returns, so that the `always` conditions can catch late
+   * failures such as an eviction. 0 turns this off.
+   *
+   * By default, a test with an active `always` condition continues for up to 24 simulated hours, but for less in a busy
+   * cluster. A scenario without an `always` condition then only looks for a crash. A duration that you set is simulated
+   * in full.
    */
   readonly lookAhead?: Duration | undefined
-  /** Requires ready workloads and nodes, finished deletions and current endpoints at the end. Default false. */
+  /**
+   * Whether the test also requires the cluster to be healthy at the end: workloads and nodes are ready, deletions have
+   * finished, and Services have up-to-date endpoints. Default false.
+   */
   readonly settles?: boolean | undefined
   /**
    * Makes warnings fail the test, or turns them off, by their IDs: `{ '*': 'fail', 'late-crash': 'off' }`. Default: all are
@@ -28,7 +34,10 @@ export interface CommonRunOptions extends WaitOptions {
 }
 
 export interface RunOptions extends CommonRunOptions {
-  /** Checks the components' invariants after each step. Default true. */
+  /**
+   * Whether to check the built-in components' own consistency rules each time one of them handles an event. Default
+   * true.
+   */
   readonly invariants?: boolean | undefined
 }
 

@@ -46,16 +46,26 @@ export interface PointCoverage {
 
 /** What a test has and has not checked. Each kind of test adds its own fields. */
 export interface Coverage extends BaseCoverage {
-  /** Absent if the test has no fault points, or is searched systematically. */
+  /**
+   * How many of the faults that can be aimed at your own code's calls were tried. It is absent if there are no such
+   * faults, and in a systematic search.
+   */
   readonly points?: PointCoverage
-  /** How many of the `faults` hit the user's programs, controllers or spawned actors. Absent if there is no such code. */
+  /**
+   * How many of the `faults` hit your Node.js programs, controllers or spawned machines. It is absent if the test has
+   * no such code.
+   */
   readonly hits?: number
   /**
-   * The earliest virtual time at which a look-ahead ended, in milliseconds since power-on. A run that left no timer
-   * counts only if all did. Null if the test has failed or has not looked ahead.
+   * Until when the simulator kept checking after the test function had returned, in simulated milliseconds since
+   * power-on. With several runs, it is the earliest such time, and runs in which nothing more was scheduled are ignored
+   * unless all runs were like that. It is null if the test failed, or did not keep checking.
    */
   readonly heldUntilMs: number | null
-  /** Up to 100 timers that were pending at `heldUntilMs`, earliest first. */
+  /**
+   * What was still scheduled to happen at `heldUntilMs`, and so was not checked. It lists up to 100 timers, earliest
+   * first.
+   */
   readonly pending: readonly UnreachedTimer[]
 }
 
@@ -84,7 +94,7 @@ export interface Harm extends Pick<DiagnosticFields, 'property' | 'object' | 'me
 export interface Diagnostic extends DiagnosticFields {
   /** Set for a warning, also if the option `warnings` has made it a failure. */
   readonly id?: WarningId
-  /** The virtual time at which a command gave up on `object`, which it may have deleted or rolled back since. */
+  /** The simulated time at which a command gave up on `object`, which it may have deleted or rolled back since. */
   readonly objectAtMs?: number
   /** For a failed condition, the objects that it read and the write that changed them. */
   readonly reads?: ConditionReads
@@ -172,10 +182,14 @@ export interface RunResult {
   readonly realCluster?: RealClusterSummary
 }
 
-/** The outcome of a scenario, model, fault search, manifest check or replay. See docs/concepts/verdicts.md. */
+/**
+ * The result of a scenario, a model-based test, a fault search, a manifest check or a replay. Its `status` is
+ * `'passed'`, `'failed'` or `'inconclusive'`. Print it with `formatDiagnostics`. See docs/concepts/verdicts.md.
+ */
 export interface Verdict<C extends Coverage = Coverage> extends VerdictFields<C, Diagnostic, SimulatorAssumption> {
+  /** Signs that the test may check less than it seems to. Warnings do not affect the status. */
   readonly warnings: readonly Warning[]
-  /** Absent in a simulation. */
+  /** Describes the real cluster on which the test ran. It is absent if the cluster was simulated. */
   readonly realCluster?: RealClusterSummary
 }
 

@@ -24,8 +24,9 @@ export interface TestModelOptions<M extends AnyStateMachine, S = Cluster> extend
   /** The `test` function of vitest. It can be omitted with `kube-orrery/vitest` and `kube-orrery/node-test`, or if globals are enabled. */
   readonly test?: RegisterTest
   /**
-   * The wall-clock timeout for each promise that the model returns. Default `'10m'`, and 0 is no limit.
-   * Time spent waiting for a real cluster does not count. In a browser, a case gets this time for each of its steps.
+   * The timeout in real time for each promise that your actions, assertions, `setup` and `teardown` return. Default
+   * `'10m'`, and 0 means no timeout. Time spent waiting for a real cluster is not included. In a browser, a case gets
+   * this much time for each of its steps.
    */
   readonly realTimeout?: Duration
 }
@@ -48,12 +49,15 @@ export type JudgedCase = JudgedPaths | RepeatedCase
 export type ModelReporter = (judge: () => Promise<JudgedCase>, context: CaseContext) => Promise<void>
 
 /**
- * Registers one test case per path of a model, and a summary case that reports coverage, misspelled names and the
- * shortest failing path. With random paths, only the summary case is registered. In Node.js, a failure on a simulated
- * cluster comes with a replay command and an inspector report. A case that repeats the failure of another is skipped.
+ * Generates test cases from a model, which is an XState machine that describes how your system should behave. Each path
+ * through the machine becomes one case. A last case reports the coverage, any misspelled names, and the shortest
+ * failing path. With `paths: 'random'`, only that last case is registered.
  *
- * An invalid model gets one case, which fails with a `UsageError`: an option is invalid, an event has no action, a state
- * has neither a condition nor an assertion, or the model is unbounded.
+ * In Node.js, a failure on a simulated cluster comes with a command that replays it, and with an HTML report. A case
+ * that fails in the same way as an earlier one is skipped.
+ *
+ * If the model is invalid, there is only one case, which fails with a `UsageError`. That happens if an option is
+ * invalid, an event has no action, a state has neither a condition nor an assertion, or the model has too many states.
  *
  * @example
  * testModel({ test, machine, cluster: { manifests: 'k8s/' }, events, states })

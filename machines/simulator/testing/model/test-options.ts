@@ -31,8 +31,9 @@ import type { PayloadArbitrary } from './payloads.ts'
 import { type DelayName, expandTimerNames } from './timer-names.ts'
 
 /**
- * A condition that holds only if it returns `true`. Wrap a block of assertions in `passes`. A condition that takes time,
- * as `kubectl('get …')` does, is polled. On a simulated cluster it cannot be async.
+ * A function that returns `true` when the system under test is in a state of the model. To use assertions, wrap them in
+ * `passes`. A condition that takes simulated time, for example by running kubectl, is called at intervals. On a
+ * simulated cluster, a condition cannot be async.
  */
 export type ModelCondition<M extends AnyStateMachine, S> = (
   system: S,
@@ -52,7 +53,10 @@ export interface TraversalOptions<M extends AnyStateMachine>
   extends Omit<MachineModelOptions<M>, 'runs' | 'fromState'> {
   /** Keeps only the paths whose last snapshot satisfies this function. `stopWhen` defaults to the same function. */
   readonly toState?: (snapshot: SnapshotFrom<M>) => boolean
-  /** The number of snapshots above which the test throws, unless `maxDepth` or `maxStates` is set. Default 2,000. */
+  /**
+   * The test throws an error if the model has more snapshots than this, unless `maxDepth` or `maxStates` is set. A
+   * snapshot is a state together with its context. Default 2,000.
+   */
   readonly limit?: number
 }
 
@@ -67,18 +71,23 @@ export const SYSTEMATIC_OPTIONS = [
 ] as const
 
 /**
- * A model, and how it maps to the system under test `S`: a cluster, an object with a `cluster` field, or anything else.
- * `within` and `stableFor` apply to the conditions. The options for faults apply to each path. See
+ * A model-based test: an XState machine, an action for each of its events, and a condition for each of its states. The
+ * test runs paths through the machine, and checks after each event that the system is in the expected state. See
  * docs/guides/model-based-testing.md.
+ *
+ * `S` is the type of the system under test, which can be a cluster, an object with a `cluster` field, or anything else.
+ * The options `within` and `stableFor` apply to the conditions in `states`.
  */
 export interface ModelTest<M extends AnyStateMachine, S = Cluster>
   extends WaitOptions,
     Pick<CheckScenarioOptions, 'every' | 'lookAhead' | 'warnings'>,
     Pick<ExploreFaultsOptions, (typeof SYSTEMATIC_OPTIONS)[number]> {
+  /** The XState machine that describes the expected behaviour. */
   readonly machine: M
   /**
-   * The snapshot in which every path starts, such as the `state` of a path or the result of `machine.resolveState`.
-   * `setup` must bring the system there. Default: the first state of generated `paths`, or else the initial state.
+   * The snapshot of the machine in which every path starts, such as the result of `machine.resolveState`. Your `setup`
+   * must bring the system into the same state. The default is the machine's initial state, or the first state of the
+   * `paths` that you generated with `@xstate/graph`.
    */
   readonly fromState?: SnapshotFrom<M>
   /**
@@ -87,17 +96,20 @@ export interface ModelTest<M extends AnyStateMachine, S = Cluster>
    */
   readonly cluster?: ClusterOptions
   /**
-   * Creates a new system under test in the start state. It is called for every run: each path, each attempt at shrinking,
-   * and each run with faults. If it is slow, prepare a cluster once, and return `base.fork()`. The conditions and
-   * assertions of the start state are checked before the first event. Give either this function or `cluster`.
+   * Creates a new system under test, in the model's first state. Give either this function or `cluster`. It is called
+   * for every run: for each path, for each attempt to shorten a failing path, and for each run with faults. If it is
+   * slow, prepare a cluster once, and return `base.fork()`.
    */
   readonly setup?: () => S | PromiseLike<S>
   /** Releases the system at the end of every run, also of one that has failed. */
   readonly teardown?: (system: S) => unknown
   /**
-   * The action for each event type, which may be async. `next` is the model's snapshot after the event. On a simulated
-   * cluster, the event of an `after` needs no action. Its key may be short: `'after 30000'`, or a delay's name. If the
-   * transition has a `meta.answer`, such as `409`, the action must return a value that is deeply equal to it.
+   * For each event type, its action: a function `(system, event, next)` that does this thing to the system. `next` is
+   * the model's snapshot after the event. An action may be async. If the transition has a `meta.answer`, such as `409`,
+   * the action must return a value that is deeply equal to it.
+   *
+   * On a simulated cluster, an `after` transition needs no action, because the test lets the time pass. To give it an
+   * action, use a key such as `'after 30000'`, or the name of the delay.
    */
   readonly events: {
     readonly [T in EventType<M>]?: (
@@ -109,73 +121,85 @@ export interface ModelTest<M extends AnyStateMachine, S = Cluster>
     readonly [Name in Exclude<DelayName<M>, EventType<M>>]?: InternalAction<M, S>
   }
   /**
-   * Conditions by state path (`running.ready`), or `*` for every state. After each step, those of the active states must
-   * become true together and stay true, like a scenario's `eventually`.
+   * For each state, a condition that returns `true` when the system is in that state. Write a nested state as
+   * `running.ready`, and use the key `*` for every state. After each event, the conditions of all active states must
+   * become true together and stay true, as with a scenario's `eventually`.
    */
   readonly states?: Readonly<
     Record<string, ModelCondition<M, S> | (WaitOptions & { readonly condition: ModelCondition<M, S> })>
   >
-  /** Assertions, keyed like `states`. Each runs once after the conditions, fails by throwing, and may be async. */
+  /**
+   * For each state, a function that runs once after the state's conditions are true, and fails the test by throwing.
+   * The keys are those of `states`. The functions may be async.
+   */
   readonly assertions?: Readonly<Record<string, (system: S, snapshot: SnapshotFrom<M>) => unknown>>
   /**
-   * Named conditions that must hold from the end of `setup` until the run ends, including the settle period and the
-   * look-ahead, like a scenario's `always`. With the option `cluster`, they start once the conditions of the initial
-   * state hold. A condition may return undefined until it is first true. Without a simulated cluster, the conditions
-   * are evaluated only before and after each action, and whenever `states` are evaluated.
+   * Named conditions that must stay true throughout each path, and while simulated time runs on after its last event.
+   * They start when `setup` returns or, with the option `cluster`, once the conditions of the initial state are true. A
+   * condition may return undefined until it is first true.
+   *
+   * Without a simulated cluster, these conditions are evaluated only before and after each action, and whenever the
+   * conditions in `states` are evaluated.
    */
   readonly always?: Readonly<Record<string, (system: S) => boolean | undefined | PromiseLike<boolean | undefined>>>
   /**
-   * How much earlier or later than the delay of an `after` a simulated cluster may change: milliseconds or a Go
-   * duration. Default: 10 s or a tenth of the delay, whichever is more. See docs/reference/models.md#timers.
+   * For an `after` transition of the model, how much earlier or later than its delay the cluster may change state. The
+   * default is 10 seconds or a tenth of the delay, whichever is more. See docs/reference/models.md#timers.
    */
   readonly timerTolerance?: WaitOptions['within']
-  /** The states (with their children) and events that may stay untested. Any others make the test inconclusive. */
+  /**
+   * The states and events that may stay untested. A state includes its children. If no path reaches some other state or
+   * event, the test is inconclusive.
+   */
   readonly allowUnreached?: readonly string[]
   /**
-   * Adds two paths for each pair of consecutive events, in which the second does not wait for the first to settle. It
-   * follows at once, and after half the time that the first needs. Only the second's state and the `always` conditions are
-   * judged. It needs a simulated cluster. Default false.
+   * Whether to also test events that interrupt each other. For each pair of consecutive events, two paths are added in
+   * which the second event does not wait for the first to finish. In one it follows at once, and in the other after
+   * half the time that the first needs. Only the state after the second event and the `always` conditions are checked.
+   * This needs a simulated cluster. Default false.
    */
   readonly overlap?: boolean
   /**
-   * The paths to test. `'transitions'` (default) are tours, which take every transition from every
-   * snapshot. `'shortest'` reaches every snapshot, and `'simple'` takes every acyclic path. With these three, each state
-   * without a timer also ends some path. `'random'` takes seeded walks, so the model may be infinite. You can also list
-   * paths from `@xstate/graph`, or event sequences that share a start state. They need not reach every state and
-   * event.
+   * Which sequences of events to test. With `'transitions'`, the default, the paths together take every transition from
+   * every snapshot, which is a state together with its context. `'shortest'` takes a shortest path to each snapshot,
+   * and `'simple'` takes every path without a cycle. `'random'` takes random walks, so the model may be infinite.
+   *
+   * You can also give a list of paths from `@xstate/graph`, or of event sequences that start in the same state. The
+   * test can then pass without reaching every state and event.
    */
   readonly paths?: (typeof PATH_KINDS)[number] | readonly (ModelPath | readonly SampleEvent<M>[])[]
   /**
-   * Whether to add paths with the events that a guard refuses or a state does not handle. The action of such an event
-   * runs, and the system must stay in its state. Default false; the warning `refused-events` then names the
-   * events that guards refuse.
+   * Whether to also send the events that a guard refuses, or that a state does not handle. The action of such an event
+   * runs, and the system must stay in its state. By default these events are not sent, so a system that wrongly accepts
+   * them passes. The warning `refused-events` then names the events that guards refuse.
    */
   readonly sendIgnoredEvents?: boolean
   /** The traversal options of `@xstate/graph`, and size limits. If `paths` is a list, only `input` and `events` apply. */
   readonly traversal?: TraversalOptions<M>
-  /** The number of random paths. A small model may have fewer. Default 30. */
+  /** With `paths: 'random'`, the number of paths. A small model may have fewer. Default 30. */
   readonly count?: number
   /** The maximum number of events in a random path. Default 10. */
   readonly length?: number
   /**
-   * The fields of each event type: a list of samples, such as `[{ to: 0 }, { to: 3 }]`, or for random paths also a
-   * fast-check generator, such as `fc.record({ to: fc.nat() })`. Default: events have no fields.
+   * Sample data for each event type, such as `{ scale: [{ to: 0 }, { to: 3 }] }`. With random paths, you can give a
+   * fast-check generator in place of a list, such as `fc.record({ to: fc.nat() })`. By default, events have no data.
    */
   readonly payloads?: { readonly [T in EventType<M>]?: Payloads<Payload<EventOfType<EventFromLogic<M>, T>>> }
   /** The seed for random paths and random faults. It does not change the cluster's seed. Default 1. */
   readonly seed?: number
   /**
-   * The kinds of fault under which each path runs again: those of `checkScenario`, or with `systematic` those of
-   * `exploreFaults`. Default: none, or all if `systematic`.
+   * The kinds of fault with which each path is run again, such as `['crash', 'power']`. The kinds are those that
+   * `checkScenario` takes or, with `systematic`, those that `exploreFaults` takes. By default there are no faults,
+   * except that `systematic` uses all kinds.
    */
   readonly faults?: CheckScenarioOptions['faults'] | ExploreFaultsOptions['faults']
   /** Injects the faults at each API write of a path, as `exploreFaults` does, instead of at random. Default false. */
   readonly systematic?: boolean
-  /** The number of schedules of random faults for each path. Default 10. */
+  /** With random faults, how many times each path is run, each time with other faults. Default 10. */
   readonly seeds?: number
   /**
-   * The maximum number of fault points, for all paths together. Default 60. With `systematic`, it is the `budget` of
-   * `exploreFaults` for each path.
+   * The maximum number of runs, for all paths together, that each aim one fault at one call of your own code. Default
+   * 60. With `systematic`, it is instead the maximum number of runs with faults for each path, as in `exploreFaults`.
    */
   readonly budget?: number | undefined
   /** For how long after each event random faults start. Default `'1m'`. */

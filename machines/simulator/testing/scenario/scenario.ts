@@ -38,31 +38,47 @@ import { lookForLateCrash } from '../engine/warnings/late-crashes.ts'
 import { createScenarioContext, type ScenarioContext } from './context.ts'
 import { SCENARIO } from './front-end.ts'
 
-/** The test script of a scenario. Its return type is not plain `void`, so that TypeScript rejects async functions. */
+/** The test function of a scenario. It must be synchronous, and TypeScript rejects an async function here. */
 export type ScenarioBody = (context: ScenarioContext) => void | KubectlResult | AlwaysHandle
 
 /** A named cluster test, created by `scenario`. */
 export interface Scenario {
   readonly name: string
+  /** The options of the cluster that is created for each run. */
   readonly options: ClusterOptions
+  /** The test function. */
   readonly body: ScenarioBody
-  /** Defaults for random faults, which flags and test options override. */
+  /**
+   * Defaults for random faults: their kinds, how often they start, and until when. Command-line flags and test options
+   * override these defaults.
+   */
   readonly faultProfile?: Partial<FaultProfile>
-  /** The default of the option `lookAhead`. Command-line flags and test options override it. */
+  /**
+   * How long to keep simulating after the test function returns, to catch late failures. Command-line flags and test
+   * options override this value.
+   */
   readonly lookAhead?: RunOptions['lookAhead']
-  /** Defaults for the option `warnings`. Test options override them ID by ID, as these override the config file. */
+  /**
+   * Which warnings fail the test or are turned off, by their IDs. For each ID, a test's own option `warnings` takes
+   * precedence over this setting, and this setting over the config file.
+   */
   readonly warnings?: RunOptions['warnings']
-  /** Runs after the option `manifests`, and before the body and any random fault. The CLI uses it to apply the manifests given on the command line. */
+  /**
+   * Runs after the option `manifests` has been applied, and before the test function and any random fault. The CLI uses
+   * it to apply the manifests given on the command line.
+   */
   readonly setup?: (cluster: Cluster) => void
   /** Wraps each run. The CLI and the test runners use it to intercept Node.js calls such as `process.exit`. */
   readonly guard?: (run: TestRun, script: () => void) => void
 }
 
 /**
- * Defines a scenario. Pass it to `runScenario` or `scenarioTest`, or export it from a file for the CLI.
+ * Defines a scenario: a test function, together with the options of the cluster that it runs on. This call runs
+ * nothing. Pass the result to `runScenario` or `scenarioTest`, or export it from a file for `orrery test`.
  *
  * @param options The options of the cluster that is created for each run.
- * @param defaults Settings for random faults, the look-ahead and warnings, which command-line flags and test options override.
+ * @param defaults Settings for random faults, for warnings, and for how long to keep simulating after the test function
+ *   returns (`lookAhead`). Command-line flags and test options override them.
  * @example
  * export default scenario('web survives a node loss', { manifests: 'k8s/' }, ({ waitForReady, faults, eventually }) => {
  *   waitForReady()
@@ -104,6 +120,7 @@ export const scenarioSchema = v.custom(
   expecting("the result of scenario('…', {}, body)"),
 )
 
+/** The options of `runScenario`. */
 export interface RunScenarioOptions extends RunOptions {
   /** Overrides the seed in the scenario's cluster options. */
   readonly seed?: number | undefined
@@ -112,11 +129,12 @@ export interface RunScenarioOptions extends RunOptions {
    */
   readonly cluster?: Cluster | undefined
   /**
-   * Additional faults to inject, such as those of a reported failure, or a function that generates scheduled faults.
-   * The function is called before the body and before each action. Its faults replace those that have not started.
+   * Additional faults to inject, such as the faults from a failure report. You can also give a function that returns
+   * scheduled faults. It is called before the test function and before each action of the test, and its result replaces
+   * the faults that have not started yet.
    */
   readonly faults?: readonly Fault[] | FaultGenerator | undefined
-  /** Called before the setup and the script, for example to add observers. */
+  /** Called before the scenario's `setup` and its test function, for example to subscribe to the cluster. */
   readonly before?: ((run: TestRun) => void) | undefined
   /**
    * Called after the setup, just before the script.
@@ -131,7 +149,10 @@ export interface RunScenarioOptions extends RunOptions {
    * @internal
    */
   readonly checksInForks?: boolean | undefined
-  /** Called after the settle period, with the `always` conditions still in force. It may add conditions. */
+  /**
+   * Called after the test function has returned and the simulator has finished waiting for its checks. The `always`
+   * conditions are still active, and the function may add more conditions.
+   */
   readonly after?: ((run: TestRun) => void) | undefined
 }
 
@@ -156,11 +177,12 @@ const runScenarioSchema = v.optional(
 export interface ScenarioResult extends Verdict, FinishedRun {}
 
 /**
- * Runs a scenario once, up to its first failure. A thrown assertion is a failure. To explain a failure, it replays
- * the run, so your controllers and webhook functions then run again.
+ * Runs a scenario once, without a test runner, and returns its verdict. The run stops at the first failure, and a
+ * failed assertion is returned as a failure too. To explain a failure, the simulator replays the run, so your
+ * controllers and webhook functions are then called again.
  *
- * @throws {UsageError} When the body or a condition is async, or a condition returns something other than a boolean or
- *   undefined. Other mistakes in the scenario, such as a ReferenceError or invalid manifests, are rethrown.
+ * @throws {UsageError} When the test function or a condition is async, or a condition returns something other than a
+ *   boolean or undefined. Other mistakes in the scenario, such as a ReferenceError or invalid manifests, are rethrown.
  * @example
  * const verdict = runScenario(myScenario, { seed: 7 })
  * assert(verdict.ok, formatDiagnostics(verdict))

@@ -6,9 +6,9 @@ import { isRetryable } from '../errors.ts'
 import { withoutSoftAssertions } from './vitest-expect.ts'
 
 /**
- * Makes a condition of a block of assertions from any library. The condition holds unless `block` throws or returns
- * `false`. When the block throws, an `eventually`, a `sometimes` and `runUntil` are not true yet, and an `always` is
- * violated. The failure shows the exception.
+ * Turns a function with assertions from any library into a condition for `eventually`, `always`, `sometimes` or
+ * `runUntil`. The condition is true unless `block` throws or returns `false`. So a failed assertion makes a wait
+ * continue, and makes an `always` check fail. The failure report shows the exception.
  *
  * @param block Gets the arguments of the condition, such as the cluster, or a model's system and snapshot.
  * @throws {UsageError} From the condition, when `block` is async. A usage error or a ReferenceError in the block is a

@@ -8,8 +8,9 @@ import { expecting, stringSchema } from '#runtime/base/options/schema'
 import { countExpectCalls } from '../evaluation/vitest-expect.ts'
 
 /**
- * Assertions that count as checks in every test runner. They follow `node:assert/strict`, and throw an error
- * named `AssertionError`. A `message` replaces the default one.
+ * The `assert` that a scenario's test function receives. A test must check something in order to pass, and one of these
+ * assertions is enough, in any test runner. They behave like those of `node:assert/strict`, and throw an error named
+ * `AssertionError`. A `message` replaces the default message.
  *
  * @example
  * assert.equal(deployment('web').availableReplicas, 3)
@@ -23,7 +24,10 @@ export interface Assert {
   equal(actual: unknown, expected: unknown, message?: string): void
   /** Requires `!Object.is(actual, expected)`. */
   notEqual(actual: unknown, expected: unknown, message?: string): void
-  /** Requires equal types and contents. Keys, Sets and Maps may have any order, and an undefined field counts as absent. */
+  /**
+   * Requires equal types and contents. The order of keys, and of the entries of Sets and Maps, does not matter. A field
+   * whose value is undefined equals a missing field.
+   */
   deepEqual(actual: unknown, expected: unknown, message?: string): void
   /** Requires a string that matches `pattern`. */
   match(actual: string | undefined, pattern: RegExp, message?: string): void
