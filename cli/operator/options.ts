@@ -12,11 +12,11 @@ export interface OperatorOptions {
    * The ServiceAccount that the operator runs as: `namespace/name`, or a name in `default`. Default: an administrator.
    */
   readonly serviceAccount?: string | undefined
-  /** The real time without requests after which the operator is idle. Default `'50ms'`. */
+  /** How long the operator must send no requests, in real time, to be considered idle. Default `'50ms'`. */
   readonly quietTime?: Duration | undefined
   /**
-   * The real time for which the search waits for a retry or a requeue. Default `'3s'`. If it is set, a failed write that
-   * is not retried in time fails the test; otherwise that is inconclusive.
+   * How long to wait, in real time, for the operator to retry or requeue. Default `'3s'`. If the operator does not
+   * retry a failed write within this time, the test fails if you have set this option, and is otherwise inconclusive.
    */
   readonly requeueTime?: Duration | undefined
   /** The real time that the operator may take to connect, or to become idle. Default `'30s'`. */

@@ -13,6 +13,7 @@ import { requireWorkingNode } from './self-test.ts'
 import { ProgramThread } from './thread.ts'
 import { provideWorkerFile } from './worker-file.ts'
 
+/** The options of `loadProgram`. */
 export interface LoadProgramOptions {
   /**
    * Replaces imports, such as `{ stripe: './test/fake-stripe.ts' }`. A key is a package or one of Node's modules. A
@@ -20,9 +21,9 @@ export interface LoadProgramOptions {
    */
   readonly alias?: Readonly<Record<string, string>>
   /**
-   * The Dockerfile whose last stage gives `ENTRYPOINT`, `CMD`, `ENV`, `WORKDIR` and `STOPSIGNAL`: a URL, a path relative
-   * to the working directory, or `false` for none. The default is the `Dockerfile` beside `package.json`, if its command
-   * leads to the loaded entry.
+   * The Dockerfile whose last stage gives `ENTRYPOINT`, `CMD`, `ENV`, `WORKDIR` and `STOPSIGNAL`: a URL, a path
+   * relative to the working directory, or `false` for none. The default is the `Dockerfile` beside `package.json`, if
+   * its command starts the file that you are loading.
    */
   readonly dockerfile?: string | URL | false
 }

@@ -1,22 +1,27 @@
 /** The shape of an assumption, and the assumptions that the runtime makes about users' machines. */
 
 export interface SimulationGap {
-  /** `unmodelled` is an error in strict mode. The category `assumed` is about software outside Kubernetes and is only reported. */
+  /**
+   * `unmodelled` means a Kubernetes feature that is not simulated, which is an error with the cluster option
+   * `unmodelled: 'error'`. `assumed` means a guess about software outside Kubernetes, such as your image, and is only
+   * reported.
+   */
   readonly category: 'unmodelled' | 'assumed'
-  /** What the simulator does instead. */
+  /** What the simulator assumed, or what it does in place of the real behaviour. */
   readonly assumed: string
-  /** What the user can do about it. */
+  /** What you can do to replace the assumption. */
   readonly override: string
 }
 
 /** One use of a registered feature. */
 export interface GapOccurrence<Feature extends string> {
+  /** The ID of this kind of assumption, such as `unknown-image`. */
   readonly feature: Feature
-  /** `Kind/namespace/name`, or `Kind/name` without a namespace. Pods are reported under their workload. */
+  /** The object concerned, as `Kind/namespace/name` or `Kind/name`. A pod is reported under its workload. */
   readonly object: string
-  /** A path in that object, such as `spec.template.spec.containers[0].image`. */
+  /** A path in the object, such as `spec.template.spec.containers[0].image`. */
   readonly field: string
-  /** The image, program or syntax concerned, where the field alone does not identify it. */
+  /** The image, command or syntax concerned, if the field alone does not identify it. */
   readonly detail?: string
 }
 

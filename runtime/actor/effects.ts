@@ -219,7 +219,7 @@ export const withdrawRetained = <E extends EventObject = AnyEventObject>(
  * Sends a request that expects one response. If the connection fails, the caller receives `call.lost`.
  *
  * The call is closed by a later call on the same channel, by `closeChannel`, or when either actor terminates. A
- * response to a closed call is a dead letter.
+ * response to a closed call is not delivered.
  *
  * @param channel A name chosen by the caller, passed back in `delivery.channel`. Concurrent calls need distinct
  *   channels.
@@ -269,7 +269,7 @@ export const withConnectTimeout = <T extends CallEffect | OpenStreamEffect>(effe
   ...effect,
   connectMs,
 })
-/** Sends an event to the client of a stream. If the stream is closed, the event is a dead letter. */
+/** Sends an event to the client of a stream. If the stream is closed, the event is not delivered. */
 export function pushToStream<E extends EventObject = AnyEventObject>(
   stream: CallId<E>,
   event: NoInfer<E>,

@@ -36,8 +36,9 @@ const periodicOptionsSchema = closedObject(
 )
 
 /**
- * Declares a timer whose tick changes nothing but heartbeat times and counters, so that the runtime may skip it while
- * nothing else happens. It takes a named delay of `setup`, or in a built-in machine the effect of `setTimer`.
+ * Marks a repeating timer whose ticks change nothing important, such as a heartbeat. The simulator may then skip its
+ * ticks while nothing else happens, which makes long waits fast. Use it for a named delay in `setup`. Built-in machines
+ * also use it on the effect of `setTimer`.
  *
  * @example
  * setup({ delays: { 'heartbeat interval': periodic('1s'), 'peer timeout': periodic('5s', { heartbeat: '1s' }) } })
@@ -70,8 +71,8 @@ export function periodic(timer: Declarable, options: PeriodicOptions<unknown> = 
 const convertText = (time: unknown): unknown => (typeof time === 'string' ? toMilliseconds(time) : time)
 
 /**
- * Declares a timer that always fires on time, but that no test needs to wait for, such as the expiry of a cache entry.
- * It takes a named delay of `setup`, or in a built-in machine the effect of `setTimer`.
+ * Marks a timer that must fire on time, but that should not keep a test running, such as the expiry of a cache entry.
+ * Use it for a named delay in `setup`. Built-in machines also use it on the effect of `setTimer`.
  */
 export function housekeeping(timer: SetTimerEffect): SetTimerEffect
 export function housekeeping<Args>(delay: Duration | Delay<Args>): Delay<Args>

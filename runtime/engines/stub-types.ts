@@ -7,9 +7,10 @@ type Value = string | number | boolean | bigint | object | null
 type Untyped = AnyEventObject[string]
 
 /**
- * What a promise, callback or observable actor does in place of its function. The stub's functions run again in forks
- * and replays, so they must be synchronous and depend only on their arguments. One that throws rejects the actor,
- * but a TypeError, ReferenceError or RangeError is a mistake that ends the run.
+ * Says what a promise, callback or observable actor does in the simulation, where its real code does not run. The
+ * stub's functions must be synchronous and depend only on their arguments, because copies and replays of the simulation
+ * call them again. If a function throws, the actor fails with that error. A TypeError, ReferenceError or RangeError is
+ * treated as a mistake in the test, and ends the run.
  */
 export interface ActorStub<Input = Untyped, Output = unknown> {
   /**
@@ -26,9 +27,15 @@ export interface ActorStub<Input = Untyped, Output = unknown> {
   readonly repeat?: boolean
   /** Returns a callback's reply to an event that is sent to it, or undefined for none. */
   readonly receive?: (event: AnyEventObject, input: Input) => AnyEventObject | undefined
-  /** Leaves the answer to the test: `resolve`, `reject` or `emit` on the handle, or none at all. Default false. */
+  /**
+   * Keeps the actor pending until your test calls `resolve`, `reject` or `emit` on the handle from `spawn`. Default
+   * false.
+   */
   readonly manual?: boolean
-  /** Allows a name that appears only inside a function, as in `spawn(logic, { id })`. Default false. */
+  /**
+   * Allows a stub for an actor that the simulator cannot find in the machine's definition, because it is named only
+   * inside a function, as in `spawn(logic, { id })`. Default false.
+   */
   readonly dynamic?: boolean
 }
 

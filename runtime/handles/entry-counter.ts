@@ -7,7 +7,10 @@ import { formatStatePath } from '../statechart/coverage.ts'
 import { refuseCountInSearch } from './current-check.ts'
 import { createSystemResolver, findListener, reportActorRead, reportOtherRead } from './reads.ts'
 
-/** Counts how often an actor enters a state. It follows a later fork while that is under test. */
+/**
+ * The result of `countEntries` on an actor's handle, which counts how often the actor enters a state. If a test
+ * continues on a copy of the cluster from `fork()`, it counts in that copy.
+ */
 export class EntryCounter {
   readonly #getSystem: () => ActorSystem
   readonly #locate: (system: ActorSystem) => Address
@@ -27,9 +30,9 @@ export class EntryCounter {
   }
 
   /**
-   * The number of entries since the call of `countEntries`. One step can add several.
+   * The number of entries since the call of `countEntries`. One event can cause several entries.
    *
-   * @throws {UsageError} In a property of `exploreStateSpace`.
+   * @throws {UsageError} When it is read in a condition of `exploreStateSpace`.
    */
   get count(): number {
     refuseCountInSearch()

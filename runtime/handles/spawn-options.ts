@@ -16,19 +16,29 @@ export type WithHandles<T> = T extends AnyActorRef
 
 /** Where and how `spawn` starts a machine. */
 export interface SpawnOptions<M extends AnyActorLogic> {
-  /** Default `workstation` in a cluster. A simulation creates the host on first use, and its default is `localhost`. */
+  /**
+   * The node or other machine on which the actor runs. In a cluster, the default is `workstation`. In a simulation
+   * without Kubernetes, the default is `localhost`, and a host is created when it is first named.
+   */
   readonly host?: string
-  /** The address is `<id>/<host>`. Default: the machine's id, numbered if that address is in use. */
+  /**
+   * The actor's name. Its address is `<id>/<host>`. The default is the machine's id, with a number added if that
+   * address is taken.
+   */
   readonly id?: string
   /** The name under which the actor's descendants find it with `system.get`. */
   readonly systemId?: string
-  /** Only in a cluster: the actor just helps the test, so no generated fault aims at it or powers off its host. Default false. */
+  /**
+   * Marks the actor as a fake that only helps the test. The simulator then does not aim faults at it or power off its
+   * host. This applies only in a cluster. Default false.
+   */
   readonly standIn?: boolean
-  /** JSON data, which may contain handles of other actors. */
+  /** The machine's `input`: JSON data, which may also contain the handles of other actors. */
   readonly input?: InputFrom<M> | WithHandles<InputFrom<M>>
   /**
-   * Stubs for the promise, callback and observable actors at any depth, by `id`, `systemId` or name in `setup`.
-   * An actor that starts without one is an error.
+   * What each promise, callback and observable actor of the machine and its children does, because their real code does
+   * not run. The keys are the actors' `id`, `systemId` or name in `setup`. Starting such an actor without a stub is an
+   * error.
    */
   readonly stubs?: StubsFor<M>
 }

@@ -13,7 +13,7 @@ export type VerdictStatus = 'passed' | 'failed' | 'inconclusive'
  * - `always`, `eventually`, `sometimes`: a condition of the test.
  * - `assertion`: an exception from the test's own code.
  * - `wait`, `command`: a `runUntil` or `waitForReady` that timed out, or a failed kubectl command.
- * - `invariant`: a guarantee of a component or a property of manifests, or a crash of the user's machine.
+ * - `invariant`: a guarantee of a component or a property of manifests, or a crash of your own state machine.
  * - `name`: a name that matched nothing.
  * - `coverage`: something that the test has not checked, or has checked less than it seems to.
  * - `internal`: a bug in the simulator.

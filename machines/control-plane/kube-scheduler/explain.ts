@@ -33,10 +33,11 @@ export interface SchedulingDecisionInput {
   /** The node index at which filtering starts. */
   readonly nextNode: number
 }
+/** The result of `cluster.explainScheduling`: what each scheduler plugin says about placing a pod on each node. */
 export interface SchedulingExplanation {
   /** The pod's `namespace/name`. */
   readonly pod: string
-  /** The profile's scheduler name. */
+  /** The `schedulerName` of the scheduler profile that handles the pod. */
   readonly profile: string
   /** Set if a PreEnqueue plugin keeps the pod out of the active queue. */
   readonly gated: PluginRejection | undefined

@@ -52,8 +52,9 @@ const TRANSPORT_FAILURES: readonly unknown[] = [
 const UNAVAILABLE_CODES = [429, 503, 504]
 
 /**
- * Whether the same request may succeed later: no response arrived, the code is 429, 503 or 504, the server asks for a
- * retry, or it could not reach etcd, a kubelet or a webhook. Any other 500 is final, as it is for client-go.
+ * Whether an error is temporary, so that the same request may succeed later. That is so if no response arrived, the
+ * status is 429, 503 or 504, the API server asks for a retry, or it could not reach etcd, a kubelet or a webhook. Any
+ * other status 500 is not temporary, as in client-go.
  */
 export function isUnavailable(error: unknown): boolean {
   rejectArgumentsBeyondIndex('isUnavailable(error)', arguments)

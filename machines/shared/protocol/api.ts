@@ -54,9 +54,12 @@ export interface ApiRequest {
   readonly body?: unknown
   readonly patchType?: PatchType
   readonly options?: RequestOptions
-  /** The User-Agent header. It is set, if only to `''`, exactly for clients outside the simulation. */
+  /**
+   * The User-Agent header. It is set, possibly to `''`, for clients outside the simulation, and undefined for all
+   * others.
+   */
   readonly userAgent?: string
-  /** The Helm command of the script that sends the request. */
+  /** Set if a Helm command of the test sends the request. */
   readonly helmCommand?: {
     /** The command line, which is redacted if it `hasCredentials`. */
     readonly line: string
@@ -70,7 +73,7 @@ export interface ApiRequest {
     /** Set on the first request with which a failed command undoes itself: the command that would do the same. */
     readonly undoLine?: string
   }
-  /** Set on a watch of the user's own program in a pod. */
+  /** Set on a watch that your own Node.js program in a pod has opened. */
   readonly isFromProgram?: true
   /** Requests API warnings in the response. In-cluster clients ignore warnings, so they are opt-in. */
   readonly wantsWarnings?: true
@@ -139,8 +142,8 @@ export interface Status {
   /** Set when a continue token has expired: a token for the rest of the list at the latest revision. */
   readonly metadata?: { readonly continue: string }
   /**
-   * The dependency that did not serve the API server. Upstream says this only in `message`, so the field is not sent
-   * over HTTP. Every failure of a conversion webhook counts.
+   * The component that the API server could not get an answer from. Kubernetes says this only in `message`, so this
+   * field is not sent over HTTP. Any failure of a conversion webhook gives `webhook`.
    */
   readonly unavailableBackend?: 'etcd' | 'kubelet' | 'webhook'
   /** The container of an `exec` or a log is not running. Like `unavailableBackend`, it is not sent over HTTP. */

@@ -27,7 +27,7 @@ export interface CloudInstance {
   readonly privateIP: string
   /** `failed` means that the cloud could not start the instance. */
   readonly state: 'pending' | 'running' | 'stopped' | 'failed' | 'deleted'
-  /** Set if the instance was ordered during the fault `fail-launch`, so that its host never boots. */
+  /** Set if the instance was requested during a `fail-launch` fault. Such an instance never boots. */
   readonly launchFailure?: { readonly error?: string | undefined }
 }
 
@@ -106,7 +106,10 @@ export interface CloudProvider {
   /** The cloud's block storage. Without it, the cluster uses local-path volumes. */
   readonly disks?: CloudDisks
   instanceMetadata(instance: CloudInstance): InstanceMetadata | CloudError
-  /** Whether a Node that is not Ready is kept. Default: true unless the instance is deleted. */
+  /**
+   * Whether the instance still exists. If it does not, its Node is deleted once it is not Ready. By default, an
+   * instance exists until it is deleted.
+   */
   instanceExists?(instance: CloudInstance): boolean | CloudError
   /** Whether a Node that is not Ready gets the shutdown taint. Default: true if the instance is stopped. */
   instanceShutdown?(instance: CloudInstance): boolean | CloudError

@@ -38,6 +38,7 @@ export interface PermitRequest {
   /** The actor that receives `permit.allowed` or `permit.rejected` after a `wait` verdict. */
   readonly waiter: Recipient<PermitAllowed | PermitRejected>
 }
+/** A Permit plugin's answer to a `permit.request`. */
 export interface PermitResponse {
   readonly type: 'permit.response'
   readonly verdict: 'allow' | 'wait' | 'reject'
@@ -46,10 +47,12 @@ export interface PermitResponse {
   /** How long the pod may wait, such as `'30s'`. The default and the maximum are 15 minutes. */
   readonly timeout?: Duration
 }
+/** The event that lets a waiting pod be bound, after a Permit plugin has answered `wait`. */
 export interface PermitAllowed {
   readonly type: 'permit.allowed'
   readonly plugin: string
 }
+/** The event that rejects a waiting pod, after a Permit plugin has answered `wait`. */
 export interface PermitRejected {
   readonly type: 'permit.rejected'
   readonly plugin: string

@@ -8,7 +8,7 @@ export interface LogSource {
   readonly namespace: string
   readonly pod: string
   readonly container: string
-  /** Differs between the restarts of a container. */
+  /** The container's ID, which changes with each restart. */
   readonly containerId: string
 }
 export interface LogRecord extends LogSource, LogLine {}

@@ -48,13 +48,20 @@ interface WebhookSignatures {
 }
 
 /**
- * Functions that stand in for webhook servers. They must be synchronous and depend only on their arguments, because forks
- * and replays call them again. An exception is a failed call, to which `failurePolicy` applies.
+ * Functions that answer in place of your webhook servers, for the cluster option `webhooks`. They must be synchronous
+ * and depend only on their arguments, because copies and replays of the cluster call them again. If a function throws,
+ * the call has failed, and the webhook's `failurePolicy` applies.
  */
 export interface WebhookFunctions {
-  /** By the `name` of a webhook in a Mutating- or ValidatingWebhookConfiguration. */
+  /**
+   * The admission webhooks, keyed by the `name` of the webhook in its MutatingWebhookConfiguration or
+   * ValidatingWebhookConfiguration.
+   */
   readonly admission?: Readonly<Record<string, WebhookSignatures['admit']>>
-  /** By the name of a CRD. Returns the object in the desired version; its `apiVersion` is set afterwards. */
+  /**
+   * The conversion webhooks, keyed by the name of the CRD. A function returns the object in the desired version, and
+   * need not set its `apiVersion`.
+   */
   readonly conversion?: Readonly<Record<string, WebhookSignatures['convert']>>
 }
 

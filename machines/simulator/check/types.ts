@@ -9,31 +9,50 @@ import type { FindingCause } from './rules/index.ts'
 
 export type { ExperimentJob, HarmKind, Measurement, SuggestedPatch, TimeSeries }
 
-/** A property that did not hold in one run. */
+/** One problem that one run of a `checkManifests` experiment has found. */
 export interface Violation {
   readonly property: ManifestProperty
   readonly severity: 'error' | 'warning'
   /** The object to change, as `Kind/namespace/name`. */
   readonly object: string
-  /** Where the input declares `object`, or else `workload`. Absent for objects that were built in code. */
+  /**
+   * The file of your manifests that declares `object`, or else `workload`. It is absent for objects that were built in
+   * code.
+   */
   readonly file?: string
   readonly line?: number
   /** The affected workload, where that is another object. */
   readonly workload?: string | undefined
-  /** Violations with the same object, cause and detail are one finding. */
+  /**
+   * The kind of problem, such as `single-replica`. Violations with the same `object`, `cause` and `detail` are merged
+   * into one finding.
+   */
   readonly cause: FindingCause
-  /** What the finding is about, if the object can have several with this cause: a missing key, a `host:port`, a variable. */
+  /**
+   * Tells apart several findings with the same object and cause. It is, for example, the missing key or the unreachable
+   * `host:port`.
+   */
   readonly detail?: string | undefined
-  /** The harm that the simulation showed. Absent if the finding follows from the manifests, or from a single request. */
+  /**
+   * The damage that the simulation showed. It is absent if the finding comes from reading the manifests, or from a
+   * single request.
+   */
   readonly harm?: HarmKind | undefined
   readonly message: string
   readonly evidence: readonly string[]
+  /** What to change in order to fix the problem. */
   readonly fix: string
-  /** Whether the workload recovered when the run followed `fix`, an operation on the cluster. Absent if it was not tried. */
+  /**
+   * If `fix` is an operation on the cluster, whether the workload recovered when the simulator tried that operation. It
+   * is absent if the fix was not tried.
+   */
   readonly recoversWithFix?: boolean
-  /** An assumption behind the violation that may not hold in the user's cluster. Such a violation is a warning. */
+  /**
+   * An assumption on which the violation depends, and which may be wrong for your real cluster. A violation with an
+   * assumption is only a warning.
+   */
   readonly assumption?: string | undefined
-  /** For a delayed failure, the time since the deployment, in simulated milliseconds. */
+  /** For a failure that came late, how long after the deployment it happened, in simulated milliseconds. */
   readonly lookAheadMs?: number
   /** Patches to try, in order. */
   readonly patches?: readonly SuggestedPatch[]
@@ -136,9 +155,15 @@ export interface Finding extends Omit<Violation, 'patches'> {
   readonly experiment: ExperimentName
   /** Every experiment in which the finding occurred. */
   readonly experiments: readonly ExperimentName[]
-  /** With a base: whether the base has a finding with the same object, cause and detail. Only new findings fail the check. */
+  /**
+   * Set if you gave the option `base`. It is `existing` if that previous version has a finding with the same object,
+   * cause and detail. By default, only new findings fail the check.
+   */
   readonly status?: 'new' | 'existing'
-  /** Whether the finding was gone with `patch`, and nothing new appeared in the check or in the patch's release. */
+  /**
+   * Whether the simulator confirmed that `patch` works: the finding was gone, and neither the patched manifests nor the
+   * rollout of the patch caused a new finding.
+   */
   readonly verified: boolean
   readonly patch?: SuggestedPatch
   /** The chain of events that led to the finding, if the object was stuck or lost readiness. */
@@ -152,8 +177,9 @@ export interface Finding extends Omit<Violation, 'patches'> {
 }
 
 /**
- * `down`: the workload had no ready pod for a while, which is informational. `untested`: the experiment could not act, or
- * had no effect. `not-run`: it does not apply to the object.
+ * The result of one experiment for one workload. `down` means that the workload had no ready pod for a while, which is
+ * only informational. `untested` means that the experiment could not be carried out, or had no effect. `not-run` means
+ * that the experiment does not apply to the workload.
  */
 export type CheckStatus = 'passed' | 'down' | 'warning' | 'error' | 'untested' | 'not-run'
 
@@ -170,27 +196,41 @@ export interface BaseSummary {
   readonly skipped: readonly string[]
 }
 
-/** A verdict whose failures are the violations at or above `failOn`. See docs/guides/check-manifests.md. */
+/**
+ * The result of `checkManifests`. Its `failures` are the violations whose severity is at least `failOn`. See
+ * docs/guides/check-manifests.md.
+ */
 export interface ManifestCheckReport extends Verdict<ManifestCoverage> {
   /** False if planned runs are missing, for example after Ctrl-C. */
   readonly complete: boolean
-  /** `runs` counts the runs that tested something. Without any, `passed` is null. */
+  /**
+   * The result of each experiment. `runs` is the number of its runs that tested something. If that is 0, `passed` is
+   * null.
+   */
   readonly experiments: readonly {
     readonly name: ExperimentName
     readonly runs: number
     readonly passed: boolean | null
   }[]
+  /** For each workload, its result in each experiment. */
   readonly workloads: readonly {
     readonly object: string
     readonly results: Partial<Record<ExperimentName, CheckStatus>>
   }[]
   readonly findings: readonly Finding[]
+  /** The findings that the option `suppress` hides. */
   readonly suppressed: readonly Finding[]
-  /** The findings of the base version that were tested again and are gone. Empty without a base. */
+  /**
+   * The findings of the previous version (the option `base`) that were tested again and are gone. It is empty without
+   * that option.
+   */
   readonly fixed: readonly Omit<Finding, 'replay' | 'inspect'>[]
-  /** What differs from the base, and whether it was tested. Empty without a base. */
+  /**
+   * What differs from the previous version (the option `base`), and whether each change was tested. It is empty without
+   * that option.
+   */
   readonly changes: readonly ObjectChange[]
-  /** Absent without a base. */
+  /** The result of checking the previous version. It is absent without the option `base`. */
   readonly base?: BaseSummary
   readonly measurements: readonly Measurement[]
   readonly untested: readonly UntestedObject[]

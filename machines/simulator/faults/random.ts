@@ -13,7 +13,7 @@ import { listWorkerNames } from './targets.ts'
 /** A kind of fault, or `'pods'` for all faults in and around the user's pods that delete nothing. */
 export type RandomFaultKind = FaultKind | 'pods'
 
-/** Which random faults to inject, how often and for how long. */
+/** The settings for random faults: which kinds to inject, how often, and until when. */
 export interface FaultProfile {
   readonly kinds: readonly RandomFaultKind[]
   /** The mean interval between the starts of faults. */

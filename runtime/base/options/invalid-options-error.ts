@@ -16,7 +16,7 @@ export class InvalidOptionsError extends UsageError {
     return error
   }
 
-  /** Where the invalid value is in the input. Empty if the error concerns the whole input. */
+  /** The path of the invalid value within the options. It is empty if the error concerns the options as a whole. */
   get path(): OptionPath {
     return this.#path
   }

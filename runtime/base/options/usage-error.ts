@@ -1,4 +1,7 @@
-/** Thrown when the library is called incorrectly. It is never a verdict about the cluster. */
+/**
+ * Thrown when the library is called incorrectly, for example with an unknown option. It means a mistake in the test,
+ * and not a problem in the simulated cluster.
+ */
 export class UsageError extends Error {
   override name = 'UsageError'
 }

@@ -10,10 +10,14 @@ import type { Coverage, VerdictFields } from '../verdict.ts'
  */
 export type ExplorationProperties = Readonly<Record<string, (simulation: Simulation) => boolean>>
 
+/** The options of `exploreStateSpace`. */
 export interface ExplorationOptions {
-  /** Must hold in every state. */
+  /** Conditions that must be true in every state. */
   readonly always?: ExplorationProperties
-  /** Must hold in every state that has no message or timer left. A state from which no run ends is inconclusive. */
+  /**
+   * Conditions that must be true in every final state, in which no message or timer is left. If some state can never
+   * lead to a final state, the result is inconclusive.
+   */
   readonly atEnd?: ExplorationProperties
   /** The faults to try between any two steps. Default: none. */
   readonly faults?: readonly SimulationFault[]

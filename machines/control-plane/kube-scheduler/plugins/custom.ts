@@ -13,7 +13,10 @@ import {
 /** A node as a scheduler plugin sees it (`framework.NodeInfo`). Its objects must not be modified. */
 export interface SchedulerNodeInfo {
   readonly node: Node
-  /** The pods that are bound to the node or about to be. Preemption also asks without its victims. */
+  /**
+   * The pods that are bound to the node, or are about to be. When the scheduler considers preemption, it calls the
+   * plugin again with the victims removed from this list.
+   */
   readonly pods: readonly Pod[]
   readonly allocatable: { readonly milliCpu: number; readonly memoryBytes: number }
   /** The sum of the requests of `pods`. */

@@ -7,7 +7,10 @@ import type { SimulationGapId } from './features.ts'
 /** One use of a registered feature. */
 export type SimulationGapOccurrence = GapOccurrence<SimulationGapId>
 
-/** A use of a feature, with what the simulator assumed and how to override it. Plain JSON data. */
+/**
+ * One thing that the simulator assumed, or did not simulate, as listed in `cluster.assumptions`. It says which object
+ * and field are concerned, and how to override the assumption. It is plain JSON data.
+ */
 export interface SimulatorAssumption extends Assumption<SimulationGapId> {
   /**
    * Set in a verdict if a wait, a condition or a request has needed the address that the object lacks.

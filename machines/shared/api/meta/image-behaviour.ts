@@ -61,7 +61,10 @@ const healthChangeSchema = closedObject(
   {
     /** The time since the container started. */
     after: durationSchema,
-    /** `failing` returns HTTP 500, exit code 1 or NOT_SERVING; `unresponsive` accepts connections but never responds. */
+    /**
+     * The container's health from then on. A `failing` container answers with HTTP 500, exit code 1 or gRPC's
+     * NOT_SERVING. An `unresponsive` container accepts connections but never responds.
+     */
     is: oneOf(['healthy', 'failing', 'unresponsive', 'connection-refused']),
   },
   AFTER_CURES,
@@ -116,16 +119,17 @@ const dependencySchema = closedObject(
     /** A URL or `host:port`. `$(NAME)` stands for the container's environment variable. */
     url: dependencyUrlSchema,
     /**
-     * Globs (`*`, `?`) for the paths of the requests and HTTP probes that make the call, such as `['/orders*', '/ready']`.
-     * Default: all HTTP requests except probes, and the connections of containers that depend on this one.
+     * The paths on which the container makes this call, as globs (`*`, `?`) such as `['/orders*', '/ready']`. They
+     * apply to requests and to HTTP probes. By default, the container makes the call for every HTTP request except
+     * probes, and whenever a container that depends on it connects.
      */
     paths: v.exactOptional(listOf(stringOf('a path such as "/orders*"', (path) => /^[/*]/.test(path)))),
     /**
-     * Whether the program also makes the call when it starts, and exits with 1 if that fails. Default: true in a Job or an
-     * init container, and otherwise false.
+     * Whether the container also makes this call when it starts, and exits with 1 if the call fails. The default is
+     * true in a Job or an init container, and otherwise false.
      */
     atStart: v.exactOptional(booleanSchema),
-    /** How long the program waits for the call, including its DNS lookup. Default `'5s'`. */
+    /** How long the container waits for the call, including its DNS lookup. Default `'5s'`. */
     timeout: v.exactOptional(
       v.pipe(
         durationSchema,
@@ -177,20 +181,30 @@ export const IMAGE_BEHAVIOUR_CURES: Readonly<Record<string, string>> = {
 const fieldsSchema = closedObject(
   {
     /**
-     * A glob (`*`, `?`) matched against both the image name in the pod spec and the fully qualified name
-     * (`docker.io/library/…`), with and without the tag.
+     * The images that this entry describes, as a glob (`*`, `?`) such as `'shop/api'` or `'shop/api:v2*'`. It is
+     * matched against the image name in the pod spec and against the fully qualified name (`docker.io/library/…`), each
+     * with and without the tag.
      */
     image: stringOf('a pattern such as "shop/api:*"'),
-    /** A glob matched against the command and its arguments, joined by spaces. */
+    /**
+     * Limits this entry to containers whose command line matches this glob, such as `'*migrate*'`. The command line is
+     * the command and its arguments, joined by spaces.
+     */
     command: v.exactOptional(stringSchema),
-    /** The Node.js program that the image runs, from `loadProgram`. It decides what the container serves and when it exits. */
+    /**
+     * A Node.js program, from `loadProgram`, that really runs in the container. The program then decides what the
+     * container serves and when it exits.
+     */
     program: v.exactOptional(programSchema),
     /**
-     * The container replaces a dependency, such as a database, and is not under test. Fault searches do not aim at it or
-     * power its node off, but calls to it can still fail. Default false.
+     * Marks the container as a fake that only helps the test, such as a fake database. The simulator then does not aim
+     * faults at it or power off its node, but calls to it can still fail. Default false.
      */
     standIn: v.exactOptional(booleanSchema),
-    /** The image size, such as `'80M'`, which a pull takes from the node's disk. It sets the default of `pullTime`. */
+    /**
+     * The size of the image, such as `'80M'`. A pulled image takes up this much of the node's disk, and the default of
+     * `pullTime` depends on it.
+     */
     size: v.exactOptional(sizeSchema),
     /** How long a pull takes. */
     pullTime: v.exactOptional(durationSchema),
@@ -204,17 +218,23 @@ const fieldsSchema = closedObject(
     preloaded: v.exactOptional(booleanSchema),
     /** The user in the image configuration, as a UID or a name. Checked by `runAsNonRoot`. */
     user: v.exactOptional(v.union([wholeNumber(0), stringSchema], expecting('a UID or a name'))),
-    /** The script to run when the pod specifies no command. */
+    /**
+     * The image's entrypoint, as a command and its arguments. The simulated shell runs it if the pod specifies no
+     * command.
+     */
     entrypoint: v.exactOptional(listOf(stringSchema)),
     /** Marks a base image that contains only common shell tools; any other command fails to start. */
     toolsOnly: v.exactOptional(booleanSchema),
-    /** Extra time until the container is Running. Default 0. */
+    /** How much longer than usual the container takes to reach the state Running. Default 0. */
     startAfter: v.exactOptional(durationSchema),
-    /** The start-up time, during which connections are refused and exec probes fail. Default `'50ms'`. */
+    /**
+     * How long the application takes to start up. Until then, the container refuses connections and fails exec probes.
+     * Default `'50ms'`.
+     */
     readyAfter: v.exactOptional(durationSchema),
     /**
-     * The time from the container's start to its exit, or `'never'`. Default: `'2s'` with `exitCode`, and in a Job, an
-     * init container or a run-once pod; otherwise `'never'`.
+     * The time from the container's start to its exit, or `'never'`. The default is `'2s'` if you set `exitCode`, and
+     * also in a Job, an init container or a pod that is meant to run once. Otherwise it is `'never'`.
      */
     exitAfter: v.exactOptional(exitTimeSchema),
     /** The code with which the container exits by itself. Default 0. */
@@ -224,85 +244,111 @@ const fieldsSchema = closedObject(
     /** The time from SIGTERM to the exit. Default `'10ms'`. */
     termAfter: v.exactOptional(durationSchema),
     /**
-     * The code with which the container exits after SIGTERM. Default: 143 if that interrupts its work, as with
-     * `exitAfter`, or in a Job, an init container or a run-once pod; otherwise 0.
+     * The code with which the container exits after SIGTERM. The default is 143 for a container that would have
+     * finished by itself, such as one in a Job or one with `exitAfter`. Otherwise it is 0.
      */
     termCode: v.exactOptional(exitCodeSchema),
     /**
-     * Whether the program ignores SIGTERM, and so is killed at the end of its grace period. With `false`, it exits after
-     * `termAfter`, even if a later entry or its own script would ignore the signal.
+     * Whether the container ignores SIGTERM, and so is killed at the end of its grace period. With `false`, it exits
+     * after `termAfter`, even if a later entry of `images` or its own shell script would ignore the signal.
      */
     ignoresTerm: v.exactOptional(booleanSchema),
     /**
-     * Whether the program refuses new connections from SIGTERM until its exit, as after `server.close()` in Node.js.
-     * Requests in progress go on. With `'if-termAfter'`, it does so only if a profile gives it a shutdown time. Default:
-     * false, but `'if-termAfter'` in the manifest check.
+     * Whether the container refuses new connections between SIGTERM and its exit, as after `server.close()` in Node.js.
+     * Requests in progress continue. With `'if-termAfter'`, it refuses them only if an image description sets
+     * `termAfter`. The default is false, but `'if-termAfter'` in `orrery check`.
      */
     closesOnTerm: v.exactOptional(
       v.union([v.boolean(), v.literal('if-termAfter')], expecting('true, false or "if-termAfter"')),
     ),
-    /** The time from the container's start until it answers with HTTP 500, exit code 1 or NOT_SERVING. */
+    /**
+     * The time from the container's start until it begins to fail. It then answers requests and probes with HTTP 500,
+     * exit code 1 or gRPC's NOT_SERVING.
+     */
     failsAfter: v.exactOptional(durationSchema),
-    /** The time from the container's start until it still accepts connections, but no longer responds. */
+    /**
+     * The time from the container's start until it hangs. It then still accepts connections, but no longer responds.
+     */
     hangsAfter: v.exactOptional(durationSchema),
     /** The time from the container's start until it refuses connections. */
     refusesAfter: v.exactOptional(durationSchema),
-    /** The time from the container's start until it is healthy again. */
+    /**
+     * The time from the container's start until it is healthy again after `failsAfter`, `hangsAfter` or `refusesAfter`.
+     */
     recoversAfter: v.exactOptional(durationSchema),
     /**
-     * For a state that recurs, in place of `failsAfter` and its siblings: the changes of health, as `{ after, is }`. The
-     * last entry whose time has passed applies.
+     * A list of changes of the container's health, such as `[{ after: '1m', is: 'failing' }, { after: '2m', is:
+     * 'healthy' }]`. The last entry whose time has passed applies. Use it in place of `failsAfter` and similar fields
+     * if the container fails more than once.
      */
     health: v.exactOptional(listOf(healthChangeSchema)),
-    /** A line that the program writes to its log when it starts. */
+    /** A line that the container writes to its log when it starts. */
     log: v.exactOptional(stringSchema),
-    /** For later output or stderr, in place of `log`: what the program writes, as `{ after, text, stream }`. */
+    /**
+     * What the container writes to its log and when, as a list of `{ after, text, stream }`. Use it in place of `log`
+     * for later output, or for stderr.
+     */
     logs: v.exactOptional(
       listOf(logEntrySchema, 'expected a list of { after, text }; for one line, write log: "listening"'),
     ),
-    /** The only ports that the container listens on. */
+    /**
+     * The ports on which the container listens, with the HTTP statuses that it returns. If you set this, all other
+     * ports refuse connections.
+     */
     serves: v.exactOptional(listOf(servedPortSchema)),
     /**
-     * Whether a `kubectl` command is assumed to succeed if its result may depend on objects that the simulated cluster
-     * lacks. A denial still fails it. Default: false, but true in the manifest check.
+     * Whether a `kubectl` command in the container is assumed to succeed when its result may depend on objects that the
+     * simulated cluster lacks. A command that is denied permission still fails. The default is false, but true in
+     * `orrery check`.
      */
     assumesPartialCluster: v.exactOptional(booleanSchema),
-    /** Memory usage while the container runs, such as `'256Mi'`. Above the container's limit, it is OOM-killed. */
+    /**
+     * Memory usage while the container runs, such as `'256Mi'`. If this exceeds the container's memory limit, the
+     * container is OOM-killed.
+     */
     memory: v.exactOptional(sizeSchema),
-    /** What the container writes to its root file system, such as `'2Gi'`. It counts as ephemeral storage. */
+    /** How much the container writes to its root file system, such as `'2Gi'`. This uses up ephemeral storage. */
     disk: v.exactOptional(sizeSchema),
     /** CPU usage while the container runs, such as `'200m'`. */
     cpu: v.exactOptional(cpuSchema),
     /** How long one HTTP request takes, except for the kubelet's probes. Default `'1ms'`. */
     requestTime: v.exactOptional(durationSchema),
     /**
-     * The CPU time of one HTTP request, such as `'5ms'`. Above 0, requests queue for the container's CPU limit and its
-     * share of the node. HTTP probes cost nothing, but wait in the same queue. Default: none.
+     * The CPU time that one HTTP request needs, such as `'5ms'`. Requests then queue up when they need more CPU than
+     * the container's limit or its share of the node allows. HTTP probes need no CPU, but wait in the same queue.
+     * Default: none.
      */
     cpuPerRequest: v.exactOptional(cpuTimeSchema),
     /**
-     * What the program calls, in order, before it answers: `['http://api/orders', { url: '$(DATABASE_URL)' }]`. An `http:`
-     * URL is a request that must get a status below 500. Any other URL, or `host:port`, is a connection. If a call fails,
-     * the container answers with 503. `[]` says that it calls nothing. A profile cannot have both this and `program`.
+     * The services that the container calls, in order, before it answers a request, such as
+     * `['http://api/orders', { url: '$(DATABASE_URL)' }]`. If a call fails, the container answers with 503. A call to
+     * an `http:` URL must get a status below 500. For any other URL, or for `host:port`, the container only has to
+     * connect. `[]` says that the container calls nothing. An entry cannot have both `dependsOn` and `program`.
      */
     dependsOn: v.exactOptional(
       listOf(stringOr(dependencyUrlSchema, dependencySchema), 'expected a list, such as ["http://api"]'),
     ),
     /**
-     * Objects that the program creates when it starts, unless they exist. A Secret or ConfigMap that exists gets the keys
-     * that it lacks or that are empty. The default namespace is the pod's.
+     * Kubernetes objects that the container creates when it starts, unless they exist already. If a Secret or ConfigMap
+     * exists, the container fills in its missing or empty keys. The default namespace is the pod's.
      */
     creates: v.exactOptional(listOf(createdObjectSchema)),
-    /** Labels that the program sets on its own pod when it starts, such as `{ role: 'leader' }`. Every replica does. */
+    /**
+     * Labels that the container sets on its own pod when it starts, such as `{ role: 'leader' }`. Every replica sets
+     * them.
+     */
     labels: v.exactOptional(mapOf(v.pipe(stringSchema, v.regex(/^[\w.-]{0,63}$/, 'must be a label value')))),
   },
   IMAGE_BEHAVIOUR_CURES,
 )
 
 /**
- * The simulated behaviour of a container image. Only `image` is required. An omitted field comes from the next matching
- * entry, a built-in profile, or else what the pod spec implies. A duration is text such as `'45s'`, or milliseconds.
- * See `docs/reference/container-behaviour.md`.
+ * An image description: one entry of the cluster option `images`. The simulator does not run images, so the entry says
+ * how their containers behave. Only `image` is required. A duration is text such as `'45s'`, or milliseconds. See
+ * `docs/reference/container-behaviour.md`.
+ *
+ * If several entries match a container, each field comes from the first entry that sets it. A field that no entry sets
+ * comes from the built-in description of a well-known image, or else from the pod spec.
  *
  * ```ts
  * { image: 'shop/api', readyAfter: '45s', memory: '256Mi', cpu: '200m' }

@@ -2,14 +2,17 @@
 
 import type { ExperimentName } from '#cluster/options/check-settings'
 
-/** A strategic merge patch for an input object, identified as `Kind/namespace/name`. */
+/**
+ * A strategic merge patch that may fix a finding. `object` names the object in your manifests, as
+ * `Kind/namespace/name`.
+ */
 export interface SuggestedPatch {
   readonly object: string
   readonly patch: object
   readonly description: string
 }
 
-/** One run of an experiment on a fork of the deployed cluster. */
+/** One run of an experiment, on a copy of the cluster with the deployed application. */
 export interface ExperimentJob {
   readonly experiment: ExperimentName
   /** A workload, ConfigMap or Secret as `Kind/namespace/name`, a node or a zone. */

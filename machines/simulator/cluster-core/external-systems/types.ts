@@ -12,7 +12,10 @@ export type ExternalCalls<State> = Readonly<
 
 /** The argument of {@link defineExternalSystem}. */
 export interface ExternalSystemOptions<State, Calls> {
-  /** Lowercase. Names the system in faults, and its actor: `external-<name>/external`. */
+  /**
+   * The system's name, in lower case. Faults refer to the system by this name, and the address of its actor is
+   * `external-<name>/external`.
+   */
   readonly name: string
   /** The initial state, as JSON data. */
   readonly state: State
@@ -47,7 +50,10 @@ export type ExternalClient<Calls> = {
 /** A call to an external system that a fault rejected, or that got no response. */
 export class ExternalCallError extends Error {
   override name = 'ExternalCallError'
-  /** The HTTP status of a `fail-request` fault, or 0 if no response arrived. The call may then have been executed. */
+  /**
+   * The HTTP status of a `fail-request` fault, or 0 if no response arrived. With 0, the external system may still have
+   * executed the call.
+   */
   readonly code: number
   /** Such as `InternalError`, `ConnectionReset` or `RequestTimeout`. */
   readonly reason: string

@@ -30,13 +30,16 @@ export interface NamedObject {
  * - `'deployment/web'`, with any spelling of the kind that kubectl accepts, such as `deploy` or `deployments.apps`.
  * - `'shop/deployment/web'`, which includes the namespace.
  * - `'web'`, if the call implies the kind. The bare name of a node works wherever a node can be named.
- * - A summary, such as the result of `cluster.pod(name)`, or a Kubernetes object.
+ * - The result of a query, such as `cluster.pod(name)`, or a Kubernetes object.
  */
 export type ObjectReference = string | NamedSummary | NamedObject
 
 /** The last argument of a call that takes the name of an object. */
 export interface NamespaceOptions {
-  /** Default: the cluster option `namespace`, or else `default`. It has no effect on a cluster-scoped object. */
+  /**
+   * The object's namespace. The default is the cluster option `namespace`, or else `default`. It is ignored for a
+   * cluster-scoped object.
+   */
   readonly namespace?: string | undefined
 }
 

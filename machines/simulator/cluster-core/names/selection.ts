@@ -19,15 +19,18 @@ export interface SelectorOptions {
   /** As for `kubectl get -l`, such as `'app=web'` or `'tier in (web,api),!canary'`. */
   readonly labelSelector?: string | undefined
   /**
-   * As for `kubectl get --field-selector`, such as `'status.phase=Pending'`. A field that the API server cannot select
-   * by is refused.
+   * As for `kubectl get --field-selector`, such as `'status.phase=Pending'`. A field that the API server does not
+   * support in selectors causes an error.
    */
   readonly fieldSelector?: string | undefined
 }
 
 /** Selects the objects of a list. */
 export interface ListOptions extends SelectorOptions {
-  /** Default: all namespaces. It has no effect on a cluster-scoped kind, such as Node. */
+  /**
+   * The namespace to list. By default, all namespaces are listed. It is ignored for a cluster-scoped kind, such as
+   * Node.
+   */
   readonly namespace?: string | undefined
 }
 

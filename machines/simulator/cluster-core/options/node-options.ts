@@ -89,7 +89,7 @@ export const capacitySchema = v.pipe(
 const taintSchema = closedObject({
   /** The key that a toleration must match. */
   key: labelKeySchema,
-  /** Default: none. */
+  /** The taint's value. Default: none. */
   value: v.exactOptional(labelValueSchema),
   /** What happens to pods that do not tolerate the taint. */
   effect: oneOf<string>(['NoSchedule', 'PreferNoSchedule', 'NoExecute']),
@@ -102,15 +102,27 @@ const taintTextSchema = v.pipe(
 )
 
 export const nodePoolSchema = closedObject({
-  /** The value of the node pool label. `default` is the pool of the `nodes` option. */
+  /**
+   * The pool's name, which its nodes get as the value of their node pool label. The nodes of the cluster option `nodes`
+   * form the pool `default`.
+   */
   name: v.pipe(labelValueSchema, v.nonEmpty(expecting('a name such as "gpu"'))),
   /** The initial number of nodes. */
   size: wholeNumber(0, MAX_NODE_POOL_SIZE),
-  /** The autoscaler removes no node below this size, and a lost instance is then replaced. Requires `maxSize`. Default 0. */
+  /**
+   * The size below which the cluster autoscaler does not shrink the pool. If a lost instance takes the pool below this
+   * size, the autoscaler replaces it. Requires `maxSize`. Default 0.
+   */
   minSize: v.exactOptional(wholeNumber(0, MAX_NODE_POOL_SIZE)),
-  /** Turns on the cluster autoscaler, which grows the pool up to this size. Requires a cloud. Default: a fixed size. */
+  /**
+   * Turns on the cluster autoscaler, which grows the pool up to this size. Requires the cluster option `cloud`. By
+   * default, the pool has a fixed size.
+   */
   maxSize: v.exactOptional(wholeNumber(1, MAX_NODE_POOL_SIZE)),
-  /** The time from the order of an instance until its host boots. Requires a cloud. Default `'30s'`. */
+  /**
+   * How long the cloud takes to provide a new instance, before that instance boots. Requires the cluster option
+   * `cloud`. Default `'30s'`.
+   */
   launchTime: v.exactOptional(v.pipe(millisecondsSchema, v.gtValue(0, 'must be greater than zero'))),
   /** Extra labels of each node. */
   labels: v.exactOptional(labelsSchema),
@@ -127,15 +139,20 @@ export const nodePoolSchema = closedObject({
   capacity: v.exactOptional(capacitySchema),
   /** The zones that the nodes are spread over. Default: all zones of the cluster. */
   zones: v.exactOptional(v.pipe(listOf(stringSchema), v.minLength(1, expecting('at least one zone')))),
-  /** The value of the instance type label. It does not determine the capacity. Default: the provider's. */
+  /**
+   * The value of the nodes' instance type label. It does not affect their capacity. The default depends on the cloud
+   * provider.
+   */
   instanceType: v.exactOptional(labelValueSchema),
-  /** Gives the nodes the provider's spot labels and taints. Requires a cloud. Default false. */
+  /** Gives the nodes the provider's spot labels and taints. Requires the cluster option `cloud`. Default false. */
   spot: v.exactOptional(booleanSchema),
-  /** Starts a new node when an instance is deleted or interrupted. Requires a cloud. Default false. */
+  /**
+   * Starts a new node when an instance is deleted or interrupted. Requires the cluster option `cloud`. Default false.
+   */
   autoReplace: v.exactOptional(booleanSchema),
 })
 
-/** A group of identical worker nodes. */
+/** A group of identical worker nodes, for the cluster option `nodePools`. */
 export interface NodePool extends Readonly<v.InferInput<typeof nodePoolSchema>> {}
 
 /** A node pool as `cluster.options` has it, whose quantities are all strings. */

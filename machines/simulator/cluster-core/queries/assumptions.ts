@@ -21,7 +21,7 @@ import type { ResolvedClusterOptions } from '../options/options.ts'
 import { detectGatedFieldsInDump, detectOtherDumpRelease, getNodesFromClusterDump } from '../topology/dump.ts'
 import { parseStaticPod } from '../topology/static-pods.ts'
 
-/** Thrown with the option `unmodelled: 'error'` when the cluster has met a feature that is not modelled. */
+/** Thrown when the cluster meets a feature that is not simulated, if the cluster option `unmodelled` is `'error'`. */
 export class UnmodelledFeatureError extends UsageError {
   override readonly name = 'UnmodelledFeatureError'
   /** The assumptions of category `unmodelled`. */

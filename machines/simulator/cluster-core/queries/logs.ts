@@ -20,7 +20,7 @@ import type { ObjectReader } from './object-reader.ts'
 export interface LogQuery {
   /** Default: all namespaces. */
   readonly namespace?: string | undefined
-  /** A pod in any form, such as `'web-*'`, `'shop/pod/web-0'` or a summary. */
+  /** The pod, such as `'web-*'`, `'shop/pod/web-0'` or the result of `cluster.pod(name)`. */
   readonly pod?: ObjectReference | undefined
   readonly container?: string | undefined
   readonly node?: ObjectReference | undefined
@@ -33,10 +33,10 @@ export interface LogQuery {
 }
 /** One line that a container wrote. */
 export interface LogEntry extends LogSource {
-  /** The node's clock, in milliseconds since the epoch. */
+  /** When the line was written, by the node's clock, in milliseconds since 1970. */
   readonly at: number
   readonly stream: 'stdout' | 'stderr'
-  /** Without the newline. */
+  /** The line, without its newline. */
   readonly text: string
 }
 

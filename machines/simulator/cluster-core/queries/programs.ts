@@ -14,15 +14,26 @@ import { reportOtherRead, toSnapshotResult } from '#runtime/handles/reads'
 import { formatStateValue } from '#runtime/statechart/state-value'
 import { readContext } from './actor-context.ts'
 
-/** An XState actor inside a program, as it was after one of its steps. It does not update. */
+/**
+ * A snapshot of an XState actor inside a Node.js program in a pod, as `cluster.pod(name).machine(id)` returns it. It
+ * does not update.
+ */
 export interface ProgramActorSnapshot<Context = AnyMachineSnapshot['context']> {
   readonly value: StateValue
   /** A copy of the context, as JSON data. */
   readonly context: Context
   readonly status: ProgramActorChanged['status']
-  /** @throws {UsageError} When the machine has no such state, or the state is always transient. */
+  /**
+   * Whether the actor is in this state.
+   *
+   * @throws {UsageError} When the machine has no such state, or the state is always transient.
+   */
   matches(value: StateValue): boolean
-  /** @throws {UsageError} When the machine has no such tag, or only transient states have it. */
+  /**
+   * Whether an active state has this tag.
+   *
+   * @throws {UsageError} When the machine has no such tag, or only transient states have it.
+   */
   hasTag(tag: string): boolean
 }
 

@@ -171,10 +171,7 @@ interface SpreadObject {
  */
 export type Manifest = BuiltInManifest | UnstructuredManifest | KubernetesObject | SpreadObject
 
-/**
- * A `Manifest` that has the field `apiVersion`, even if it is optional. TypeScript requires one field in common with a
- * type that has only optional ones, so the last member must not get a second field.
- */
+/** A `Manifest` whose type has the field `apiVersion`, even if that field is optional. */
 export type VersionedManifest =
   | BuiltInManifest
   | UnstructuredManifest
@@ -191,8 +188,8 @@ interface Construct {
 export type Manifests = string | VersionedManifest | Construct | readonly (VersionedManifest | Construct)[]
 
 /**
- * A file, a folder, a Helm chart or a kustomization, relative to the working directory. Text counts as a path unless it
- * has a line break or `: `, or starts with `{`. Only Node.js can read a path.
+ * The path of a file, a folder, a Helm chart or a kustomization, relative to the working directory. A string is treated
+ * as a path unless it contains a line break or `: `, or starts with `{`. Paths work only in Node.js.
  */
 export type ManifestPath = string | URL
 

@@ -27,10 +27,11 @@ export function toObjectWithCondition(
 }
 
 /**
- * Returns the status condition of a Kubernetes object or a summary, or undefined if the object or condition is missing.
+ * Returns the status condition of a Kubernetes object or of a query's result, such as `cluster.pod(name)`. It returns
+ * undefined if the object or the status condition is missing.
  *
  * @param type Such as `Ready` or `Progressing`.
- * @throws {UsageError} When the condition has changed since the summary was made.
+ * @throws {UsageError} When the condition has changed since the query.
  */
 export function getObjectCondition(
   object: ApiObject | ObjectView<ApiObject> | undefined,
@@ -45,9 +46,10 @@ export function getObjectCondition(
 }
 
 /**
- * Whether a Pod or Node exists and its Ready condition is True. It takes the Kubernetes object or its summary.
+ * Whether a Pod or Node exists and its status condition `Ready` is True. It takes the Kubernetes object, or the result
+ * of `cluster.pod` or `cluster.node`.
  *
- * @throws {UsageError} When the readiness has changed since the summary was made, or the summary has no `ready`.
+ * @throws {UsageError} When it gets the result of a query, and the readiness has changed since that query.
  */
 export function isReady(object: Pod | Node | PodView | NodeView | undefined): boolean {
   rejectArgumentsBeyondIndex('isReady(object)', arguments)

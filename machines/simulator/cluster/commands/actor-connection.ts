@@ -8,7 +8,10 @@ import type { ApiObject } from '#protocol/objects'
 import { ActorUsageError } from '#runtime/base/options/usage-error'
 import { getRootAddress } from '#runtime/handles/spawned'
 
-/** The type of `runKubectl` and of the result of `fromClient`. It lets the compiler declare a machine that you export. */
+/**
+ * The type of `runKubectl` and of the result of `fromClient`. TypeScript needs this name in order to declare the type
+ * of an exported machine that uses them.
+ */
 export interface ClientLogic<Output, Input = undefined> extends ActorLogic<Snapshot<Output>, EventObject, Input> {}
 
 type LogicName = 'runKubectl' | 'fromClient' | 'fromWatch'

@@ -132,7 +132,8 @@ export class EtcdMaintenance {
   /**
    * Shrinks the file of each member to the size in use, as `etcdctl defrag --cluster` does.
    *
-   * @throws {UsageError} When a member is down or does not respond. The running members come first.
+   * @throws {UsageError} When a member is down or does not respond. The members that are running are defragmented
+   *   before that.
    */
   defragment(...none: []): void {
     refuseArguments('defragment', none, 'defragments every member')
@@ -160,7 +161,8 @@ export class EtcdMaintenance {
   }
 
   /**
-   * Backs up the most up-to-date member, as `etcdctl snapshot save` does. From then on, no idle time is skipped.
+   * Backs up the most up-to-date member, as `etcdctl snapshot save` does. From then on, the simulator no longer skips
+   * idle time, so long waits become slower.
    *
    * @throws {UsageError} When no member is running.
    */
@@ -179,8 +181,9 @@ export class EtcdMaintenance {
   }
 
   /**
-   * Stops all members, replaces their data as `etcdutl snapshot restore` does, starts them, and waits up to ten seconds
-   * for a leader. A member that was stopped stays so. Nothing else is restarted, so caches can be ahead of etcd.
+   * Restores etcd from a snapshot. It stops all members, replaces their data as `etcdutl snapshot restore` does, starts
+   * them, and waits up to ten seconds for a leader. A member that you had stopped stays stopped. No other component is
+   * restarted, so their caches can hold newer data than etcd.
    *
    * @throws {UsageError} When the snapshot is not one of this cluster, the host of a member has no power, or the
    *   members that were started again elect no leader.

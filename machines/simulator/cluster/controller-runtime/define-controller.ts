@@ -22,8 +22,8 @@ import type { Reconciler } from './run-reconcile.ts'
 import type { ControllerOptions, CustomObject, CustomResourceSummary } from './types.ts'
 
 /**
- * Defines a controller with controller-runtime's concepts, for the `controllers` option of a cluster. It runs in the
- * leading kube-controller-manager, with informer caches and a rate-limited work queue.
+ * Defines your own controller, in the style of controller-runtime. Pass the result in the cluster option `controllers`.
+ * The controller runs in the leading kube-controller-manager, with informer caches and a rate-limited work queue.
  *
  * @throws {UsageError} When an option is unknown or names an unknown resource, or `reconcile` is async.
  * @example

@@ -48,10 +48,12 @@ export interface Scale extends ApiObject {
 }
 
 /**
- * The API client of a reconcile. Watched resources are read from informer caches, which can be stale; other reads and
- * all writes go to the API server and take simulated time. Results are copies that may be modified. The namespace
- * defaults to that of the reconciled object. A failed request throws an {@link ApiError}. An unknown option throws a
- * `UsageError`, and so does a missing namespace if the reconciled object has none.
+ * The Kubernetes API client that `reconcile` gets. It reads the resources that the controller watches from informer
+ * caches, which can be stale. Other reads and all writes go to the API server, and take simulated time. Results are
+ * copies, which you may modify. A failed request throws an {@link ApiError}.
+ *
+ * The default namespace is that of the reconciled object. If that object is cluster-scoped, omitting a required
+ * namespace throws a `UsageError`.
  */
 export interface ControllerClient {
   /** Returns undefined if the object does not exist. It takes the same names as `cluster.get`. */
@@ -63,13 +65,20 @@ export interface ControllerClient {
   get<T extends ApiObject = CustomObject>(resource: string, name: string, options?: NamespaceOptions): T | undefined
   get<Name extends NameWithKind>(name: Name, options?: NamespaceOptions): ObjectOfName<Name> | undefined
   get<T extends ApiObject = CustomObject>(object: T | NameWithKind, options?: NamespaceOptions): T | undefined
-  /** A custom resource whose definition the controller does not have can be selected only by labels and `metadata`. */
+  /**
+   * Lists the objects of a resource. If the controller was not given the definition of a custom resource, you can
+   * select its objects only by labels and by the fields of `metadata`.
+   */
   list<R extends keyof ResourceTypes>(resource: R, options?: ClientListOptions): ResourceTypes[R][]
   list<T extends ApiObject = CustomObject>(resource: string, options?: ClientListOptions): T[]
+  /** Creates an object, and returns it as it was stored. Fails with `AlreadyExists` if the name is taken. */
   create(object: VersionedManifest): ApiObject
   /** Server-side apply with forced ownership. The field manager is the controller's name. */
   apply(object: VersionedManifest): ApiObject
-  /** Fails with `Conflict` if the object has changed since it was read. Sets the argument's `resourceVersion`. */
+  /**
+   * Replaces an object, and updates the `resourceVersion` of the argument. Fails with `Conflict` if the object has
+   * changed since it was read.
+   */
   update<T extends ApiObject>(object: T): T
   update(object: Manifest): ApiObject
   /** As `update`, for the status subresource. */
@@ -80,7 +89,7 @@ export interface ControllerClient {
   /** Sends a JSON merge patch. */
   patch<T extends ApiObject>(object: T, patch: object): T
   patch(object: Manifest, patch: object): ApiObject
-  /** Succeeds if the object is already gone. */
+  /** Deletes an object. It also succeeds if the object is already gone. */
   delete(object: ApiObject, options?: DeleteOptions): void
   /** Creates an Eviction. Fails with code 429 if a PodDisruptionBudget forbids it, and with `NotFound` if the pod is gone. */
   evict(pod: Pod, options?: DeleteOptions): void
@@ -90,18 +99,20 @@ export interface ControllerClient {
   getScale(object: ApiObject): Scale
   /** Updates the scale subresource. With the result of `getScale`, fails with `Conflict` if the object has changed since. */
   updateScale(object: ApiObject, scale: Scale | Pick<Scale, 'spec'>): Scale
-  /** Updates the object, unless it has the finalizer already. */
+  /** Adds a finalizer with an update request, unless the object has that finalizer already. */
   addFinalizer(object: ApiObject, finalizer: string): void
-  /** Updates the object, unless it lacks the finalizer. */
+  /** Removes a finalizer with an update request, unless the object lacks that finalizer. */
   removeFinalizer(object: ApiObject, finalizer: string): void
 }
 
 /** The second argument of `reconcile`. */
 export interface ReconcileContext {
+  /** The client for the Kubernetes API. */
   readonly client: ControllerClient
   /**
-   * Returns the calls of a system outside Kubernetes. Each happens once and takes simulated time. It throws what the
-   * system's function throws, or an `ExternalCallError` after a fault.
+   * Returns a client for a system outside Kubernetes, which you made with `defineExternalSystem`. Each call takes
+   * simulated time, and is executed only once, even though `reconcile` is run again after each response. A call throws
+   * whatever the system's function throws, or an `ExternalCallError` if a fault hits it.
    *
    * @throws {UsageError} When the system is not in the cluster's `externalSystems`.
    */
@@ -115,8 +126,8 @@ export interface ReconcileContext {
    */
   setControllerReference(dependent: Manifest): Manifest
   /**
-   * Like `console.log`, but prints once, although the function is run again after each API response. In Node.js, the
-   * values of Secrets are redacted.
+   * Prints like `console.log`, but only once, even though `reconcile` is run again after each API response. In Node.js,
+   * the values of Secrets are redacted.
    */
   log(...values: unknown[]): void
   /** Records an Event about the reconciled object. */
@@ -127,39 +138,47 @@ export interface ReconcileContext {
 export interface ReconcileResult {
   /** Reconciles again with exponential backoff. */
   readonly requeue?: boolean
+  /** Reconciles the object again after this time, such as `'30s'`. */
   readonly requeueAfter?: Duration
 }
 
-/** A custom resource in short. Defaults: `v1`, namespaced, a status subresource, no schema, the regular plural. */
+/**
+ * A short definition of a custom resource, which needs only `group` and `kind`. By default, the resource has the
+ * version `v1`, a regular plural, a status subresource and no schema, and is namespaced.
+ */
 export type CustomResourceSummary = Pick<CustomResourceOptions, 'group' | 'kind'> & Partial<CustomResourceOptions>
 
 /** The argument of {@link defineController}. */
 export interface ControllerOptions<T extends ApiObject> {
   /**
-   * Names the component and the field manager. With `'website'` or `'website-controller'`, both spellings select the
-   * component in faults, `cluster.actor` and diagrams. Default: derived from `for`.
+   * The controller's name, which is also its field manager. If the name is `'website'` or `'website-controller'`, you
+   * can use either spelling in faults, `cluster.actor` and diagrams. The default is derived from `for`.
    */
   readonly name?: string
   /**
-   * The resource to reconcile. A summary or a CustomResourceDefinition object is served by the cluster from the start.
-   * A name refers to a built-in resource (`configmaps`) or to a CRD that you apply (`websites.example.com`).
+   * The resource to reconcile. Give the name of a built-in resource (`configmaps`), or the name of a CRD that you apply
+   * yourself (`websites.example.com`). Or give `{ group, kind }` or a CustomResourceDefinition object, and the cluster
+   * serves that resource from the start.
    */
   readonly for: string | CustomResourceSummary | Manifest
-  /** Resources whose changes reconcile the object in their controller reference. */
+  /**
+   * The resources that the controller creates, such as `['configmaps']`. When such an object changes, the object in its
+   * controller reference is reconciled.
+   */
   readonly owns?: readonly string[]
   /** Other resources to watch. Each function returns the keys to reconcile: `namespace/name`, or `name` if cluster-scoped. */
   readonly watches?: Readonly<Record<string, (object: ApiObject) => readonly string[]>>
   /** Filters updates of the reconciled resource. Default: every update is reconciled. */
   readonly predicate?: (previous: T, current: T) => boolean
-  /** Default 1. */
+  /** How many objects may be reconciled at the same time. Default 1. */
   readonly maxConcurrentReconciles?: number
   /**
    * Reconciles one existing object; use a finalizer to act on deletion. A thrown error is recorded as a Warning Event
-   * and retried with backoff, but a TypeError, RangeError or ReferenceError is a crash, and a failed assertion
-   * fails the test.
+   * and retried with backoff, but a TypeError, RangeError or ReferenceError is a crash, and a failed assertion fails
+   * the test.
    *
-   * The function must be synchronous and depend only on its arguments. After each response it is called again from
-   * the start, and earlier requests return their recorded results. This is how a reconcile in progress can be forked.
+   * The function must be synchronous and depend only on its arguments. After each response it is called again from the
+   * start, and earlier requests return their recorded results.
    */
   readonly reconcile: (object: T, context: ReconcileContext) => ReconcileResult | undefined | void
 }
@@ -167,7 +186,7 @@ export interface ControllerOptions<T extends ApiObject> {
 /** A failed API request. */
 export class ApiError extends Error {
   override name = 'ApiError'
-  /** The HTTP status code, or 0 if no response arrived. The request may then have succeeded. */
+  /** The HTTP status code, or 0 if no response arrived. With 0, the request may still have succeeded. */
   readonly code: number
   /** The Status reason, such as `NotFound`, `AlreadyExists` or `Conflict`, or why there is none, such as `RequestTimeout`. */
   readonly reason: string

@@ -31,6 +31,7 @@ export const EXPERIMENT_NAMES = [
   'control-plane-outage',
   'teardown',
 ] as const
+/** The name of a built-in experiment of `checkManifests`. */
 export type BuiltInExperimentName = (typeof EXPERIMENT_NAMES)[number]
 /** The name of a built-in experiment, or of one in `customExperiments`. */
 export type ExperimentName = BuiltInExperimentName | (string & Record<never, never>)
@@ -52,6 +53,7 @@ const PROPERTIES = [
   'reachable',
   'custom',
 ] as const
+/** The name of a property that `checkManifests` checks. */
 export type ManifestProperty = (typeof PROPERTIES)[number]
 
 const createSuppressionSchema = (names: readonly ExperimentName[]) =>
@@ -99,21 +101,36 @@ const createSettingsSchema = (names: readonly ExperimentName[]) =>
     customExperiments: v.optional(customExperimentsSchema),
     /** The experiments to run. Default: all. `deploy` always runs. */
     experiments: v.optional(createExperimentsSchema(names)),
-    /** Whether a check may pass although no workload was tested or a named experiment could not act. Default false. */
+    /**
+     * Whether the check may pass even though no workload was tested, or an experiment that you asked for could not be
+     * carried out. Default false.
+     */
     allowUntested: v.optional(booleanSchema, false),
     /** The lowest severity that fails the check. Default `'error'`. */
     failOn: v.optional(oneOf(['error', 'warning', 'never']), 'error'),
-    /** With a base, whether the findings that it has too fail the check. Default false. */
+    /**
+     * When you compare with a previous version of your manifests (`base`), whether the findings that the previous
+     * version also has fail the check. Default false.
+     */
     failOnExisting: v.optional(booleanSchema, false),
     /** The findings to hide. Default: none. */
     suppress: v.optional(listOf<Suppression, Suppression>(createSuppressionSchema(names)), []),
     /** How long an operation may make no progress, in simulated time. Default `'5m'`. */
     timeout: v.optional(durationSchema, '5m'),
-    /** How far `deploy` follows the pending timers, in simulated time. 0 turns that off. Default `'24h'`. */
+    /**
+     * For how long the `deploy` experiment keeps simulating after the deployment, to find failures that come late. 0
+     * turns this off. Default `'24h'`.
+     */
     lookAhead: v.optional(durationSchema),
-    /** The failed requests allowed per Service in one voluntary disruption. Default 0. */
+    /**
+     * How many requests to each Service may fail during one voluntary disruption, such as a rollout or a drain. Default
+     * 0.
+     */
     maxFailedRequests: v.optional(wholeNumber(0)),
-    /** The longest outage allowed after an involuntary disruption. By default outages are informational. */
+    /**
+     * The longest outage that is allowed after an involuntary disruption, such as a lost node. By default, such outages
+     * are reported but do not fail the check.
+     */
     maxOutage: v.optional(durationSchema),
     /** Whether to run the check again with the suggested patches. Default true. */
     verify: v.optional(booleanSchema, true),

@@ -7,16 +7,19 @@ import { rejectExtraArguments } from '#runtime/base/options/arguments'
 import { parseOptions } from '#runtime/base/options/parse'
 import type { Cluster } from '../cluster.ts'
 
-/** A workload of the input. */
+/** A workload from the manifests that are being checked. */
 export interface ExperimentWorkload {
   /** `Kind/namespace/name`. */
   readonly id: string
   readonly object: ApiObject
 }
 
-/** The deployed application, from which each run forks. */
+/**
+ * The argument of an experiment's `plan`: the application after it has been deployed. Each run of the experiment starts
+ * from a copy of this cluster.
+ */
 export interface DeployedApplicationView {
-  /** For queries only. */
+  /** The cluster with the deployed application. Use it only for queries. */
   readonly cluster: Cluster
   /** The workloads that have ready pods. */
   readonly running: readonly ExperimentWorkload[]
@@ -26,7 +29,7 @@ export interface DeployedApplicationView {
 export interface ExperimentPlan {
   /** Tells the runs of an experiment apart. Usually an object, as `Kind/namespace/name`. */
   readonly target?: string
-  /** Completes sentences such as "… during a rollout". */
+  /** Names the disruption in the report, such as `'a rollout'`. It completes sentences such as "… during a rollout". */
   readonly description: string
   /** The workloads to act on. All others must stay unaffected. */
   readonly affected: readonly { readonly id: string }[]
@@ -45,22 +48,27 @@ export interface ExperimentFinding {
   readonly patches?: readonly { readonly patch: object; readonly description: string }[]
 }
 
-/** A run in progress. */
+/**
+ * The argument of an experiment's `disrupt`, and of its own checks in `properties`. It describes one run of the
+ * experiment.
+ */
 export interface ExperimentContext {
-  /** The run's own fork of the deployed cluster. */
+  /** This run's own copy of the cluster with the deployed application. */
   readonly cluster: Cluster
-  /** That of the plan, or `''`. */
+  /** The `target` that `plan` gave this run, or `''`. */
   readonly target: string
   readonly description: string
   /** The workloads to act on, as `Kind/namespace/name`. */
   readonly affected: readonly string[]
-  /** Advances simulated time until `isDone`, or until nothing has made progress for the check's `timeout`. */
+  /**
+   * Advances simulated time until `isDone` returns true, or until nothing has made progress for the check's `timeout`.
+   */
   waitUntil(isDone: () => boolean): void
   /** Records a finding. */
   report(finding: ExperimentFinding): void
-  /** Records something that is no finding. */
+  /** Adds a measurement to the report, such as how long a recovery took. A measurement does not fail the check. */
   measure(object: string, message: string): void
-  /** Records that the run says nothing about an object, which is shown as `?`. */
+  /** Records that this run could not test an object. The report shows that result as `?`. */
   skip(object: string, reason: string): void
 }
 
@@ -71,7 +79,10 @@ export type ExperimentProperty = 'unaffected-workloads' | 'available' | 'no-fail
 export interface CustomExperiment {
   /** Lower-case letters, digits and hyphens. */
   readonly name: string
-  /** What the input must have, to complete "it needs …" if nothing is planned. */
+  /**
+   * What the manifests must contain for the experiment to apply. If `plan` returns no runs, this text completes the
+   * message "it needs …".
+   */
   readonly needs?: string
   /** Lists the runs. Default: one run that affects every running workload. */
   readonly plan?: (deployed: DeployedApplicationView) => readonly ExperimentPlan[]
@@ -80,8 +91,9 @@ export interface CustomExperiment {
   /** Acts on `run.cluster`. Afterwards, the check waits for the workloads to be ready, and reports those that are not. */
   readonly disrupt: (run: ExperimentContext) => void
   /**
-   * Checked in order, at the end. Default: `unaffected-workloads`, `available`, and `no-failed-requests` or, for involuntary
-   * traffic, `recovers`.
+   * What to check at the end of each run, in order: built-in properties by name, or your own functions. The default is
+   * `unaffected-workloads`, `available` and `no-failed-requests`. With `traffic: 'involuntary'`, `recovers` takes the
+   * place of `no-failed-requests`.
    */
   readonly properties?: readonly (ExperimentProperty | ((run: ExperimentContext) => void))[]
 }

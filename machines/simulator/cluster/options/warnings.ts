@@ -388,15 +388,18 @@ export const WARNINGS = {
 /** A kind of warning, without a subject. */
 export type WarningName = keyof typeof WARNINGS
 
-/** A kind of warning, such as `unseen-step`, or one with its subject, such as `unseen-step:restart`. */
+/**
+ * The ID of a warning, which it prints in square brackets. An ID such as `unseen-step` means every warning of that
+ * kind, and `unseen-step:restart` means only the one about `restart`.
+ */
 export type WarningId = WarningName | `${WarningName}:${string}`
 
 /** `'warn'` prints a warning, `'fail'` makes it fail the test, and `'off'` drops it. */
 export type WarningLevel = 'warn' | 'fail' | 'off'
 
 /**
- * The level of each warning, by its ID. An ID with a subject takes precedence over the plain ID, and that over `*`. The
- * default is `'warn'`. See docs/reference/warnings.md.
+ * What to do about each warning, by its ID. A specific ID such as `unseen-step:restart` takes precedence over
+ * `unseen-step`, which takes precedence over `*`. The default is `'warn'`. See docs/reference/warnings.md.
  *
  * @example
  * { '*': 'fail', 'unseen-step:restart': 'off' }

@@ -64,18 +64,19 @@ async function drawComponent<Slide extends boolean | undefined>(
 }
 
 /**
- * Draws a component, a built-in statechart or any XState 5 machine.
+ * Draws a diagram of a Kubernetes component, a built-in state machine, or your own XState 5 machine. By default, the
+ * result is SVG text.
  *
- * A component such as `'kubelet'` is drawn as the flow of its main machine, with a box for each of its other machines.
- * `linkTo` then gets the id of each machine, and the format `'json'` lists the machines. With `statechart`, `focus`,
- * `depth`, `detail` or `overlay`, the component's own statechart is drawn.
+ * If a machine describes its main flow in `meta.slide`, the diagram shows only those main steps. Set `statechart: true`
+ * to see the real states. Your own machine is drawn whole if it has up to 30 states. Larger machines and built-in
+ * machines are drawn as an overview, so use `focus` or `depth` to see more.
  *
- * A machine is drawn as its main flow, if its `meta.slide` selects one. Otherwise, or with `statechart`, your
- * machine is drawn whole if it has up to 30 states. Any other is an overview; use `focus` or `depth` to see more.
- * A slide without a main flow has all states or, if they do not fit, all but `meta.slide.sidePaths`.
+ * A component such as `'kubelet'` is drawn as the main flow of its main machine, with a box for each of its other
+ * machines. The options `statechart`, `focus`, `depth`, `detail` and `overlay` draw the component's own statechart
+ * instead.
  *
- * The picture of a built-in controller shows the machine that does its work, so `jobControllerMachine` draws
- * `jobMachine`. An overlay and the format `'json'` always describe the given machine.
+ * For a built-in controller, the diagram shows the machine that reconciles one object, so `jobControllerMachine` is
+ * drawn as `jobMachine`. An overlay and the format `'json'` always describe the machine that you passed.
  *
  * @param subject A machine, a component such as `'scheduler'` or `'job-controller'`, or any other built-in name that
  *   `orrery draw` takes, such as the statechart `'pod-worker'`.

@@ -11,15 +11,21 @@ import { listRelatedRevisions } from '../trace/objects.ts'
 import type { ClusterTrace, TracedActor } from '../trace/trace.ts'
 import { listChanges } from './changes.ts'
 
+/** Selects the part of a simulation that a diagram shows. */
 export interface RunFilter {
   /**
-   * An object, such as `'deployment/web'`, `'node-1'` or a summary. Keeps the object, what it owns, the claims and
-   * volumes that these use, and what led to their changes.
+   * Shows only what concerns one object, such as `'deployment/web'` or `'node-1'`. That includes the objects that it
+   * owns, their claims and volumes, and the causes of their changes.
    */
   readonly object?: ObjectReference | undefined
-  /** The namespace of `object`. Default: the only one with such an object, or else the cluster's default namespace. */
+  /**
+   * The namespace of `object`. If only one namespace has such an object, that is the default. Otherwise the default is
+   * the cluster's default namespace.
+   */
   readonly namespace?: string | undefined
-  /** Keeps what these actors did or received: components such as `scheduler`, or instances such as `etcd/cp-1`. */
+  /**
+   * Shows only what these components did or received. Give names such as `scheduler`, or instances such as `etcd/cp-1`.
+   */
   readonly actors?: readonly string[] | undefined
   /** The simulated time since power-on at which the picture begins, such as `'90s'` or a value of `cluster.now`. */
   readonly since?: Duration | undefined

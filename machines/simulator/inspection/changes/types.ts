@@ -90,13 +90,19 @@ export interface Change extends WriteFacts, Pick<TracedAction, 'probe' | 'isRequ
   readonly isBackground: boolean
 }
 
-/** The answer to a question about an object, from a command or fault to the result. */
+/**
+ * The result of `cluster.why`: the chain of events that led from a command or a fault to an object's state. Print it
+ * with `formatExplanation`.
+ */
 export interface Explanation {
   /** For example `Why was Pod shop/api-575ff deleted?`. */
   readonly question: string
-  /** Oldest first. About twelve at most, or more if they follow failed requests. */
+  /** The events of the chain, oldest first. There are at most about twelve, or more if they trace failed requests. */
   readonly lines: readonly ExplanationLine[]
-  /** The faults in effect, and then the last that has ended. They are facts, and need not be causes. */
+  /**
+   * The faults that were in effect, followed by the last fault that had ended. They did not necessarily cause the
+   * result.
+   */
   readonly faults: readonly FaultFact[]
 }
 

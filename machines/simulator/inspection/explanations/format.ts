@@ -12,9 +12,9 @@ import type { FaultPeriod } from '../trace/trace.ts'
 const MIN_TIME_WIDTH = '59m59.999s'.length
 
 /**
- * Formats an explanation: the question, and then each line with its simulated time. For a failed condition, it gives
- * the write that changed what the condition read, and then the causes of that write, oldest first. The faults in effect
- * follow, with the last that has ended.
+ * Formats the result of `cluster.why` as text: the question, each event with its simulated time, and the faults that
+ * were in effect. For a failed condition, the text starts with the write that changed what the condition read, followed
+ * by the causes of that write.
  *
  * @example
  * console.log(formatExplanation(cluster.why('deployment/web')))

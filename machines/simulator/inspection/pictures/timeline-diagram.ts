@@ -28,7 +28,10 @@ import { listPoolLanes } from './pool-lanes.ts'
 import { getVerdictLabel } from './verdict-labels.ts'
 
 export interface TimelineFilter extends RunFilter {
-  /** Shows the pods of one namespace, which is also that of `object`. Default: all but the pods of the cluster's own components. */
+  /**
+   * Shows only the pods of this namespace, and looks for `object` there. By default, all pods are shown except those of
+   * the cluster's own components.
+   */
   readonly namespace?: string | undefined
 }
 

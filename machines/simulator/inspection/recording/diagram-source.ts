@@ -10,8 +10,9 @@ type DrawableCluster = RecordedCluster & {
 }
 
 /**
- * A cluster, for all that has happened since `createCluster`, or the result of `recordTrace`. A cluster's run is
- * replayed on a copy, so drawing takes somewhat longer than the run did. Only the last 300,000 steps are drawn.
+ * What a diagram is drawn from: a cluster, or the result of `recordTrace`. For a cluster, the diagram covers what has
+ * happened since `createCluster`, up to the last 300,000 events that its actors handled. That history is replayed on a
+ * copy, so drawing takes somewhat longer than the simulation did.
  */
 export type RunSource = DrawableCluster | ClusterTrace
 

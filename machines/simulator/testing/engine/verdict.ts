@@ -84,7 +84,7 @@ export interface LookAheadResult {
   readonly assumptions?: readonly SimulatorAssumption[]
 }
 
-/** One problem that a fault has caused. The fields other than `message` identify the problem across runs. */
+/** One problem that a fault has caused. Two runs have the same problem if all fields except `message` are equal. */
 export interface Harm extends Pick<DiagnosticFields, 'property' | 'object' | 'message'> {
   /** How the object differs from its expected final state: `missing`, `unexpected`, or the path of a field. */
   readonly difference?: string
@@ -92,9 +92,12 @@ export interface Harm extends Pick<DiagnosticFields, 'property' | 'object' | 'me
 
 /** A failure, a reason for an inconclusive verdict, or a warning. */
 export interface Diagnostic extends DiagnosticFields {
-  /** Set for a warning, also if the option `warnings` has made it a failure. */
+  /** The ID of a warning. It is also set if the option `warnings` has turned the warning into a failure. */
   readonly id?: WarningId
-  /** The simulated time at which a command gave up on `object`, which it may have deleted or rolled back since. */
+  /**
+   * When a command gave up waiting for `object`, in simulated milliseconds since power-on. The command may have deleted
+   * the object or rolled it back afterwards.
+   */
   readonly objectAtMs?: number
   /** For a failed condition, the objects that it read and the write that changed them. */
   readonly reads?: ConditionReads
@@ -104,17 +107,20 @@ export interface Diagnostic extends DiagnosticFields {
   readonly harms?: readonly Harm[]
   /** How the object reached its state. Set only for the first failure of a test, if that concerns an object. */
   readonly explanation?: Explanation | undefined
-  /** The faults in effect at the failure, and then the last that has ended. They need not be its causes. */
+  /**
+   * The faults that were in effect at the failure, followed by the last fault that had ended. They did not necessarily
+   * cause the failure.
+   */
   readonly recentFaults?: readonly FaultPeriod[]
   /** The last outage of each control plane component that had recovered by the failure. Absent in a run without faults. */
   readonly earlierOutages?: readonly string[]
-  /** The calls and log lines of the user's programs around the faults and before the failure, as lines of text. */
+  /** The calls and log lines of your Node.js programs around the faults and before the failure, as lines of text. */
   readonly programActivity?: readonly string[]
 }
 
 /**
- * Advice about a test. `message` says what happened. `details` has any evidence, then why it matters, and then a line
- * that begins with `Fix:`. The IDs are listed in docs/reference/warnings.md.
+ * A sign that a test may check less than it seems to. `message` says what happened. `details` has any evidence, then
+ * why it matters, and then a line that begins with `Fix:`. The IDs are listed in docs/reference/warnings.md.
  */
 export interface Warning extends Diagnostic {
   readonly id: WarningId

@@ -14,8 +14,9 @@ import { type ModelCoverage, measureCoverage, toCoverageOverlay } from './covera
 /** Adds up the states and transitions that all actors of one machine reach, in any number of clusters. */
 export interface CoverageRecorder {
   /**
-   * Records a cluster or a simulation from now on, and returns it. The states that its actors are in count as reached,
-   * but nothing earlier does, such as the boot. A fork needs a call of its own. Recording does not change the run.
+   * Records a cluster or a simulation from now on, and returns it. The states that its actors are in now are recorded
+   * as reached, but earlier states, such as those of the boot, are not. Call this method again for each copy from
+   * `fork()`. Recording does not affect the simulation.
    */
   observe<Source extends Cluster | Simulation>(source: Source): Source
   /**
@@ -27,8 +28,8 @@ export interface CoverageRecorder {
 }
 
 /**
- * Measures how much of a machine your tests exercise. Actors are matched by the id of their machine, so those of a
- * variant from `machine.provide` count too.
+ * Measures how much of a machine your tests exercise. Actors are matched by the id of their machine, so the actors of a
+ * variant from `machine.provide` are included.
  *
  * @param machine A machine from `kube-orrery/machines`, or one that you spawn.
  * @throws {UsageError} When `machine` is not an XState machine.

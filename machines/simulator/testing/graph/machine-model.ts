@@ -42,12 +42,16 @@ export type SampleEvent<M extends AnyStateMachine> =
   | (ModelEvent & { readonly type: `xstate.${string}` })
 
 /**
- * The events and size limits of a model. For a built-in machine, or if `runs` is set, the input and the event payloads
- * are recorded from simulated clusters. The options inherited from `@xstate/graph` are then not allowed.
+ * The options of `createMachineModel`: the events to try, and limits on the model's size. For a built-in machine, or if
+ * you set `runs`, the machine's input and the events' data are recorded from simulated clusters. The options from
+ * `@xstate/graph` are then not allowed.
  */
 export interface MachineModelOptions<M extends AnyStateMachine>
   extends GraphOptions<SnapshotFrom<M>, EventFromLogic<M>> {
-  /** The machine's input. Not allowed for a built-in machine or with `runs`, where a cluster run supplies the input. */
+  /**
+   * The `input` of the machine. It is not allowed for a built-in machine or with `runs`, where a simulated cluster
+   * supplies it.
+   */
   readonly input?: InputFrom<M>
   /** Sample events. In your own machine, an event type without a sample is sent without a payload. */
   readonly events?: readonly SampleEvent<M>[] | ((snapshot: SnapshotFrom<M>) => readonly SampleEvent<M>[])
@@ -77,13 +81,17 @@ export interface MachineModel<M extends AnyStateMachine> {
   /** The states and transitions in the whole graph. A set of paths may cover fewer; `getCoverage` measures those. */
   readonly coverage: ModelCoverage
   /**
-   * What kept the search from each state in `coverage.states.unreached`, by the state's name: a guard that was never
-   * true, an event that never arrived, another unreached state, or a limit. Other events may still reach the state.
+   * For each state in `coverage.states.unreached`, why the search did not reach it: a guard was never true, an event
+   * never arrived, the way leads through another unreached state, or a size limit was hit. Events that the model lacks
+   * may still reach the state.
    */
   readonly unreachedReasons: Readonly<Record<string, string>>
   /** Whether the graph has every reachable snapshot. Always false for a built-in machine, or with `runs`. */
   readonly complete: boolean
-  /** Why the graph may have snapshots that the delays of its timers rule out. Empty for a built-in machine. */
+  /**
+   * Sentences that say why the graph may contain snapshots that cannot really occur, given the delays of the machine's
+   * timers. It is empty for a built-in machine.
+   */
   readonly assumptions: readonly string[]
   /** A sentence for each guard that reads the clock or randomness, and so may have outcomes that the graph lacks. */
   readonly warnings: readonly string[]
@@ -127,8 +135,9 @@ export interface MachineModel<M extends AnyStateMachine> {
 }
 
 /**
- * Makes a machine traversable by `@xstate/graph`, with its real guards and with timers as events. The payloads of a
- * built-in machine are recorded from cluster runs on first use, which can take a few seconds.
+ * Builds a finite graph of a machine's behaviour, which the functions of `@xstate/graph` can traverse. The graph uses
+ * the machine's real guards, and treats timers as events. For a built-in machine, the events' data is recorded from
+ * simulated clusters on first use, which can take a few seconds.
  *
  * @throws {UsageError} When an option is invalid, the machine cannot start with `input`, or no run starts it.
  * @example

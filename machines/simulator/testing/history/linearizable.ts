@@ -26,7 +26,7 @@ import {
 } from './machine-model.ts'
 import { describeOtherWrites } from './other-writes.ts'
 
-/** A response that a function of `linearizable` judges. Its status is below 500. */
+/** An HTTP response, as the `checks` of `linearizable` get it. Its status is below 500. */
 export interface OperationResponse {
   readonly status: number
   /** The names are in lower case. A repeated header has a list of values. */
@@ -36,9 +36,9 @@ export interface OperationResponse {
 }
 
 /**
- * By event type, whether a response is right if its event takes the model from `before` to `after`. A function returns
- * a boolean, or is a block of assertions in `passes`. It is called for many orders that did not happen, so it must have
- * no side effects.
+ * The `checks` of `linearizable`: for each event type, a function that says whether a response is correct, given that
+ * the event takes the model from `before` to `after`. A function returns a boolean, or is a block of assertions wrapped
+ * in `passes`. It must have no side effects, because it is also called for many orders of requests that did not happen.
  */
 export type ResponseChecks<Machine extends AnyStateMachine, Event extends EventObject> = {
   readonly [Type in Event['type']]?: (

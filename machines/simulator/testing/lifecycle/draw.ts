@@ -10,6 +10,7 @@ import { type DrawStatechartOptions, drawStatechart } from '#runtime/diagrams/st
 import { checkDiagramOptions, type Drawing, type PageOptions } from '#runtime/diagrams/steps'
 import { loadTracedLifecycle } from './load.ts'
 
+/** The options of `drawLifecycle`. */
 export interface DrawLifecycleOptions<Slide = boolean | undefined>
   extends RunFilter,
     PageOptions<Slide>,
@@ -19,7 +20,8 @@ export interface DrawLifecycleOptions<Slide = boolean | undefined>
 }
 
 /**
- * Draws the states that the objects of a resource went through. With `actors`, it has the changes that those made.
+ * Draws the states that the objects of a resource went through. With the option `actors`, it draws only the changes
+ * that those components made.
  *
  * @param resource Any name that kubectl accepts, such as `pods` or `pvc`.
  * @throws {DiagramOptionsError} When an option does not apply, or no such object changed its state.

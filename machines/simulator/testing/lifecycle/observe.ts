@@ -24,7 +24,10 @@ import { formatRoundedDuration } from '#runtime/base/options/duration'
 import { parseOptions } from '#runtime/base/options/parse'
 import { watchVersions } from './watch-cluster.ts'
 
-/** With a selector, a change of state counts only if the object matches after that change. */
+/**
+ * The options of `observeLifecycle` and `conformsTo`. With a selector, a change of state is considered only if the
+ * object matches the selector after that change.
+ */
 export interface LifecycleOptions<T = ApiObject> extends ListOptions {
   /**
    * Returns an object's state name. Default for a custom resource: its phase or conditions. For other kinds, see

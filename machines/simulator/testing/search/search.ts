@@ -27,7 +27,7 @@ export interface SearchJob {
   readonly seed: number
   /** Absent if the strategy derives the faults from the seed. */
   readonly faults?: readonly Fault[]
-  /** The name of the test script to run, if the search has several. */
+  /** The name of the test function to run, if the search has several. */
   readonly variant?: string
   /** In a systematic search, the 1-based number of this job among the runs with faults. */
   readonly position?: number
@@ -91,11 +91,17 @@ export interface SearchStrategy<C extends Coverage = Coverage, F = unknown, R ex
   ): TestDiagnostics & { readonly coverage: Omit<C, Exclude<keyof Coverage, 'points'>> }
 }
 
-/** A shrunk failure. If a condition or assertion failed, `runScenario(scenario, { seed, faults })` reproduces it. */
+/**
+ * A failure that a search has found, with only the faults that are needed to reproduce it. If a condition or an
+ * assertion failed, `runScenario(scenario, { seed, faults })` reproduces the failure.
+ */
 export interface Counterexample extends Diagnostic, Pick<SearchJob, 'variant'> {
-  /** The generated faults that are needed to reproduce the failure. Empty if the test fails without faults. */
+  /**
+   * The faults, of those that the search injected, that are needed to reproduce the failure. The list is empty if the
+   * test also fails without faults.
+   */
   readonly faults: readonly Fault[]
-  /** The number of generated faults that fired before shrinking. */
+  /** The number of faults that the search had injected in this run, before it removed the unnecessary ones. */
   readonly originalFaultCount: number
   /** The number of runs that failed in this way. */
   readonly runs: number
@@ -105,10 +111,11 @@ export interface Counterexample extends Diagnostic, Pick<SearchJob, 'variant'> {
   readonly firstRun?: number
   /** With an external operator, how often the run was repeated, and how many of the repeats failed. */
   readonly recurrence?: { readonly failed: number; readonly repeats: number }
-  /** The operations of the shrunk run. */
+  /** The operations of the failing run, after the unnecessary faults have been removed. */
   readonly recording: Recording<ResolvedClusterOptions>
 }
 
+/** The result of `checkScenario` and `exploreFaults`. */
 export interface SearchVerdict<C extends Coverage = Coverage> extends Verdict<C> {
   readonly failures: readonly Counterexample[]
 }

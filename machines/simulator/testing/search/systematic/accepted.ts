@@ -16,7 +16,10 @@ import {
 import { getSystematicKind } from './fault-points.ts'
 import { SYSTEMATIC_FAULT_KINDS, type SystematicFaultKind } from './writes.ts'
 
-/** An allowlist entry. It accepts each problem that matches all of the given fields. */
+/**
+ * An entry of the option `accepted`: a known problem that does not fail a fault search. It accepts each problem that
+ * matches all of the given fields.
+ */
 export interface AcceptedFinding {
   /** The violated property, such as the name of a condition. */
   readonly property: string
@@ -26,6 +29,7 @@ export interface AcceptedFinding {
   readonly differences?: readonly string[]
   /** The run must have a fault of one of these kinds. Default: any kind. */
   readonly faults?: readonly SystematicFaultKind[]
+  /** Why the problem is acceptable. */
   readonly reason: string
 }
 

@@ -41,9 +41,13 @@ export interface FaultCoverage extends Coverage {
   readonly seeds: readonly number[]
   /** The number of API writes and external calls without faults, by controller. */
   readonly writes: Readonly<Record<string, number>>
+  /** The counts for runs with a single fault. */
   readonly singles: FaultCount
   readonly singlesByKind: Readonly<Partial<Record<SystematicFaultKind, FaultCount>>>
-  /** The counts for pairs of faults. Only a fault that the test survives alone starts a pair. Undefined at depth 1. */
+  /**
+   * The counts for runs with two faults. The first fault of a pair is always one that the test survives on its own.
+   * This is undefined if the option `depth` is 1.
+   */
   readonly pairs: FaultCount | undefined
   /** Whether every single fault and pair counted above was run. */
   readonly exhausted: boolean
