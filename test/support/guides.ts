@@ -24,7 +24,7 @@ export const HELM_GUIDE = 'docs/guides/helm.md'
 
 /** Lists the pages whose examples are tested, relative to the root of the repository or the package. */
 export function listGuides(root: string): string[] {
-  const pages = ['docs/concepts', 'docs/guides', 'docs/reference']
+  const pages = ['docs/concepts', 'docs/guides', 'docs/recipes', 'docs/reference']
     .flatMap((folder) => readdirSync(join(root, folder)).map((name) => `${folder}/${name}`))
     .filter((path) => path.endsWith('.md') && !GENERATED_PAGES.includes(path))
   return ['README.md', 'docs/cheat-sheet.md', 'docs/troubleshooting.md', ...pages]
