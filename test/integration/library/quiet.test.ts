@@ -164,7 +164,7 @@ export default scenario('fails', { nodes: 1, cni: 'flannel' }, (s) => {
 })`,
   )
   const { out } = await runCliCommand(testCommand() as never, file, '--seeds=1', '--faults=none', '--workers=0')
-  expect(out).toMatch(new RegExp(`^FAIL .*\\nNOT CHECKED +Pod/default/ap never existed.*${IN_FULL.source}`, 's'))
+  expect(out).toMatch(/^FAIL .*\nNOT CHECKED +Pod\/default\/ap never existed.*\nAssumptions \(2\)/s)
 })
 
 const createService = (name: string, type: string) => ({
