@@ -6,7 +6,7 @@ import { StubLogic } from '../engines/xstate/stub.ts'
 import type { AsyncActorKind } from '../statechart/xstate-internals.ts'
 import type { ActorSystem } from './actor-system.ts'
 
-/** An active promise, callback or observable actor. */
+/** A promise, callback or observable actor that has started and not yet finished. */
 export interface PendingActor {
   /** The actor's `id`, `systemId` and name in `setup`, where these are defined. */
   readonly names: readonly string[]

@@ -14,12 +14,16 @@ type Untyped = AnyEventObject[string]
  */
 export interface ActorStub<Input = Untyped, Output = unknown> {
   /**
-   * The simulated time before the result, and before each emitted item or reply. A number is milliseconds. Default 0.
+   * How much simulated time passes before the result, and before each emitted item or reply. A number is milliseconds.
+   * Default 0.
    */
   readonly after?: Duration
-  /** The result of a promise. */
+  /** The value with which a promise actor resolves, or a function that computes it from the actor's `input`. */
   readonly output?: ((input: Input) => Output) | (unknown extends Output ? Value : Output)
-  /** Rejects the actor, after any emitted items. A function may return undefined to let it succeed. */
+  /**
+   * The error with which the actor fails, after any emitted items. A function may return undefined to let the actor
+   * succeed.
+   */
   readonly error?: ((input: Input) => unknown) | Value
   /** The values of an observable, which then completes, or the events that a callback or event observable sends. */
   readonly emit?: ((input: Input) => readonly unknown[]) | readonly unknown[]

@@ -7,7 +7,7 @@ import { booleanSchema, closedObject, mapOf, openObject, stringOf } from '../bas
 import type { ActorStub, StubsFor } from '../engines/stub-types.ts'
 import type { ProcessOptions } from './spawn.ts'
 
-/** A value in which a handle may stand for each XState actor reference. */
+/** The type `T`, in which an {@link ActorHandle} may be given in place of each XState actor reference. */
 export type WithHandles<T> = T extends AnyActorRef
   ? Pick<T, 'id' | 'send'>
   : T extends readonly unknown[] | Readonly<Record<string, unknown>>

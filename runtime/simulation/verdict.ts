@@ -32,6 +32,7 @@ export type DiagnosticKind =
 
 /** A failure, a reason for an inconclusive verdict, or a warning. */
 export interface DiagnosticFields {
+  /** What the diagnostic is about, such as an `always` condition or a command. */
   readonly kind: DiagnosticKind
   /**
    * Names what was checked, such as the name of a condition. It contains no times or counts, so it is the same in every
@@ -44,6 +45,7 @@ export interface DiagnosticFields {
   readonly atMs: number
   /** The seed of the run. */
   readonly seed: number
+  /** Says what happened. */
   readonly message: string
   /** Further lines, such as what a condition read. */
   readonly details: readonly string[]

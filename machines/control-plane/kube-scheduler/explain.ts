@@ -35,7 +35,7 @@ export interface SchedulingDecisionInput {
 }
 /** The result of `cluster.explainScheduling`: what each scheduler plugin says about placing a pod on each node. */
 export interface SchedulingExplanation {
-  /** The pod's `namespace/name`. */
+  /** The pod, as `namespace/name`. */
   readonly pod: string
   /** The `schedulerName` of the scheduler profile that handles the pod. */
   readonly profile: string
@@ -43,7 +43,7 @@ export interface SchedulingExplanation {
   readonly gated: PluginRejection | undefined
   /** The result of each PreFilter plugin. */
   readonly preFilter: Readonly<Record<string, 'passed' | 'skipped' | PluginStatus>>
-  /** The nodes in evaluation order. */
+  /** The result for each node, in the order in which the scheduler evaluated them. */
   readonly nodes: readonly NodeFitExplanation[]
   /** The highest-scoring nodes. The scheduler picks one at random. */
   readonly best: readonly string[]
@@ -51,7 +51,7 @@ export interface SchedulingExplanation {
   readonly fitsNominatedNode: boolean
   /** The reason why the pod is unschedulable; undefined if it can be scheduled. */
   readonly message: string | undefined
-  /** The candidate nodes for preemption and their victims. */
+  /** The nodes on which the scheduler could make room for the pod, and the pods that it would preempt there. */
   readonly preemption: readonly PreemptionExplanation[]
 }
 export interface NodeFitExplanation {

@@ -64,22 +64,33 @@ export interface ApiRequest {
     /** The command line, which is redacted if it `hasCredentials`. */
     readonly line: string
     readonly hasCredentials: boolean
-    /** The credentials among the chart's values that no earlier request has carried. A replay redacts them. */
+    /**
+     * The credentials among the chart's values that no earlier request has carried. They are redacted in replay files.
+     */
     readonly secretValues?: readonly string[]
     /** Whether this is the command's first request. */
     readonly isStart: boolean
     /** Whether the request belongs to a rollback, which a failed upgrade may have begun. */
     readonly isRollback?: true
-    /** Set on the first request with which a failed command undoes itself: the command that would do the same. */
+    /**
+     * Set on the first request with which a failed Helm command undoes its changes. The value is a Helm command that
+     * would do the same.
+     */
     readonly undoLine?: string
   }
   /** Set on a watch that your own Node.js program in a pod has opened. */
   readonly isFromProgram?: true
-  /** Requests API warnings in the response. In-cluster clients ignore warnings, so they are opt-in. */
+  /**
+   * Asks the API server to include its warnings in the response. They are left out by default, because the cluster's
+   * own components ignore them.
+   */
   readonly wantsWarnings?: true
-  /** Set by the API server on a request to itself, from the handler that calls the request's webhooks. */
+  /** Set by the API server on a request that it sends to itself while it calls webhooks. */
   readonly isFromWebhookHandler?: true
-  /** Set by the `stale-list` fault on a streaming list, whose initial events then show this past revision. */
+  /**
+   * Set by the `stale-list` fault on a watch that begins with a list. The watch's initial events then show the objects
+   * at this earlier revision.
+   */
   readonly staleRevision?: number
 }
 export type PatchType = 'json' | 'merge' | 'strategic' | 'apply'
@@ -108,6 +119,7 @@ export interface RequestOptions {
 /** The response to an API request: an object or list with a code below 300, or a Status that describes the error. */
 export interface ApiResponse {
   readonly type: 'api.response'
+  /** The HTTP status code. */
   readonly code: number
   readonly object?: ApiObject
   readonly list?: ListResult
@@ -130,7 +142,7 @@ export interface PodExecResult {
   readonly unsimulated?: string
 }
 
-/** metav1.Status of a failure. */
+/** The Status object (`metav1.Status`) that the API server returns for a failed request. */
 export interface Status {
   readonly kind: 'Status'
   readonly apiVersion: 'v1'
@@ -146,11 +158,19 @@ export interface Status {
    * field is not sent over HTTP. Any failure of a conversion webhook gives `webhook`.
    */
   readonly unavailableBackend?: 'etcd' | 'kubelet' | 'webhook'
-  /** The container of an `exec` or a log is not running. Like `unavailableBackend`, it is not sent over HTTP. */
+  /**
+   * Set if an `exec` or a request for logs failed because the container is not running. This field is not sent over
+   * HTTP.
+   */
   readonly isContainerDown?: true
-  /** Names another Kubernetes release that accepts what was refused. Over HTTP it is sent as a warning. */
+  /**
+   * Names another Kubernetes version that would accept the refused request. Over HTTP, this hint is sent as a warning.
+   */
   readonly releaseHint?: string
-  /** The immutable fields that an update has changed, where its causes name only a parent. It is not sent over HTTP. */
+  /**
+   * The immutable fields that an update tried to change, if `details.causes` names only their parent. This field is not
+   * sent over HTTP.
+   */
   readonly changedFields?: readonly string[]
 }
 export interface StatusDetails {

@@ -41,6 +41,10 @@ export interface PermitRequest {
 /** A Permit plugin's answer to a `permit.request`. */
 export interface PermitResponse {
   readonly type: 'permit.response'
+  /**
+   * Whether the pod may be bound now (`allow`), must wait for `permit.allowed` or `permit.rejected` (`wait`), or is
+   * refused (`reject`).
+   */
   readonly verdict: 'allow' | 'wait' | 'reject'
   /** The reason for a rejection. */
   readonly message?: string

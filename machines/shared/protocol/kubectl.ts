@@ -193,9 +193,9 @@ export interface KubectlFailure {
   readonly status?: Status
   /** The text that kubectl printed. */
   readonly message: string
-  /** For `exec` and `logs`: there is no such pod, or the workload has none. */
+  /** Set if `exec` or `logs` failed because the pod does not exist, or because the workload has no pod. */
   readonly isPodMissing?: true
-  /** For `apply`: the position of the object in the command. */
+  /** For `apply`, the position of the failed object among the objects that the command applies. */
   readonly objectIndex?: number
   /**
    * The wait that has timed out or given up.

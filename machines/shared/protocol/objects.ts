@@ -42,6 +42,7 @@ export type {
   storage,
 }
 
+/** The `metadata` of a stored Kubernetes object, which always has a `name`. */
 export interface ObjectMeta extends Omit<meta.ObjectMeta, 'name'> {
   readonly name: string
 }
@@ -111,7 +112,7 @@ export interface ObjectTypeByResource {
   readonly persistentvolumeclaims: PersistentVolumeClaim
   readonly 'storageclasses.storage.k8s.io': StorageClass
 }
-/** A built-in or custom resource name in kubectl notation, such as `pods` or `deployments.apps`. */
+/** The name of a built-in or custom resource as kubectl writes it, such as `pods` or `deployments.apps`. */
 export type ResourceName = string
 
 /**

@@ -39,6 +39,7 @@ export interface Violation {
    */
   readonly harm?: HarmKind | undefined
   readonly message: string
+  /** Lines of text that support the finding. */
   readonly evidence: readonly string[]
   /** What to change in order to fix the problem. */
   readonly fix: string
@@ -165,14 +166,19 @@ export interface Finding extends Omit<Violation, 'patches'> {
    * rollout of the patch caused a new finding.
    */
   readonly verified: boolean
+  /** The suggested change to the manifests, if there is one. */
   readonly patch?: SuggestedPatch
   /** The chain of events that led to the finding, if the object was stuck or lost readiness. */
   readonly explanation?: Explanation
+  /** The run of an experiment that found the problem. */
   readonly job: ExperimentJob
   readonly seed: number
-  /** How to repeat the run: a command from the CLI, or an expression from the library. */
+  /**
+   * How to repeat the run that found the problem: a command line if the check ran in the CLI, and a JavaScript
+   * expression if it ran in the library.
+   */
   readonly replay: string
-  /** The command that opens the run in the inspector. Absent in the library: pass the replay to `writeReport`. */
+  /** The command that opens the run in the inspector. `checkManifests` does not set it. */
   readonly inspect?: string
 }
 
@@ -232,6 +238,8 @@ export interface ManifestCheckReport extends Verdict<ManifestCoverage> {
   readonly changes: readonly ObjectChange[]
   /** The result of checking the previous version. It is absent without the option `base`. */
   readonly base?: BaseSummary
+  /** Informational notes, such as an outage that no change to the manifests could prevent. */
   readonly measurements: readonly Measurement[]
+  /** The objects on which an experiment could not be carried out, or had no effect. */
   readonly untested: readonly UntestedObject[]
 }

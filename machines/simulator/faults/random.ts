@@ -15,6 +15,7 @@ export type RandomFaultKind = FaultKind | 'pods'
 
 /** The settings for random faults: which kinds to inject, how often, and until when. */
 export interface FaultProfile {
+  /** The kinds of fault to choose from, such as `crash` and `power`. */
   readonly kinds: readonly RandomFaultKind[]
   /** The mean interval between the starts of faults. */
   readonly every: Duration

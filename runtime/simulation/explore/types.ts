@@ -5,8 +5,9 @@ import type { Simulation, SimulationStep } from '../simulation.ts'
 import type { Coverage, VerdictFields } from '../verdict.ts'
 
 /**
- * Conditions by name. While one runs, the simulation and its handles show the state being checked, which it may only
- * read. Any result other than `true`, or an exception, is a violation.
+ * Conditions by name, for `exploreStateSpace`. While a condition runs, the simulation and its handles show the state
+ * that is being checked, and the condition must not change it. An exception, or any result other than `true`, is a
+ * violation.
  */
 export type ExplorationProperties = Readonly<Record<string, (simulation: Simulation) => boolean>>
 
@@ -43,7 +44,10 @@ export interface ExplorationCoverage extends Coverage {
   readonly terminalStates: number
 }
 
-/** A verdict. `'passed'` means that every state was reached, every fault was injected and every property was checked. */
+/**
+ * The result of `exploreStateSpace`. The status `'passed'` means that every state was reached, every fault was injected
+ * and every condition was checked.
+ */
 export interface ExplorationResult extends VerdictFields<ExplorationCoverage> {
   /** The result as text: the steps of a failure, or why the search is inconclusive. */
   readonly report: string

@@ -18,6 +18,7 @@ export interface SchedulerNodeInfo {
    * plugin again with the victims removed from this list.
    */
   readonly pods: readonly Pod[]
+  /** The CPU and memory that the node offers to pods. */
   readonly allocatable: { readonly milliCpu: number; readonly memoryBytes: number }
   /** The sum of the requests of `pods`. */
   readonly requested: { readonly milliCpu: number; readonly memoryBytes: number }

@@ -76,7 +76,7 @@ export interface RequestFailure {
   readonly object?: string
   /** The port, if the request or a call to a dependency failed because nothing was listening on it. */
   readonly refusedPort?: number
-  /** What was requested, if the ingress controller had no rule for it. */
+  /** The request's host, path and other details, if it failed because the ingress controller had no rule for it. */
   readonly unrouted?: {
     readonly host: string
     readonly path: string

@@ -14,9 +14,12 @@ import {
  * with `apiVersion`, `kind` and `metadata` added automatically; without a schema, all fields are preserved.
  */
 export interface CustomResourceOptions {
+  /** The resource's plural name in lower case, such as `websites`. */
   readonly plural: string
   readonly singular?: string
+  /** The API group, such as `example.com`. */
   readonly group: string
+  /** The API version within the group, such as `v1`. */
   readonly version: string
   readonly kind: string
   readonly listKind?: string
@@ -24,15 +27,24 @@ export interface CustomResourceOptions {
   readonly shortNames?: readonly string[]
   readonly categories?: readonly string[]
   readonly subresources?: readonly ('status' | 'scale')[]
+  /** The OpenAPI v3 schema of the whole object. */
   readonly schema?: Schema
+  /** The columns that `kubectl get` shows. */
   readonly printerColumns?: readonly PrinterColumn[]
+  /** The fields that a field selector may use. */
   readonly selectableFields?: readonly string[]
+  /** Where the `scale` subresource finds the replica counts and the selector. */
   readonly scale?: ScaleSubresourcePaths
+  /** The version in which objects are stored in etcd. */
   readonly storageVersion?: string
+  /** The schema of the version in which objects are stored. */
   readonly storageSchema?: Schema
   readonly deprecationWarning?: string
+  /** When the CRD became Established, in milliseconds since 1970. The simulator sets this field itself. */
   readonly establishedAt?: number
+  /** Set by the simulator while the CRD is being deleted. New objects are then refused. */
   readonly terminating?: true
+  /** Set by the simulator if an aggregated API server serves the resource. */
   readonly servedBy?: string
 }
 

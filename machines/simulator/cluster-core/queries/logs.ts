@@ -16,7 +16,10 @@ import { PreconditionError } from '../precondition.ts'
 import { readContext } from './actor-context.ts'
 import type { ObjectReader } from './object-reader.ts'
 
-/** Selects log lines. All given fields must match. Names may contain `*` and `?`. */
+/**
+ * The argument of `cluster.searchLogs`, which selects log lines. All given fields must match. Names may contain the
+ * wildcards `*` and `?`.
+ */
 export interface LogQuery {
   /** Default: all namespaces. */
   readonly namespace?: string | undefined
@@ -26,7 +29,7 @@ export interface LogQuery {
   readonly node?: ObjectReference | undefined
   /** Text that the line must contain. */
   readonly contains?: string | undefined
-  /** The maximum age in simulated time: milliseconds, or text such as `'90s'`. */
+  /** Keeps only the lines from this much simulated time before now: milliseconds, or text such as `'90s'`. */
   readonly since?: Duration | undefined
   /** Keeps only this many of the newest matches. */
   readonly tail?: number | undefined

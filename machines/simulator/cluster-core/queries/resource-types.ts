@@ -76,7 +76,7 @@ export type ResourceTypes = api.ObjectTypeByResource &
 /** The API server stores a `spec` and a `status` for each kind that has them, even if they are empty. */
 type WithSpecAndStatus<T> = T & Required<Pick<T, keyof T & ('spec' | 'status')>>
 
-/** A stored object of a kind such as `'pvc'`. */
+/** The type of a stored Kubernetes object of a kind such as `'pvc'`. */
 export type ObjectOfKind<Kind extends keyof ResourceTypes> = WithSpecAndStatus<ResourceTypes[Kind]>
 
 /** The name of an object with its kind, such as `'pvc/data'` or `'shop/pvc/data'`. */
@@ -88,7 +88,7 @@ type KindOfName<Name> = Name extends `${string}/${infer Kind}/${string}`
     ? Kind
     : never
 
-/** The stored object that has a name such as `'pvc/data'`. */
+/** The type of the stored Kubernetes object that a name such as `'pvc/data'` refers to. */
 export type ObjectOfName<Name extends string> =
   KindOfName<Name> extends keyof ResourceTypes ? ObjectOfKind<KindOfName<Name>> : api.ApiObject
 
@@ -196,7 +196,10 @@ export type ManifestPath = string | URL
 /** What `cluster.apply` and the cluster option `manifests` take: one path or several, YAML or JSON text, or objects. */
 export type ManifestsOrPaths = Manifests | ManifestPath | readonly ManifestPath[]
 
-/** An object whose `apiVersion` has the type `string`, as after a spread, so that TypeScript cannot tell its kind. */
+/**
+ * The type of a manifest whose `apiVersion` is typed as a plain `string`, as happens after a spread. TypeScript cannot
+ * tell the kind of such a manifest.
+ */
 export type UntypedManifest<Version extends string> = { readonly apiVersion: Version } & (string extends Version
   ? KubernetesObject & Readonly<Record<string, unknown>>
   : never)

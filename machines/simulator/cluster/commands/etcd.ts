@@ -34,7 +34,10 @@ import type { ObservedControlPlane } from '../waits/waiting.ts'
 import { runAsCommand } from './announce.ts'
 import { awaitPrecondition } from './command-retry.ts'
 
-/** A backup of etcd. It can be restored any number of times, in the cluster that took it and in later forks. */
+/**
+ * A backup of etcd, from `cluster.etcd.snapshot()`. You can restore it any number of times, in the cluster that took it
+ * and in later copies of that cluster from `fork()`.
+ */
 export interface EtcdSnapshot {
   readonly id: string
   /** The last revision that the snapshot contains. */
@@ -44,8 +47,9 @@ export interface EtcdSnapshot {
 /** The options of `cluster.etcd.restore`. */
 export interface EtcdRestoreOptions {
   /**
-   * How many revisions to add to that of the snapshot, up to ten billion. All earlier ones are marked as compacted, as
-   * with `--bump-revision` and `--mark-compacted`. It must exceed the number of writes since the snapshot. Default 0.
+   * How many revisions to add to the snapshot's revision, up to ten billion. All earlier revisions are marked as
+   * compacted, as with `etcdutl`'s `--bump-revision` and `--mark-compacted`. Choose a number above the number of writes
+   * since the snapshot. Default 0.
    */
   readonly bumpRevision?: number
 }

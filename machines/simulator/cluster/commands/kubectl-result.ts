@@ -90,6 +90,7 @@ export function formatCommandFailure(title: string, result: KubectlResult): stri
  */
 export class KubectlError extends Error {
   override name = 'KubectlError'
+  /** The command's exit code and output. */
   readonly result: KubectlResult
   readonly exitCode: number
   readonly stderr: string

@@ -56,7 +56,7 @@ export interface Scale extends ApiObject {
  * namespace throws a `UsageError`.
  */
 export interface ControllerClient {
-  /** Returns undefined if the object does not exist. It takes the same names as `cluster.get`. */
+  /** Returns one object, or undefined if it does not exist. It takes the same names as `cluster.get`. */
   get<R extends keyof ResourceTypes>(
     resource: R,
     name: string,
@@ -81,10 +81,15 @@ export interface ControllerClient {
    */
   update<T extends ApiObject>(object: T): T
   update(object: Manifest): ApiObject
-  /** As `update`, for the status subresource. */
+  /**
+   * Replaces an object's status. Like `update`, it fails with `Conflict` if the object has changed since it was read.
+   */
   updateStatus<T extends ApiObject>(object: T): T
   updateStatus(object: Manifest): ApiObject
-  /** As `update`, for the resize subresource (Kubernetes 1.33). Only CPU and memory may change. */
+  /**
+   * Changes the CPU and memory of a running pod through the `resize` subresource (Kubernetes 1.33). Like `update`, it
+   * fails with `Conflict` if the pod has changed since it was read.
+   */
   resize(pod: Pod): Pod
   /** Sends a JSON merge patch. */
   patch<T extends ApiObject>(object: T, patch: object): T
@@ -134,7 +139,7 @@ export interface ReconcileContext {
   recordEvent(type: 'Normal' | 'Warning', reason: string, message: string): void
 }
 
-/** controller-runtime's `reconcile.Result`. */
+/** What `reconcile` may return in order to be called again, like controller-runtime's `reconcile.Result`. */
 export interface ReconcileResult {
   /** Reconciles again with exponential backoff. */
   readonly requeue?: boolean
@@ -166,9 +171,15 @@ export interface ControllerOptions<T extends ApiObject> {
    * controller reference is reconciled.
    */
   readonly owns?: readonly string[]
-  /** Other resources to watch. Each function returns the keys to reconcile: `namespace/name`, or `name` if cluster-scoped. */
+  /**
+   * Other resources to watch, each with a function that maps a changed object to the objects to reconcile. The function
+   * returns their keys: `namespace/name`, or `name` for a cluster-scoped object.
+   */
   readonly watches?: Readonly<Record<string, (object: ApiObject) => readonly string[]>>
-  /** Filters updates of the reconciled resource. Default: every update is reconciled. */
+  /**
+   * Says whether an update of an object of the reconciled resource should cause a reconcile. By default, every update
+   * does.
+   */
   readonly predicate?: (previous: T, current: T) => boolean
   /** How many objects may be reconciled at the same time. Default 1. */
   readonly maxConcurrentReconciles?: number

@@ -59,9 +59,9 @@ export type ManifestProperty = (typeof PROPERTIES)[number]
 const createSuppressionSchema = (names: readonly ExperimentName[]) =>
   v.pipe(
     closedObject({
-      /** `Kind/namespace/name`. `*` matches any text. */
+      /** The objects whose findings are hidden, as `Kind/namespace/name`. `*` matches any text. */
       object: v.exactOptional(stringOf('a pattern such as "Deployment/shop/*"')),
-      /** The experiment that found it. */
+      /** The experiment whose findings are hidden. */
       experiment: v.exactOptional(oneOf(names)),
       /** The violated property. */
       property: v.exactOptional(oneOf(PROPERTIES)),
@@ -69,7 +69,7 @@ const createSuppressionSchema = (names: readonly ExperimentName[]) =>
       cause: v.exactOptional(stringOf('a cause such as "single-replica"')),
       /** The `detail` of a finding, such as the address `db:5432` of a `dependency`. */
       detail: v.exactOptional(stringSchema),
-      /** For the reader of the config file. */
+      /** Why the findings are hidden. This is only a note for the reader of the config file. */
       reason: v.exactOptional(stringSchema),
     }),
     v.check(
@@ -78,7 +78,9 @@ const createSuppressionSchema = (names: readonly ExperimentName[]) =>
     ),
   )
 
-/** Hides the findings that match all given fields. */
+/**
+ * An entry of the option `suppress`, which hides the findings of a manifest check that match all of the given fields.
+ */
 export interface Suppression extends Readonly<v.InferInput<ReturnType<typeof createSuppressionSchema>>> {}
 
 const createExperimentsSchema = (names: readonly ExperimentName[]): v.GenericSchema<readonly ExperimentName[]> =>
@@ -115,7 +117,10 @@ const createSettingsSchema = (names: readonly ExperimentName[]) =>
     failOnExisting: v.optional(booleanSchema, false),
     /** The findings to hide. Default: none. */
     suppress: v.optional(listOf<Suppression, Suppression>(createSuppressionSchema(names)), []),
-    /** How long an operation may make no progress, in simulated time. Default `'5m'`. */
+    /**
+     * How long an operation such as a rollout may go without progress before the check gives up on it, in simulated
+     * time. Default `'5m'`.
+     */
     timeout: v.optional(durationSchema, '5m'),
     /**
      * For how long the `deploy` experiment keeps simulating after the deployment, to find failures that come late. 0
@@ -132,7 +137,7 @@ const createSettingsSchema = (names: readonly ExperimentName[]) =>
      * are reported but do not fail the check.
      */
     maxOutage: v.optional(durationSchema),
-    /** Whether to run the check again with the suggested patches. Default true. */
+    /** Whether to confirm each suggested patch by running the check again with it. Default true. */
     verify: v.optional(booleanSchema, true),
   })
 

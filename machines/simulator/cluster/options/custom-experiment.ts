@@ -27,11 +27,11 @@ export interface DeployedApplicationView {
 
 /** One run of an experiment. */
 export interface ExperimentPlan {
-  /** Tells the runs of an experiment apart. Usually an object, as `Kind/namespace/name`. */
+  /** Tells this run apart from the experiment's other runs. It is usually an object, as `Kind/namespace/name`. */
   readonly target?: string
   /** Names the disruption in the report, such as `'a rollout'`. It completes sentences such as "… during a rollout". */
   readonly description: string
-  /** The workloads to act on. All others must stay unaffected. */
+  /** The workloads that this run disrupts. All other workloads must stay unaffected. */
   readonly affected: readonly { readonly id: string }[]
 }
 
@@ -42,7 +42,9 @@ export interface ExperimentFinding {
   readonly message: string
   /** Default `'error'`. */
   readonly severity?: 'error' | 'warning'
+  /** Lines of text that support the finding. */
   readonly evidence?: readonly string[]
+  /** Says what to change in order to fix the problem. */
   readonly fix?: string
   /** Strategic merge patches for `object`, which the check tries in order. */
   readonly patches?: readonly { readonly patch: object; readonly description: string }[]
@@ -86,9 +88,15 @@ export interface CustomExperiment {
   readonly needs?: string
   /** Lists the runs. Default: one run that affects every running workload. */
   readonly plan?: (deployed: DeployedApplicationView) => readonly ExperimentPlan[]
-  /** Whether requests must succeed throughout (`'voluntary'`, the default) or only afterwards. */
+  /**
+   * Whether the disruption is planned, like a drain, or unplanned, like a lost node. With `'voluntary'`, the default,
+   * requests must succeed throughout. With `'involuntary'`, they must succeed only afterwards.
+   */
   readonly traffic?: 'voluntary' | 'involuntary'
-  /** Acts on `run.cluster`. Afterwards, the check waits for the workloads to be ready, and reports those that are not. */
+  /**
+   * Disrupts the application in `run.cluster`. Afterwards, the check waits for the workloads to become ready, and
+   * reports those that do not.
+   */
   readonly disrupt: (run: ExperimentContext) => void
   /**
    * What to check at the end of each run, in order: built-in properties by name, or your own functions. The default is

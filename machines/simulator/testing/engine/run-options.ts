@@ -27,8 +27,9 @@ export interface CommonRunOptions extends WaitOptions {
    */
   readonly settles?: boolean | undefined
   /**
-   * Makes warnings fail the test, or turns them off, by their IDs: `{ '*': 'fail', 'late-crash': 'off' }`. Default: all are
-   * printed. An unknown ID is an error. See docs/reference/warnings.md.
+   * Makes warnings fail the test, or turns them off, by their IDs, as in `{ '*': 'fail', 'late-crash': 'off' }`. By
+   * default, all warnings are printed and none fails the test. An unknown ID is an error. See
+   * docs/reference/warnings.md.
    */
   readonly warnings?: WarningLevels | undefined
 }

@@ -99,9 +99,12 @@ export interface Diagnostic extends DiagnosticFields {
    * the object or rolled it back afterwards.
    */
   readonly objectAtMs?: number
-  /** For a failed condition, the objects that it read and the write that changed them. */
+  /** For a failed condition, the objects that the condition read, and the API write that changed them. */
   readonly reads?: ConditionReads
-  /** For a failure of `linearizable`, the few operations that show it, in the order of sending. */
+  /**
+   * For a failure of `linearizable`, the few requests that together show the failure, in the order in which they were
+   * sent.
+   */
   readonly conflict?: readonly ConflictingOperation[]
   /** In a systematic search, all problems that the fault has caused, with the likely root cause first. */
   readonly harms?: readonly Harm[]
@@ -112,7 +115,10 @@ export interface Diagnostic extends DiagnosticFields {
    * cause the failure.
    */
   readonly recentFaults?: readonly FaultPeriod[]
-  /** The last outage of each control plane component that had recovered by the failure. Absent in a run without faults. */
+  /**
+   * For each control plane component that had been down and had recovered before the failure, its last outage. It is
+   * absent in a run without faults.
+   */
   readonly earlierOutages?: readonly string[]
   /** The calls and log lines of your Node.js programs around the faults and before the failure, as lines of text. */
   readonly programActivity?: readonly string[]

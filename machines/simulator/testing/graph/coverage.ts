@@ -11,7 +11,10 @@ export interface ModelCoverageCount {
   readonly total: number
   readonly unreached: readonly string[]
 }
-/** The states and transitions that paths reach, including transient states. Root and history states do not count. */
+/**
+ * The states and transitions of a machine that were reached, including transient states. The root state and history
+ * states are left out.
+ */
 export interface ModelCoverage {
   readonly states: ModelCoverageCount
   readonly transitions: ModelCoverageCount

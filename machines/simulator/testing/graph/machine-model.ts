@@ -55,7 +55,10 @@ export interface MachineModelOptions<M extends AnyStateMachine>
   readonly input?: InputFrom<M>
   /** Sample events. In your own machine, an event type without a sample is sent without a payload. */
   readonly events?: readonly SampleEvent<M>[] | ((snapshot: SnapshotFrom<M>) => readonly SampleEvent<M>[])
-  /** Cluster runs to record input and events from. For a built-in machine, they add to its default runs. */
+  /**
+   * Functions that drive a simulated cluster, from which the machine's input and events are recorded. For a built-in
+   * machine, they are used in addition to its default runs.
+   */
   readonly runs?: readonly SampleRun[]
   /** The maximum number of events on the path to any snapshot. Default 500. */
   readonly maxDepth?: number
@@ -72,6 +75,7 @@ export interface ModelPath {
 export interface MachineModel<M extends AnyStateMachine> {
   /** The machine, restricted to the graph. It is for traversal only; do not start an actor with it. */
   readonly logic: M
+  /** The traversal options to pass to `@xstate/graph` together with `logic`. */
   readonly options: {
     readonly input: InputFrom<M>
     readonly events: (snapshot: AnyMachineSnapshot) => EventFromLogic<M>[]
@@ -93,7 +97,10 @@ export interface MachineModel<M extends AnyStateMachine> {
    * timers. It is empty for a built-in machine.
    */
   readonly assumptions: readonly string[]
-  /** A sentence for each guard that reads the clock or randomness, and so may have outcomes that the graph lacks. */
+  /**
+   * A warning for each guard that reads the clock or a random number. Such a guard may have outcomes that the graph
+   * lacks.
+   */
   readonly warnings: readonly string[]
   /** The first exception for each event type on which the machine threw. Those steps are not in the graph. */
   readonly errors: readonly {

@@ -7,7 +7,10 @@ import type { ActorStepSnapshots, TraceRecord, TraceSink } from '#runtime/actor-
 import type { MachineLogic } from '#runtime/engines/logic'
 import type { ModelEvent, Stimulus } from './step.ts'
 
-/** A deterministic cluster run from which a model takes input and event payloads. It is executed at most once. */
+/**
+ * A function that drives a simulated cluster, so that `createMachineModel` can record realistic input and events from
+ * it. The function must be deterministic, and is executed at most once.
+ */
 export interface SampleRun {
   /** The options for `createCluster`. */
   readonly options?: Parameters<typeof createCluster>[0]

@@ -30,8 +30,8 @@ import { watchVersions } from './watch-cluster.ts'
  */
 export interface LifecycleOptions<T = ApiObject> extends ListOptions {
   /**
-   * Returns an object's state name. Default for a custom resource: its phase or conditions. For other kinds, see
-   * docs/guides/lifecycles.md.
+   * Returns the name of an object's state. For a custom resource, the default is taken from its phase or its status
+   * conditions. For the defaults of other kinds, see docs/guides/lifecycles.md.
    */
   readonly state?: StateFunction<T> | undefined
 }
@@ -60,7 +60,7 @@ export interface ObservedTransition {
   readonly medianMs: number | undefined
 }
 
-/** The states and transitions seen so far. */
+/** The result of `observeLifecycle`: the states and transitions that have been seen so far. */
 export interface Lifecycle {
   /** The observed statechart, for `conformsTo` or `drawStatechart`. Each event is named after its target state. */
   readonly machine: AnyStateMachine
@@ -178,7 +178,8 @@ function listReachableStates(start: string, edges: readonly Edge[]): Set<string>
 
 /**
  * Observes the states that the objects of a resource go through from now on. It sees every stored revision, and does
- * not affect the run. Forks of the cluster are not observed. `state` gets a Secret with its values redacted.
+ * not affect the run. Forks of the cluster are not observed. If you observe Secrets, your `state` function gets them
+ * with their values redacted.
  *
  * @param resource Any name that kubectl accepts, such as `pods` or `pvc`, or one object, such as `pod/web-0`.
  * @throws {UsageError} When the API does not serve the resource, or an option is invalid.

@@ -21,7 +21,10 @@ export type RegisterTest = (name: string, body: () => Promise<void>, timeoutMs: 
 
 /** The options of `testModel`. */
 export interface TestModelOptions<M extends AnyStateMachine, S = Cluster> extends ModelTest<M, S> {
-  /** The `test` function of vitest. It can be omitted with `kube-orrery/vitest` and `kube-orrery/node-test`, or if globals are enabled. */
+  /**
+   * The `test` function of vitest. You can omit it if you import `testModel` from `kube-orrery/vitest` or
+   * `kube-orrery/node-test`, or if vitest's globals are enabled.
+   */
   readonly test?: RegisterTest
   /**
    * The timeout in real time for each promise that your actions, assertions, `setup` and `teardown` return. Default

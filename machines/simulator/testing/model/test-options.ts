@@ -91,8 +91,8 @@ export interface ModelTest<M extends AnyStateMachine, S = Cluster>
    */
   readonly fromState?: SnapshotFrom<M>
   /**
-   * The options of the cluster that is created for every run, such as `{ nodes: 2, manifests: 'k8s/' }`. That cluster is
-   * the system under test. Give either this option or `setup`.
+   * The options of the simulated cluster to test, such as `{ nodes: 2, manifests: 'k8s/' }`. Every run gets a new
+   * cluster. Give either this option or `setup`.
    */
   readonly cluster?: ClusterOptions
   /**
@@ -101,7 +101,7 @@ export interface ModelTest<M extends AnyStateMachine, S = Cluster>
    * slow, prepare a cluster once, and return `base.fork()`.
    */
   readonly setup?: () => S | PromiseLike<S>
-  /** Releases the system at the end of every run, also of one that has failed. */
+  /** Releases the system under test at the end of every run, even if the run has failed. */
   readonly teardown?: (system: S) => unknown
   /**
    * For each event type, its action: a function `(system, event, next)` that does this thing to the system. `next` is
@@ -193,7 +193,7 @@ export interface ModelTest<M extends AnyStateMachine, S = Cluster>
    * except that `systematic` uses all kinds.
    */
   readonly faults?: CheckScenarioOptions['faults'] | ExploreFaultsOptions['faults']
-  /** Injects the faults at each API write of a path, as `exploreFaults` does, instead of at random. Default false. */
+  /** Injects faults at each API write of a path, as `exploreFaults` does, and not at random times. Default false. */
   readonly systematic?: boolean
   /** With random faults, how many times each path is run, each time with other faults. Default 10. */
   readonly seeds?: number

@@ -173,7 +173,7 @@ const runScenarioSchema = v.optional(
   ),
 )
 
-/** The verdict on one run of a scenario. */
+/** The result of `runScenario`: the verdict on one run of a scenario, and the cluster as that run left it. */
 export interface ScenarioResult extends Verdict, FinishedRun {}
 
 /**

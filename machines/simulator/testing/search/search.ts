@@ -22,10 +22,10 @@ import {
 import { runWithLeakCheck } from './program-leaks.ts'
 import type { LearnedVariation } from './systematic/variation.ts'
 
-/** One run of a search, as JSON data. It depends on no other job, so any thread or machine can run it. */
+/** One run of a fault search, as JSON data. It depends on no other run, so any thread or computer can execute it. */
 export interface SearchJob {
   readonly seed: number
-  /** Absent if the strategy derives the faults from the seed. */
+  /** The faults to inject. This field is absent if the faults are chosen at random from the seed. */
   readonly faults?: readonly Fault[]
   /** The name of the test function to run, if the search has several. */
   readonly variant?: string

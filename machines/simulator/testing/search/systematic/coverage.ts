@@ -54,11 +54,14 @@ export interface FaultCoverage extends Coverage {
   /** The kinds of object whose final state was compared in every run. */
   readonly comparedKinds: readonly string[]
   /**
-   * What differs between runs even without faults. Object names and fields listed here were not compared by value.
-   * Writes that occur in only some runs are counted here, and no fault was injected at them.
+   * The object names and fields that differ between runs even without faults. Their values were not compared. This list
+   * also counts the writes that occur in only some runs, at which no fault was injected.
    */
   readonly varying?: readonly string[]
-  /** Only with an external operator: the last state of each custom resource without faults, before any deletion. */
+  /**
+   * The last state that each custom resource reached in the run without faults, before any deletion. It is set only
+   * when you test an external operator.
+   */
   readonly reached?: readonly ReachedState[]
   /** The entries of the `accepted` option, in order, with their match counts. Absent without that option. */
   readonly accepted?: readonly AcceptedFindingUse[]
@@ -343,7 +346,10 @@ const formatAcceptedFindings = ({ accepted = [] }: Partial<FaultCoverage>): stri
       (entry) => `Accepted:      ${describeAcceptedFinding(entry)} in ${formatRunCount(entry.runs)}: ${entry.reason}`,
     )
 
-/** Describes what a search did and did not cover, in several lines. */
+/**
+ * Formats the `coverage` of a verdict from `exploreFaults` as several lines of text, which say what the search did and
+ * did not cover.
+ */
 export function formatFaultCoverage(coverage: FaultCoverage): string {
   rejectArgumentsBeyondIndex('formatFaultCoverage(coverage)', arguments)
   parseOptions(openObject({ writes: openObject() }), coverage, 'formatFaultCoverage: coverage')
