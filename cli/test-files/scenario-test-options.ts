@@ -11,7 +11,10 @@ import { MAX_TIMEOUT_MS } from '#testing/model/test-model'
 import type { Scenario, ScenarioBody } from '#testing/scenario/scenario'
 import { type CheckScenarioOptions, checkScenarioEntries } from '#testing/search/seeds'
 
-/** The last argument of `scenarioTest`, which sets random faults, timeouts and warnings. */
+/**
+ * The last argument of `scenarioTest`, which sets random faults, timeouts and warnings. Its `within` and `stableFor`
+ * are the defaults for every `eventually` and `waitForReady` in the scenario.
+ */
 export interface ScenarioTestOptions extends CheckScenarioOptions {
   /**
    * How many times to run the scenario, with consecutive seeds that start at `seed`. The default is 1, or 10 with
@@ -35,7 +38,7 @@ const optionsSchema = closedObject({ ...checkScenarioEntries, realTimeout: realT
 
 /** The two ways to call `scenarioTest`. */
 export interface ScenarioTest {
-  /** Declares a test case that runs `body` on a new cluster. */
+  /** Declares a test case that runs the test function `body` on a new cluster. */
   (name: string, cluster: ClusterOptions, body: ScenarioBody, options?: ScenarioTestOptions): void
   /** Declares a test case for a scenario made with `scenario`, which the CLI can run too. */
   (scenario: Scenario, options?: ScenarioTestOptions): void

@@ -93,7 +93,8 @@ export interface FaultTiming {
 }
 
 /**
- * A fault, as JSON data.
+ * A fault, as JSON data: its `kind`, the fields of that kind, and optionally when it starts (`start`) and how long it
+ * lasts (`duration`). All kinds and their fields are listed in docs/reference/faults.md#kinds.
  *
  * @example
  * const fault: Fault = { kind: 'partition', from: 'node-1', to: 'cp-1', start: { after: '10s' }, duration: '1m' }

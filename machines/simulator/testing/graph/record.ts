@@ -14,7 +14,7 @@ import type { ModelEvent, Stimulus } from './step.ts'
 export interface SampleRun {
   /** The options for `createCluster`. */
   readonly options?: Parameters<typeof createCluster>[0]
-  /** Drives the cluster. Recording starts at power-on. Forks are not recorded. */
+  /** Acts on the cluster. Everything from power-on is recorded, except what happens in copies from `fork()`. */
   readonly run: (cluster: Cluster) => void
 }
 

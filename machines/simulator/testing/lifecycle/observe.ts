@@ -178,8 +178,8 @@ function listReachableStates(start: string, edges: readonly Edge[]): Set<string>
 
 /**
  * Observes the states that the objects of a resource go through from now on. It sees every stored revision, and does
- * not affect the run. Forks of the cluster are not observed. If you observe Secrets, your `state` function gets them
- * with their values redacted.
+ * not affect the run. Copies of the cluster from `fork()` are not observed. If you observe Secrets, your `state`
+ * function gets them with their values redacted.
  *
  * @param resource Any name that kubectl accepts, such as `pods` or `pvc`, or one object, such as `pod/web-0`.
  * @throws {UsageError} When the API does not serve the resource, or an option is invalid.

@@ -125,7 +125,8 @@ export interface RunScenarioOptions extends RunOptions {
   /** Overrides the seed in the scenario's cluster options. */
   readonly seed?: number | undefined
   /**
-   * An existing cluster to run on, such as a fork of a cluster that was booted with the scenario's options and seed.
+   * An existing cluster to run on, such as a `fork()` of a cluster that was booted with the scenario's options and
+   * seed.
    */
   readonly cluster?: Cluster | undefined
   /**
