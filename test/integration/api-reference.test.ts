@@ -45,3 +45,7 @@ test("no page spells out a built-in machine's type", () => {
   expect(findPages(/`StateMachine`/)).not.toEqual([])
   expect(findPages(/ToParameterizedObject/)).toEqual([])
 })
+
+test('an error is named by its class', () => {
+  expect(readText(`${API_FOLDER}/kube-orrery/interfaces/Cluster.md`)).toMatch(/# Throws\n\n`WaitTimeoutError`: /)
+})

@@ -1,6 +1,8 @@
 /** Corrects TypeDoc's model of the public API before it is rendered. */
 import { Context, Converter, makeRecursiveVisitor, PageEvent, ReflectionKind } from 'typedoc'
 
+const MAX_CONSTRAINT_MEMBERS = 20
+
 /** @param {import('typedoc').Application} app */
 export function load(app) {
   // A property that Valibot infers lists its one declaration twice, which TypeDoc reports as conflicting comments.
@@ -12,6 +14,8 @@ export function load(app) {
   app.converter.on(Converter.EVENT_RESOLVE_BEGIN, ({ project }) => {
     removeClutter(project)
     for (const signature of project.getReflectionsByKind(ReflectionKind.SomeSignature)) nameParameters(signature)
+    for (const { comment } of project.getReflectionsByKind(ReflectionKind.All))
+      for (const tag of comment?.getTags('@throws') ?? []) nameErrorClass(tag)
   })
   // Some types exceed any `maxTypeConversionDepth`. One ellipsis is enough for a union whose members are all cut off.
   app.renderer.on(PageEvent.END, (page) => {
@@ -35,6 +39,11 @@ function removeClutter(project) {
   const methods = library.getChildByName('ScenarioContext').getChildrenByKind(ReflectionKind.Method)
   remove(methods.filter(({ name }) => cluster.getChildByName([name]) !== undefined))
 
+  // TypeDoc would spell out a constraint such as `keyof ResourceTypes`, with hundreds of names.
+  for (const parameter of project.getReflectionsByKind(ReflectionKind.TypeParameter))
+    if (parameter.type?.type === 'union' && parameter.type.types.length > MAX_CONSTRAINT_MEMBERS)
+      parameter.type = undefined
+
   // The type of a built-in machine lists all its actions and states, which would fill a page.
   const shortenMachines = makeRecursiveVisitor({
     reference(type) {
@@ -44,6 +53,14 @@ function removeClutter(project) {
   for (const reflection of project.getReflectionsByKind(ReflectionKind.All)) {
     for (const type of [reflection.type, ...(reflection.extendedTypes ?? [])]) type?.visit(shortenMachines)
   }
+}
+
+/** The Markdown plugin leaves out the class in `@throws {UsageError}`, so this function moves it into the text. */
+function nameErrorClass(tag) {
+  if (tag.typeAnnotation === undefined) return
+  const name = tag.typeAnnotation.replaceAll(/[{}]/g, '')
+  tag.content.unshift({ kind: 'code', text: `\`${name}\`` }, { kind: 'text', text: ': ' })
+  tag.typeAnnotation = undefined
 }
 
 /** Names destructured parameters. TypeDoc does so itself if a `@param` tag is left over. */

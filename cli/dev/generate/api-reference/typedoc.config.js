@@ -21,6 +21,7 @@ export default {
   excludeExternals: true,
   excludeInternal: true,
   maxTypeConversionDepth: 7,
+  preservedTypeAnnotationTags: ['@throws'],
   validation: false,
   treatWarningsAsErrors: true,
   logLevel: 'Warn',
