@@ -3,7 +3,7 @@
 import { parseImageName } from '#api/meta/image-name'
 import { deepEqual } from '#base/collections/equality'
 import { coordinateCheck } from '#check/coordinate'
-import { buildManifestReport, toUntestedWarning } from '#check/report'
+import { buildManifestReport, toAllowedGapWarning, toUntestedWarning } from '#check/report'
 import type { ManifestCheckReport } from '#check/types'
 import { type CheckSettings, type ResolvedCheckSettings, resolveCheckSettings } from '#cluster/options/check-settings'
 import { matchesImageBehaviour } from '#node/workload/behaviour'
@@ -139,6 +139,11 @@ export async function checkRepositoryChange(
 
 const STATUSES_WORST_FIRST = ['failed', 'inconclusive', 'passed']
 
+const BROKEN_APPLICATION_ADVICE = {
+  why: 'The application could not be loaded, so a problem that your change causes in it would go unnoticed.',
+  fix: 'correct the error above, and run the check again.',
+}
+
 function addUntestedChanges(
   { report, settings }: FinishedCheck,
   untestedFiles: readonly string[],
@@ -161,10 +166,10 @@ function addUntestedChanges(
     ...broken
       .filter(({ hasAlternative }) => hasAlternative)
       .map(describe)
-      .map(toUntestedWarning),
+      .map((gap) => toUntestedWarning(gap, BROKEN_APPLICATION_ADVICE)),
   ]
   if (settings.allowUntested || gaps.length === 0)
-    return { ...report, warnings: [...warnings, ...gaps.map(toUntestedWarning)] }
+    return { ...report, warnings: [...warnings, ...gaps.map(toAllowedGapWarning)] }
   const status = report.status === 'failed' ? 'failed' : 'inconclusive'
   return { ...report, status, ok: false, warnings, inconclusive: [...report.inconclusive, ...gaps] }
 }

@@ -2,7 +2,7 @@
 import type { ManifestCheckReport, Measurement, ObjectChange } from '#check/types'
 import { groupBy } from '#runtime/base/collections'
 import type { Diagnostic } from '#testing/engine/verdict'
-import { createDiagnosticSection, type Section } from '../output/sections.ts'
+import { createDiagnosticSection, createNestedSection, type Section } from '../output/sections.ts'
 import { pluralize } from '../output/terminal.ts'
 import type { ReportedCheck } from './types.ts'
 
@@ -34,7 +34,9 @@ export function listSections(
     changes: [{ title: formatChangeCounts(report), items: sortChanges(report).map(describeChange) }],
     failedRuns: [createDiagnosticSection('Failed runs', runFailures)],
     inconclusive: [createDiagnosticSection('Not checked', report.inconclusive)],
-    warnings: [createDiagnosticSection('Remarks', report.warnings)],
+    warnings: [
+      (format === 'foldedMarkdown' ? createNestedSection : createDiagnosticSection)('Remarks', report.warnings),
+    ],
     comparison: listComparisonSections(report),
     untested: [{ title: 'Not tested', items: listUntested(report) }],
     outages: [{ title: 'Measured outages, longest first', items: listOutages(report) }],

@@ -15,7 +15,7 @@ export const logsCommand = () =>
     .option('--contains <text>', 'show only the lines that contain this text')
     .option(
       '--since <duration>',
-      'show only the lines from this much simulated time, such as the last 5m',
+      'show only the lines that are newer than this duration of simulated time, such as 5m',
       parseDurationFlag,
     )
     .option('--tail <n>', 'show only this many of the newest lines', parseWholeNumberFlag)

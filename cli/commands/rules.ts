@@ -5,9 +5,15 @@ import { InvalidInputError } from '../common/errors.ts'
 import { applyManifestInput } from '../input/apply-manifests.ts'
 import { getConfiguredProfile } from '../input/config.ts'
 import { createCommandWithFullClusterFlags, toClusterOptions, toConfiguredOptions } from '../input/options.ts'
-import { printDocument, printErrorLine } from '../output/terminal.ts'
+import { printDocument } from '../output/terminal.ts'
+import { printWarnings } from '../output/warnings.ts'
 import { postToControlApi, resolveKubeconfigPath } from '../serve/control-client.ts'
 import { loadInputFiles } from '../test-files/load.ts'
+
+const UNREADY_ADVICE = {
+  why: 'Not all workloads became ready. A Service sends requests only to ready pods, so the rules may lack endpoints that you expect.',
+  fix: 'correct the problems above, and run this command again.',
+}
 
 export const rulesCommand = () =>
   createCommandWithFullClusterFlags('rules')
@@ -37,7 +43,7 @@ export const rulesCommand = () =>
         )
       const cluster = createCluster(toConfiguredOptions(flags))
       applyManifestInput(cluster, { manifests })
-      for (const problem of awaitReadiness(cluster).problems) printErrorLine(`WARN  ${problem}`)
+      printWarnings(awaitReadiness(cluster).problems, UNREADY_ADVICE)
       // The last endpoints reach the rules after the EndpointSlice controller's delay and kube-proxy's sync period.
       cluster.run('5s')
       printDocument(cluster.proxyRules(node), 'text')

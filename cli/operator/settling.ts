@@ -82,7 +82,7 @@ export class Settler {
   private wakeUp(sleepMs: number, mayRestart: boolean, minWaitMs = 0): boolean {
     const { idleness, wakeUpRestarts } = this.operator
     if (this.wakeups.size >= MAX_AWAITED_REQUEUES) {
-      const message = `The operator's timers kept causing changes, so the test stopped waiting for the operator to finish after ${MAX_AWAITED_REQUEUES} changes.`
+      const message = `The operator's timers kept causing changes, so after ${MAX_AWAITED_REQUEUES} changes the test stopped waiting for the operator to finish.`
       this.run.diagnostics.require(message, {
         id: 'operator-busy',
         property: 'the operator comes to rest',

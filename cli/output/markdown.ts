@@ -60,11 +60,16 @@ const fold = (summary: string, blocks: readonly string[]): string =>
 export const formatDetails = (summary: string, lines: readonly string[]): string =>
   fold(summary, [formatCodeBlock(lines)])
 
+/** Keeps the last two lines, which in a warning say why it matters and what to do. */
+function omitMiddle(lines: readonly string[]): readonly string[] {
+  if (lines.length <= MAX_ITEMS) return lines
+  const head = lines.slice(0, MAX_ITEMS - 3)
+  return [...head, `and ${lines.length - head.length - 2} more`, ...lines.slice(-2)]
+}
+
 export function formatSection({ title, items, subitems = [] }: Section): string[] {
   const rest = items.length > MAX_ITEMS ? [`and ${items.length - MAX_ITEMS} more`] : []
-  // The last lines of a warning say why it matters and what to do, so a long list loses its first ones.
-  const formatSubitems = (i: number): string[] =>
-    (subitems[i] ?? []).slice(-MAX_ITEMS).map((line) => `  - ${escapeText(line)}`)
+  const formatSubitems = (i: number): string[] => omitMiddle(subitems[i] ?? []).map((line) => `  - ${escapeText(line)}`)
   const list = [
     ...items.slice(0, MAX_ITEMS).flatMap((item, i) => [`- ${escapeText(item)}`, ...formatSubitems(i)]),
     ...rest.map((item) => `- ${item}`),

@@ -28,3 +28,10 @@ export const createDiagnosticSection = (title: string, diagnostics: readonly Dia
   items: diagnostics.map(formatDiagnostic),
   diagnostics,
 })
+
+/** Lists the details below each message, because Markdown cuts a long item short, and a warning's fix comes last. */
+export const createNestedSection = (title: string, diagnostics: readonly Diagnostic[]): Section => ({
+  title,
+  items: diagnostics.map(formatMessage),
+  subitems: diagnostics.map(({ details }) => details),
+})

@@ -112,7 +112,7 @@ export function withOmissions<V extends Verdict>(verdict: V, test: Partial<Loade
       createWarning({
         id: 'ignored-options',
         property: 'config file',
-        message: `These options of ${config?.file} were not applied:`,
+        message: `The following options of ${config?.file} were not applied.`,
         details: configured,
         why: 'A model creates its own cluster, so the config file does not shape it.',
         fix: "set them in the model's `cluster` option, or in its `setup`.",
@@ -124,9 +124,9 @@ export function withOmissions<V extends Verdict>(verdict: V, test: Partial<Loade
       createWarning({
         id: 'skipped-tests',
         property: 'other tests',
-        message: `${pluralize(otherTests.length, 'test')} of ${file} did not run:`,
+        message: `${pluralize(otherTests.length, 'test')} of ${file} did not run.`,
         details: otherTests,
-        why: 'orrery runs only scenarios and models, and leaves out those that `skip` or `only` excludes.',
+        why: 'orrery test runs only scenarios and models, and orrery run only scenarios. Both leave out what `skip` or `only` excludes.',
         fix: 'run the file with its test runner, such as vitest, and remove any `skip` or `only`.',
       }),
     )
@@ -135,7 +135,7 @@ export function withOmissions<V extends Verdict>(verdict: V, test: Partial<Loade
       createWarning({
         id: 'ignored-options',
         property: 'operatorTest',
-        message: 'These options of operatorTest were not read:',
+        message: 'The following options of operatorTest were not read.',
         details: operatorOptions,
         why: 'orrery takes these settings only from its command line, so the result may differ from that of your test runner.',
         fix: 'pass them as flags (see orrery test --help), or run the file with its test runner.',
@@ -147,7 +147,7 @@ export function withOmissions<V extends Verdict>(verdict: V, test: Partial<Loade
       createWarning({
         id: 'ignored-options',
         property: 'scenarioTest',
-        message: 'These options of scenarioTest were not applied:',
+        message: 'The following options of scenarioTest were not applied.',
         details: ignoredOptions,
         why: 'This command runs the scenario only once, so it checks less than the full test.',
         fix: 'run the file with orrery test, which applies them.',

@@ -16,6 +16,7 @@ import {
   judge,
   type Verdict,
   type Warning,
+  type WarningAdvice,
 } from '#testing/engine/verdict'
 import {
   type BaseResults,
@@ -108,12 +109,20 @@ function toFailure({ run, violation }: Occurrence): Diagnostic {
 const createCoverageGap = (property: string, message: string, object: string | null = null): Diagnostic =>
   createDiagnostic({ kind: 'coverage', property, message, object })
 
-export const toUntestedWarning = (gap: Diagnostic): Warning =>
-  createWarning({
-    ...gap,
-    id: 'untested-object',
-    why: 'The result of the check says nothing about what it could not test.',
-    fix: 'remove the cause if you can, or cover this case with a scenario of your own.',
+export const toUntestedWarning = (gap: Diagnostic, advice: WarningAdvice): Warning =>
+  createWarning({ ...gap, id: 'untested-object', ...advice })
+
+/** Reports a gap that would make the check inconclusive without `allowUntested`. */
+export const toAllowedGapWarning = (gap: Diagnostic): Warning =>
+  toUntestedWarning(gap, {
+    why: 'A problem there would go unnoticed. This is only a warning because you set --allow-untested (`allowUntested`).',
+    fix: 'correct the cause that this warning names, or test this case in a scenario with "orrery test".',
+  })
+
+const toUntestedPortWarning = (gap: Diagnostic): Warning =>
+  toUntestedWarning(gap, {
+    why: 'The check sent no requests there, so it would not notice an outage of that port.',
+    fix: 'correct your manifests if that is a mistake. Otherwise nothing needs to change, but test that port in another way.',
   })
 
 const toUntestedDiagnostic = ({ experiment, object, reason }: UntestedObject): Diagnostic =>
@@ -265,9 +274,9 @@ function judgeCheck(
       ? []
       : describeUnusedSuppression(suppression, i),
   )
-  const warnings = [...(needsRequests ? [] : requestGaps.map(toUntestedWarning)), ...unused]
+  const warnings = [...(needsRequests ? [] : requestGaps.map(toUntestedPortWarning)), ...unused]
   const remarks = settings.allowUntested
-    ? { warnings: [...gaps.map(toUntestedWarning), ...warnings] }
+    ? { warnings: [...gaps.map(toAllowedGapWarning), ...warnings] }
     : { inconclusive: gaps, warnings }
   // If the deployment itself has failed, that explains everything that was not tested.
   const wasDeployed = !deployment?.result.failures.length

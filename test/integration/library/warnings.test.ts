@@ -121,6 +121,11 @@ test.each([
   expect(replayed.code, replayed.out + replayed.err).toBe(1)
 })
 
+test('the fix for an untested object depends on its kind', async () => {
+  const { out } = await runCliCommand(runCommand(), write('suspended.yaml', CRON_JOB))
+  expect(out).toMatch(/\[untested-object]\n.*\n {2}Fix: remove `suspend: true`/)
+})
+
 test('orrery run lists a CronJob beyond the look-ahead as an assumption, and does not warn', async () => {
   const { out } = await runCliCommand(runCommand(), write('yearly.yaml', CRON_JOB.replace('suspend: true,', '')))
   expect(out).toMatch(/assumed: The test ended before this CronJob.*\n.*\n +CronJob\/default\/report/)

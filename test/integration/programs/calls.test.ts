@@ -284,7 +284,7 @@ describe('the default search', () => {
   })
 
   test.for([
-    ['a crash', /^crash .* to ledger:80/, 'A random crash fault was active; if the request is allowed to fail'],
+    ['a crash', /^crash .* to ledger:80/, 'An injected crash fault was active; if the request is allowed to fail'],
     ['an outage', /^take ledger:80 down/, 'An injected fail-request fault was still active'],
   ] as const)('says that %s was active when the script demanded an answer', ([, point, advice]) => {
     const points = listPoints({}).filter((each) => point.test(describeFault(each)))

@@ -60,7 +60,7 @@ export function describeScaleUp(autoscaler: AutoscalerState | undefined, pod: Po
 }
 
 const describeStartup = (autoscaler: AutoscalerState, untilMs: number): string =>
-  `the autoscaler treats it as still starting until it is 15 minutes old, at ${formatTime(autoscaler, untilMs)}`
+  `that Node is treated as still starting until it is 15 minutes old, at ${formatTime(autoscaler, untilMs)}`
 
 /** Pools with the same reason share a line. */
 function describePools(
@@ -151,7 +151,7 @@ function describeNodeFinding(autoscaler: AutoscalerState, finding: NodeFinding, 
       return `${keeps} it has the annotation ${ANNOTATION_PREFIX}scale-down-disabled: "true"`
     case 'starting':
       if (finding.untilMs === undefined) return `${keeps} it is new, and may still become Ready`
-      return `${keeps} it ${describeStartup(autoscaler, finding.untilMs)}`
+      return `${keeps} ${describeStartup(autoscaler, finding.untilMs)}`
     case 'utilized':
       return `${keeps} its pods request ${formatUtilization(finding.utilization)}, which is above the threshold of ${formatShare(finding.threshold)}`
     case 'blocked-by-pod':

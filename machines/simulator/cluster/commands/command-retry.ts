@@ -127,7 +127,7 @@ export function awaitPrecondition<T>(cluster: ObservedControlPlane, call: () => 
     } catch (error) {
       const last = listFiredGeneratedFaults(cluster.system).at(-1)
       if (!isUnmetPrecondition(error) || last === undefined) throw error
-      const message = `${error.message}. The test had injected random faults before this, of which the last was: ${describeFault(last.fault)}`
+      const message = `${error.message}. The fault search had injected faults before this, of which the last was: ${describeFault(last.fault)}`
       const mayRecover = clock.now < deadline.atMs && hasRecentRandomFault(cluster)
       if (!mayRecover) throw new DisruptedCallError(message, { cause: error })
     } finally {

@@ -193,7 +193,7 @@ export const WARNINGS = {
   'failing-code': {
     group: 'Setup',
     meaning:
-      'Some of your code failed every time that it ran, so the test passed without its work. This applies to a controller or a webhook function that always threw, a `fromClient` function or a `runKubectl` command that always failed, and a `fromWatch` actor whose list requests were all rejected.',
+      'Some of your code failed every time that it ran, so the test ran without its work. This applies to a controller or a webhook function that always threw, a `fromClient` function or a `runKubectl` command that always failed, and a `fromWatch` actor whose list requests were all rejected.',
     cure: 'Correct the cause of the error that the warning shows.',
   },
   'unfired-fault': {
@@ -356,14 +356,14 @@ export const WARNINGS = {
   'skipped-tests': {
     group: 'Command line',
     meaning:
-      'Some tests in the file did not run. `orrery` runs only scenarios and models, and leaves out those that `skip` or `only` excludes.',
+      'Some tests in the file did not run. `orrery test` runs only scenarios and models, and `orrery run` only scenarios. Both leave out what `skip` or `only` excludes.',
     cure: 'Run the file with its test runner, such as vitest, and remove any `skip` or `only`.',
   },
   'untested-object': {
     group: 'Command line',
     meaning:
       '`orrery run` or `orrery check` could not test an object, such as a workload that has no pods. The result of the command says nothing about that object.',
-    cure: 'Remove the cause that the warning names if you can, or cover the object with a scenario of your own.',
+    cure: 'The warning says what to change. For example, give a Deployment at least one replica, or give a DaemonSet a node that it matches. If the object is meant to be idle, you can turn the warning off for `orrery run`.',
   },
   'missing-object': {
     group: 'Command line',

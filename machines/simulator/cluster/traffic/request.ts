@@ -111,7 +111,7 @@ export function adviseOnFailure(cluster: RequestCluster, { failure }: RequestRes
     ({ status, startedAtMs = 0, endsAtMs = startedAtMs }) => status === 'active' || endsAtMs >= startMs,
   )
   if (met === undefined) return ''
-  return `. A random ${met.fault.kind} fault was active; if the request is allowed to fail during a fault, send it inside eventually(…), which retries`
+  return `. An injected ${met.fault.kind} fault was active; if the request is allowed to fail during a fault, send it inside eventually(…), which retries`
 }
 
 /** Says in the failure's `reason` if the request has preceded kube-proxy's next sync, which the node cannot know. */

@@ -223,12 +223,20 @@ export interface WarningAdvice {
   readonly fix: string
 }
 
+/** Returns the lines with which every warning ends. */
+export const formatAdvice = ({ why, fix }: WarningAdvice): string[] => [why, `Fix: ${fix}`]
+
 /** `property` defaults to the ID. A test shows one warning for each property and object. */
 export type WarningInput = Pick<Warning, 'id' | 'message'> & WarningAdvice & Partial<Warning>
 
 /** Appends `why` and `fix` to the `details`, which every report prints below the message. */
 export const createWarning = ({ why, fix, details = [], ...input }: WarningInput): Warning => ({
-  ...createDiagnostic({ kind: 'coverage', property: input.id, ...input, details: [...details, why, `Fix: ${fix}`] }),
+  ...createDiagnostic({
+    kind: 'coverage',
+    property: input.id,
+    ...input,
+    details: [...details, ...formatAdvice({ why, fix })],
+  }),
   id: input.id,
 })
 

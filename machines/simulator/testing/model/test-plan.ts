@@ -7,8 +7,7 @@ import { UsageError } from '#runtime/base/options/usage-error'
 import { explainMachineCaption } from '#runtime/statechart/captions'
 import { formatStatePath, listStateNodes, listTransitions } from '#runtime/statechart/coverage'
 import { formatStateValue } from '#runtime/statechart/state-value'
-import type { WarningInput } from '../engine/verdict.ts'
-import { createDiagnostic, createWarning, type Diagnostic, type Warning } from '../engine/verdict.ts'
+import { createDiagnostic, createWarning, type Diagnostic, type Warning, type WarningInput } from '../engine/verdict.ts'
 import type { ModelCoverage } from '../graph/coverage.ts'
 import { formatValue } from '../graph/identity.ts'
 import { createMachineModel, type MachineModelOptions, resolveSettings, startMachine } from '../graph/machine-model.ts'
@@ -103,7 +102,7 @@ function planIgnoredEvents(plan: ModelPlan, reject: ThrowIfProblem): ModelPlan {
   if (test.sendIgnoredEvents) return { ...plan, ...ignored.addToPaths() }
   const warnings = warnOfItems(ignored.listUnsentRefusals(), {
     id: 'refused-events',
-    message: 'These events were never sent in the states where a guard of the model refuses them:',
+    message: 'The following events were never sent in the states where a guard of the model refuses them.',
     why: 'The test would pass even if your system accepted them there.',
     fix: "set sendIgnoredEvents: true, which also sends the events that a state does not handle. If the guards only keep the model small, set warnings: { 'refused-events': 'off' }.",
   })
@@ -285,7 +284,7 @@ function classifyUntested(
   const gaps = untested.filter(({ isAdjacent }) => isAdjacent || test.fromState === undefined).map(({ gap }) => gap)
   const warnings = warnOfItems(listUntakenTransitions(test, coverage), {
     id: 'untaken-transitions',
-    message: 'No path takes these transitions of the model:',
+    message: 'No path takes the following transitions of the model.',
     why: 'They were not tested. Usually a guard is false for every payload that was tried.',
     fix: `add an entry to \`payloads\` that satisfies the guard, ${test.paths === 'random' ? 'raise `count` or `length`' : 'raise any limits in `traversal`'}, or list the event in \`allowUnreached\`.`,
   })

@@ -119,6 +119,14 @@ test('the worst test decides, warnings are kept, and Secrets are not', () => {
   expect(read(files.junit) + read(files.markdown)).not.toContain('word')
 })
 
+test('Markdown counts the details of a warning that it leaves out, and keeps the fix', () => {
+  const details = Array.from({ length: 12 }, (_, i) => `item ${i + 1}`)
+  const warnings = [createWarning({ ...ADVICE, id: 'kubectl', message: 'long', details })]
+  const verdict = judge([createRunResult({ conditions: 1, warnings })])
+  writeTestReports('test', files, [{ name: 'a', summary: '', verdict }])
+  expect(read(files.markdown)).toContain('  - item 7\n  - and 5 more\n  - It matters.\n  - Fix: change it.\n')
+})
+
 test.each(Object.entries({ testCommand, runCommand, replayCommand, conformCommand }))(
   '%s removes stale reports',
   async (_, create) => {

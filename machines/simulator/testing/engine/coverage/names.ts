@@ -291,7 +291,7 @@ export class NameTracker implements QueryListener<Cluster> {
         return toWarningCheck(check, {
           id: 'unfired-fault',
           message: `The fault "${description}" never fired${reason === undefined ? '.' : `: ${reason}`}`,
-          why: 'So the test does not show what happens under that fault. Its target may have been down already, or the test may have ended first.',
+          why: 'The test does not show what happens under that fault. Its target may have been down already, or the test may have ended first.',
           fix: "check the fault's target, and let time pass beyond its `start`, for example with run('1m').",
         })
       })

@@ -99,7 +99,7 @@ class LateCrashMonitor {
       atMs: now,
       details,
       message: `${object}: ${crash.description} at ${formatVirtualTime(now)}, after your test had ended.`,
-      why: 'The simulator kept running to catch late failures. No condition of the test noticed this crash, so the test still passed.',
+      why: 'The simulator kept running to catch late failures. No condition of the test noticed this crash.',
       fix: `find out why the container crashes. To make such a crash fail the test, add ${FAIL_ON_RESTART}.`,
     }
   }

@@ -45,7 +45,7 @@ export function watchUnmatchedPaths({ system }: Cluster): { sink: TraceSink; lis
           object: workload,
           atMs: at,
           message,
-          why: `So a request for ${path} succeeds in the simulator even if ${destination} is down.`,
+          why: `A request for ${path} therefore succeeds in the simulator even if ${destination} is down.`,
           fix: `to include the paths below '${pattern}', add '${wider}' to paths.`,
         })
       }

@@ -309,7 +309,7 @@ const warnOfVaryingFields = (fields: readonly string[]): Warning =>
   createWarning({
     id: 'uncompared-state',
     property: 'varying fields',
-    message: 'These fields vary even without faults, so they were not compared:',
+    message: 'The following fields vary even without faults, so they were not compared.',
     details: [...new Set(fields)],
     why: 'The search compares the final objects of each run with those of a run without faults. A wrong value in these fields would go unnoticed.',
     fix: 'check the fields that matter with a condition, and list them in `ignoredFields` (--ignore-fields).',

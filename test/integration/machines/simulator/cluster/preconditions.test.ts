@@ -77,7 +77,7 @@ test('a target that does not come back makes the run inconclusive', () => {
     cluster.actor(id)
   }).result
   expect(failures).toEqual([])
-  expect(inconclusive[0]?.message).toMatch(/no actor is running.*had injected random faults.*node-1/)
+  expect(inconclusive[0]?.message).toMatch(/no actor is running.*had injected faults.*node-1/)
 })
 
 test("actor waits for a process that a random fault has ended, but not after the script's own fault", () => {

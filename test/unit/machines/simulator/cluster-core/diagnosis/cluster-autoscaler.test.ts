@@ -39,6 +39,7 @@ test.each<[string, NodeFinding]>([
   ['50.2% of its memory, which is above the threshold of 50%', { kind: 'utilized', utilization, threshold: 0.5 }],
   ['Pod shop/web has no controller', { kind: 'blocked-by-pod', pod: 'shop/web', reason: 'NotReplicated' }],
   ['the next check is at 1.000s', { kind: 'recently-unremovable', recheckAtMs: EPOCH_MS + 1_000 }],
+  ['because that Node is treated as still starting', { kind: 'starting', untilMs: EPOCH_MS + 1_000 }],
   ['from 2.000s on', { kind: 'unneeded', utilization, sinceMs: EPOCH_MS, removableAtMs: EPOCH_MS + 2_000 }],
 ])('a node is told "%s"', (text, finding) => {
   expect(describeScaleDown(withFindings({ nodes: { 'node-1': finding } }), node)).toContain(text)

@@ -55,7 +55,7 @@ function play(manifests: string, steps: ScenarioBody[], options: RunScenarioOpti
 test('the warning names the client, the Service, the setting and the line to add', () => {
   const message =
     'Deployment/default/api answered a request while Service/default/db, which the variable DATABASE_URL names, had no ready endpoint. ' +
-    "The simulator does not run images, so it assumed that this container calls nothing. On a real cluster, it may have failed. Fix: if the container needs that Service, add to images: { image: 'example/api', dependsOn: ['$(DATABASE_URL)'] }. " +
+    "The simulator does not run images, so it assumed that this container calls nothing. On a real cluster, it might have failed. Fix: if the container needs that Service, add to images: { image: 'example/api', dependsOn: ['$(DATABASE_URL)'] }. " +
     'If it needs no Service, write dependsOn: [].'
   expect(listWarnings(play(API, [stopDatabase, request]))).toMatchObject([{ id: WARNING, message }])
 })
@@ -250,7 +250,7 @@ test('the warning for a denied address names the policy, and the profile that it
   expect(warning?.message.replaceAll(/(api|db)-\w+-\w+/g, '$1-x')).toBe(
     'Deployment/default/api answered a request while Service/default/db, which the variable DATABASE_URL names, was out of its reach, ' +
       'because no ingress rule of NetworkPolicy default/guard allows 5432/TCP from pod default/api-x to pod default/db-x (allowed: 6379/TCP from anywhere). ' +
-      "The simulator does not run images, so it assumed that this container calls nothing. On a real cluster, it may have failed. Fix: if the container needs that Service, allow the connection, and add to images: { image: 'example/api', dependsOn: ['$(DATABASE_URL)'] }. " +
+      "The simulator does not run images, so it assumed that this container calls nothing. On a real cluster, it might have failed. Fix: if the container needs that Service, allow the connection, and add to images: { image: 'example/api', dependsOn: ['$(DATABASE_URL)'] }. " +
       'If it needs no Service, write dependsOn: [].',
   )
   const declared = createApp('api', { container: VARIABLE, behaviour: 'dependsOn: $(DATABASE_URL) timeout=500ms' })
