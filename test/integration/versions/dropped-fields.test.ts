@@ -91,7 +91,10 @@ spec:
     })
     cluster.staticPods.write('a', manifest('written'))
     cluster.run('1s')
-    expect(cluster.assumptions[0]).toMatchObject({ feature: 'dump-release', detail: '1.32 is simulated, but the nodes run v1.34.3' })
+    expect(cluster.assumptions[0]).toMatchObject({
+      feature: 'dump-release',
+      detail: '1.32 is simulated, but the nodes run v1.34.3',
+    })
     expect(cluster.node('a').object?.status?.nodeInfo).not.toHaveProperty('swap')
     expect(listDropped(cluster)).toEqual([
       expect.stringContaining('DeviceClass/gpu kind: DeviceClass (resource.k8s.io/v1) needs Kubernetes 1.34'),
