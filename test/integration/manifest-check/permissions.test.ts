@@ -73,7 +73,7 @@ describe('a container calls the API with its token', () => {
     cluster.run('10s')
     cluster.faults.inject({ kind: 'stop', process: 'kube-apiserver/cp-1', duration: '20s' })
     cluster.run('50s')
-    expect(cluster.logs('pod/late')).toMatch(/was refused.*\ndown/)
+    expect(cluster.logs('pod/late')).toMatch(/^The connection to the server 10\.96\.0\.1:443 was refused .*\ndown/)
   })
 })
 

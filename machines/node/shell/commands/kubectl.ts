@@ -59,8 +59,7 @@ function runKubectl(invocation: ShellCommandInvocation): ShellCommandOutcome {
   if (user === undefined) {
     const detail = 'kubectl finds no ServiceAccount token, so it connects to localhost:8080'
     recordShellSimulationGap(run, 'api-denied', detail)
-    const hint = 'did you specify the right host or port?'
-    return fail(invocation, `The connection to the server localhost:8080 was refused - ${hint}`)
+    return fail(invocation, describeRefusal({ host: 'localhost', port: 8080 }))
   }
   const status = results.length === 0 ? 200 : results.at(-1)?.status
   if (status === undefined) return fail(invocation, 'Unable to connect to the server')
@@ -98,6 +97,15 @@ function listImpersonations({ flags: { as, asGroup = [] } }: ParsedCommandLine):
   return [subject, ...groups].map((each) => ({ verb: 'impersonate', group: '', ...each }))
 }
 
+const getServerAddress = ({ process: { variables } }: ShellCommandInvocation) => ({
+  host: variables['KUBERNETES_SERVICE_HOST'] || API_SERVICE_IP,
+  port: Number(variables['KUBERNETES_SERVICE_PORT']) || 443,
+})
+
+/** kubectl has a message of its own for a refused connection (`StandardErrorMessage`). */
+const describeRefusal = ({ host, port }: { readonly host: string; readonly port: number }): string =>
+  `The connection to the server ${host}:${port} was refused - did you specify the right host or port?`
+
 /** These verbs open their watch again when it breaks, and may then reach another API server. */
 const RECONNECTING_VERBS = ['wait', 'rollout status']
 
@@ -116,8 +124,7 @@ function awaitCommand(invocation: ShellCommandInvocation, line: ParsedCommandLin
       : requireText(peekPipe(invocation.run, invocation.process.input)),
   }
   const request = {
-    host: variables['KUBERNETES_SERVICE_HOST'] || API_SERVICE_IP,
-    port: Number(variables['KUBERNETES_SERVICE_PORT']) || 443,
+    ...getServerAddress(invocation),
     payload: { kind: 'connect' },
     connectTimeoutMs: CONNECT_TIMEOUT_MS,
     kubectl: { user, command },
@@ -141,6 +148,7 @@ function printResult(
   { failure, kubectl: finished }: RequestResult,
 ): ShellCommandOutcome {
   const { run, process, argv } = invocation
+  if (failure?.error === 'refused') return fail(invocation, describeRefusal(getServerAddress(invocation)))
   if (failure !== undefined) return fail(invocation, `Unable to connect to the server: ${formatSocketError(failure)}`)
   if (finished === undefined || finished.failures.some(({ reason }) => reason === 'NotSimulated'))
     return assumeSuccess(invocation)
