@@ -151,7 +151,7 @@ function withRevision<T>(
       if (previous && existsSync(previous)) return previous
       // A values file that Git does not have, such as one with secrets, is the same for both versions.
       if (!previous || !isTracked(root, current)) return current
-      reportSkipped(previous, `not in ${ref}, so the base is rendered without it`)
+      reportSkipped(previous, `not in ${ref}, so the version before the change is rendered without it`)
       return []
     })
     return load(existing, { ...flags, chartCache, values: valuesFiles })

@@ -14,7 +14,7 @@ export const LABEL_WIDTH = 10
 
 /** This holds for every check, so it is not counted among the assumptions about the input. */
 export const IMAGE_NOTICE =
-  'The check assumed that your images exist. It runs only the Node.js programs that you supply.'
+  'The check assumed that your images exist. It does not run them, unless you supply their Node.js programs.'
 
 export const addLabel = (label: string, lines: readonly string[]): string[] =>
   lines.flatMap((line) => line.split('\n')).map((line, i) => (i === 0 ? `${label}:` : '').padEnd(LABEL_WIDTH) + line)

@@ -68,7 +68,7 @@ function formatUnknownImages(assumptions: readonly SimulatorAssumption[]): strin
   const names = images.slice(0, MAX_NAMED_IMAGES).join(', ') + more
   const [verb, pronoun] = images.length === 1 ? ['is', 'it'] : ['are', 'them']
   return [
-    `  assumed: The simulator does not run images, so it assumed that ${names} ${verb} healthy. To change this, describe ${pronoun} in the \`images\` option.`,
+    `  assumed: The simulator does not run images, so it assumed that ${names} ${verb} healthy. To change this, describe ${pronoun} in the \`images\` option. [unknown-image]`,
   ]
 }
 
@@ -153,7 +153,7 @@ export function logSimulatorAssumptions(cluster: Cluster, flags: StrictModeFlag)
     for (const assumption of added) {
       logged.add(getSimulatorAssumptionKey(assumption))
       printErrorLine(
-        `assumption (${assumption.category}): ${formatSimulationGapOccurrence(assumption)}: ${assumption.assumed} ${formatOverride(assumption.override)}`,
+        `assumption (${assumption.category}): ${formatSimulationGapOccurrence(assumption)}: ${assumption.assumed} ${formatOverride(assumption.override)} [${assumption.feature}]`,
       )
     }
     const [error] = findStrictModeErrors(added, flags)

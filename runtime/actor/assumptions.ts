@@ -38,7 +38,7 @@ export const ACTOR_GAPS = {
   'uncompiled-machine': {
     category: 'assumed',
     assumed:
-      'The simulator could not compile this machine, which uses `createActionHelpers`. It assumed that running it as an ordinary XState machine is acceptable, which is slower.',
-    override: 'Correct the problem that the report names after the machine, if you want the faster, compiled machine.',
+      'The simulator could not compile this machine, which uses `createActionHelpers`. The machine runs as an ordinary XState machine instead, and the simulator assumed that you accept the lower speed.',
+    override: 'Correct the problem that is shown in parentheses after the name of the machine.',
   },
 } as const satisfies Readonly<Record<string, SimulationGap>>

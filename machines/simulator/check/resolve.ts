@@ -209,7 +209,7 @@ export function resolveWhatIf(observation: Observation, whatIf: WhatIf): Resolut
       ...violation,
       severity: 'warning',
       message,
-      assumption: `The check cannot tell from your manifests whether this is so, and assumed it in an extra run. ${whatIf.resolution}`,
+      assumption: `In an extra run, the check assumed that ${whatIf.condition}. Your manifests do not show whether that is true. ${whatIf.resolution}`,
     }
   })
   return { violations, measurements: [], untested: [], harms: [] }

@@ -28,7 +28,7 @@ export class CheckInterruptedError extends Error {
 }
 
 const describeVersion = ({ base, patches }: InputVersion): string =>
-  base ? 'the base: ' : patches ? 'verifying patches: ' : ''
+  base ? 'before the change: ' : patches ? 'verifying patches: ' : ''
 
 export function* requestPlan<Result extends RunOutcome>(
   batch: CheckBatch<Result>,

@@ -64,7 +64,7 @@ describe('the coverage of a change', () => {
 
   test.each([
     ['Deployment/default/web', 'tested', 'its pods started'],
-    ['ConfigMap/default/web', 'tested', 'no container read its content'],
+    ['ConfigMap/default/web', 'tested', 'the effect of its content on your application is unknown'],
     ['Service/default/web', 'tested', 'it got requests'],
     ['Deployment/default/stopped', 'tested', 'the upgrade stopped it'],
     ['Deployment/default/removed', 'tested', 'the upgrade ran without it'],

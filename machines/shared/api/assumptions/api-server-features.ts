@@ -50,7 +50,8 @@ export const API_SERVER_GAPS = {
     category: 'unmodelled',
     assumed:
       'This webhook is configured with a URL, which the simulator calls only under `orrery serve`. The object was accepted unchanged, although the real webhook may reject or modify it.',
-    override: "Use `orrery serve`, or write the webhook's logic as a function in the `webhooks` option.",
+    override:
+      "Use `orrery serve`, or write the webhook's logic as a function in the `webhooks.admission` or `webhooks.conversion` option.",
   },
   'api-service': {
     category: 'unmodelled',

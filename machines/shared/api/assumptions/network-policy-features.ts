@@ -31,6 +31,6 @@ export const NETWORK_POLICY_GAPS = {
     category: 'assumed',
     assumed:
       'Your test sent requests without saying which pod they come from. The simulator assumed a client pod without labels, to which no egress policy applies. NetworkPolicies may treat your real clients differently.',
-    override: 'Send the requests from one of your workloads, with the `from` option.',
+    override: "Send the requests from one of your workloads, for example with `from: 'deployment/web'`.",
   },
 } as const satisfies Record<string, SimulationGap>

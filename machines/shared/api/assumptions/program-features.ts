@@ -32,14 +32,14 @@ export const PROGRAM_GAPS = {
     category: 'assumed',
     assumed:
       'The simulator assumed that this Dockerfile builds the image of your Node.js program, with the default value of each ARG. It took ENTRYPOINT, CMD, ENV, WORKDIR and STOPSIGNAL from the file.',
-    override: 'Pass another path as `dockerfile` in `loadProgram(file, { dockerfile })`, or `false` to use none.',
+    override: 'Name another file with `loadProgram(file, { dockerfile: PATH })`, or use none with `dockerfile: false`.',
   },
   'unused-dockerfile': {
     category: 'assumed',
     assumed:
       'The simulator did not use the Dockerfile beside your `package.json`, and assumed that the image runs the loaded file with `node`. The real image may have another command or other variables.',
     override:
-      "Pass the Dockerfile's path as `dockerfile` in `loadProgram(file, { dockerfile })`, or `false` to use none.",
+      'Name the Dockerfile with `loadProgram(file, { dockerfile: PATH })`, or confirm that you want none with `dockerfile: false`.',
   },
   'unsupported-call': {
     category: 'unmodelled',

@@ -75,7 +75,8 @@ function planTestThroughPods(
     .filter((id) => kind !== 'NetworkPolicy' || requests.some(({ backends }) => backends.includes(id)))
   if (workloads.length === 0) return planNoTest('no experiment shows its effect')
   if (kind === 'PodDisruptionBudget') return { experiment: 'drain', workloads, reason: 'its pods were drained' }
-  const limit = kind === 'ConfigMap' || kind === 'Secret' ? ', but no container read its content' : ''
+  const limit =
+    kind === 'ConfigMap' || kind === 'Secret' ? ', but the effect of its content on your application is unknown' : ''
   return { experiment: 'deploy', workloads, reason: `pods started with it${limit}` }
 }
 

@@ -105,7 +105,7 @@ function findMisspeltHost(
     message: `${workload} cannot reach ${address}, which ${origin} names`,
     evidence: [
       `Nothing in your manifests has the name ${host}`,
-      `Before the change, the address is ${intended.address}, and ${getId(intended.service)} still exists`,
+      `Before the change, the address was ${intended.address}, and ${getId(intended.service)} still exists`,
     ],
     assumption: mayWork ? CONNECTION_ASSUMPTION : undefined,
     fix: `Correct the host to ${intended.host}. If ${host} is meant, add its Service to your manifests.`,
@@ -165,7 +165,7 @@ function compareAddresses(input: DeployedApplication, after: ApiObject, before?:
       message: `${isOld ? 'the old pods of ' : ''}${workload} cannot reach ${address}, which ${origin} names`,
       evidence: [
         ...(failed ? [describeFailure(failed)] : []),
-        ...(provider ? [`Before the change, ${previous.address} leads to ${getId(provider)}`] : []),
+        ...(provider ? [`Before the change, ${previous.address} led to ${getId(provider)}`] : []),
       ],
       assumption: hasPods && (isBrokenByChange || mustWork) ? undefined : CONNECTION_ASSUMPTION,
       fix: fixes.find((each) => typeof each === 'string'),
@@ -237,7 +237,7 @@ function findLostHosts(base: DeployedApplication, input: DeployedApplication, af
       object: getId(after),
       detail: name,
       message: `${origin} has an address without a host`,
-      evidence: ['Before the change, the address has a host'],
+      evidence: ['Before the change, the address had a host'],
     }))
 }
 
@@ -324,7 +324,7 @@ function compareBackends(base: DeployedApplication, input: DeployedApplication, 
       message: `requests to port ${port} succeed before the change, and fail after it`,
       assumption: 'The clients of the Service are not meant to lose access.',
     })),
-  ].map((each) => ({ ...each, object, evidence: [`Before the change, requests reach ${old.join(', ')}`] }))
+  ].map((each) => ({ ...each, object, evidence: [`Before the change, requests reached ${old.join(', ')}`] }))
 }
 
 /** Lists the references that do not work, or that the change redirects. It connects on copies of the clusters. */

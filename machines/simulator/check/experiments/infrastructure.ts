@@ -199,10 +199,7 @@ function tryOutOfServiceTaint(run: ExperimentRun): void {
     )
     .map(({ workload }) => workload)
   for (const { id } of stranded.filter((workload) => usesDefaultStorage(run.deployed, workload)))
-    run.measure(
-      id,
-      `a pod is not replaced after ${run.description}, because its volume is still attached to the lost node`,
-    )
+    run.measure(id, `a pod is not replaced after ${run.description}, because its volume is stored on the lost node`)
   const movable = stranded.filter((workload) => !usesDefaultStorage(run.deployed, workload))
   if (movable.length === 0) return
   const { trial, unsettled } = run.tryRemedy(movable, taintDeadNodes)

@@ -71,7 +71,7 @@ export const newUndefinedReference = defineRule({
 export const referenceToDeletedObject = defineRule({
   id: 'deleted-reference',
   summary:
-    'After the change, a custom resource or an ExternalName Service refers to an object that is no longer in your manifests.',
+    'After the change, a name or address in a custom resource or an ExternalName Service no longer matches any object in your manifests.',
   severity: 'warning',
   detect: (observation) => findBadReferences(observation, 'deleted-reference'),
   fix: 'Keep the object, or update the reference. If it is now created elsewhere, suppress this finding.',

@@ -30,7 +30,7 @@ function findLabelAssumption({ after }: Observation, { service, podPatchers }: F
     const wanted = missing.join(' ')
     return {
       assumption: `The application in ${id} does not add labels to its own pod, although it has the permission to patch pods.`,
-      fix: `If the application sets the label itself, say so in the images option (labels: ${wanted}). Otherwise correct the selector.`,
+      fix: `If the application sets the label itself, say so with the pod annotation orrery.dev/behaviour: 'labels: ${wanted}'. Otherwise correct the selector.`,
     }
   }
   return undefined
@@ -47,7 +47,7 @@ function describeEmptyService(observation: Observation, fact: FactOf<'unreachabl
     property: 'reachable',
     object,
     message: `requests to port ${port.port} fail: the selector ${JSON.stringify(selector)} matches 0 pods`,
-    evidence: [describeFailure(fact), ...(wasServed ? ['Before the change, the Service has ready pods'] : [])],
+    evidence: [describeFailure(fact), ...(wasServed ? ['Before the change, the Service had ready pods'] : [])],
     assumption: isLost ? undefined : findMissingOperatorAssumption(observation.after, service, selector)?.assumed,
     ...findLabelAssumption(observation, fact),
   }

@@ -241,7 +241,7 @@ export const scaledToZero = defineRule({
 export const oldPodsCannotStart = defineRule({
   id: 'old-pods-stranded',
   summary:
-    'The change removes an object that the old pods need, such as a ConfigMap. An old pod that is lost during the rollout cannot be replaced, and kubectl rollout undo fails.',
+    'The change removes something that the old pods need, such as a ConfigMap or one of its keys. An old pod that is lost during the rollout cannot be replaced, and kubectl rollout undo fails.',
   severity: 'warning',
   detect(observation) {
     const prunings = listFacts(observation, 'pruning')

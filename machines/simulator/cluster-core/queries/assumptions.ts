@@ -157,7 +157,7 @@ export function formatSimulatorAssumptions(
     if (uses.length === 0) return []
     const hidden = uses.length - maxExamples
     return [
-      ...formatParagraph('  ', `${category}: ${assumed}`),
+      ...formatParagraph('  ', `${category}: ${assumed} [${id}]`),
       ...uses.slice(0, maxExamples).map((use) => `    ${formatSimulationGapOccurrence(use)}`),
       ...(hidden > 0
         ? [`    and ${uses.length >= MAX_DIAGNOSTIC_NOTES_PER_TOPIC ? 'at least ' : ''}${hidden} more`]

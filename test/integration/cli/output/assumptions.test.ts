@@ -32,7 +32,7 @@ test.each(Object.entries({ run, check, replay }))(
   async (_, command) => {
     expect(await command()).toMatchObject({
       code: 0,
-      out: expect.stringContaining(`may block connections.\n    ${OBJECT} spec`),
+      out: expect.stringContaining(`may block connections. [network-policy]\n    ${OBJECT} spec`),
     })
     const { code, out } = await command('--strict', '--json')
     expect(code).toBe(2)
@@ -60,7 +60,7 @@ test('the server log and the report list each assumption once', async () => {
   }
   expect(write.mock.calls.map((call) => call.slice(0, 1))).toEqual([
     [expect.stringContaining(OBJECT)],
-    [expect.stringContaining('/other')],
+    [expect.stringMatching(/\/other .* \[network-policy]$/m)],
   ])
   expect(
     recordTrace(cluster, () => cluster.run('1s')).markers.filter(({ text }) => text.includes(OBJECT)),
@@ -99,7 +99,8 @@ test('run includes assumptions made during the stability window', async () => {
 })
 
 const IN_FULL = 'it accepts connections'
-const IN_ONE_LINE = /^ {2}assumed: .* assumed that shop\/api:1, shop\/db:2 are healthy\. .* `images` option\.$/m
+const IN_ONE_LINE =
+  /^ {2}assumed: .* assumed that shop\/api:1, shop\/db:2 are healthy\. .* `images` option\. \[unknown-image]$/m
 const images = join(directory, 'images.yaml')
 const containers = '[{name: a, image: "shop/api:1"}, {name: b, image: "shop/api:1"}, {name: c, image: "shop/db:2"}]'
 writeFileSync(
