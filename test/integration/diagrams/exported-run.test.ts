@@ -60,16 +60,16 @@ test('the scores of a sequence begin with the chosen node', () => {
 
 test('a sequence shows a load as such, unless the command does more', { tags: 'update' }, () => {
   expect(
-    drawSequence(trace, { format: 'mermaid' }).match(/(?<=\ds )(load|kubectl annotate) .*/g),
+    drawSequence(trace, { format: 'mermaid' }).match(/(?<=\ds )(the test|kubectl annotate) .*/g),
   ).toMatchInlineSnapshot(`
     [
-      "load deployment/web -n shop: cpu=2,memory=1Gi",
-      "load deployment/web -n shop: none",
+      "the test sets the load of deployment/web -n shop: cpu=2,memory=1Gi",
+      "the test sets the load of deployment/web -n shop: none",
       "kubectl annotate deployment/web orrery.dev/load=cpu=1 team=a -n shop",
     ]
   `)
 })
 
-test('the arrow of a load does not name its annotation', () => {
-  expect(drawSequence(trace, { format: 'mermaid' })).toMatch(/set load.*remove load/s)
+test('a load is no request of kubectl, unless the command does more', () => {
+  expect(drawSequence(trace, { format: 'mermaid' }).match(/(set|remove) load/g)).toEqual(['set load'])
 })

@@ -518,7 +518,12 @@ const resume: Step = [`patch cronjob report -p '{"spec":{"suspend":false}}'`, '1
 
 test.each<[string, Step[], string[]]>([
   ['allows concurrent runs', [[report({}), '170s']], []],
-  ['forbids them', [[report({ concurrencyPolicy: 'Forbid' }), '170s']], ['concurrencyPolicy is Forbid']],
+  ['forbids them, and starts a run late', [[report({ concurrencyPolicy: 'Forbid' }), '170s']], []],
+  [
+    'forbids them until the deadline of a run has passed',
+    [[report({ concurrencyPolicy: 'Forbid', startingDeadlineSeconds: 5 }), '170s']],
+    ['startingDeadlineSeconds (5)'],
+  ],
   ['is resumed', [[report({ suspend: true }), '150s'], resume], ['only the latest run']],
   [
     'is resumed too late',
@@ -528,6 +533,108 @@ test.each<[string, Step[], string[]]>([
 ])('a CronJob that %s has one row for what it skips', (_, steps, reasons) => {
   const skips = listRows(record({ steps })).filter((row) => row.includes('report: skip'))
   expect(skips).toEqual(reasons.map((reason) => expect.stringContaining(reason)))
+})
+
+test('a run that Forbid delays starts late, and each fold is about one run', () => {
+  const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'report', image: 'shop/report' }] } }
+  const story = tell({
+    options: { nodes: 1, images: [{ image: 'shop/report', exitAfter: '80s' }] },
+    steps: [[report({ concurrencyPolicy: 'Forbid', jobTemplate: { spec: { template } } }), '230s']],
+  })
+  expect(story).toMatch(/do not start the run yet .*is Forbid.*create Job \S+ \(the run that had to wait/s)
+  expect(story.match(/^fold .*/m)?.[0]).toMatch(
+    /Steps 3–10 again .*with report-A2 in place of report-A1, and report-\d+ in place of report-\d+; without step 5\)$/,
+  )
+})
+
+test('a fold with many new names lists only its pods and nodes', () => {
+  const story = tell({ options: { cloud: 'aws' }, steps: [[{ ...db, spec: { ...db.spec, replicas: 2 } }, '40s']] })
+  expect(story).toMatch(/^fold .*again .*this time for db-1, node-\d\)$/m)
+})
+
+test('a fault that follows a restarted container has one banner', () => {
+  const fault = { kind: 'fail-probe', pods: 'deployment/api', probe: 'liveness', duration: '25s' } as const
+  const story = tell({
+    given: deployment('api', 1, { livenessProbe: check }),
+    steps: [[(c) => c.faults.inject(fault), '30s']],
+  })
+  expect(story).toContain('start api-A1 again')
+  expect(story.match(/^fault /gm)).toHaveLength(1)
+})
+
+test('the failures of a periodic read are counted, so that the retries between them fold', () => {
+  const story = tell({
+    options: { cloud: 'gcp', nodes: 1 },
+    given: web(1),
+    steps: [
+      [(c) => c.faults.inject({ kind: 'fail-cloud-api', duration: '30s' }), '0s'],
+      [exposeWeb, '30s'],
+    ],
+  })
+  expect(story.match(/call ListRoutes.*/g)).toEqual(['call ListRoutes: request rejected (3 times in 20s)'])
+})
+
+test('a node that comes and goes without trouble has no routine rows, unless the sequence is about that node', () => {
+  const large = deployment('big', 1, { resources: { requests: { cpu: '3' } } })
+  const cluster = createCluster({ cloud: 'gcp', nodePools: [{ name: 'web', size: 1, minSize: 1, maxSize: 2 }] })
+  cluster.apply(large)
+  cluster.run('30s')
+  const trace = recordTrace(cluster, () => {
+    cluster.kubectl('scale deployment/big --replicas=2')
+    cluster.run('90s')
+    cluster.kubectl('scale deployment/big --replicas=1')
+    cluster.run('12m')
+  })
+  const story = listRows(trace).join('\n')
+  expect(story).toMatch(/add 1 node.*create Node node-2.*Ready=True.*delete node-2 from pool.*delete Node node-2/s)
+  expect(story).not.toMatch(/CIDR|CSINode|route|NetworkUnavailable|taint (not-ready|un)/)
+  expect(story.match(/^!.*/gm)).toEqual([expect.stringContaining('PodScheduled=False')])
+  expect(findWrongRows(trace, selectSequence(trace))).toEqual([])
+  expect(drawSequence(trace, { object: 'node/node-2', format: 'mermaid' })).toMatch(/podCIDR.*create the route/s)
+})
+
+test('a pod that waits for its disk has the Multi-Attach warning', () => {
+  const drain = (c: Cluster) => c.kubectl(`drain ${c.pod('db-0').nodeName} --ignore-daemonsets`)
+  const trace = record({ options: { cloud: 'aws', zones: 1 }, given: oneDb, steps: [[drain, '20s']] })
+  expect(listRows(trace).join('\n')).toMatch(/bind db-0.*\n! attachdetach.*db-0: FailedAttachVolume \(Multi-Attach/)
+  expect(findWrongRows(trace, selectSequence(trace))).toEqual([])
+})
+
+test('a volume that cannot be mounted has one row for all attempts', () => {
+  const volumes = [{ name: 'tls', secret: { secretName: 'tls' } }]
+  const site = deployment('site', 1, { volumeMounts: [{ name: 'tls', mountPath: '/tls' }] }, { volumes })
+  expect(tell({ steps: [[site, '20s']] }).match(/FailedMount.*/g)).toEqual([
+    expect.stringMatching(/secret "tls" not found; \d+ times in/),
+  ])
+})
+
+test('a pull that fails at once has its request, and one fold has all its retries', () => {
+  const story = tell({ steps: [[deployment('web', 1, { image: 'registry.invalid/web' }), '90s']] })
+  expect(story).toMatch(/kubelet > containerd: pull registry.invalid.web.*\n! .*image pull failed/)
+  expect(story.match(/: pull |image pull failed|^fold/gm)).toEqual([': pull ', 'image pull failed', 'fold'])
+})
+
+test('a request that times out in the API server has its sender', () => {
+  const trace = record({ options: { nodes: 1 }, steps: [[(c) => c.faults.stop('etcd/cp-1'), '50s']] })
+  expect(listRows(trace).join('\n')).toMatch(/^! kube-apiserver > kubelet: Lease \S+node-1: update rejected \(504/m)
+  expect(findWrongRows(trace, selectSequence(trace))).toEqual([])
+})
+
+test('in a namespace that is being deleted, only the rejected pods are red', () => {
+  const commands = [
+    'create namespace shop',
+    'create deployment web --image=nginx -n shop',
+    'expose deployment web --port=80 -n shop',
+    'create configmap settings -n shop',
+  ]
+  const trace = record({
+    given: (c) => commands.map((command) => c.kubectl(command)),
+    steps: [['delete namespace shop', '1s']],
+  })
+  const rows = listRows(trace)
+  expect(rows.filter((row) => row.startsWith('!'))).toEqual([expect.stringContaining('web-A*: create rejected')])
+  expect(rows.filter((row) => row.includes('ConfigMap'))).toHaveLength(1)
+  expect(findWrongRows(trace, selectSequence(trace))).toEqual([])
 })
 
 test('a time range that excludes the rows of a lane is blamed, and a wrong name is not', () => {

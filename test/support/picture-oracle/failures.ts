@@ -42,9 +42,11 @@ export function listFailures(trace: ClusterTrace): Failure[] {
   const failures: Failure[] = []
   // A probe has failed only when it reaches its `failureThreshold`.
   const tolerated = new Set(trace.activities.filter((each) => each.isBelowThreshold).map(({ step }) => step))
-  for (const { step, key, type, label, isFailure } of [...trace.actions, ...trace.activities]) {
+  for (const { step, key, type, label, detail, isFailure } of [...trace.actions, ...trace.activities]) {
     // Counts and delays differ between repetitions, but an exit code tells one failure from another.
     const kind = type === 'exit' ? label : label.replaceAll(/\d+/g, 'N')
+    // An Endpoints object only copies an EndpointSlice, and is meant to go with its namespace.
+    if (key.startsWith('endpoints/') && detail?.endsWith('because it is being terminated')) continue
     // Events are sent on a best-effort basis, and no picture draws them.
     if (isFailure && !key.startsWith('events/') && !tolerated.has(step))
       failures.push({ step: findCloudError(trace, step) ?? step, key, kind })

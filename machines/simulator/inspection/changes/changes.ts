@@ -482,8 +482,8 @@ function findDecisionStep(trace: ClusterTrace, writeStep: number): number {
     // Admission charges a quota on its own, and the client whose request needs the quota writes nothing to it.
     if (actor.machine === 'quota-evaluator') return step
     earliest = step
-    // The API server also writes on its own, for example its Endpoints.
-    const isOwnTimer = sender === id && actor.component === 'kube-apiserver'
+    // The API server also writes on its own, for example its Endpoints. The timeout of a handler is no such decision.
+    const isOwnTimer = sender === id && actor.component === 'kube-apiserver' && !HANDLER_MACHINES.has(actor.machine)
     if (isOwnTimer || (isRequest && sender < 0)) break
   }
   return earliest

@@ -1,6 +1,6 @@
 /**
  * Recognizes the work that lies between two changes: scheduling, CRI calls, hooks, signals, failed probes and
- * reconciles, back-off, proxy rules and skipped runs. Sequence diagrams show it. Explanations do not, because it is a means and never
+ * reconciles, back-off, proxy rules, skipped runs and warnings. Sequence diagrams show it. Explanations do not, because it is a means and never
  * a cause.
  */
 
@@ -35,8 +35,28 @@ type Activity = Omit<TracedActivity, 'step'>
 /** The result for each node has to be computed again, and has to fit in a row. */
 const MAX_EXPLAINED_NODES = 5
 
+/** These Events tell why a pod or a claim waits, which its status does not. */
+const WAIT_WARNINGS = new Set(['FailedAttachVolume', 'FailedMount', 'FailedCreatePodSandBox', 'ProvisioningFailed'])
+
 /** @param findPodKey Returns the object key of the pod with a UID. */
 export function listActivities(
+  record: TraceRecord,
+  snapshots: ActorStepSnapshots,
+  findPodKey: (uid: string) => string | undefined,
+  epochMs: number,
+): Activity[] {
+  return [...listMachineActivities(record, snapshots, findPodKey, epochMs), ...listWaitWarnings(record)]
+}
+
+function listWaitWarnings(record: TraceRecord): Activity[] {
+  return listEvents(record).flatMap(({ reason, message, involvedObject: { kind, namespace, name } }): Activity[] => {
+    if (!WAIT_WARNINGS.has(reason)) return []
+    const key = `${kind === 'Pod' ? 'pods' : 'persistentvolumeclaims'}/${namespace}/${name}`
+    return [{ type: 'warning', key, label: reason, detail: message, isFailure: true }]
+  })
+}
+
+function listMachineActivities(
   record: TraceRecord,
   snapshots: ActorStepSnapshots,
   findPodKey: (uid: string) => string | undefined,

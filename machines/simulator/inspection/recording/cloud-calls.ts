@@ -95,6 +95,9 @@ const CALL_DESCRIBERS: Record<CloudCall, CallDescriber | undefined> = {
   },
 }
 
+/** The calls that change nothing. */
+export const CLOUD_READS = Object.entries(CALL_DESCRIBERS).flatMap(([call, describer]) => (describer ? [] : call))
+
 /**
  * Lists the calls of the cloud API that a step makes. A CSI driver that is not the cloud's makes none.
  *

@@ -1,4 +1,4 @@
-/** Recognizes the runs that the CronJob controller skips. A skip changes no object. */
+/** Recognizes the runs that the CronJob controller skips or puts off. Neither changes an object. */
 import { findDueCronJobRun } from '#control-plane/kube-controller-manager/controllers/cronjob/runs'
 import type { CronJobSyncContext } from '#control-plane/kube-controller-manager/controllers/cronjob/sync'
 import type { SyncRequested } from '#protocol/cache'
@@ -26,10 +26,11 @@ function findMissedRuns(cronJob: CronJob, dueMs: number | undefined, nowMs: numb
   return { label: 'skip the missed runs', detail, scheduledAtMs }
 }
 
+/** Such a run is still due. It starts when the active Job ends, unless its deadline or the next run comes first. */
 function findForbiddenRun({ status }: CronJob, dueMs: number | undefined): Skip | undefined {
   if (dueMs === undefined) return undefined
   const detail = `Job ${status?.active?.[0]?.name} is still active, and concurrencyPolicy is Forbid`
-  return { label: 'skip the run that is due', detail, scheduledAtMs: dueMs }
+  return { label: 'do not start the run yet', detail, scheduledAtMs: dueMs }
 }
 
 /** A sync without requests ends in the step in which it begins, and clears its context. */

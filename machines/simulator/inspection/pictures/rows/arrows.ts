@@ -8,7 +8,7 @@ import type { ClusterTrace } from '../../trace/trace.ts'
 import { API_SERVER, type LaneResolver, USER_LANES } from './lanes.ts'
 import { shortenNames } from './names.ts'
 import { describeGroup, formatName, formatObjects } from './sentences.ts'
-import { getFamily, getName, getResource, isAboutPod, isAboutSlice } from './subjects.ts'
+import { getFamily, getName, getResource, isAboutPod, isAboutSlice, isLoadCommand } from './subjects.ts'
 import type { EventGroup, Row, SequenceEvent } from './types.ts'
 import { MIN_WAIT_MS } from './waits.ts'
 
@@ -87,6 +87,7 @@ function toFacts(trace: ClusterTrace, group: EventGroup): NonNullable<Row['facts
       ? group.map((event) => shortenNames(trace, getName(event)))
       : [],
     isAboutPod: isAboutPod(first),
+    isPull: first.call === 'PullImage',
     result: describeResult(trace, group.at(-1) ?? first),
     isAboutContainer: isAboutContainer(first),
   }
@@ -116,6 +117,7 @@ function toBanner(trace: ClusterTrace, group: EventGroup, kind: 'command' | 'fau
   const links = group.length > 1 && outage && { ...outage, hosts: outage.hosts.with(1, `${group.length} hosts`) }
   const label = links ? formatOutage(links) : first.sentence
   const row: Row = { step, atMs, from: API_SERVER, to: API_SERVER, kind: isRecovery(first) ? 'recovery' : kind, label }
+  if (isLoadCommand(first)) return { ...row, label: label.replace('load', 'the test sets the load of') }
   if (kind === 'command') return row
   const loss = row.kind === 'fault' && describeEtcdLoss(trace, group)
   // A repair, or the addition of a host, is not to be called a fault.

@@ -4,7 +4,6 @@ import type { Node } from '#protocol/objects'
 import { listChanges } from '../../changes/changes.ts'
 import { listNoteCaptions, listNotes } from '../../changes/notes.ts'
 import { isInRange, matchesActor, type RunFilter } from '../../changes/run-filter.ts'
-import type { Change } from '../../changes/types.ts'
 import { listRelatedRevisions, parseRevision } from '../../trace/objects.ts'
 import type { ClusterTrace } from '../../trace/trace.ts'
 import { addCommandFailure, getEnds, isAboutContainer, toRow } from './arrows.ts'
@@ -27,6 +26,17 @@ function isNodeStartup({ component, key, cause, revision }: SequenceEvent): bool
   return isNodeUpdate && cause < 0 && revision !== undefined && isReady(parseRevision(revision) as Node | undefined)
 }
 
+/** A fault is announced again for each new container that it follows. Its first banner stands for these. */
+function omitContinuedFaults(events: readonly SequenceEvent[]): SequenceEvent[] {
+  const announced = new Set<number>()
+  return events.filter(({ kind, faultId }) => {
+    if (kind !== 'fault' || faultId === undefined) return true
+    const isFirst = !announced.has(faultId)
+    announced.add(faultId)
+    return isFirst
+  })
+}
+
 /** Lists the events in the time range. With an object, these are its own, those of what it owns, and their causes. */
 function listMatchingEvents(trace: ClusterTrace, key: string | undefined, filter: RunFilter): SequenceEvent[] {
   // Heartbeats, Events and commands that only read are in no sequence of changes.
@@ -34,12 +44,12 @@ function listMatchingEvents(trace: ClusterTrace, key: string | undefined, filter
     ({ isBackground, detail, purpose }) => (!isBackground || detail) && purpose !== 'read',
   )
   const inRange = events.filter(({ atMs }) => isInRange(atMs, filter))
-  if (key === undefined) return inRange.filter((event) => !isNodeStartup(event))
+  if (key === undefined) return omitContinuedFaults(inRange.filter((event) => !isNodeStartup(event)))
   const changes = listChanges(trace)
   const keys = new Set(listRelatedRevisions(trace, key).map((revision) => revision.key))
   const related = new Set(events.flatMap((event) => (keys.has(event.key) ? [event.id, event.cause] : [])))
   for (const id of related) related.add(changes[id]?.cause ?? -1)
-  return inRange.filter(({ id }) => related.has(id))
+  return omitContinuedFaults(inRange.filter(({ id }) => related.has(id)))
 }
 
 export function listFaultRows(trace: ClusterTrace, key: string | undefined, filter: RunFilter): Row[] {
@@ -85,14 +95,13 @@ export function listChangeRows(
   const events = countRetries(listMatchingEvents(trace, key, filter).filter(({ step }) => step >= firstStep))
   const isClassic = actors.length === 0 && isOnlyCreation(events)
   const isNoted = createNoteMatcher(trace)
-  const selected = selectEvents(trace, events, (event) => {
+  const isRequested = (event: SequenceEvent): boolean => {
     if (event.key === key || isNoted(event) || (isClassic && isCreationStep(event))) return true
     return actors.some((actor) => involvesActor(trace, event, actor, getLane))
-  })
-  const calls = listExternalCallRows(
-    trace,
-    events.filter((event): event is Change => event.callee !== undefined),
-  )
+  }
+  const selected = selectEvents(trace, events, isRequested)
+  const namesCloud = actors.some((actor) => matchesActor('cloud-api', actor))
+  const calls = listExternalCallRows(trace, events, (call) => namesCloud || isRequested(call))
   const isToldByCall = ({ callee, isLostRequest, step }: SequenceEvent): boolean =>
     callee !== undefined || (isLostRequest === true && calls.failedSteps.has(step))
   const drawn = events.filter((event) => selected.has(event) && !isToldByCall(event))

@@ -110,10 +110,10 @@ export const listSequenceEvents = memoizeByTrace((trace): readonly SequenceEvent
     return true
   }
   const skippedRuns = new Set<string>()
-  // The CronJob controller finds at each sync that it skips the same run.
-  const isNewSkip = ({ key, scheduledAtMs }: SequenceEvent): boolean => {
+  // The CronJob controller finds at each sync that it skips, or puts off, the same run.
+  const isNewSkip = ({ key, label, scheduledAtMs }: SequenceEvent): boolean => {
     if (scheduledAtMs === undefined) return true
-    const run = `${key} ${scheduledAtMs}`
+    const run = `${key} ${label} ${scheduledAtMs}`
     if (skippedRuns.has(run)) return false
     skippedRuns.add(run)
     return true

@@ -6,6 +6,9 @@ import type { SequenceMessage } from '#runtime/diagrams/sequence'
 import type { Change } from '../../changes/types.ts'
 import type { ClusterTrace } from '../../trace/trace.ts'
 import { shortenNames } from './names.ts'
+import { listLeavingNodes } from './node-routine.ts'
+import { getName, getResource } from './subjects.ts'
+import type { SequenceEvent } from './types.ts'
 import { MIN_WAIT_MS } from './waits.ts'
 
 const MAX_VALUES_LENGTH = 60
@@ -21,8 +24,17 @@ interface CallRows extends Readonly<Record<'requests' | 'responses', SequenceMes
   readonly failedSteps: ReadonlySet<number>
 }
 
-/** Returns the request of each call, and its response if that reached the caller. */
-export function listExternalCallRows(trace: ClusterTrace, calls: readonly Change[]): CallRows {
+/**
+ * Returns the request of each call, and its response if that reached the caller.
+ *
+ * @param isRequested Whether the filter or a note names a call, which is then drawn even if it is routine.
+ */
+export function listExternalCallRows(
+  trace: ClusterTrace,
+  events: readonly SequenceEvent[],
+  isRequested: (event: SequenceEvent) => boolean,
+): CallRows {
+  const calls = events.filter((event): event is Change => event.callee !== undefined)
   if (calls.length === 0) return { requests: [], responses: [], failedSteps: new Set() }
   const getComponent = (actor: number) => trace.actors[actor]?.component
   const callees = new Set(calls.map(({ callee }) => callee))
@@ -48,7 +60,8 @@ export function listExternalCallRows(trace: ClusterTrace, calls: readonly Change
     (responseSteps.get(call) ?? []).some(
       (step) => (trace.getDetails(step).event as CloudResponse | undefined)?.type === 'cloud.response',
     )
-  const drawn = omitRepeatedCalls(calls, hasSucceeded)
+  const routine = collectRoutineRoutes(events, hasSucceeded)
+  const drawn = omitRepeatedCalls(calls, hasSucceeded).filter((call) => !routine.has(call) || isRequested(call))
   const responses = drawn.flatMap((call) =>
     (responseSteps.get(call) ?? []).flatMap((step) => toResponseRow(trace, step, call)),
   )
@@ -63,6 +76,29 @@ export function listExternalCallRows(trace: ClusterTrace, calls: readonly Change
     [...callsByStep].flatMap(([step, call]) => (call.cloudCall && hasError(call) ? step : [])),
   )
   return { requests, responses, failedSteps }
+}
+
+/**
+ * Collects the calls for the route of a node, unless one of them fails. After a pool has deleted a node's instance, they
+ * are expected to fail until the Node is deleted.
+ */
+function collectRoutineRoutes(
+  events: readonly SequenceEvent[],
+  hasSucceeded: (call: Change) => boolean,
+): Set<SequenceEvent> {
+  const leaving = new Set<string>()
+  const expected: SequenceEvent[] = []
+  const others: Change[] = []
+  for (const event of events) {
+    for (const node of listLeavingNodes(event)) leaving.add(node)
+    if (getResource(event) !== 'nodes') continue
+    if (event.topic === 'create') leaving.delete(getName(event))
+    if (event.cloudCall === undefined) continue
+    if (leaving.has(getName(event))) expected.push(event)
+    else others.push(event as Change)
+  }
+  const troubled = new Set(others.filter((call) => !hasSucceeded(call)).map(getName))
+  return new Set([...expected, ...others.filter((call) => !troubled.has(getName(call)))])
 }
 
 /** Each change of an object makes its controller sync again, and repeat a call that has just succeeded, to no effect. */

@@ -14,6 +14,7 @@ import {
   isAboutPod,
   isAboutSlice,
   isAboutWorkload,
+  isInDeletedNamespace,
   listConditions,
   readPreviousSubject,
   readSubject,
@@ -66,9 +67,9 @@ function isExpectedCondition(trace: ClusterTrace, event: SequenceEvent): boolean
   return event.condition?.type === 'FileSystemResizePending'
 }
 
-/** Whether a node, or a pod on it, is reported as not ready after the cluster autoscaler has deleted its instance. */
+/** Whether a node, or a pod on it, is reported as not ready or without a route after its pool has deleted its instance. */
 function followsScaleDown(trace: ClusterTrace, event: SequenceEvent): boolean {
-  if (event.component !== 'node-lifecycle-controller') return false
+  if (event.component !== 'node-lifecycle-controller' && event.condition?.type !== 'NetworkUnavailable') return false
   const node = getResource(event) === 'nodes' ? getName(event) : (readSubject(trace, event) as Pod).spec.nodeName
   const host = findAtStep(trace.topologies, event.step)?.hosts.find(({ name }) => name === node)
   if (!host?.isRemoved) return false
@@ -90,6 +91,9 @@ export function markFailure(trace: ClusterTrace, event: SequenceEvent): Sequence
   // A heartbeat is routine only until it fails.
   if (isAboutLease(event) && event.isFailure) return { ...event, isBackground: false }
   if (topic !== 'status' && topic !== 'readiness') return event
+  // The deletion of a namespace is meant to take its workloads out of service.
+  if ((isAboutWorkload(event) || isAboutSlice(event)) && isInDeletedNamespace(trace, event))
+    return { ...event, isFailure: false }
   if (isAboutWorkload(event)) return markWorkloadFailure(trace, event)
   if (event.isReadyWithProblem) return { ...event, isFailure: true }
   if (event.isFailure && isExpectedCondition(trace, event)) return { ...event, isFailure: false }

@@ -1,4 +1,5 @@
 /** Numbers the rows, and tells each repetition and each long error once. */
+import { deepEqual } from '#base/collections/equality'
 import type { SequenceMessage } from '#runtime/diagrams/sequence'
 import type { ClusterTrace } from '../../trace/trace.ts'
 import { formatNames } from './names.ts'
@@ -8,6 +9,7 @@ import { formatSpan, MIN_WAIT_MS } from './waits.ts'
 
 /** A shorter error is easier to read again than to look up. */
 const MIN_REFERENCED_ERROR_LENGTH = 60
+const MAX_LISTED_RENAMINGS = 2
 
 /** Repetitions that directly follow each other. */
 interface Fold {
@@ -19,16 +21,28 @@ interface Fold {
 const toMessage = ({ facts, ...message }: Row): SequenceMessage => message
 const formatRange = (first: number, last: number): string => (first === last ? `${first}` : `${first}–${last}`)
 
-function describeRenaming({ renamed = [] }: Repetition): string {
+const formatAbsentSteps = (numbers: readonly number[]): string =>
+  numbers.length === 0 ? '' : `without ${numbers.length === 1 ? 'step' : 'steps'} ${formatNames(numbers.map(String))}`
+
+/** A long list of replacements is cut down to the new pods and nodes, from which the claims and volumes follow. */
+function describeRenaming({ renamed = [] }: Repetition, hidden: readonly Row[]): string {
   if (renamed.length === 0) return ''
-  return `with ${renamed.map(([, name]) => name).join(', ')} in place of ${renamed.map(([old]) => old).join(', ')}`
+  if (renamed.length <= MAX_LISTED_RENAMINGS)
+    return `with ${renamed.map(([old, name]) => `${name} in place of ${old}`).join(', and ')}`
+  const others = new Set(hidden.flatMap(({ facts }) => (facts?.isAboutPod ? [] : (facts?.subjects ?? []))))
+  const names = renamed.map(([, name]) => name)
+  const main = names.filter((name) => !others.has(name))
+  return `this time for ${formatNames(main.length > 0 ? main : names)}`
 }
 
 /** Says whom the hidden rows concern, and where they leave each count. */
-function summarizeRows(rows: readonly Row[]): string[] {
+function summarizeRows(rows: readonly Row[], hasNewNames: boolean): string[] {
   const subjects = formatNames(rows.flatMap(({ facts }) => (facts?.isAboutPod ? facts.subjects : [])))
   const results = new Map(rows.flatMap(({ facts }) => (facts?.result ? [[facts.family, facts.result] as const] : [])))
-  return [subjects && `for ${subjects}`, results.size > 0 ? `ending with ${formatNames([...results.values()])}` : '']
+  return [
+    subjects && hasNewNames ? `for ${subjects}` : '',
+    results.size > 0 ? `ending with ${formatNames([...results.values()])}` : '',
+  ]
 }
 
 /** Names the failures among the repeated steps that do not recur. `failures` has the drawn ones by their numbers. */
@@ -42,9 +56,9 @@ function describeAbsentFailures(
   const identify = ({ from, to }: Row): string => `${from} ${to}`
   const recurring = new Set(hidden.filter(({ isFailure }) => isFailure).map(identify))
   const numbers = [...failures].flatMap(([number, row]) =>
-    first <= number && number <= last && !recurring.has(identify(row)) ? `${number}` : [],
+    first <= number && number <= last && !recurring.has(identify(row)) ? number : [],
   )
-  return numbers.length === 0 ? '' : `without ${numbers.length === 1 ? 'step' : 'steps'} ${formatNames(numbers)}`
+  return formatAbsentSteps(numbers)
 }
 
 function toFoldRow(
@@ -56,13 +70,18 @@ function toFoldRow(
   const { step, atMs, to } = rows[start] as Row
   const first = rounds.reduce((lowest, { repeats }) => Math.min(lowest, repeats[0]), Infinity)
   const last = rounds.reduce((highest, { repeats }) => Math.max(highest, repeats[1]), 0)
-  const isExact = rounds.every(({ renamed, repeats }) => renamed && repeats[0] === first && repeats[1] === last)
+  const [{ absentPulls = [] }] = rounds
+  const isExact = rounds.every(
+    (round) => round.renamed && deepEqual([round.repeats, round.absentPulls ?? []], [[first, last], absentPulls]),
+  )
   const range = formatRange(first, last)
   const times = rounds.length === 1 ? '' : `, ${rounds.length} times`
   const again = first === last ? `Step ${first} again, ${hidden.length} times` : `Steps ${range} again${times}`
   const label = isExact ? again : `${hidden.length} more steps like ${range}`
-  const details = isExact && rounds.length === 1 ? [describeRenaming(rounds[0])] : summarizeRows(hidden)
-  if (!isExact) details.push(describeAbsentFailures(hidden, failures, first, last))
+  const hasNewNames = rounds.some(({ renamed }) => renamed?.length !== 0)
+  const details =
+    isExact && rounds.length === 1 ? [describeRenaming(rounds[0], hidden)] : summarizeRows(hidden, hasNewNames)
+  details.push(isExact ? formatAbsentSteps(absentPulls) : describeAbsentFailures(hidden, failures, first, last))
   const spanMs = (hidden.at(-1)?.atMs ?? atMs) - atMs
   const sublabel = [spanMs >= MIN_WAIT_MS && `over ${formatSpan(spanMs)}`, ...details].filter(Boolean).join('; ')
   const folded = hidden.map(toMessage)
@@ -104,7 +123,8 @@ export function foldRows(trace: ClusterTrace, rows: readonly Row[]): SequenceMes
   let fold: Fold | undefined
   for (const [index, row] of rows.entries()) {
     if (fold !== undefined && index < fold.end) continue
-    const repetition = finder.find(index)
+    const repetition =
+      finder.find(index) ?? (fold?.end === index ? finder.findRetry(index, fold.rounds[0].repeats) : undefined)
     if (repetition === undefined) {
       const number = finder.markDrawn(index)
       if (row.isFailure && number !== undefined) failures.set(number, row)

@@ -16,9 +16,10 @@ export function getSignature(trace: ClusterTrace, event: SequenceEvent, lane: st
   if (event.readyCount !== undefined) return [lane, key, isFailure && !isAboutSlice(event)].join()
   const version = findPodVersion(trace, key, step, podUid)
   const action = event.isBinding ? '' : event.label
-  // The dependents of one owner are deleted together, even if they are not replicas.
+  // The dependents of one owner are deleted together, even if they are not replicas. So is the content of a namespace.
   const owner = topic === 'delete' ? readSubject(trace, event)?.metadata.ownerReferences?.[0]?.uid : undefined
-  const family = owner ?? getFamily(trace, event)
+  const isSweep = topic === 'delete' && event.component === 'namespace-controller'
+  const family = owner ?? (isSweep ? key.split('/')[1] : getFamily(trace, event))
   return [lane, getResource(event), family, version, topic, container, isFailure, action, endpointIps].join()
 }
 

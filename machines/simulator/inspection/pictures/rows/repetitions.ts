@@ -25,6 +25,8 @@ export interface Repetition {
   readonly repeats: readonly [first: number, last: number]
   /** The names that differ in an exact repetition. Absent if the rows are only similar. */
   readonly renamed?: readonly (readonly [earlier: string, later: string])[]
+  /** The numbers of the pulls that an exact repetition lacks, as it does on a node that has the image. */
+  readonly absentPulls?: readonly number[]
 }
 
 function toPattern(row: Row, variables: ReadonlySet<string>): Pattern {
@@ -40,6 +42,16 @@ function toPattern(row: Row, variables: ReadonlySet<string>): Pattern {
   const failed = facts?.isAboutPod ? facts.family : label
   const text = [from, to, sentence, names.length, isFailure && failed].join()
   return { text, names, shape: isFailure || facts === undefined ? text : [from, to, facts.shape].join() }
+}
+
+/** Whether an earlier row is about an object that has already taken the place of another, and so begins a later round. */
+function beginsNextRound(
+  row: Row | undefined,
+  pairs: readonly (readonly [string, string])[],
+  names: ReadonlyMap<string, string>,
+): boolean {
+  const newNames = [...names.values()]
+  return pairs.some(([old, name]) => old !== name && row?.facts?.subjects.includes(old) && newNames.includes(old))
 }
 
 export class RepetitionFinder {
@@ -83,6 +95,15 @@ export class RepetitionFinder {
     return this.matchPrevious(start) ?? longest ?? this.matchSimilar(start)
   }
 
+  /** Matches a single failure that a drawn row has word for word, as when a run ends in the middle of a retry. */
+  findRetry(index: number, [first, last]: Repetition['repeats']): Repetition | undefined {
+    const pattern = this.patterns[index]
+    if (pattern === undefined || !this.rows[index]?.isFailure) return undefined
+    const source = this.indexesByText.get(pattern.text)?.findLast((each) => deepEqual(this.patterns[each], pattern))
+    const number = this.numbers.get(source ?? -1) ?? 0
+    return first <= number && number <= last ? { length: 1, repeats: [number, number], renamed: [] } : undefined
+  }
+
   /** Matches a row that is repeated on its own, as when a component polls. */
   private matchPrevious(start: number): Repetition | undefined {
     const number = this.numbers.get(start - 1)
@@ -97,21 +118,28 @@ export class RepetitionFinder {
     const first = this.numbers.get(source) ?? 0
     let last = first
     let length = 0
+    const pulls: number[] = []
     for (let index = source; this.numbers.has(index); index++) {
       // Only the first round has watch arrows.
       if (this.rows[index]?.kind === 'watch') continue
       const earlier = this.patterns[index]
       const later = this.patterns[start + length]
+      if (this.rows[index]?.facts?.isPull && earlier?.text !== later?.text) {
+        pulls.push(first + index - source)
+        continue
+      }
       if (earlier === undefined || earlier.text !== later?.text) break
       const pairs = earlier.names.map((name, i) => [name, later.names[i] ?? ''] as const)
       if (pairs.some(([old, name]) => (names.get(old) ?? name) !== name)) break
+      if (beginsNextRound(this.rows[index], pairs, names)) break
       for (const [old, name] of pairs) names.set(old, name)
       last = first + index - source
       length++
     }
     const renamed = [...names].filter(([old, name]) => old !== name)
-    const minLength = renamed.length > 0 ? MIN_RENAMED_ROWS : MIN_IDENTICAL_ROWS
-    return length < minLength ? undefined : { length, repeats: [first, last], renamed }
+    const absentPulls = pulls.filter((number) => number < last)
+    const minLength = renamed.length + absentPulls.length > 0 ? MIN_RENAMED_ROWS : MIN_IDENTICAL_ROWS
+    return length < minLength ? undefined : { length, repeats: [first, last], renamed, absentPulls }
   }
 
   private matchSimilar(start: number): Repetition | undefined {

@@ -1,17 +1,33 @@
-/** A rejected creation or renewal of a Lease is retried many times, between the rows of everything else. */
+/** Some failures recur many times, between the rows of everything else. Each gets one row with a count. */
+import { CLOUD_READS } from '../../recording/cloud-calls.ts'
 import { isAboutLease, isIntervention } from './subjects.ts'
 import type { SequenceEvent } from './types.ts'
 import { formatSpan } from './waits.ts'
 
-/** Replaces the retries that are rejected for the same reason by a count, until the next command or fault. */
+const READ_VERBS = new Set(['get', 'list', 'watch', ...CLOUD_READS.map((call) => `call ${call}`)])
+
+const isRetriedWrite = (event: SequenceEvent): boolean =>
+  event.topic === 'rejection' && (event.verb === 'create' || isAboutLease(event))
+
+/** Whether an event is a warning or a failed read. Neither has a row for its request. */
+const isRecurringNote = ({ topic, isLostRequest, verb = '' }: SequenceEvent): boolean =>
+  topic === 'warning' || (isLostRequest === true && READ_VERBS.has(verb))
+
+/** Replaces the retries that fail for the same reason by a count, until the next command or fault. */
 export function countRetries(events: readonly SequenceEvent[]): SequenceEvent[] {
   const attempts = new Map<string, SequenceEvent[]>()
   /** A request and its rejection have the same ID. */
   const attemptsById = new Map<number, SequenceEvent[]>()
   for (const event of events) {
     if (isIntervention(event)) attempts.clear()
-    if (event.topic !== 'rejection' || !(event.verb === 'create' || isAboutLease(event))) continue
-    const signature = [event.component, event.key, event.label, event.reason].join()
+    if (!isRetriedWrite(event) && !isRecurringNote(event)) continue
+    const signature = [
+      event.component,
+      isRecurringNote(event) && event.host,
+      event.key,
+      event.label,
+      event.reason,
+    ].join()
     const series = attempts.get(signature) ?? []
     series.push(event)
     attempts.set(signature, series)
@@ -20,8 +36,9 @@ export function countRetries(events: readonly SequenceEvent[]): SequenceEvent[] 
   return events.flatMap((event) => {
     const series = attemptsById.get(event.id) ?? [event]
     if (series[0]?.id !== event.id) return []
-    if (series.length === 1 || event.topic !== 'request') return event
+    if (series.length === 1 || event.topic === 'rejection') return event
     const span = formatSpan((series.at(-1) ?? event).atMs - event.atMs)
+    if (isRecurringNote(event)) return { ...event, detail: `${series.length} times in ${span}` }
     return { ...event, detail: `${series.length} attempts in the next ${span}, all rejected` }
   })
 }

@@ -6,6 +6,7 @@ import { isReleaseKey, listChanges } from '../../changes/changes.ts'
 import { getBoxAddress } from '../../summaries/processes.ts'
 import type { ClusterTrace } from '../../trace/trace.ts'
 import { API_SERVER } from './lanes.ts'
+import { collectNodeRoutine } from './node-routine.ts'
 import {
   getResource,
   isAboutAutoscaler,
@@ -13,7 +14,9 @@ import {
   isAboutLease,
   isAboutPod,
   isAboutWorkload,
+  isInDeletedNamespace,
   isIntervention,
+  isLoadCommand,
   listConditions,
   readPreviousSubject,
   readSubject,
@@ -39,17 +42,19 @@ function isUserWrite(trace: ClusterTrace, { kind, component, host, decisionStep 
   return isUserController || actor.isSpawned === true
 }
 
-/** Collects the pulls that end promptly, and the exits that promptly follow a signal. */
+/** Collects the pulls that end promptly, apart from a pod's first that fails, and the exits that promptly follow a signal. */
 function collectPromptEvents(events: readonly SequenceEvent[]): Set<SequenceEvent> {
   const prompt = new Set<SequenceEvent>()
   const starts = new Map<string, SequenceEvent>()
+  const failing = new Set<string>()
   for (const event of events) {
     const { topic, call, key, container, atMs } = event
     const subject = `${key} ${container}`
     if (call === 'PullImage' || topic === 'signal') starts.set(subject, event)
     const start = starts.get(subject)
     if (start === undefined || atMs - start.atMs > MAX_PROMPT_MS) continue
-    if (topic === 'pull') prompt.add(start)
+    if (topic === 'pull' && event.isFailure && !failing.has(key)) failing.add(key)
+    else if (topic === 'pull') prompt.add(start)
     if (topic === 'exit') prompt.add(event)
   }
   return prompt
@@ -82,6 +87,10 @@ function collectRepeatedRules(trace: ClusterTrace, events: readonly SequenceEven
   }
   return repeated
 }
+
+/** The namespace controller deletes an Endpoints object before its Service, and another controller tries to restore it. */
+const isFutileCopy = (trace: ClusterTrace, event: SequenceEvent): boolean =>
+  COPIES.has(getResource(event)) && event.verb === 'create' && isInDeletedNamespace(trace, event)
 
 function isBookkeeping(trace: ClusterTrace, event: SequenceEvent): boolean {
   const { topic, condition } = event
@@ -171,12 +180,16 @@ export function selectEvents(
   const repeatedRules = collectRepeatedRules(trace, events)
   const outcomes = collectOutcomes(events)
   const preconditions = collectPreconditions(trace, events)
+  const nodeRoutine = collectNodeRoutine(trace, events)
   const identify = ({ component, key }: SequenceEvent): string => `${component} ${key}`
   const explainedDeletions = new Set(events.filter(({ topic, reason }) => topic === 'delete' && reason).map(identify))
   /** By change, the components whose drawn decisions it caused. */
   const deciders = new Map<number, Set<string>>()
   const isDrawn = (event: SequenceEvent): boolean => {
+    // Kubernetes has no request that sets a load, so the banner of the command stands alone.
+    if (event.isUserEdit && isLoadCommand(listChanges(trace)[event.cause])) return false
     if (isRequested(event) || preconditions.has(event)) return true
+    if (nodeRoutine.has(event) || isFutileCopy(trace, event)) return false
     if (event.isBackground || event.isBelowThreshold || isReleaseProgress(trace, event)) return false
     if (event.condition?.type === 'DisruptionTarget' && explainedDeletions.has(identify(event))) return false
     if (event.isFailure || outcomes.has(event) || isUserWrite(trace, event)) return true

@@ -137,6 +137,18 @@ function formatBindings(trace: ClusterTrace, group: EventGroup): string {
   return `bind ${group.map((event, i) => `${formatName(trace, event)} to ${nodes[i]}`).join(', ')}`
 }
 
+/** The name of a CronJob's Job ends with the scheduled time of its run, in minutes. */
+function describeJob(trace: ClusterTrace, event: SequenceEvent): string {
+  const jobKey = event.key.replace('jobs.batch', 'cronjobs.batch')
+  const hasWaited = trace.activities.some(
+    ({ key, step, scheduledAtMs }) =>
+      scheduledAtMs !== undefined && step < event.step && jobKey === `${key}-${scheduledAtMs / 60_000}`,
+  )
+  return hasWaited
+    ? 'the run that had to wait'
+    : `backoffLimit: ${(readSubject(trace, event) as Job).spec.backoffLimit}`
+}
+
 /** Gives the size of a workload, and what a name does not tell: a pod's template, or a VolumeAttachment's two ends. */
 function describeObject(trace: ClusterTrace, event: SequenceEvent): string | undefined {
   if (getResource(event) === 'volumeattachments.storage.k8s.io') {
@@ -144,8 +156,7 @@ function describeObject(trace: ClusterTrace, event: SequenceEvent): string | und
     return spec && `${spec.source?.persistentVolumeName ?? 'a volume'} on ${spec.nodeName}`
   }
   if (isAboutWorkload(event) && event.topic === 'create') {
-    if (getResource(event) === 'jobs.batch')
-      return `backoffLimit: ${(readSubject(trace, event) as Job).spec.backoffLimit}`
+    if (getResource(event) === 'jobs.batch') return describeJob(trace, event)
     const { replicas } = (readSubject(trace, event) as ReplicaSet).spec
     return replicas === undefined ? undefined : `replicas: ${replicas}`
   }

@@ -27,6 +27,9 @@ export const isAboutAutoscaler = (event: Subject): boolean =>
   getResource(event) === 'horizontalpodautoscalers.autoscaling'
 export const isAboutLease = (event: Subject): boolean => getResource(event) === 'leases.coordination.k8s.io'
 export const isIntervention = ({ kind }: SequenceEvent): boolean => kind === 'command' || kind === 'fault'
+/** Whether an event is a call of `cluster.load`, which the simulator carries out with an annotation. */
+export const isLoadCommand = (event: SequenceEvent | undefined): boolean =>
+  event?.kind === 'command' && event.label.startsWith('load ')
 
 /** Returns the object as the event left it or, if it is gone, as it last was. */
 export function readSubject(
@@ -41,6 +44,9 @@ export function readSubject(
 
 export const readPreviousSubject = (trace: ClusterTrace, { key, step }: SequenceEvent): ApiObject | undefined =>
   readSubject(trace, { key, step: step - 1 })
+
+export const isInDeletedNamespace = (trace: ClusterTrace, { key, step }: SequenceEvent): boolean =>
+  readSubject(trace, { key: `namespaces//${key.split('/')[1]}`, step })?.metadata.deletionTimestamp !== undefined
 
 export const usesRecreate = (trace: ClusterTrace, event: Pick<SequenceEvent, 'key' | 'step'>): boolean =>
   getResource(event) === 'deployments.apps' &&

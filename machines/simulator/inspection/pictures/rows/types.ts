@@ -27,6 +27,7 @@ export interface Row extends SequenceMessage {
     /** The count that the row leaves behind, such as `ReplicaSet web-B scaled to 3`. */
     readonly result: string | undefined
     readonly isAboutPod: boolean
+    readonly isPull: boolean
     readonly isAboutContainer: boolean
   }
 }
