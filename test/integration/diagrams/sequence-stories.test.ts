@@ -547,6 +547,12 @@ test('a run that Forbid delays starts late, and each fold is about one run', () 
   )
 })
 
+test("the deletion of a CronJob's old Jobs has its reason, and does not break up the later runs", () => {
+  const story = tell({ steps: [['create cronjob tick --image=shop/tick --schedule="* * * * *"', '400s']] })
+  expect(story).toMatch(/delete Job \S+ \(the history limit of its CronJob is exceeded\)/)
+  expect(story.match(/^fold/gm)).toHaveLength(2)
+})
+
 test('a fold with many new names lists only its pods and nodes', () => {
   const story = tell({ options: { cloud: 'aws' }, steps: [[{ ...db, spec: { ...db.spec, replicas: 2 } }, '40s']] })
   expect(story).toMatch(/^fold .*again .*this time for db-1, node-\d\)$/m)

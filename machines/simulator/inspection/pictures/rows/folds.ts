@@ -123,8 +123,8 @@ export function foldRows(trace: ClusterTrace, rows: readonly Row[]): SequenceMes
   let fold: Fold | undefined
   for (const [index, row] of rows.entries()) {
     if (fold !== undefined && index < fold.end) continue
-    const repetition =
-      finder.find(index) ?? (fold?.end === index ? finder.findRetry(index, fold.rounds[0].repeats) : undefined)
+    let repetition = finder.find(index)
+    if (fold?.end === index) repetition ??= finder.findBridge(index) ?? finder.findRetry(index, fold.rounds[0].repeats)
     if (repetition === undefined) {
       const number = finder.markDrawn(index)
       if (row.isFailure && number !== undefined) failures.set(number, row)

@@ -95,6 +95,13 @@ export class RepetitionFinder {
     return this.matchPrevious(start) ?? longest ?? this.matchSimilar(start)
   }
 
+  /** Matches rows that are too few for a fold of their own, but that would otherwise split a fold in two. */
+  findBridge(start: number): Repetition | undefined {
+    const candidates = this.indexesByText.get(this.patterns[start]?.text ?? '') ?? []
+    const repetitions = candidates.flatMap((source) => this.matchExactly(source, start, MIN_IDENTICAL_ROWS) ?? [])
+    return repetitions.find(({ length }) => this.find(start + length) !== undefined)
+  }
+
   /** Matches a single failure that a drawn row has word for word, as when a run ends in the middle of a retry. */
   findRetry(index: number, [first, last]: Repetition['repeats']): Repetition | undefined {
     const pattern = this.patterns[index]
@@ -113,7 +120,7 @@ export class RepetitionFinder {
     return length < MIN_IDENTICAL_ROWS ? undefined : { length, repeats: [number, number], renamed: [] }
   }
 
-  private matchExactly(source: number, start: number): Repetition | undefined {
+  private matchExactly(source: number, start: number, minRenamed = MIN_RENAMED_ROWS): Repetition | undefined {
     const names = new Map<string, string>()
     const first = this.numbers.get(source) ?? 0
     let last = first
@@ -138,7 +145,7 @@ export class RepetitionFinder {
     }
     const renamed = [...names].filter(([old, name]) => old !== name)
     const absentPulls = pulls.filter((number) => number < last)
-    const minLength = renamed.length + absentPulls.length > 0 ? MIN_RENAMED_ROWS : MIN_IDENTICAL_ROWS
+    const minLength = renamed.length + absentPulls.length > 0 ? minRenamed : MIN_IDENTICAL_ROWS
     return length < minLength ? undefined : { length, repeats: [first, last], renamed, absentPulls }
   }
 

@@ -191,6 +191,10 @@ function listCircumstances(trace: ClusterTrace, event: SequenceEvent): Sentence[
   }
   if (topic === 'delete' && component === 'garbage-collector-controller')
     return (object.metadata.ownerReferences ?? []).map(({ kind, name }) => `owned by ${kind} ${name}`)
+  if (topic === 'delete' && component === 'cronjob-controller') {
+    const hasFinished = listConditions(object).some(({ type }) => type === 'Complete' || type === 'Failed')
+    return [hasFinished && 'the history limit of its CronJob is exceeded']
+  }
   if (isAboutPod(event) && event.phase === 'Succeeded' && object.metadata.deletionTimestamp)
     return ['it exited with code 0 during its deletion']
   if (event.isNewTemplate) return [usesRecreate(trace, event) && 'strategy: Recreate']
