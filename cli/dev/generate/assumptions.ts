@@ -176,6 +176,7 @@ export function renderAssumptionsReference(): string {
 
 function renderEntry(id: SimulationGapId): string {
   const { category, assumed, override } = SIMULATION_GAPS[id]
-  const strictNote = category === 'unmodelled' ? ' With `--strict`, this is an error.' : ''
-  return `### ${id}\n\n${assumed}${strictNote}\n\n${formatOverride(override)}\n`
+  const strictNote = category === 'unmodelled' ? '\nWith `--strict`, this assumption is an error.' : ''
+  // The advice refers to the explanation, so the two form one paragraph.
+  return `### ${id}\n\n${assumed}\n${formatOverride(override)}${strictNote}\n`
 }

@@ -262,7 +262,9 @@ describe('models of built-in machines', { timeout: 120_000 }, () => {
       cluster.run('1s')
     }
     expect(createMachineModel(lock, { runs: [{ options: { nodes: 1 }, run }] }).coverage.states.unreached).toEqual([])
-    expect(() => createMachineModel(lock, { runs: [] })).toThrow('no run started this machine')
+    expect(() => createMachineModel(lock, { runs: [] })).toThrow(
+      'no entry of the option "runs" started this state machine',
+    )
   })
 })
 

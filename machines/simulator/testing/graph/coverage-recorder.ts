@@ -58,7 +58,9 @@ export function createCoverageRecorder(machine: AnyStateMachine): CoverageRecord
     observe(source) {
       rejectExtraArguments('observe(source)', arguments)
       if (source?.system === undefined)
-        throw new UsageError('observe takes a cluster or a simulation; a scenario gets one as ({ cluster })')
+        throw new UsageError(
+          'observe takes a cluster or a simulation. In a scenario, write ({ cluster }) => { recorder.observe(cluster) }',
+        )
       const { internals, observers } = source.system
       hasObserved = true
       isRegistered ||= internals.logics.has(machine.id)
@@ -77,11 +79,11 @@ export function createCoverageRecorder(machine: AnyStateMachine): CoverageRecord
     get coverage() {
       if (!hasObserved)
         throw new UsageError(
-          `the coverage of ${machine.id} is unknown, because no cluster was observed. Call observe(cluster) in each test, and read the coverage after the tests have run, for example in afterAll.`,
+          `the coverage of ${machine.id} is unknown, because no cluster was passed to the recorder. Call recorder.observe(cluster) in each test, and read the coverage after the tests have run, for example in afterAll.`,
         )
       if (!isRegistered && variants.size === 0)
         throw new UsageError(
-          `the coverage of ${machine.id} is unknown, because nothing that was observed runs that machine. For the lifecycle of an object, use observeLifecycle; a model's coverage is in its verdict; a real cluster runs no machines.`,
+          `the coverage of ${machine.id} is unknown, because no simulated cluster that you passed to observe() has run that state machine. Pass the cluster in which you spawn the machine. If the machine only describes the states of a Kubernetes object, use observeLifecycle to see which states were reached. If it is the machine of a model-based test, read the coverage in the result of runModel.`,
         )
       const coverage = measureVariants(machine, [...variants], reached)
       return { ...coverage, overlay: toCoverageOverlay(machine, coverage) }

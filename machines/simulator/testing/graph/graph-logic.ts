@@ -32,7 +32,7 @@ export function createGraphLogic(machine: AnyStateMachine, graph: ModelGraph) {
     const vertex = vertices.get(snapshot)
     if (vertex === undefined)
       throw new UsageError(
-        `${machine.id}: the snapshot is not part of this model; take fromState from one of its generated paths`,
+        `${machine.id}: this snapshot does not come from this model of the state machine. As the option fromState, pass the state of a step in a path that the same model has generated.`,
       )
     return vertex
   }

@@ -277,11 +277,11 @@ function buildModelGraph<M extends AnyStateMachine>(
   const unsupported = GRAPH_OPTIONS.find((name) => settings[name] !== undefined)
   if (unsupported !== undefined)
     throw new UsageError(
-      `${machine.id}: this model is built from cluster runs; pass "${unsupported}" to @xstate/graph instead`,
+      `${machine.id}: the option "${unsupported}" is not available, because the events of this state machine are recorded in simulated clusters. Pass "${unsupported}" to the functions of @xstate/graph instead.`,
     )
   if (input !== undefined)
     throw new UsageError(
-      `${machine.id}: its input is recorded from cluster runs; remove "input", and start the machine in one of "runs"`,
+      `${machine.id}: the option "input" is not available, because the input of this state machine is recorded in simulated clusters. Remove "input", and spawn the machine with that input in the option "runs": [{ run: (cluster) => … }].`,
     )
   const guided = new GuidedSearch(settings, builtIn === undefined)
   if (builtIn !== undefined) {
@@ -296,7 +296,9 @@ function buildModelGraph<M extends AnyStateMachine>(
   }
   for (const run of runs ?? []) guided.add(recordSamples(run))
   if (!guided.hasStarted)
-    throw new UsageError(`${machine.id}: no run started this machine; pass a run that does in "runs"`)
+    throw new UsageError(
+      `${machine.id}: no entry of the option "runs" started this state machine, so its input and events could not be recorded. Add an entry { run: (cluster) => … } that spawns the machine.`,
+    )
   guided.searchPairs()
   return { graph: guided.toGraph(), complete: false, listStimuli: (node, events) => guided.listStimuli(node, events) }
 }

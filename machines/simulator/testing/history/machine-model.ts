@@ -41,7 +41,7 @@ export function validateModel(machine: AnyStateMachine, types: readonly string[]
   const active = listAllStateNodes(machine.root).find(({ after, invoke }) => after.length + invoke.length > 0)
   if (active !== undefined)
     throw new UsageError(
-      `linearizable: the state ${active.id} has after or invoke, but only operations can change a model; remove it`,
+      `linearizable: the state ${active.id} has after or invoke, but the state machine that describes your service may change only through the clients' operations. Remove after and invoke from that state.`,
     )
   const unknown = types.find((type) => listTransitions(machine, type).length === 0)
   if (unknown !== undefined)

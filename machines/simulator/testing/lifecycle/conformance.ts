@@ -28,7 +28,10 @@ export class ConformanceChecker {
 
   /** @throws {UsageError} When `machine` is not a machine, or has parallel or history states. */
   constructor(machine: AnyStateMachine, formatTime: (atMs: number) => string) {
-    if (machine?.root === undefined) throw new UsageError('a lifecycle must be the result of createMachine')
+    if (machine?.root === undefined)
+      throw new UsageError(
+        'expected a state machine that lists the legal changes of an object. Pass the result of createMachine, or a built-in machine such as podLifecycleMachine.',
+      )
     this.machine = machine
     this.formatTime = formatTime
     this.property = `conforms to ${machine.id}`

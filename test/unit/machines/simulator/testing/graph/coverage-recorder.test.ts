@@ -59,12 +59,12 @@ test('the states of another machine do not count, even if they have the same nam
   })
   const recorder = createCoverageRecorder(door)
   recorder.observe(unlock(gate, recorder))
-  expect(() => recorder.coverage).toThrow('nothing that was observed runs that machine')
+  expect(() => recorder.coverage).toThrow('has run that state machine')
 })
 
 test('mistakes are usage errors', () => {
   expect(() => createCoverageRecorder('kubelet' as never)).toThrow('takes a machine')
   expect(() => createCoverageRecorder(undefined as never)).toThrow('takes a machine')
   expect(() => createCoverageRecorder(door).observe(undefined as never)).toThrow('takes a cluster')
-  expect(() => createCoverageRecorder(door).coverage).toThrow('no cluster was observed')
+  expect(() => createCoverageRecorder(door).coverage).toThrow('no cluster was passed to the recorder')
 })
