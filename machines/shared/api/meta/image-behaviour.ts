@@ -256,7 +256,7 @@ const fieldsSchema = closedObject(
     /**
      * Whether the container refuses new connections between SIGTERM and its exit, as after `server.close()` in Node.js.
      * Requests in progress continue. With `'if-termAfter'`, it refuses them only if an image description sets
-     * `termAfter`. The default is false, but `'if-termAfter'` in `orrery check`.
+     * `termAfter`, `termCode` or `ignoresTerm: false`. The default is false, but `'if-termAfter'` in `orrery check`.
      */
     closesOnTerm: v.exactOptional(
       v.union([v.boolean(), v.literal('if-termAfter')], expecting('true, false or "if-termAfter"')),

@@ -17,8 +17,8 @@ import type { Workload } from './workloads.ts'
 export interface WorkloadsView {
   /**
    * Whether the cluster has at least one workload or CronJob, and every workload is ready, as `waitForReady` defines
-   * it. A workload that is scaled to 0 is ready. If `eventually` is checking that this field stays true, a container
-   * restart makes that check start again.
+   * it. A workload that is scaled to 0 is ready, and a workload that has been deleted is ignored. If `eventually` is
+   * checking that this field stays true, a container restart makes that check start again.
    */
   readonly ready: boolean
 }

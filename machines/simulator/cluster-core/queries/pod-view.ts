@@ -49,7 +49,7 @@ export interface PodView extends NamespacedView<Pod>, ViewWithActor<typeof podWo
   readonly statusText: string
   /** Whether the pod exists and its status condition `Ready` is True. */
   readonly ready: boolean
-  /** The sum of the restart counts of the pod's containers. */
+  /** The sum of the restart counts of the pod's containers, including its init containers. */
   readonly restarts: number
   /**
    * Returns the status of one container: a regular or init container, a sidecar or an ephemeral container. It is

@@ -177,6 +177,7 @@ export type VersionedManifest =
   | UnstructuredManifest
   | SpreadObject
   | (KubernetesObject & { readonly apiVersion: string })
+  // TypeScript requires one field in common with a type whose fields are all optional. Do not add a second field here.
   | Pick<KubernetesObject, 'apiVersion'>
 
 /** A chart or an object of cdk8s. */

@@ -19,7 +19,8 @@ export interface ServiceView extends NamespacedView<Service> {
   readonly clusterIP: string | undefined
   /**
    * The IP addresses of the ready endpoints in the Service's EndpointSlices, sorted as text. kube-proxy learns of a
-   * change a moment later, so a request may briefly still go to an address that is no longer listed.
+   * change a moment later, so a request may briefly still go to an address that is no longer listed. A dual-stack
+   * Service lists only the addresses of its first IP family.
    */
   readonly endpoints: readonly string[]
   /**
