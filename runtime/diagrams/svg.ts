@@ -1,5 +1,13 @@
 /** The SVG document, colours and shapes that all diagrams share. */
-import { escapeXml, FONT_FAMILY, FONT_SIZE_PX, HEADING_SIZE_PX, LINE_HEIGHT_PX, measureText } from './text.ts'
+import {
+  escapeXml,
+  FONT_FAMILY,
+  FONT_SIZE_PX,
+  HEADING_SIZE_PX,
+  LINE_HEIGHT_PX,
+  measureText,
+  type TextStyle,
+} from './text.ts'
 
 /** `auto` follows the viewer's `prefers-color-scheme`. */
 export type DiagramTheme = 'auto' | 'light' | 'dark'
@@ -125,9 +133,9 @@ export function renderText(
   top: Point,
   className = '',
   anchor: 'start' | 'middle' = 'start',
+  style: TextStyle = className === 'heading' || className === 'name' ? className : 'body',
 ): string {
   const attributes = `${className && ` class="${className}"`}${anchor === 'middle' ? ' text-anchor="middle"' : ''}`
-  const style = className === 'heading' || className === 'name' ? className : 'body'
   return lines
     .map(
       (line, i) =>

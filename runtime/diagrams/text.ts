@@ -18,8 +18,10 @@ const CHARACTER_WIDTHS: readonly (readonly [characters: RegExp, em: number])[] =
 ]
 const BOLD_FACTOR = 1.1
 
+export type TextStyle = 'body' | 'name' | 'heading'
+
 /** Estimates the width of one line in px. Names are bold, and headings are bold and larger. */
-export function measureText(text: string, style: 'body' | 'name' | 'heading' = 'body'): number {
+export function measureText(text: string, style: TextStyle = 'body'): number {
   let em = 0
   for (const character of text) em += CHARACTER_WIDTHS.find(([pattern]) => pattern.test(character))?.[1] ?? 1
   if (style === 'name') em *= BOLD_FACTOR

@@ -64,7 +64,8 @@ const isGuarded = ({ guard = 'else' }: StatechartTransition): boolean => guard !
 
 /** A guard that leads to the same state as the `else` after it decides nothing that the picture shows. */
 function joinGuards(run: Run, isWholeDecision: boolean): Run {
-  if (run.length === 1 || run[0]?.targets.length === 0) return run
+  const isInternal = run[0]?.targets.length === 0
+  if (run.length === 1 || (isInternal && !run.every(isGuarded))) return run
   if (!run.every(isGuarded)) return run.map((branch) => ({ ...branch, guard: isWholeDecision ? undefined : 'else' }))
   const guards = run.map(({ guard = '' }) => guard)
   const separator = guards.some((guard) => / (and|or) |,/.test(guard)) ? ', or ' : ' or '

@@ -54,6 +54,14 @@ function splitLabels(labels: readonly string[], isLoop: boolean): string[] {
   return [...guarded, unguarded.join(' | ')].filter(Boolean)
 }
 
+/** These languages draw no faint arrows, and have room for only one line in the title of a group. */
+const listNotes = ({ nodes, notes }: StatechartView): string[] => [
+  ...notes.filter(({ explainsFaintArrows }) => !explainsFaintArrows).map(({ text }) => text),
+  ...nodes
+    .filter(({ kind, body }) => kind === 'group' && body.length > 0)
+    .map(({ title, state, body }) => `Handled in ${state?.name ?? title} without a state change: ${body.join('; ')}`),
+]
+
 /** The syntax that Mermaid and PlantUML have in common. */
 function renderStateDiagram(view: StatechartView, escape: (text: string) => string, lineBreak: string): string[] {
   const edges = view.edges.flatMap((edge) => liftEdge(view, edge))
@@ -61,8 +69,9 @@ function renderStateDiagram(view: StatechartView, escape: (text: string) => stri
     const alias = getAlias(view, node.id)
     const name = isTransientNode(node) ? `<i>${escape(node.title)}</i>` : escape(node.title)
     // Without emphasis, a heading and the lines below it read as one sentence.
-    const title = node.body.length > 0 ? `<b>${name}</b>` : name
-    const declaration = `state "${[title, ...node.body.map(escape)].join(lineBreak)}" as ${alias}`
+    const body = node.kind === 'group' ? [] : node.body
+    const title = body.length > 0 ? `<b>${name}</b>` : name
+    const declaration = `state "${[title, ...body.map(escape)].join(lineBreak)}" as ${alias}`
     if (node.kind === 'group') return [`${declaration} {`, ...indent(renderLevel(node)), '}']
     return node.kind === 'final' ? [declaration, `${alias} --> [*]`] : [declaration]
   }
@@ -77,7 +86,7 @@ function renderStateDiagram(view: StatechartView, escape: (text: string) => stri
           `${from.kind === 'initial' ? '[*]' : getAlias(view, from.id)} --> ${getAlias(view, to.id)}${label && ` : ${escape(label)}`}`,
       ),
   ]
-  const notes = view.notes.map(({ text }) => escape(text))
+  const notes = listNotes(view).map(escape)
   return [...renderLevel(undefined), ...(notes.length === 0 ? [] : ['note right of s0', ...indent(notes), 'end note'])]
 }
 
@@ -131,7 +140,7 @@ function renderStatechartDot(view: StatechartView): string {
   const clip = (attribute: string, id: string) =>
     listChildren(view, id).length > 0 ? ` ${attribute}=cluster_${getAlias(view, id)}` : ''
   const body = [
-    `graph [compound=true newrank=true fontname=Helvetica label=${quote(view.notes.map(({ text }) => text))}]`,
+    `graph [compound=true newrank=true fontname=Helvetica label=${quote(listNotes(view))}]`,
     ...(view.isSlide ? ['rankdir=LR'] : []),
     'node [shape=box style=rounded fontname=Helvetica]',
     'edge [fontname=Helvetica fontsize=11]',
