@@ -48,6 +48,6 @@ test('a point whose fault did not fire is not tried, and a larger budget would n
   expect(countPoints(results, 2)).toEqual({ tried: 1, unfired: 1, total: 2 })
   expect(warnOfUntriedPoints(countPoints(results, 2))).toEqual([])
   expect(warnOfUntriedPoints(countPoints(results, 3))).toMatchObject([
-    { kind: 'coverage', property: 'fault points', message: expect.stringContaining('1 of 3 fault points') },
+    { kind: 'coverage', property: 'fault points', message: expect.stringContaining('1 of 3 possible faults') },
   ])
 })
