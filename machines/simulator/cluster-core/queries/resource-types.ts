@@ -194,7 +194,7 @@ export type Manifests = string | VersionedManifest | Construct | readonly (Versi
  */
 export type ManifestPath = string | URL
 
-/** What `cluster.apply` and the cluster option `manifests` take: one path or several, YAML or JSON text, or objects. */
+/** What `cluster.apply` and the cluster option `manifests` take: a path, YAML or JSON text, a list of these, or objects. */
 export type ManifestsOrPaths = Manifests | ManifestPath | readonly ManifestPath[]
 
 /**

@@ -1,6 +1,7 @@
 /** Tells the paths that `apply` is given from YAML text, and has the entry point for Node.js read them. */
 import type { ApiProfile } from '#api/schema/schema'
 import type { ManifestPath } from '#cluster-core/queries/resource-types'
+import type { ManifestText } from '#manifests/manifests'
 import type { LocatedManifest } from '#manifests/problems'
 import { UsageError } from '#runtime/base/options/usage-error'
 
@@ -21,27 +22,36 @@ export function setManifestReader(reader: ManifestReader | undefined): void {
 /** Even the shortest object has a line break or `: ` in YAML, and starts with `{` in JSON. Blank text names no file. */
 const isYamlText = (text: string): boolean => /[\n\r]|: |^\s*(?:\{|$)/.test(text)
 
-const isPath = (input: unknown): input is ManifestPath =>
+export const isManifestPath = (input: unknown): input is ManifestPath =>
   input instanceof URL || (typeof input === 'string' && !isYamlText(input))
 
+/** Neighbouring items of a list that are read together. */
+export type ManifestGroup = { readonly paths: ManifestPath[] } | { readonly texts: ManifestText[] }
+
 /**
- * Returns the paths that `input` consists of, or undefined if it is YAML text or objects.
+ * Groups the paths and YAML texts of a list, in their order. Returns no groups for a list of objects.
  *
- * @throws {UsageError} When a list has YAML text, or both paths and objects.
+ * @param file What messages call the list. A text is named after its index, as in `manifest[1]`.
+ * @throws {UsageError} When the list has objects as well as paths or texts.
  */
-export function findManifestPaths(input: unknown): readonly ManifestPath[] | undefined {
-  if (!Array.isArray(input)) return isPath(input) ? [input] : undefined
-  const items: readonly unknown[] = input.flat()
-  if (items.some((item) => typeof item === 'string' && !isPath(item)))
+export function groupPathsAndTexts(list: readonly unknown[], file: string): readonly ManifestGroup[] {
+  const items = list.flat()
+  const pathsAndTexts = items.filter((item) => typeof item === 'string' || item instanceof URL)
+  if (pathsAndTexts.length > 0 && pathsAndTexts.length < items.length)
     throw new UsageError(
-      "a list of manifests cannot hold YAML text. Join the texts with .join('\\n---\\n'), or call apply for each one.",
+      'a list of manifests cannot mix objects with paths or YAML text. Apply the objects in a separate call, or turn each object into text with JSON.stringify(object).',
     )
-  const paths = items.filter(isPath)
-  if (paths.length === 0) return undefined
-  if (paths.length === items.length) return paths
-  throw new UsageError(
-    'a list of manifests holds either paths or objects, but this one has both. Call apply for each, or turn the paths into objects with await loadManifests(paths).',
-  )
+  const groups: ManifestGroup[] = []
+  for (const [index, item] of pathsAndTexts.entries()) {
+    const last = groups.at(-1)
+    if (typeof item === 'string' && isYamlText(item)) {
+      const text = { text: item, file: `${file}[${index}]` }
+      if (last !== undefined && 'texts' in last) last.texts.push(text)
+      else groups.push({ texts: [text] })
+    } else if (last !== undefined && 'paths' in last) last.paths.push(item)
+    else groups.push({ paths: [item] })
+  }
+  return groups
 }
 
 /** @throws {UsageError} In a browser. */

@@ -1,6 +1,6 @@
 /** Setting up in one line: paths in `apply`, the cluster options `manifests` and `namespace`, and a model's `cluster`. */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname, join, relative } from 'node:path'
+import { basename, dirname, join, relative } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { createMachine } from 'xstate'
@@ -15,8 +15,8 @@ import { isModel } from '#cli/test-files/model-scenarios'
 import type { Cluster } from '#cluster/cluster'
 import { runKubectl } from '#cluster/commands/run-kubectl'
 import { createCluster } from '#cluster/create'
-import { findManifestPaths, setManifestReader } from '#cluster/install/manifest-paths'
-import { InvalidManifestError } from '#cluster/install/read-manifests'
+import { isManifestPath, setManifestReader } from '#cluster/install/manifest-paths'
+import { InvalidManifestError, readManifestsToApply } from '#cluster/install/read-manifests'
 import { parseConfig } from '#cluster/options/config'
 import { getDefaultNamespace } from '#cluster-core/names/default-namespace'
 import type { ClusterOptions } from '#cluster-core/options/options'
@@ -80,7 +80,7 @@ describe('a path or YAML', () => {
     ['{"kind":"Pod"}', false],
     ['', false],
   ] as const)('%j is a path: %s', ([text, isPath]) => {
-    expect(findManifestPaths(text)).toEqual(isPath ? [text] : undefined)
+    expect(isManifestPath(text)).toBe(isPath)
   })
 
   const INPUTS: readonly [string, NonNullable<ClusterOptions['manifests']>, string[]][] = [
@@ -90,6 +90,8 @@ describe('a path or YAML', () => {
     ['a folder', FOLDER, ['a', 'b']],
     ['several paths', [FOLDER, FILE_C], ['a', 'b', 'c']],
     ['text', toYaml('a'), ['a']],
+    ['several texts', [toYaml('a'), toYaml('b')], ['a', 'b']],
+    ['paths and texts', [toYaml('d'), FOLDER, toYaml('e'), pathToFileURL(FILE_C)], ['a', 'b', 'c', 'd', 'e']],
     ['objects', [toObject('a'), toObject('b')], ['a', 'b']],
   ]
   test.for(INPUTS)('apply and the option manifests take %s', ([, manifests, names]) => {
@@ -113,18 +115,60 @@ describe('a path or YAML', () => {
     ['a malformed file', () => write('bad.yaml', 'kind: Pod\n'), 'bad.yaml:1:1: apiVersion is missing'],
     ['a promise', () => loadManifests(FILE_A), 'got a promise'],
     ['a promise in a list', () => [loadManifests(FILE_A)], 'got a promise'],
-    ['paths among objects', () => [FILE_A, toObject('b')], 'either paths or objects'],
-    ['a list of texts', () => [toYaml('a'), toYaml('b')], 'Join the texts'],
+    ['paths among objects', () => [FILE_A, toObject('b')], 'cannot mix objects with paths or YAML text'],
+    ['texts among objects', () => [toYaml('a'), toObject('b')], 'cannot mix objects with paths or YAML text'],
+    ['a malformed text in a list', () => [FILE_A, 'kind: Pod'], 'manifest[1]:1:1: apiVersion is missing'],
+    ['a list of blank texts', () => ['', '# nothing\n'], 'no objects passed to apply'],
     ['standard input', () => '-', "loadManifests('-')"],
   ])('apply and the option manifests refuse %s', ([, create, message]) => {
     expect(() => plain.fork().apply(create() as never)).toThrow(message)
     expect(() => createCluster({ nodes: 1, manifests: create() as never })).toThrow(message)
   })
 
-  test('a browser refuses a path', () => {
+  test('a list of paths and texts keeps its order, and its own definition of the Namespace', () => {
+    const namespace = '{ apiVersion: v1, kind: Namespace, metadata: { name: team } }'
+    const list = (input: readonly string[]) =>
+      readManifestsToApply(input, plain.reader.profile, { namespace: 'team' }).map(
+        ({ object, source }) => `${object.metadata.name} ${basename(source?.file ?? 'placeholder')}`,
+      )
+    expect(list([toYaml('x'), FILE_A, toYaml('y')])).toEqual([
+      'team placeholder',
+      'x manifest[0]',
+      'a a.yaml',
+      'y manifest[2]',
+    ])
+    expect(list([FILE_A, namespace, FILE_C])).toEqual(['a a.yaml', 'team manifest[1]', 'c c.yaml'])
+  })
+
+  test('an item of a list can use the CRD of an earlier item', () => {
+    const crd = `apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: { name: widgets.example.com }
+spec:
+  group: example.com
+  scope: Cluster
+  names: { kind: Widget, plural: widgets }
+  versions: [{ name: v1, served: true, storage: true, schema: { openAPIV3Schema: { type: object } } }]`
+    const widget = '{ apiVersion: example.com/v1, kind: Widget, metadata: { name: a } }'
+    for (const input of [
+      [crd, widget],
+      [write('crd.yaml', crd), widget],
+      [crd, write('widget.yaml', widget)],
+    ]) {
+      const cluster = plain.fork()
+      cluster.apply(input)
+      expect(cluster.kubectl('get widgets -o name')).toBe('widget.example.com/a\n')
+    }
+  })
+
+  test('a browser takes a list of texts, and refuses a path', () => {
     setManifestReader(undefined)
     onTestFinished(() => setManifestReader(readManifestsOfPaths))
     expect(() => plain.fork().apply(FILE_A)).toThrow('only Node.js has files')
+    const cluster = plain.fork()
+    expect(() => cluster.apply([toYaml('c'), FILE_A])).toThrow('only Node.js has files')
+    cluster.apply([toYaml('a'), toYaml('b')])
+    expect(listApplied(cluster)).toEqual(['default/a', 'default/b'])
   })
 
   test('a path is read again only if a file has changed, and is an input of every test that applies it', () => {
