@@ -9,12 +9,13 @@ import { subPathKey, variableOrder } from './containers.ts'
 import { clusterHost } from './hosts.ts'
 import { ingressClass, routeBackend, routeParent } from './routes.ts'
 import type { ReferenceOptions, ReferenceRule } from './rule.ts'
-import { podSelector, sharedSelector } from './selectors.ts'
+import { namedTargetPort, podSelector, sharedSelector } from './selectors.ts'
 
 const REFERENCE_RULES: readonly ReferenceRule[] = [
   scaleTarget,
   podSelector,
   sharedSelector,
+  namedTargetPort,
   routeBackend,
   routeParent,
   ingressClass,

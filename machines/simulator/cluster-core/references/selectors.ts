@@ -1,4 +1,4 @@
-/** The rules for selectors that match no pod, or too many. */
+/** The rules for selectors that match no pod, too many pods, or pods without the Service's named port. */
 import { GATEWAYS } from '#addons/ingress/gateway-api'
 import { formatLabelSelector, isEmptyLabelSelector } from '#api/selectors/selector'
 import { deepEqual } from '#base/collections/equality'
@@ -12,6 +12,7 @@ import { getArguments, getId, getPodSelector, getTemplatePod, selectsPod } from 
 import { getTargetPort, isMetricsPort, listWithoutTargetPort } from '../queries/ports.ts'
 import { getUserProfile } from '../queries/user-profile.ts'
 import {
+  formatAlternatives,
   listPodTemplates,
   listTemplatesIn,
   type PodTemplate,
@@ -169,4 +170,37 @@ export const sharedSelector: ReferenceRule = {
       .filter(({ spec }) => spec.clusterIP !== 'None')
       .flatMap((service) => listExtraBackends(history, service, options)),
   fix: 'Narrow the selector with a label that only the serving pods have, or declare the port as a containerPort.',
+}
+
+/** Kubernetes looks for a named port in the containers and in the sidecars (`FindPort`). */
+const listPortNames = ({ spec: { containers, initContainers = [] } }: Pod): string[] =>
+  [...containers, ...initContainers.filter(({ restartPolicy }) => restartPolicy === 'Always')]
+    .flatMap(({ ports = [] }) => ports)
+    .flatMap(({ name }) => name ?? [])
+
+function listNamedTargetPorts(history: ObjectHistory, service: Service): Reference[] {
+  return (service.spec.ports ?? []).flatMap((port) => {
+    const name = getTargetPort(port)
+    if (typeof name !== 'string' || isMetricsPort(port)) return []
+    const reference = { from: service, claim: `forwards port ${port.port} to the targetPort "${name}"` }
+    const resolved = { ...reference, problem: undefined }
+    const servesPort = (pod: Pod): boolean => selectsPod(service, pod) && listPortNames(pod).includes(name)
+    // The last templates settle nearly every port, without reading each version of each pod.
+    if (listPodTemplates(history).some(({ pod }) => servesPort(pod))) return resolved
+    const selected = listPodVersions(history).filter((pod) => selectsPod(service, pod))
+    // `podSelector` reports a selector that matches nothing.
+    if (selected.length === 0) return []
+    if (selected.some(servesPort) || mayGetPods(history, service, getPodSelector(service) ?? {})) return resolved
+    const alternatives = formatAlternatives('port names', name, selected.flatMap(listPortNames))
+    return { ...reference, problem: `no pod that it selects ever had a port of that name ${alternatives}` }
+  })
+}
+
+export const namedTargetPort: ReferenceRule = {
+  resolve: (history) =>
+    listServicesWithSelector(history)
+      // The clients of a headless Service connect to the pods themselves, on any port.
+      .filter(({ spec }) => spec.clusterIP !== 'None')
+      .flatMap((service) => listNamedTargetPorts(history, service)),
+  fix: "Give that name to a port of the container, or set the Service's targetPort to the port's number.",
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { podSelector, sharedSelector } from '#cluster-core/references/selectors'
+import { namedTargetPort, podSelector, sharedSelector } from '#cluster-core/references/selectors'
 import {
   type Case,
   database,
@@ -143,4 +143,30 @@ test.each(['web', 'front'])('a workload that never existed together with %s shar
   expect(
     sharedSelector.resolve({ ...history, haveCoexisted: ({ metadata }) => metadata.name !== name }, OPTIONS),
   ).toEqual([])
+})
+
+const grpcPorts = [{ name: 'grpc', containerPort: 9000 }]
+const podWithInitContainer = (fields: object) =>
+  object('v1', 'Pod', 'a', { spec: { containers: [], initContainers: [{ ports: grpcPorts, ...fields }] } }, { labels })
+
+test.each<Case>([
+  ['no such port', true, []],
+  ['a declared name', false, [shared({ targetPort: 'http' })]],
+  ['a number', false, [shared({ targetPort: 9000 })]],
+  ['the name in a second workload', false, [worker({ container: { ports: grpcPorts } })]],
+  ['the name in an earlier template', false, [worker({ container: { ports: grpcPorts } }), worker()]],
+  ['the name in a workload that it does not select', true, [worker({ labels: {}, container: { ports: grpcPorts } })]],
+  ['the name in a sidecar', false, [podWithInitContainer({ restartPolicy: 'Always' })]],
+  ['the name in an init container', true, [podWithInitContainer({})]],
+  ['a selector that matches nothing', false, [shared({ targetPort: 'grpc' }, { selector: { app: 'x' } })]],
+  ['a metrics port', false, [shared({ name: 'metrics', targetPort: 'grpc' })]],
+  ['no cluster IP', false, [shared({ targetPort: 'grpc' }, { clusterIP: 'None' })]],
+])('the named targetPort of a Service with %s is broken: %s', (_, isBroken, objects) => {
+  expect(describeBroken(namedTargetPort, [web, shared({ targetPort: 'grpc' }), ...objects]) !== '').toBe(isBroken)
+})
+
+test('a broken targetPort is reported with the names that exist', () => {
+  expect(describeBroken(namedTargetPort, [web, shared({ targetPort: 'htp' })])).toBe(
+    'forwards port 80 to the targetPort "htp", but no pod that it selects ever had a port of that name (port names: http)',
+  )
 })

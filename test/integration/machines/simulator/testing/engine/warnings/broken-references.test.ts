@@ -12,7 +12,7 @@ import { runTest } from '#testing/engine/run'
 import { runTaskSync } from '#testing/engine/task'
 import { addWarnings, judge, type Verdict } from '#testing/engine/verdict'
 import { SCENARIO } from '#testing/scenario/front-end'
-import type { RunScenarioOptions } from '#testing/scenario/scenario'
+import { type RunScenarioOptions, runScenario, scenario } from '#testing/scenario/scenario'
 import { deployed, runBody } from '../fixtures.ts'
 
 const ROUTE = 'create ingress shop --class traefik --rule=shop.example.com/=web:80'
@@ -180,4 +180,17 @@ test.each([
     return listIds(addWarnings(judge([result]), path.finishPath([result]), undefined))
   })
   expect(idsByPath).toEqual([[], [], expected])
+})
+
+test('a Service whose named targetPort no pod declares gets the warning', () => {
+  const { warnings } = runScenario(
+    scenario('named port', { nodes: 1 }, ({ kubectl, waitForReady }) => {
+      kubectl('create deployment web --image=nginx --port=80')
+      kubectl('expose deployment web --port=80 --target-port=http')
+      waitForReady()
+    }),
+  )
+  expect(warnings).toMatchObject([
+    { id: 'broken-reference:Service/default/web', message: expect.stringContaining('the targetPort "http"') },
+  ])
 })
