@@ -43,13 +43,17 @@ interface SummaryOptions {
   readonly isVerbose?: boolean | undefined
 }
 
+/** Counts the entries below the heading. There is one for each ID, however many objects it concerns. */
+export const formatAssumptionHeading = (assumptions: readonly SimulatorAssumption[]): string =>
+  `Assumptions (${new Set(assumptions.map(({ feature }) => feature)).size})`
+
 /** Formats the simulator's assumptions under a heading, for a terminal. Returns no lines if there are none. */
 export function formatAssumptionSummary(
   assumptions: readonly SimulatorAssumption[],
   { hasFailed = false, isVerbose = false }: SummaryOptions = {},
 ): readonly string[] {
   if (assumptions.length === 0) return []
-  const heading = colorize('yellow', `Assumptions (${assumptions.length})`)
+  const heading = colorize('yellow', formatAssumptionHeading(assumptions))
   if (isVerbose) return [heading, ...formatSimulatorAssumptions(assumptions, Infinity)]
   if (!hasFailed) return [heading, ...formatSimulatorAssumptions(assumptions)]
   // Nearly every test has this assumption, and it rarely causes a failure, so it must not bury the others.
@@ -66,9 +70,9 @@ function formatUnknownImages(assumptions: readonly SimulatorAssumption[]): strin
   if (images.length === 0) return []
   const more = images.length > MAX_NAMED_IMAGES ? ` and ${images.length - MAX_NAMED_IMAGES} more` : ''
   const names = images.slice(0, MAX_NAMED_IMAGES).join(', ') + more
-  const [verb, pronoun] = images.length === 1 ? ['is', 'it'] : ['are', 'them']
+  const [verb, pronoun] = images.length === 1 ? ['is', 'its'] : ['are', 'their']
   return [
-    `  assumed: The simulator does not run images, so it assumed that ${names} ${verb} healthy. To change this, describe ${pronoun} in the \`images\` option. [unknown-image]`,
+    `  assumed: The simulator does not run images, so it assumed that ${names} ${verb} healthy, apart from any behaviour that you have described. To change this, describe ${pronoun} behaviour in the \`images\` option. [unknown-image]`,
   ]
 }
 

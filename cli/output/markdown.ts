@@ -5,6 +5,7 @@
 
 import type { SimulatorAssumption } from '#api/assumptions/assumption'
 import { formatSimulatorAssumptions } from '#cluster-core/queries/assumptions'
+import { formatAssumptionHeading } from './assumptions.ts'
 import { filterText, toSingleLine } from './filter.ts'
 import type { Section } from './sections.ts'
 import { pluralize } from './terminal.ts'
@@ -96,7 +97,7 @@ export function formatComment(comment: Comment): string {
   ]
   const sections = comment.sections.flatMap(formatSection)
   if (comment.coverage?.length) sections.push(formatDetails('Coverage', comment.coverage))
-  const title = `Assumptions (${assumptions.length})`
+  const title = formatAssumptionHeading(assumptions)
   const assumed = formatCodeBlock(formatSimulatorAssumptions(assumptions))
   if (assumptions.length > 0) sections.push(isFolded ? `**${title}**\n\n${assumed}` : fold(title, [assumed]))
   const kept = takeBlocksThatFit(sections, MAX_COMMENT_BYTES / 2)

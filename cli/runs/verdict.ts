@@ -142,8 +142,11 @@ function formatHowFailureWasFound({
     return [
       `  Found in ${pluralize(runs, 'run')}; failed again in ${recurrence.failed} of ${recurrence.repeats} repeats${faults.length > 0 ? ' of' : ''}`,
     ]
+  if (originalFaultCount === 0) return []
+  if (faults.length === 0)
+    return [`  ${runs > 1 ? `Found in ${runs} runs; the` : 'The'} test also fails without the random faults`]
   const origin = runs > 1 ? `Found in ${runs} runs; reduced` : 'Reduced'
-  return originalFaultCount > 0 ? [`  ${origin} to ${faults.length} of ${pluralize(originalFaultCount, 'fault')}`] : []
+  return [`  ${origin} to ${faults.length} of ${pluralize(originalFaultCount, 'fault')}`]
 }
 
 /** Without a heading, as in the failure of a model, a bare fault would seem to belong to the section above it. */

@@ -299,7 +299,9 @@ test('a finished pod stays in pods but not in activePods, and a failure counts i
     eventually('two active pods', (c) => c.deployment('web').activePods.length === 2)
     eventually('two pods', (c) => c.deployment('web').pods.length === 2, { within })
   })
-  expect(formatDiagnostics(verdict)).toContain('web: pods.length = 3 (1 finished, which activePods leaves out)')
+  expect(formatDiagnostics(verdict)).toContain(
+    'web: pods.length = 3 (1 of them finished; to leave out finished pods, read activePods)',
+  )
 })
 
 test('a terminating pod is not active', () => {

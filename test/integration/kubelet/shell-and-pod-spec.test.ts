@@ -181,7 +181,7 @@ describe('an annotation of the simulator', () => {
       },
     }
     expect(listNewAssumptions(cluster, () => cluster.apply(deployment))).toEqual([
-      'declared-load: undefined',
+      'declared-load: orrery.dev/load, which cluster.load sets',
       'invalid-profile: orrery.dev/behaviour belongs in the pod template',
       'invalid-profile: orrery.dev/load must look like cpu=2,memory=1Gi',
       'invalid-profile: orrery.dev/load belongs in the metadata of a Deployment, StatefulSet, ReplicaSet or ReplicationController',

@@ -61,7 +61,7 @@ test.each(['crash', 'restart'] as const)(
   (kind) => {
     const verdict = checkScenario(paysInTime, { ...options, faults: [kind] })
     expect(verdict.failures[0]?.faults).toMatchObject([{ kind, process: 'account/workstation' }])
-    expect(formatDiagnostics(verdict)).toMatch(/account\/workstation has restarted once\. .* and events\.$/m)
+    expect(formatDiagnostics(verdict)).toMatch(/ account has restarted once\. .* and events\.$/m)
   },
 )
 

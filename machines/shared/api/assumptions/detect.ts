@@ -18,6 +18,8 @@ interface Rule {
   readonly path: readonly string[]
   /** Restricts the rule to some values. Without it, any value counts. */
   readonly when: ((value: unknown, object: ApiObject) => boolean) | undefined
+  /** Shown after the field, if the field alone would not tell the user what is meant. */
+  readonly detail?: string
 }
 const rule = (feature: SimulationGapId, path: string, when?: Rule['when']): Rule => ({
   feature,
@@ -120,13 +122,14 @@ const isPlaceholder = (reason: string) => (metadata: unknown) =>
 const PLACEHOLDER_RULE = rule('placeholder', 'metadata', isPlaceholder('assumed'))
 const ENCRYPTED_RULE = rule('encrypted-value', 'metadata', isPlaceholder('encrypted'))
 
-const UNKNOWN_VALUES_RULE = rule(
-  'unknown-value',
-  'metadata.annotations',
-  hasAnnotation(/^orrery\.dev\/unknown-values=/),
-)
-const LOAD_RULE = rule('declared-load', 'metadata.annotations', hasAnnotation(/^orrery\.dev\/load=/))
-const WORKING_TREE_RULE = rule('working-tree', 'metadata.annotations', hasAnnotation(/^orrery\.dev\/assumed-sources=/))
+/** The user may never have written such an annotation, so the report says where it comes from. */
+const ownAnnotationRule = (feature: SimulationGapId, key: string, writer: string): Rule => ({
+  ...rule(feature, 'metadata.annotations', (annotations) => Object.hasOwn(annotations as object, key)),
+  detail: `${key}, which ${writer} sets`,
+})
+const UNKNOWN_VALUES_RULE = ownAnnotationRule('unknown-value', 'orrery.dev/unknown-values', 'the simulator')
+const LOAD_RULE = ownAnnotationRule('declared-load', 'orrery.dev/load', 'cluster.load')
+const WORKING_TREE_RULE = ownAnnotationRule('working-tree', 'orrery.dev/assumed-sources', 'the simulator')
 
 function hasConvertedSelectableFields(spec: unknown): boolean {
   const { conversion, versions } = spec as { conversion?: { strategy?: string }; versions: readonly CrdVersion[] }
@@ -360,8 +363,9 @@ export function detectSimulationGaps(resource: string, object: ApiObject): reado
     if (value === undefined || value === null) return
     const name = rule.path[depth]
     if (name === undefined) {
-      if (rule.when?.(value, object) !== false)
-        uses.push({ feature: rule.feature, object: formatObjectId(kind, metadata), field: field.slice(1) })
+      const { feature, when, detail } = rule
+      if (when?.(value, object) !== false)
+        uses.push({ feature, object: formatObjectId(kind, metadata), field: field.slice(1), ...(detail && { detail }) })
     } else if (name === 'volumes') visit(rule, hideUnusedVolumes(value as core.PodSpec), depth + 1, `${field}.volumes`)
     else if (name !== '*') visit(rule, (value as Record<string, unknown>)[name], depth + 1, `${field}.${name}`)
     else if (Array.isArray(value))

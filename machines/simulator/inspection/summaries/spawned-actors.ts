@@ -103,10 +103,20 @@ export function describeSpawnedActors(system: ActorSystem): string[] {
     roots.flatMap((root) => describeEmptyWatches(system, root)),
     roots.flatMap((root) => describeRecentStates(system, root)),
   ]
-  return sorts.flatMap((lines) =>
-    lines.length > MAX_LISTED ? [...lines.slice(0, MAX_LISTED), `… and ${lines.length - MAX_LISTED} more`] : lines,
-  )
+  const allRoots = [...roots, ...listSpawnedActors(system, 'stopped')]
+  return sorts
+    .flatMap((lines) =>
+      lines.length > MAX_LISTED ? [...lines.slice(0, MAX_LISTED), `… and ${lines.length - MAX_LISTED} more`] : lines,
+    )
+    .map((line) => omitDefaultHost(line, allRoots))
 }
+
+/** The user has never named the default host, so a line shows it only if the same machine also runs elsewhere. */
+const omitDefaultHost = (line: string, roots: readonly Address[]): string =>
+  line.replace(/(\S+)\/workstation(?=[ :])/, (address, name: string) => {
+    const namesakes = roots.filter((root) => root.startsWith(`${name}/`))
+    return namesakes.length > 0 && namesakes.every((root) => root === address) ? name : address
+  })
 
 function describeRecentStates(system: ActorSystem, root: Address): string[] {
   const { recentStates = [], isStandIn } = findSupervision(system.internals, root) ?? {}

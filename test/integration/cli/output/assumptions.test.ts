@@ -98,9 +98,9 @@ test('run includes assumptions made during the stability window', async () => {
   expect(out).not.toContain('PASS')
 })
 
-const IN_FULL = 'it accepts connections'
+const IN_FULL = 'accepts connections'
 const IN_ONE_LINE =
-  /^ {2}assumed: .* assumed that shop\/api:1, shop\/db:2 are healthy\. .* `images` option\. \[unknown-image]$/m
+  /^ {2}assumed: .* assumed that shop\/api:1, shop\/db:2 are healthy, apart from any behaviour that you have described\. .* `images` option\. \[unknown-image]$/m
 const images = join(directory, 'images.yaml')
 const containers = '[{name: a, image: "shop/api:1"}, {name: b, image: "shop/api:1"}, {name: c, image: "shop/db:2"}]'
 writeFileSync(
@@ -118,6 +118,8 @@ test('a failure reduces unknown-image to one line, except with --verbose or --js
     runCliCommand(testCommand() as never, failing, images, '--seeds', '1', '--faults', 'none', ...flags)
   const { code, out } = await runTest()
   expect(code).toBe(1)
+  // The heading counts the entries below it, and the three containers share one.
+  expect(out).toContain('Assumptions (2)')
   expect(out).toMatch(IN_ONE_LINE)
   expect(out).not.toContain(IN_FULL)
   expect(out).toContain(`${OBJECT} spec\n    To change this: set the \`cni\` option`)
