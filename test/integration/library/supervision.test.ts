@@ -43,7 +43,7 @@ describe.each(OUTAGES)('after a $kind fault', (fault) => {
     for (const each of [cluster, fork]) each.run('1m')
     for (const each of [cluster, fork, cluster.rewind('-1s')])
       expect(each.actor(process).getSnapshot()).toMatchObject({ value: 'off', context: { watts: 9 } })
-    expect(describeFacts(cluster).join()).toMatch(/lamp\/node-1 has restarted once .*standIn: true/)
+    expect(describeFacts(cluster).join()).toMatch(/lamp\/node-1 has restarted once\. .*standIn: true/)
   })
 
   test('stop() is final, and frees the address', () => {
