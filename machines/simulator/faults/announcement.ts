@@ -11,6 +11,9 @@ export interface FaultAnnouncement {
   readonly controller?: string
 }
 
+/** Begins the text of an announcement that only extends an active fault to a new container. */
+export const CONTINUATION_PREFIX = 'continue: '
+
 /** Returns undefined for any other event. */
 export const getAnnouncement = (event: EventObject): FaultAnnouncement | undefined =>
   event.type === 'announce' ? (event as FaultAnnouncement) : undefined

@@ -568,6 +568,11 @@ test('a fault that follows a restarted container has one banner', () => {
   expect(story.match(/^fault /gm)).toHaveLength(1)
 })
 
+test('a fault that kills a client has a banner for the kill too', () => {
+  const fault = { kind: 'downtime', client: 'operator', verb: 'delete', resource: 'configmaps' } as const
+  expect(tell({ steps: [[(c) => c.faults.inject(fault), '1s']] })).toMatch(/keep operator down.*kill the process of/s)
+})
+
 test('the failures of a periodic read are counted, so that the retries between them fold', () => {
   const story = tell({
     options: { cloud: 'gcp', nodes: 1 },
@@ -612,6 +617,33 @@ test('a volume that cannot be mounted has one row for all attempts', () => {
   expect(tell({ steps: [[site, '20s']] }).match(/FailedMount.*/g)).toEqual([
     expect.stringMatching(/secret "tls" not found; \d+ times in/),
   ])
+})
+
+test.each<[string, RegExp, Run]>([
+  [
+    'a claim that cannot be provisioned',
+    /^! .*data: ProvisioningFailed \(.*Volume capabilities not supported/m,
+    {
+      options: { cloud: 'aws', nodes: 1 },
+      given: object('v1', 'PersistentVolumeClaim', 'data', { ...claim, accessModes: ['ReadWriteMany'] }),
+      steps: [
+        [deployment('web', 1, {}, { volumes: [{ name: 'd', persistentVolumeClaim: { claimName: 'data' } }] }), '5s'],
+      ],
+    },
+  ],
+  [
+    'a pod whose sandbox cannot be created',
+    /^! kubelet.*web-A1: FailedCreatePodSandBox \(Failed to create pod sandbox/m,
+    {
+      options: { nodes: 1 },
+      steps: [
+        [web(1), '150ms'],
+        [(c) => c.faults.stop('containerd/node-1'), '5s'],
+      ],
+    },
+  ],
+])('%s has the warning that explains its wait', (_, row, run) => {
+  expect(tell(run)).toMatch(row)
 })
 
 test('a pull that fails at once has its request, and one fold has all its retries', () => {

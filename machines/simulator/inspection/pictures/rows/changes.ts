@@ -1,5 +1,6 @@
 /** Lists the rows of a sequence of changes. Each rule has its own file in this folder. */
 import { isReady } from '#cluster-core/queries/views'
+import { CONTINUATION_PREFIX } from '#faults/announcement'
 import type { Node } from '#protocol/objects'
 import { listChanges } from '../../changes/changes.ts'
 import { listNoteCaptions, listNotes } from '../../changes/notes.ts'
@@ -29,11 +30,11 @@ function isNodeStartup({ component, key, cause, revision }: SequenceEvent): bool
 /** A fault is announced again for each new container that it follows. Its first banner stands for these. */
 function omitContinuedFaults(events: readonly SequenceEvent[]): SequenceEvent[] {
   const announced = new Set<number>()
-  return events.filter(({ kind, faultId }) => {
+  return events.filter(({ kind, faultId, label }) => {
     if (kind !== 'fault' || faultId === undefined) return true
     const isFirst = !announced.has(faultId)
     announced.add(faultId)
-    return isFirst
+    return isFirst || !label.startsWith(CONTINUATION_PREFIX)
   })
 }
 
