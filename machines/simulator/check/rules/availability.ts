@@ -85,7 +85,7 @@ const REPLICATION_ADVICE =
 export const singleReplica = defineRule({
   id: 'single-replica',
   summary:
-    'A workload with one replica is down while its pod is replaced. The finding is only informational, unless a PodDisruptionBudget, an autoscaler or the update strategy shows that the workload should stay available.',
+    'A workload with one replica is down while its pod is replaced. The finding is only informational, unless the workload had more replicas before, or a PodDisruptionBudget, an autoscaler or the update strategy shows that it should stay available.',
   severity: 'warning',
   detect: (observation) =>
     findDowntimesFromPodRemoval(observation).flatMap(
