@@ -178,7 +178,8 @@ function describeDivergence(original: Recording, repeated: Recording): { atMs: n
   const [recorded, actual] = [before.operations[position], after.operations[position]]
   if (recorded === undefined && actual === undefined && isDeepStrictEqual(before.end, after.end)) return undefined
   const atMs = Math.min(recorded?.at ?? before.end.at, actual?.at ?? after.end.at)
-  const place = recorded === undefined && actual === undefined ? 'its end' : `its operation ${position + 1}`
-  const message = `the run diverged from the recording by ${formatVirtualTime(atMs)}, at ${place}`
+  const place =
+    recorded === undefined && actual === undefined ? 'the end of the test' : `command or fault number ${position + 1}`
+  const message = `the two runs had diverged by ${formatVirtualTime(atMs)}, as seen at ${place}`
   return { atMs, message }
 }

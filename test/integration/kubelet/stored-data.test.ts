@@ -69,7 +69,9 @@ describe("an image's own volume", () => {
     (mountPath) => {
       const cluster = createSingleNodeCluster()
       expect(survives(cluster, 'postgres:alpine', mountPath, PGDATA)).toBe(true)
-      expect(listDetails(cluster, 'image-volume')).toEqual([`postgres:alpine declares ${mountPath}`])
+      expect(listDetails(cluster, 'image-volume')).toEqual([
+        `postgres:alpine is assumed to keep its data in ${mountPath}`,
+      ])
     },
   )
 

@@ -121,7 +121,7 @@ test('a replay judges the present code', async () => {
   expect(await orrery('replay', passed, writeOwner('b'))).toMatchObject({ code: 1 })
   expect(await orrery('replay', failed, writeOwner('a'))).toMatchObject({
     code: 0,
-    out: expect.stringMatching(/diverged from the recording by [\d.]+s, at its operation 1.*\nPASS/),
+    out: expect.stringMatching(/had diverged by [\d.]+s, as seen at command or fault number 1\..*\nPASS/s),
   })
   expect((await orrery('replay', passed, writeOwner('a'))).out).not.toContain('diverged')
   for (const token of [passed, failed])

@@ -541,7 +541,7 @@ describe('random faults', () => {
       run('1m')
     })
     const { inconclusive } = checkScenario(empty, { faults: 'pods', every: '5s', seeds: 1 })
-    expect(inconclusive[0]?.message).toContain('need a running workload')
+    expect(inconclusive[0]?.details.join('\n')).toContain('need a running workload')
   })
   test('are shrunk, and the report names the pod', () => {
     const stable = scenario('stable', { nodes: 1 }, ({ apply, waitForReady, always, run }) => {
