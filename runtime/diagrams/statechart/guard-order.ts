@@ -11,6 +11,8 @@ export const getEvent = ({ replacedTrigger, trigger }: StatechartTransition): st
 /** Whether {@link orderGuards} has numbered the guard of a transition. */
 export const hasNumberedGuard = ({ guard = '' }: StatechartTransition): boolean => ORDINAL.test(guard)
 
+export const omitGuardNumber = (guard: string): string => guard.replace(ORDINAL, '')
+
 export interface GuardOrderOptions {
   /** Whether the picture shows the decisions of the state at this path. Other states are left as they are. */
   readonly isShown: (path: string) => boolean
@@ -46,7 +48,10 @@ function rewriteDecision(branches: Run, { showsActions, joinsBranches }: GuardOr
     // XState never tries the branches after one without a guard.
     if (!isGuarded(branch)) break
   }
-  if (joinsBranches) runs = runs.map((run) => joinGuards(run, runs.length === 1))
+  if (joinsBranches) {
+    const joined = runs.map((run) => joinGuards(run, runs.length === 1))
+    runs = foldIntoDefault(joined, getOutcome)
+  }
 
   const guarded = runs.flat().filter(isGuarded)
   const dependsOnOrder = guarded.some((first) =>
@@ -70,6 +75,24 @@ function joinGuards(run: Run, isWholeDecision: boolean): Run {
   const guards = run.map(({ guard = '' }) => guard)
   const separator = guards.some((guard) => / (and|or) |,/.test(guard)) ? ', or ' : ' or '
   return run.map((branch) => ({ ...branch, guard: guards.join(separator) }))
+}
+
+/**
+ * Turns `a → x; b → y; else → x` into `b, unless a → y; else → x`, so that the arrow to `x` needs only one label.
+ * If more guards came between `a` and the `else`, each would have to repeat `a`, so such a decision is left as it is.
+ */
+function foldIntoDefault(runs: readonly Run[], getOutcome: (branch: StatechartTransition) => string): Run[] {
+  const [overriding = [], overridden = [], fallback = []] = runs.slice(-3)
+  const [exception] = overriding
+  const [last] = fallback
+  const endsWithDefault = last !== undefined && !isGuarded(last) && last.targets.length > 0
+  if (exception === undefined || !endsWithDefault || getOutcome(exception) !== getOutcome(last)) return [...runs]
+  const addException = (branch: StatechartTransition) =>
+    areExclusive(exception.guard, branch.guard)
+      ? branch
+      : { ...branch, guard: `${branch.guard}, unless ${exception.guard}` }
+  const defaults = [...overriding, ...fallback].map((branch) => ({ ...branch, guard: 'else' }))
+  return [...runs.slice(0, -3), overridden.map(addException), defaults]
 }
 
 /** Whether a reader can see that two guards never hold together, as with `paid` and `not paid`. */

@@ -23,7 +23,7 @@ import {
 
 const MAX_NAMED_STATES = 6
 const MAIN_FLOW_NOTE = 'This is the main flow. Details and most errors are left out.'
-const TRANSIENT_STEPS_NOTE = 'Steps in italics take no time.'
+const TRANSIENT_STEPS_NOTE = 'Steps in italics take no simulated time.'
 const START: StatechartViewNode = { id: 'initial:', kind: 'initial', parent: undefined, title: '', body: [] }
 
 /** The arrows of a slide by their ends, `'SOURCE > TARGET'`, each with the transitions by which it leaves its source. */

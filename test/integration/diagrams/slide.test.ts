@@ -161,7 +161,8 @@ test('a state that is too large for any slide gives a warning', async () => {
   expect(warnings).toEqual([expect.stringContaining('below 14 px')])
 })
 
-test('no arrow of an overview or a slide names a hidden state, or is its bare else', () => {
+test('no arrow of an overview or a slide names a hidden state without need, or is its bare else', () => {
+  const omitSource = (label: string) => label.replace(/ ?\(from .+\)$/, '')
   for (const statechart of machines.map(describeStatechart)) {
     const overviews = listFocusableStates(statechart).map(({ path }) =>
       createStatechartView(statechart, { focus: path, depth: 1 }),
@@ -172,8 +173,16 @@ test('no arrow of an overview or a slide names a hidden state, or is its bare el
         const isFromInside = (id: number) => statechart.transitions[id]?.source.startsWith(`${source.slice(6)}.`)
         // Beside other labels, an else is the default branch of a merged arrow.
         const isElseHidden = labels.length === 1 && transitions.length > 0 && transitions.every(isFromInside)
+        const exitLabels = edges.filter((edge) => edge.source === source).flatMap((edge) => edge.labels.map(omitSource))
+        // A hidden state is named only if the rest is empty, is repeated on another exit, or is an event alone.
+        const needsSource = (rest: string) =>
+          rest === '' ||
+          exitLabels.filter((other) => other === rest).length > 1 ||
+          (labels.length === 1 && !rest.includes('['))
         const isObscure = (label: string) =>
-          names.some((name) => ` ${label}`.endsWith(` from ${name}`)) || (isElseHidden && label.includes('[else]'))
+          names.some((name) => ` ${label}`.endsWith(` from ${name}`)) ||
+          (label !== omitSource(label) && !needsSource(omitSource(label))) ||
+          (isElseHidden && label.includes('[else]'))
         expect(labels.filter(isObscure), statechart.id).toEqual([])
       }
   }

@@ -115,8 +115,7 @@ function* checkBox({ statechart, flow, path, litBoxes, remark }: FlowPicture): G
   const box = findBox(flow, path)
   if (litBoxes[0] !== box || litBoxes.length > 1) yield `${path} lights [${litBoxes.map(({ title }) => title)}]`
   if (box !== undefined) {
-    // A state may declare itself transient although a child waits for an extension.
-    if (isTransientNode(box) && !path.startsWith(`${box.state?.path}.`)) yield `${path} waits in a box in italics`
+    if (isTransientNode(box)) yield `${path} waits in a box in italics`
     return
   }
   const hasEnded = statechart.states.some((state) => state.path === path && state.type === 'final')

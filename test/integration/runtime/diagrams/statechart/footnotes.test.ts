@@ -36,6 +36,12 @@ test('the footnote keeps the guards of a lost request', () => {
   )
 })
 
+test('the footnote spells out an else whose alternative is not in it', () => {
+  const lost = [{ guard: 'can retry', actions: 'retry' }, { target: 'failed' }]
+  const { notes } = createStatechartView(describeStatechart(createWriter({ 'call.lost': lost, refused: 'failed' })))
+  expect(notes[0]?.text).toBe('(1) request lost [unless can retry] → failed; request timed out after 60 s → failed')
+})
+
 test.each([
   ['the only way out of its source', createWriter({}, { stop: 'failed' })],
   ['the only way out but for a loop', createWriter({ again: 'writing' }, { stop: 'failed' })],

@@ -25,7 +25,7 @@ function describeDecision(guards: readonly string[]) {
 const leadsToCommit = ({ target }: { target: string }) => target === 'state:committing'
 
 test.each([
-  ['needs no label on its own', [], []],
+  ['names its source if it is on its own', [], ['(from checking)']],
   ['is named beside a guard', ['a'], ['[a]', '[else]']],
   ['stays in a shortened list', ['a', 'b', 'c'], ['[a]', '[else]', '+2 more']],
 ])('the default branch of a collapsed state %s', (_, guards, labels) => {

@@ -131,13 +131,13 @@ test.each<[string, Branch[], string[]]>([
     ['go [a]', 'go [else]'],
   ],
   [
-    'keeps a guard that overrides another',
+    'names a guard that leads to the default as an exception to the next guard',
     [
       ['a', 'y'],
       ['b', 'x'],
       [undefined, 'y'],
     ],
-    ['go [1st: a]', 'go [else]', 'go [2nd: b]'],
+    ['go [else]', 'go [b, unless a]'],
   ],
 ])('an overview %s', (_, branches, labels) => {
   expect(listLabels(branches, {})).toEqual(labels)
