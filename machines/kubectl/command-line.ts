@@ -43,7 +43,9 @@ const REAL_VERB_FLAGS = [
 /** What a script writes in place of a command that needs an editor, a local port or a kubeconfig file. */
 const ALTERNATIVES: Readonly<Record<string, string>> = {
   edit: `write the change as a patch, as in kubectl patch deployment/web -p '{"spec":{"replicas":3}}'`,
-  'port-forward': "send the request from the script, as in cluster.request('http://web.default:80/')",
+  'set selector': `patch the Service, as in kubectl patch service/web -p '{"spec":{"selector":{"app":"green"}}}'`,
+  'set serviceaccount': `patch the workload, as in kubectl patch deployment/web -p '{"spec":{"template":{"spec":{"serviceAccountName":"web"}}}}'`,
+  'port-forward': "send the request from your test, as in cluster.request('http://web.default:80/')",
   config: 'set the namespace with kubectl config set-context --current --namespace=NAME, and the user with --as',
   kustomize: 'print the objects with kubectl create -k DIRECTORY --dry-run=client -o yaml',
 }

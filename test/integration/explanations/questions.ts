@@ -316,7 +316,7 @@ export const QUESTIONS: Readonly<Record<string, Question>> = {
     question: /(not ready|CrashLoopBackOff)\?$/,
     lines: [
       /^kubectl apply/,
-      /liveness probe failed .*\(threshold reached \d times\).*connection refused/,
+      /liveness probe failed .*\(on \d separate occasions\).*connection refused/,
       /has restarted \d times.*has killed it \(.*failed liveness probe/,
     ],
   },

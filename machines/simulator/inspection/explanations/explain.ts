@@ -335,7 +335,7 @@ function formatGap(omitted: readonly Link[]): string {
 
 /** A change of a probe stands for as many attempts as its threshold requires. */
 const formatRepeats = (topic: Link['change']['topic'], count: number): string =>
-  topic === 'probe' ? `threshold reached ${count} times` : `${count} times`
+  topic === 'probe' ? `on ${count} separate occasions` : `${count} times`
 
 function shorten(links: readonly Link[], limit: number): DraftLine[] {
   const toLine = ({ change: { id, atMs, step, kind, topic, sentence }, reason, count }: Link): DraftLine => ({
