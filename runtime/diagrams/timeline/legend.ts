@@ -48,36 +48,50 @@ interface LegendEntry {
   readonly symbols: readonly { readonly widthPx: number; readonly render: (x: number, y: number) => string }[]
 }
 
-/** Returns the meaning of a colour, with the states that only this colour shows. */
+const TONE_ORDER = Object.keys(TONES) as TimelineTone[]
+
+/**
+ * Returns the meaning of a colour, with the states that have no label. A state that has several colours, such as
+ * Pending, is an example of the first only. Being ready needs no example.
+ */
 function explainTone(tone: TimelineTone, unlabelled: readonly TimelineSegment[]): string {
   const { legend } = TONES[tone]
+  if (tone === 'healthy') return legend
+  const earlierTones = TONE_ORDER.slice(0, TONE_ORDER.indexOf(tone)).filter((each) => each !== 'healthy')
+  const taken = unlabelled
+    .filter((each) => earlierTones.some((earlier) => earlier === each.tone))
+    .map(({ label }) => label)
   const names = new Set(unlabelled.filter((segment) => segment.tone === tone).map(({ label }) => label))
-  const examples = [...names].filter((name) => name.toLowerCase() !== legend)
+  const examples = [...names].filter((name) => name.toLowerCase() !== legend && !taken.includes(name))
   const last = examples.pop()
   if (last === undefined) return legend
   return examples.length === 0 ? `${legend}, such as ${last}` : `${legend}, such as ${examples.join(', ')} or ${last}`
 }
 
+const createSwatch = (tone: TimelineTone): LegendEntry['symbols'][number] => ({
+  widthPx: 16,
+  render: (x, y) => renderFill({ x, y: y + 2, width: 12, height: 12 }, tone),
+})
+
 function listEntries({ sections }: TimelineDiagram, unlabelled: readonly TimelineSegment[]): LegendEntry[] {
   const segments = sections.flatMap(({ lanes }) => lanes).flatMap((lane) => lane.segments)
   const shown = [...segments, ...sections.flatMap(({ plots }) => plots).flatMap(listVisibleLayers)]
   const used = new Set(shown.filter(({ tone, version }) => tone !== 'healthy' || !version).map(({ tone }) => tone))
-  const entries = (Object.keys(TONES) as TimelineTone[])
-    .filter((tone) => used.has(tone))
-    .map(
-      (tone): LegendEntry => ({
-        text: explainTone(tone, unlabelled),
-        symbols: [{ widthPx: 16, render: (x, y) => renderFill({ x, y: y + 2, width: 12, height: 12 }, tone) }],
-      }),
-    )
   const versions = sortVersions(shown.map(({ version }) => version))
+  const entries = TONE_ORDER.filter((tone) => used.has(tone) && (tone !== 'healthy' || versions.length === 0)).map(
+    (tone): LegendEntry => ({ text: explainTone(tone, unlabelled), symbols: [createSwatch(tone)] }),
+  )
   if (versions.length === 0) return entries
   const symbols = versions.slice(0, MAX_LEGEND_VERSIONS).map((version) => ({
     widthPx: measureBadge(version) + BADGE_GAP_PX,
     render: (x: number, y: number) => renderBadge(version, x, y),
   }))
   const ellipsis = symbols.length < versions.length ? '… ' : ''
-  return [...entries, { text: `${ellipsis}ready, with a letter for each pod template`, symbols }]
+  const plain = used.has('healthy') ? [createSwatch('healthy')] : []
+  return [
+    ...entries,
+    { text: `${ellipsis}ready, with a letter for each pod template`, symbols: [...plain, ...symbols] },
+  ]
 }
 
 /** Explains the colours that a diagram uses, and then adds the notes. An entry that does not fit begins a new line. */

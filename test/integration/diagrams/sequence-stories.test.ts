@@ -543,7 +543,7 @@ test('a run that Forbid delays starts late, and each fold is about one run', () 
   })
   expect(story).toMatch(/do not start the run yet .*is Forbid.*create Job \S+ \(the run that had to wait/s)
   expect(story.match(/^fold .*/m)?.[0]).toMatch(
-    /Steps 3–10 again .*with report-A2 in place of report-A1, and report-\d+ in place of report-\d+; without step 5\)$/,
+    /Steps 3–10 again .*with report-A2 in place of report-A1, and report-\d+ in place of report-\d+\)$/,
   )
 })
 
@@ -681,4 +681,54 @@ test('a time range that excludes the rows of a lane is blamed, and a wrong name 
     /no changes that involve client in this time range \(the run lasts from/,
   )
   expect(() => drawSequence(trace, { actors: ['nobody'], since: '10m' })).toThrow('no actor "nobody"')
+})
+
+test('a merged row names no endpoint above the row in which its pod becomes ready', () => {
+  const apps = ['storefront', 'payments-api'].flatMap((name) => [
+    deployment(name, 3, { image: 'nginx' }),
+    service(name),
+  ])
+  // With this seed, one pod becomes ready a second after the others.
+  const rows = listRows(record({ options: { nodes: 3, seed: 9 }, steps: [[apps, '15s']] }))
+  const pods = ['storefront', 'payments-api'].flatMap((name) => [1, 2, 3].map((i) => `${name}-A${i}`))
+  const find = (pod: string, text: string) => rows.findIndex((row) => row.includes(pod) && row.includes(text))
+  expect(pods.filter((pod) => find(pod, 'ready endpoint') < find(pod, 'Ready=True'))).toEqual([])
+})
+
+test('simultaneous sandboxes and pulls of two workloads name their pods', () => {
+  const rows = listRows(record({ steps: [[[deployment('a', 2, {}), deployment('b', 2, {})], '15s']] }))
+  const calls = rows.filter((row) => /: (create pod sandbox|pull )/.test(row))
+  expect(calls).toEqual(Array(4).fill(expect.stringMatching(/\(for ([ab])-A1, \1-A2 on node-1, node-2\)$/)))
+})
+
+test.each([
+  ['Always', false],
+  ['IfNotPresent', true],
+])('with the pull policy %s, whether a fold says that it lacks the pull is %s', (imagePullPolicy, lacksPull) => {
+  const spec = { restartPolicy: 'Never', containers: [{ name: 'report', image: 'shop/report', imagePullPolicy }] }
+  const story = tell({
+    options: { nodes: 1, images: [{ image: 'shop/report', exitAfter: '10s' }] },
+    steps: [[report({ jobTemplate: { spec: { template: { spec } } } }), '140s']],
+  })
+  expect(story).toMatch(/^fold .* again/m)
+  expect(story.includes('without step')).toBe(lacksPull)
+})
+
+test('the row of a stalled rollout says whose pods it counts', () => {
+  const story = tell({
+    given: { ...web(2), spec: { ...web(2).spec, progressDeadlineSeconds: 20 } },
+    steps: [['set image deployment/web web=registry.invalid/web:2', '30s']],
+  })
+  expect(story).toContain('has timed out progressing. Deployment web has 2/2 ready pods')
+})
+
+test('the growing back-offs of a crash loop are in one fold, which gives the last of them', () => {
+  const story = tell({
+    options: { nodes: 1, images: [{ image: 'cache', oomAfter: '20s' }] },
+    steps: [[deployment('cache', 1, { image: 'cache', resources: { limits: { memory: '64Mi' } } }), '5m']],
+  })
+  expect(story.match(/CrashLoopBackOff/g)).toHaveLength(1)
+  expect(story.split('CrashLoopBackOff')[1]?.match(/^fold .*/gm)).toEqual([
+    expect.stringContaining('the last back-off is 1m20s'),
+  ])
 })

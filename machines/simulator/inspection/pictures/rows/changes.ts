@@ -12,9 +12,10 @@ import { findStore, isCreationStep, isOnlyCreation, listWatchRows } from './crea
 import { listSequenceEvents } from './events.ts'
 import { listLeaseRows, listRaftRows } from './exchanges.ts'
 import { listExternalCallRows } from './external-calls.ts'
-import { getSignature, groupEvents } from './groups.ts'
+import { getSignature, groupEvents, MAX_GAP_MS } from './groups.ts'
 import { API_SERVER, CONTAINER_LANE, createLaneResolver, type LaneResolver, listReplicated } from './lanes.ts'
 import { listMachineStateRows } from './machine-states.ts'
+import { formatNames } from './names.ts'
 import { countRetries } from './retries.ts'
 import { selectEvents } from './selection.ts'
 import { isIntervention } from './subjects.ts'
@@ -80,6 +81,17 @@ function createNoteMatcher(trace: ClusterTrace): (event: SequenceEvent) => boole
   return (event) => signatures.size > 0 && signatures.has(identify(event))
 }
 
+/** A call such as `create pod sandbox` names its pods only if a simultaneous row would otherwise read the same. */
+function namePodsOfTwins(calls: readonly Row[], row: Row): Row {
+  const isTwin = (other: Row): boolean =>
+    Math.abs(other.atMs - row.atMs) <= MAX_GAP_MS &&
+    other.label === row.label &&
+    other.sublabel === row.sublabel &&
+    other.facts?.family !== row.facts?.family
+  if (!calls.includes(row) || !calls.some(isTwin)) return row
+  return { ...row, sublabel: `for ${formatNames(row.facts?.subjects ?? [])} ${row.sublabel}` }
+}
+
 /** A component has one lane, unless its replicas hold an election or `actors` names one of them. */
 export function listChangeRows(
   trace: ClusterTrace,
@@ -112,13 +124,14 @@ export function listChangeRows(
     ...toRow(trace, group, getLane),
     ...(isClassic && findStore(trace, group[0], getLane)),
   }))
+  const runtimeCalls = rows.filter((_, i) => groups[i]?.[0].topic === 'cri')
   // Within a step, a controller receives a response or a watch event before it makes the next call.
   return [
     ...listScenarioRows(trace, key).filter(isShown),
     ...calls.responses,
     ...(isClassic ? listWatchRows(trace, events, reactions, getLane) : []),
     ...listMachineStateRows(trace, drawn, getLane).filter(isShown),
-    ...rows.flatMap((row) => addCommandFailure(trace, row)).filter(isShown),
+    ...rows.flatMap((row) => addCommandFailure(trace, namePodsOfTwins(runtimeCalls, row))).filter(isShown),
     ...calls.requests,
     ...elections,
     ...(key === undefined ? listNetworkRows(trace, filter, firstStep) : []),

@@ -1,10 +1,12 @@
 /** Numbers the rows, and tells each repetition and each long error once. */
 import { deepEqual } from '#base/collections/equality'
 import type { SequenceMessage } from '#runtime/diagrams/sequence'
-import type { ClusterTrace } from '../../trace/trace.ts'
-import { formatNames } from './names.ts'
-import { type Repetition, RepetitionFinder } from './repetitions.ts'
-import type { Row } from './types.ts'
+import { type ClusterTrace, findLastAtMost } from '../../trace/trace.ts'
+import { listSequenceEvents } from './events.ts'
+import { formatNames, shortenNames } from './names.ts'
+import { BACK_OFF_DELAY, type Repetition, RepetitionFinder } from './repetitions.ts'
+import { getName } from './subjects.ts'
+import type { Row, SequenceEvent } from './types.ts'
 import { formatSpan, MIN_WAIT_MS } from './waits.ts'
 
 /** A shorter error is easier to read again than to look up. */
@@ -45,26 +47,55 @@ function summarizeRows(rows: readonly Row[], hasNewNames: boolean): string[] {
   ]
 }
 
-/** Names the failures among the repeated steps that do not recur. `failures` has the drawn ones by their numbers. */
+/** Lists the events from one step to another, including those that have no row. */
+function listEventsBetween(trace: ClusterTrace, firstStep: number, lastStep: number): SequenceEvent[] {
+  const events = listSequenceEvents(trace)
+  const countUntil = (limit: number): number => findLastAtMost(events, limit, ({ step }) => step) + 1
+  return events.slice(countUntil(firstStep - 1), countUntil(lastStep))
+}
+
+/** Whether a pull or a failure happens again during some rows. A prompt pull and a counted retry have no row there. */
+function recursDuring(trace: ClusterTrace, row: Row | undefined, hidden: readonly Row[]): boolean {
+  if (row === undefined) return false
+  const isPull = row.facts?.isPull
+  const identify = ({ component, topic, label }: SequenceEvent): string => [component, topic, label].join()
+  const originals = listEventsBetween(trace, row.step, row.step)
+    .filter(({ call, isFailure }) => (isPull ? call === 'PullImage' : isFailure))
+    .map(identify)
+  const pods = new Set(hidden.flatMap(({ facts }) => facts?.subjects ?? []))
+  const lastStep = hidden.reduce((latest, { step, steps }) => Math.max(latest, steps?.at(-1) ?? step), 0)
+  return listEventsBetween(trace, hidden[0]?.step ?? 0, lastStep).some(
+    (event) => originals.includes(identify(event)) && (!isPull || pods.has(shortenNames(trace, getName(event)))),
+  )
+}
+
+function describeLastBackOff(hidden: readonly Row[]): string {
+  const delay = hidden.flatMap(({ sublabel }) => sublabel?.match(BACK_OFF_DELAY) ?? []).at(-1)
+  return delay === undefined ? '' : `the last back-off is ${delay}`
+}
+
+/** Names the failures among the repeated steps that do not recur. `drawn` has the rows by their numbers. */
 function describeAbsentFailures(
+  trace: ClusterTrace,
   hidden: readonly Row[],
-  failures: ReadonlyMap<number, Row>,
+  drawn: ReadonlyMap<number, Row>,
   first: number,
   last: number,
 ): string {
-  // A failure is certainly absent if nothing fails between its lanes.
+  // Another failure between the same lanes may be the same one in other words.
   const identify = ({ from, to }: Row): string => `${from} ${to}`
   const recurring = new Set(hidden.filter(({ isFailure }) => isFailure).map(identify))
-  const numbers = [...failures].flatMap(([number, row]) =>
-    first <= number && number <= last && !recurring.has(identify(row)) ? number : [],
+  const numbers = [...drawn].flatMap(([number, row]) =>
+    row.isFailure && first <= number && number <= last && !recurring.has(identify(row)) ? number : [],
   )
-  return formatAbsentSteps(numbers)
+  return formatAbsentSteps(numbers.filter((number) => !recursDuring(trace, drawn.get(number), hidden)))
 }
 
 function toFoldRow(
+  trace: ClusterTrace,
   rows: readonly Row[],
   { start, end, rounds }: Fold,
-  failures: ReadonlyMap<number, Row>,
+  drawn: ReadonlyMap<number, Row>,
 ): SequenceMessage {
   const hidden = rows.slice(start, end)
   const { step, atMs, to } = rows[start] as Row
@@ -81,7 +112,8 @@ function toFoldRow(
   const hasNewNames = rounds.some(({ renamed }) => renamed?.length !== 0)
   const details =
     isExact && rounds.length === 1 ? [describeRenaming(rounds[0], hidden)] : summarizeRows(hidden, hasNewNames)
-  details.push(isExact ? formatAbsentSteps(absentPulls) : describeAbsentFailures(hidden, failures, first, last))
+  details.push(isExact ? formatAbsentSteps(absentPulls) : describeAbsentFailures(trace, hidden, drawn, first, last))
+  details.push(describeLastBackOff(hidden))
   const spanMs = (hidden.at(-1)?.atMs ?? atMs) - atMs
   const sublabel = [spanMs >= MIN_WAIT_MS && `over ${formatSpan(spanMs)}`, ...details].filter(Boolean).join('; ')
   const folded = hidden.map(toMessage)
@@ -119,15 +151,20 @@ export function foldRows(trace: ClusterTrace, rows: readonly Row[]): SequenceMes
   const subjects = rows.flatMap(({ facts }) => facts?.subjects ?? [])
   const finder = new RepetitionFinder(rows, new Set([...subjects, ...trace.actors.map(({ host }) => host)]))
   const parts: (SequenceMessage | Fold)[] = []
-  const failures = new Map<number, Row>()
+  const drawn = new Map<number, Row>()
   let fold: Fold | undefined
   for (const [index, row] of rows.entries()) {
     if (fold !== undefined && index < fold.end) continue
     let repetition = finder.find(index)
     if (fold?.end === index) repetition ??= finder.findBridge(index) ?? finder.findRetry(index, fold.rounds[0].repeats)
+    if (repetition?.absentPulls?.length) {
+      const round = rows.slice(index, index + repetition.length)
+      const absentPulls = repetition.absentPulls.filter((number) => !recursDuring(trace, drawn.get(number), round))
+      repetition = { ...repetition, absentPulls }
+    }
     if (repetition === undefined) {
       const number = finder.markDrawn(index)
-      if (row.isFailure && number !== undefined) failures.set(number, row)
+      if (number !== undefined) drawn.set(number, row)
       parts.push({ ...toMessage(row), ...(number !== undefined && { number }) })
     } else if (fold?.end === index) {
       fold.rounds.push(repetition)
@@ -137,5 +174,5 @@ export function foldRows(trace: ClusterTrace, rows: readonly Row[]): SequenceMes
       parts.push(fold)
     }
   }
-  return referToErrors(parts.map((part) => ('rounds' in part ? toFoldRow(rows, part, failures) : part)))
+  return referToErrors(parts.map((part) => ('rounds' in part ? toFoldRow(trace, rows, part, drawn) : part)))
 }

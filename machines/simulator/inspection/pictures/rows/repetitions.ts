@@ -10,6 +10,8 @@ const MIN_RENAMED_ROWS = 5
 const MIN_SIMILAR_ROWS = 8
 /** Only the latest rows with a pattern are tried as the start of a repetition, which keeps the search linear. */
 const MAX_CANDIDATES = 8
+/** Matches the delay in a kubelet's message. It doubles in each round of a crash loop. */
+export const BACK_OFF_DELAY = /(?<=back-off )\d[\dhms.]*/
 
 /** What a row says, with placeholders for the names that may differ in a repetition. */
 interface Pattern {
@@ -25,7 +27,7 @@ export interface Repetition {
   readonly repeats: readonly [first: number, last: number]
   /** The names that differ in an exact repetition. Absent if the rows are only similar. */
   readonly renamed?: readonly (readonly [earlier: string, later: string])[]
-  /** The numbers of the pulls that an exact repetition lacks, as it does on a node that has the image. */
+  /** The numbers of the pulls that have no row in an exact repetition, as on a node that has the image. */
   readonly absentPulls?: readonly number[]
 }
 
@@ -33,7 +35,7 @@ function toPattern(row: Row, variables: ReadonlySet<string>): Pattern {
   const { from, to, label, sublabel = '', isFailure, facts } = row
   // A row such as `create pod sandbox` does not name its pod.
   const names = facts?.subjects.length === 1 ? [...facts.subjects] : []
-  const sentence = `${label} ${sublabel}`.replaceAll(WORD, (word) => {
+  const sentence = `${label} ${sublabel.replace(BACK_OFF_DELAY, '')}`.replaceAll(WORD, (word) => {
     if (!variables.has(word)) return word
     names.push(word)
     return '*'

@@ -200,7 +200,9 @@ function listCircumstances(trace: ClusterTrace, event: SequenceEvent): Sentence[
   if (event.isNewTemplate) return [usesRecreate(trace, event) && 'strategy: Recreate']
   if (isAboutWorkload(event) && condition?.type === 'Progressing') {
     const { spec, status } = object as ReplicaSet
-    return status?.readyReplicas ? [`${status.readyReplicas}/${spec.replicas} ready`] : []
+    // The message of the condition names a ReplicaSet, whose count this is not.
+    const workload = formatObjects(trace, [event])
+    return status?.readyReplicas ? [`${workload} has ${status.readyReplicas}/${spec.replicas} ready pods`] : []
   }
   if (!isAboutLease(event)) return []
   // The identity of a Kubernetes component is its host and a UUID.

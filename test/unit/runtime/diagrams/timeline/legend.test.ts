@@ -71,9 +71,9 @@ test.each([
 })
 
 test('an entry that is longer than a line is wrapped', () => {
-  const diagram = createDiagram([{ label: 'Running' }])
+  const diagram = createDiagram([{ label: 'Unknown', tone: 'failed' }])
   const { svg, bottom } = layoutLegend(diagram, [], { x: 0, y: 0, width: 130 }, diagram.sections[0]?.lanes[0]?.segments)
-  expect([readText(svg), bottom]).toEqual(['ready, such as|Running', 2 * LINE_HEIGHT_PX])
+  expect([readText(svg), bottom]).toEqual(['failing, such as|Unknown', 2 * LINE_HEIGHT_PX])
 })
 
 test('the column of names grows with a long name', () => {
@@ -99,4 +99,22 @@ test.each([
   const svg = renderTimelineSvg({ ...diagram, marks: [{ atMs, step: 0, kind: 'command', label: 'kubectl' }] })
   // The axis interrupts every line.
   expect(/class="line dashed" d="([^"]*)"/.exec(svg)?.[1]?.match(/M/g)).toHaveLength(parts)
+})
+
+test.each<[string, Partial<TimelineSegment>[], string]>([
+  [
+    'gives a state as the example of one colour only',
+    [
+      { label: 'Pending', tone: 'waiting' },
+      { label: 'Pending', tone: 'starting' },
+      { label: 'ContainerCreating', tone: 'starting' },
+    ],
+    'waiting, such as Pending|starting or not fully working, such as ContainerCreating',
+  ],
+  ['gives no example of being ready', [{ label: 'registered' }], 'ready'],
+  ['has one entry for all that is ready', [{}, { version: 'A' }], 'A|ready, with a letter for each pod template'],
+])('the legend %s', (_, states, text) => {
+  const diagram = createDiagram(states)
+  const { svg } = layoutLegend(diagram, [], { x: 0, y: 0, width: 900 }, diagram.sections[0]?.lanes[0]?.segments)
+  expect(readText(svg)).toBe(text)
 })
