@@ -96,6 +96,8 @@ export class EventuallyCondition {
   private readyWorkloads: readonly Workload[] = []
   /** The workload whose restart has ended the last stability window, although the condition stayed true. */
   private restartedWorkload: Workload | undefined
+  /** Explains the last stability window that failed only because it was longer than the usual minute. */
+  private extendedWindow: readonly string[] = []
 
   constructor(run: EventuallyContext, definition: EventuallyDefinition) {
     this.run = run
@@ -113,6 +115,7 @@ export class EventuallyCondition {
     this.nextPollMs = -Infinity
     this.window = undefined
     this.restartedWorkload = undefined
+    this.extendedWindow = []
     this.condition.skipHistory()
   }
 
@@ -294,6 +297,7 @@ export class EventuallyCondition {
       const restarted = holds && this.window ? this.findRelevantRestart(readyWorkloads) : undefined
       this.readyWorkloads = readyWorkloads
       if ((!holds || restarted) && stableForMs !== 0) {
+        this.extendedWindow = this.window?.describeExtension() ?? this.extendedWindow
         this.window = undefined
         this.restartedWorkload = restarted
       }
@@ -407,7 +411,7 @@ export class EventuallyCondition {
       ...condition.describe(describeTimeout(wait.within, this.hasBeenInTime) + hint),
       ...explained,
       ...unmet,
-      details: [...reasons, ...(explained.details ?? []), ...(unmet?.details ?? [])],
+      details: [...this.extendedWindow, ...reasons, ...(explained.details ?? []), ...(unmet?.details ?? [])],
     })
     error.origin = condition.origin
     if ('error' in lastAttempt) error.cause = lastAttempt.error

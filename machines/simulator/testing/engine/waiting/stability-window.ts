@@ -7,6 +7,7 @@
 import type { Cluster } from '#cluster/cluster'
 import { computeDefaultWindowMs } from '#cluster/waits/readiness'
 import { MAX_WINDOW_MS, MIN_WINDOW_MS, type StatusFreshness } from '#cluster/waits/waiting'
+import { formatElapsedTime } from '#runtime/base/options/duration'
 
 /** The clock skips only after a longer quiet period than this, so an estimate always follows the last change of a pod. */
 const ESTIMATE_INTERVAL_MS = 10_000
@@ -43,6 +44,19 @@ export class StabilityWindow {
     this.nextCheck?.withdraw()
     this.nextCheck = { atMs, withdraw: clock.scheduleObservation(atMs) }
     return false
+  }
+
+  /**
+   * Call this when the condition turns false. If a window of the usual minute would have ended by now, it returns the
+   * lines that tell the user why this window had not.
+   */
+  describeExtension(): string[] | undefined {
+    const trueForMs = this.cluster.now - this.sinceMs
+    if (trueForMs <= MIN_WINDOW_MS || trueForMs >= this.defaultMs) return undefined
+    return [
+      `The condition stayed true for ${formatElapsedTime(trueForMs)}, but had to stay true for ${formatElapsedTime(this.defaultMs)}.`,
+      "That is longer than the usual minute, because a container has failed after about that long before, or its liveness probe needs that long. To choose the time yourself, set stableFor, as in { stableFor: '1m' }.",
+    ]
   }
 
   /**
