@@ -88,7 +88,7 @@ test("a path that is clicked together in the README's model runs in vitest", { t
 test('a report shows the failing path with its cause, and cannot run events', async (context) => {
   const source = readmeSource
     .replace("'k8s/'", JSON.stringify(join(directory, 'k8s')))
-    .replace("c.kubectl.rolloutUndo('deployment/web')", 'undefined')
+    .replace("c.kubectl('rollout undo deployment/web')", 'undefined')
   const report = join(directory, 'report.html')
   await runCliCommand(testCommand(), writeFile('broken.test.ts', source), '--report', report)
   const page = await openPage(context, pathToFileURL(report).href)
