@@ -83,7 +83,7 @@ export function FindingsPanel(props: Props) {
                 <span class="badge" data-status="passed">
                   fix verified
                 </span>
-              )}
+              )}{' '}
               <b>{message}</b>
               <div class="muted">{location}</div>
             </summary>
