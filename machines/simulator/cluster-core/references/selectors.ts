@@ -178,10 +178,13 @@ const listPortNames = ({ spec: { containers, initContainers = [] } }: Pod): stri
     .flatMap(({ ports = [] }) => ports)
     .flatMap(({ name }) => name ?? [])
 
+/** The webhooks of Istio, Linkerd and Dapr add sidecars with these ports. The simulator does not run those webhooks. */
+const INJECTED_PORT_NAME = /^(http-envoy-prom|linkerd-(admin|proxy)|dapr-(http|grpc|internal|metrics))$/
+
 function listNamedTargetPorts(history: ObjectHistory, service: Service): Reference[] {
   return (service.spec.ports ?? []).flatMap((port) => {
     const name = getTargetPort(port)
-    if (typeof name !== 'string' || isMetricsPort(port)) return []
+    if (typeof name !== 'string' || isMetricsPort(port) || INJECTED_PORT_NAME.test(name)) return []
     const reference = { from: service, claim: `forwards port ${port.port} to the targetPort "${name}"` }
     const resolved = { ...reference, problem: undefined }
     const servesPort = (pod: Pod): boolean => selectsPod(service, pod) && listPortNames(pod).includes(name)

@@ -160,6 +160,9 @@ test.each<Case>([
   ['the name in an init container', true, [podWithInitContainer({})]],
   ['a selector that matches nothing', false, [shared({ targetPort: 'grpc' }, { selector: { app: 'x' } })]],
   ['a metrics port', false, [shared({ name: 'metrics', targetPort: 'grpc' })]],
+  ["the port of Istio's sidecar", false, [shared({ targetPort: 'http-envoy-prom' })]],
+  ["the port of Linkerd's sidecar", false, [shared({ targetPort: 'linkerd-admin' })]],
+  ["the port of Dapr's sidecar", false, [shared({ targetPort: 'dapr-http' })]],
   ['no cluster IP', false, [shared({ targetPort: 'grpc' }, { clusterIP: 'None' })]],
 ])('the named targetPort of a Service with %s is broken: %s', (_, isBroken, objects) => {
   expect(describeBroken(namedTargetPort, [web, shared({ targetPort: 'grpc' }), ...objects]) !== '').toBe(isBroken)
