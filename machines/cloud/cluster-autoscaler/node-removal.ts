@@ -127,7 +127,7 @@ const DELETION_FAILED = { target: 'failed', actions: 'store failed deletion' } a
 export const nodeRemovalMachine = setup({
   types: { context: {} as Context, events: {} as Events, input: {} as NodeRemovalInput },
   delays: {
-    'delay after taint': delay(({ nodeDeleteDelayAfterTaintMs }) => nodeDeleteDelayAfterTaintMs),
+    'node deletion delay': delay(({ nodeDeleteDelayAfterTaintMs }) => nodeDeleteDelayAfterTaintMs),
     'conflict retry': CONFLICT_RETRY_MS,
     'eviction retry': EVICTION_RETRY_MS,
     'pod poll': POD_POLL_MS,
@@ -314,7 +314,7 @@ export const nodeRemovalMachine = setup({
     },
     tainted: {
       description: 'Gives the scheduler time to see the taint, and then checks the pods of the node again.',
-      after: { 'delay after taint': { actions: 'inspect node' } },
+      after: { 'node deletion delay': { actions: 'inspect node' } },
       on: {
         'node.inspected': [
           { guard: 'pod blocks the removal', target: 'failed', actions: 'store blocking pod' },

@@ -55,6 +55,12 @@ test('the last branches of a hidden decision negate the guard that stays inside'
   expect(getLabels(createView(marking, 1), 'a', 'b')).toEqual(['[unless pods remain]'])
 })
 
+test('an event that leaves a collapsed state after several guards have failed does not look unconditional', () => {
+  const retry = [{ guard: 'time remains', target: 'trying' }, { guard: 'harmless', target: '#m.c' }, { target: '#m.b' }]
+  const a = { initial: 'trying', states: { trying: { on: { fail: 'waiting' } }, waiting: { on: { retry } } } }
+  expect(getLabels(createView({ a, b: {}, c: {} }, 1), 'a', 'b')).toEqual(['retry [in some cases]'])
+})
+
 test('the success of one hidden state and the failure of another do not share an arrow', () => {
   const exit = (guard: string) => ({ on: { reply: { guard, target: '#m.b' } } })
   const states = { reading: exit('failed'), writing: exit('succeeded') }

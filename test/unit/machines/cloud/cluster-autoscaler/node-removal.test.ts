@@ -45,7 +45,7 @@ const start = (podsToMove: readonly object[] = [WEB], maxGracefulTerminationSeco
 const inspect = (removal: Harness, pods: readonly object[], findings = {}) =>
   removal
     .on(ok())
-    .after('delay after taint')
+    .after('node deletion delay')
     .on({ type: 'node.inspected', pods, hasPodsToMove: false, ...findings })
 const failRequest = (removal: Harness) => [
   removal.on(fail(500, 'boom')),
