@@ -54,6 +54,16 @@ const deny = (c: Cluster) =>
 const crash = (c: Cluster) => c.faults.inject({ kind: 'crash', pods: 'deployment/db', oom: true })
 const EVICTION = /kubectl drain node-2.*evicted Pod default\/db-/s
 
+test('a healthy pod that is ready before it listens is explained by its start', () => {
+  const text = explain(({ kubectl, traffic, run, always }) => {
+    const requests = traffic('http://web')
+    always('no request fails', () => requests.failed === 0)
+    kubectl('scale deployment web --replicas=3')
+    run('10s')
+  })
+  expect(text.replace(/\s+/g, ' ')).toMatch(/kubectl scale deployment web.*has no readiness probe/)
+})
+
 test('a rollout without preStop leads back to its command', () => {
   const text = explain(({ kubectl, traffic, run, always }) => {
     const requests = traffic('http://db')

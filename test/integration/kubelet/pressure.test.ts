@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Cluster } from '#cluster/cluster'
+import { createCluster } from '#cluster/create'
 import type { ApiRequest } from '#protocol/api'
 import { createSingleNodeCluster, getPodStatus, listEvents, makeSleepingPod } from './helpers.ts'
 
@@ -29,6 +30,27 @@ test('only known usage above the memory limit is an OOM kill', () => {
     .filter((name) => getPodStatus(cluster, name).containerStatuses?.[0]?.lastState?.terminated?.reason === 'OOMKilled')
   expect(killed).toEqual(['over', 'stress-over', 'child'])
   expect(cluster.assumptions.filter(({ category }) => category === 'unmodelled')).toEqual([])
+})
+
+test('with cgroups 1, an OOM kill ends only the process that caused it', () => {
+  const cluster = createCluster({ nodes: 1, cgroups: 1 })
+  const command = ['sh', '-c', 'tail /dev/zero; echo "exit $?"; sleep 1000']
+  cluster.apply(makeSleepingPod('child', { command, resources: { limits: { memory: '64Mi' } } }))
+  cluster.run('30s')
+  expect(getPodStatus(cluster, 'child').containerStatuses).toMatchObject([{ ready: true, restartCount: 0 }])
+  expect(cluster.logs('pod/child')).toContain('exit 137')
+})
+
+test('a container that the kubelet evicts gets two seconds to exit', () => {
+  const cluster = createSingleNodeCluster()
+  cluster.apply(makeSleepingPod('a'))
+  cluster.runUntil((c) => c.pod('a').ready)
+  cluster.faults.inject({ kind: 'fill-disk', host: 'node-1' })
+  cluster.runUntil((c) => listEvents(c, 'Killing').length > 0)
+  const killingMs = cluster.now
+  cluster.runUntil((c) => getPodStatus(c, 'a').phase === 'Failed')
+  expect(cluster.now - killingMs).toBeGreaterThan(1_900)
+  expect(cluster.now - killingMs).toBeLessThan(5_000)
 })
 
 test('memory pressure evicts by excess over requests, then priority, until there is enough', () => {

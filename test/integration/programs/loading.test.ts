@@ -174,6 +174,14 @@ describe('the hash', () => {
     expect(getCodeHash(after.hash) === getCodeHash(before.hash)).toBe(change !== 'code')
   })
 
+  test('counts a file of over 16 MiB only by its size', async () => {
+    const getHash = async (end: string) =>
+      (await loadSource({ ...files, 'a.bin': 'a'.repeat(16 * 2 ** 20) + end })).hash
+    const hash = await getHash('1')
+    expect(await getHash('2')).toBe(hash)
+    expect(await getHash('11')).not.toBe(hash)
+  })
+
   test('covers the folder of tests if the entry is in it', async () => {
     const load = (text: string) => loadSource({ 'test/main.js': '', 'test/a.js': text })
     expect((await load('1')).hash).not.toBe((await load('2')).hash)

@@ -22,6 +22,7 @@ const cases = {
   read: () => void http.get(url, (response) => response.on('data', () => {})),
   stream: () => void http.get(url, (response) => response.on('data', (bytes) => console.log(String(bytes))).on('end', () => console.log('ended'))),
   upload: () => http.request(url, { method: 'PUT', headers: { Expect: '100-Continue' } }).on('continue', function () { this.end('a') }),
+  count: () => net.connect(80, '10.0.0.2').on('data', (bytes) => console.log(bytes.length)),
   ask: () => net.connect(80, '10.0.0.2').on('data', () => {}).write('PING'),
   tell: () => net.connect(80, '10.0.0.2').write('PING'),
   awaitGreeting: () => net.connect(80, '10.0.0.2').on('data', () => {}),
@@ -36,7 +37,7 @@ const result = cases[process.argv[2]]()
 if (result instanceof Promise) result.then((value) => console.log(JSON.stringify(value)), (error) => console.log(error.cause?.code ?? error.message))
 `
 const ENDPOINTS = { mode: 'http', localIp: '10.0.0.1', localPort: 80, remoteIp: '10.0.0.2', remotePort: 80 } as const
-const CONNECTED: ProgramInput = { type: 'socket.connected', socket: 1, ...ENDPOINTS }
+const CONNECTED = { type: 'socket.connected', socket: 1, ...ENDPOINTS } as const
 const WITHOUT_BODY = { type: 'http.response', socket: 1, status: 200 } as const
 
 let program: Program
@@ -91,6 +92,15 @@ test('a client sends a whole request, and reads a whole response', () => {
 
 test('a client that expects 100 Continue is asked for its body', () => {
   expect(run('upload', CONNECTED).listEffects('http.request')).toMatchObject([{ method: 'PUT', body: 'a' }])
+})
+
+test('data arrives in reads of up to 64 KiB', () => {
+  const client = run(
+    'count',
+    { ...CONNECTED, mode: 'bytes' },
+    { type: 'socket.data', socket: 1, bytes: 'a'.repeat(65_537) },
+  )
+  expect(client.log).toEqual(['65536', '1'])
 })
 
 test('a partial response continues until the connection ends', () => {

@@ -58,9 +58,11 @@ test.each<[string, (cluster: Cluster) => void]>([
   ['a node annotation', ({ kubectl }) => kubectl.annotate('node/node-1', { open: 'yes' })],
   ['its own annotation', ({ kubectl }) => kubectl.annotate('pod/a', { open: 'yes' })],
   ["a bound pod's annotation", ({ kubectl }) => kubectl.annotate('pod/bound', { open: 'yes' })],
+  ['a taint', ({ kubectl }) => kubectl('taint node node-1 open=yes:PreferNoSchedule')],
 ])('%s requeues a rejected pod', (_, change) => {
   const cluster = fork({
     filter: (pod, { node, pods }) =>
+      node.spec?.taints?.some(({ key }) => key === 'open') ||
       [pod, node, ...pods].some(({ metadata }) => metadata.labels?.open ?? metadata.annotations?.open)
         ? undefined
         : 'closed',

@@ -110,6 +110,39 @@ describe('cloud API', () => {
     ['aws', {}, { 'service.beta.kubernetes.io/aws-load-balancer-type': 'external' }, /implemented by alternate/],
     ['gcp', { loadBalancerIP: '1.2.3.4' }, {}, /"ip":"1.2.3.4".*"port":10256/],
     ['azure', {}, { 'service.beta.kubernetes.io/azure-load-balancer-internal': 'true' }, /"ip":"172.31.0.10"/],
+    [
+      'aws',
+      {
+        ports: [
+          { port: 53, protocol: 'TCP' },
+          { port: 53, protocol: 'UDP' },
+        ],
+      },
+      {},
+      /mixed protocol/,
+    ],
+    ['aws', { ports: [{ port: 53, protocol: 'UDP' }] }, {}, /Protocol UDP not supported/],
+    [
+      'aws',
+      { ports: [{ port: 53, protocol: 'UDP', nodePort: 30_053 }] },
+      { 'service.beta.kubernetes.io/aws-load-balancer-type': 'nlb' },
+      /amazonaws.com/,
+    ],
+    [
+      'aws',
+      { externalTrafficPolicy: 'Local', type: 'LoadBalancer', healthCheckNodePort: 31_000 },
+      { 'service.beta.kubernetes.io/aws-load-balancer-type': 'nlb' },
+      /"port":31000.*"intervalMs":10000.*"unhealthyThreshold":2/,
+    ],
+    ['aws', {}, { 'service.beta.kubernetes.io/aws-load-balancer-internal': 'true' }, /"hostname":"internal-/],
+    ['gcp', {}, { 'networking.gke.io/load-balancer-type': 'Internal' }, /"ip":"172.31.0.10"/],
+    ['azure', {}, { 'service.beta.kubernetes.io/azure-load-balancer-ipv4': '1.2.3.4' }, /"ip":"1.2.3.4"/],
+    [
+      'azure',
+      { ports: [{ port: 80, protocol: 'TCP', nodePort: 30_080, appProtocol: 'http' }] },
+      { 'service.beta.kubernetes.io/azure-load-balancer-health-probe-request-path': '/up' },
+      /"path":"\/up"/,
+    ],
   ])('%s handles a Service with %j and annotations %j', (provider, spec, annotations, expected) => {
     expectStep(start(provider).on(ensure(makeService(spec, annotations))), 'healthy', expected)
   })

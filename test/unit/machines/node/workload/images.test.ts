@@ -12,6 +12,13 @@ test.each([
   expect(findBuiltInImageBehaviour(image)?.toolsOnly).toBeUndefined()
 })
 
+test.each(['missing', 'private', 'denied', 'broken', 'flaky'])(
+  'the folder %s of a .test registry selects the pull',
+  (pull) => {
+    expect(findBuiltInImageBehaviour(`example.test/${pull}/app`)?.pull).toBe(pull)
+  },
+)
+
 test.each([
   'golang:alpine',
   'alpine/git',

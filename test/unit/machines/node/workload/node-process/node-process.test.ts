@@ -90,6 +90,14 @@ test('a request waits for its CPU time, and later inputs wait behind it', () => 
   expect(getPacketOutcome(done)).toMatchObject({ reason: expect.stringContaining('does not respond') })
 })
 
+test('a request is dropped once hundreds wait for their CPU time', () => {
+  let actor = start(logger, 20)
+  for (let i = 0; i < 200; i++) actor = actor.on(request)
+  expect(getPacketOutcome(actor)).toMatchObject({ kind: 'pending' })
+  for (let i = 0; i < 800; i++) actor = actor.on(request)
+  expect(getPacketOutcome(actor)).toMatchObject({ kind: 'dropped', reason: expect.stringContaining('listen backlog') })
+})
+
 test('a waiting client hears of the start of a slowdown, but not of each change', () => {
   const slowed = start(logger, 20).on(request).on({ type: 'cpu.slowdownChanged', slowdown: 'a' })
   expect(getPacketOutcome(slowed)).toMatchObject({ kind: 'pending', reason: expect.stringMatching(/slowed by a$/) })

@@ -10,6 +10,8 @@ test.each([
   ['tcp://db.shop.svc:65535', 'db.shop.svc', 65_535, undefined],
   ['postgresql+asyncpg://me:12/3#4@5?@db/shop?user=a@b', 'db', 5432, undefined],
   ['redis://:secret@cache/0,1', 'cache', 6379, undefined],
+  ['amqp://queue', 'queue', 5672, undefined],
+  ['jdbc:mysql://db/shop', 'db', 3306, undefined],
   ['jdbc:sqlserver://db;password=a@b', 'db', 1433, undefined],
   ['me:secret@tcp(db:3306)/shop', 'db', 3306, undefined],
   ['dns:///cart:7070', 'cart', 7070, undefined],
