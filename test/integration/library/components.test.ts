@@ -128,6 +128,15 @@ describe('fromWatch', () => {
     expect([cluster, fork, fork.rewind('-1s')].map(listSeen)).toEqual([['ADDED a'], expected, expected])
   })
 
+  test('has its objects in the order of their names', () => {
+    const { cluster, actor } = start(createWatcher())
+    for (const name of ['b', 'c', 'a']) cluster.apply(configMap(name))
+    cluster.run('1s')
+    expect(actor.getSnapshot().context.seen.at(-1).objects).toMatchObject(
+      ['a', 'b', 'c'].map((name) => ({ metadata: { name } })),
+    )
+  })
+
   test('a namespaced custom resource may be watched in an empty namespace', () => {
     expect(listSeen(start(createWatcher('mice.example.com')).cluster)).toEqual([''])
   })

@@ -79,6 +79,15 @@ describe.each(OUTAGES)('after a $kind fault', (fault) => {
   })
 })
 
+test('a stop fault keeps down the actor that replaces its target', () => {
+  const { cluster, actor } = takeDown({ kind: 'stop', process, duration: '5s' })
+  cluster.spawn(lamp, { host, id: 'lamp', input: 60 })
+  cluster.run('1s')
+  expect(actor.getSnapshot().status).toBe('stopped')
+  cluster.run('3s')
+  expect(actor.getSnapshot()).toMatchObject({ status: 'active', context: { watts: 60 } })
+})
+
 test('the restart comes 1 s after each crash', () => {
   const { cluster, actor } = switchOn()
   for (let crashes = 0; crashes < 3; crashes++) {

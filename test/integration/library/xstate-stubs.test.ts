@@ -60,6 +60,7 @@ test.each<[string, AnyActorLogic, ActorStub, unknown[], unknown[]]>([
   ['output', promise, { after: '2s', output: (input) => input * 3 }, [], [['done', 6]]],
   ['falsy output', promise, { after: 0, output: false, error: () => undefined }, [['done', false]], []],
   ['error', promise, { after: '2s', error: new Error('no') }, [], [['error', 'Error: no']]],
+  ['TypeError', promise, { after: '2s', error: new TypeError('no') }, [], [['error', 'TypeError: no']]],
   [
     'exception',
     promise,
@@ -85,6 +86,20 @@ test.each<[string, AnyActorLogic, ActorStub, unknown[], unknown[]]>([
   expect(read(cluster.rewind('-2s'))).toEqual(['started', ...early])
   for (const each of [cluster, fork, replay]) expect(read(each)).toEqual(['started', ...early, ...late])
   expect(cluster.assumptions).toEqual(base.assumptions)
+})
+
+test.each([
+  [['work', 'global', 'job'], 'job'],
+  [['work', 'global'], 'global'],
+])('of the stubs %j, an actor takes %s', (keys, expected) => {
+  const machine = setup({ actors: { work: promise } }).createMachine({
+    context: { log: [] },
+    invoke: { id: 'job', systemId: 'global', src: 'work', onDone: log(({ output }) => output) },
+  } as never) as unknown as AnyStateMachine
+  const cluster = base.fork()
+  const actor = cluster.spawn(machine, { stubs: Object.fromEntries(keys.map((key) => [key, { output: key }])) })
+  cluster.run('1s')
+  expect(actor.getSnapshot().context.log).toEqual([expected])
 })
 
 test('a mistake in a stub is not a rejection', () => {

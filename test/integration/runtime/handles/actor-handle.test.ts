@@ -245,3 +245,9 @@ test('subscribers do not change a run', () => {
   }
   expect(run(true)).toEqual(run(false))
 })
+
+test('a handle has neither an XState system nor a persisted snapshot', () => {
+  const actor = createSimulation().spawn(counter)
+  expect(() => actor.system).toThrow('has no XState system')
+  expect(() => actor.getPersistedSnapshot()).toThrow('cannot be persisted by itself')
+})

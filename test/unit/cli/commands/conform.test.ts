@@ -116,6 +116,7 @@ test.each([
   ['a malformed indented line', editLine(5, '  "kind": Bucket,'), ':5: truncated'],
   ['a missing comma', editLine(5, '  "kind": "Bucket"'), ':5: truncated'],
   ['objects without events', toLog([event('ADDED').object]), ':1: not a watch event'],
+  ['a second kind', toLog([...LEGAL, { type: 'ADDED', object: { ...OLD, kind: 'Pail' } }]), ':3: a Pail in a log of'],
   ['an object without a name', toLog([{ type: 'ADDED', object: {} }]), ':1: the object of this ADDED event'],
 ])('%s is invalid input', async (_, log, text) => {
   expect(await conform(log)).toMatchObject({ code: 2, out: '', err: expect.stringContaining(text) })

@@ -139,6 +139,7 @@ test.each<[string, unknown, unknown?]>([
   ['cannot select', withChild((child) => child.select(String))],
   ['cannot persist', withChild((child) => child.getPersistedSnapshot())],
   ['called system.getSnapshot', ({ self }: { self: AnyActorRef }) => self.system.getSnapshot()],
+  ['called system.inspect', ({ self }: { self: AnyActorRef }) => self.system.inspect(() => undefined)],
   ['runs outside the simulation', sendTo(createActor(printer), go)],
 ])('onError does not catch the refusal "%s"', (message, first, second) => {
   expect(getRefusal(defineTree(first, second))).toContain(message)
@@ -217,4 +218,15 @@ test('a stub is listed if only one of its two invocations has one', () => {
   const invoke = [{ src: 'reserve' }, { id: 'card', src: 'charge' }, { id: 'cash', src: 'charge' }] as const
   const machine = setup({ actors: { reserve: promise, charge: promise } }).createMachine({ invoke })
   expect(Object.keys(readStubs(getRefusal(machine, { card: {} })))).toEqual(['reserve', 'charge'])
+})
+
+test('generated ids are counted for each parent', () => {
+  const ids: string[] = []
+  const createParent = (child: AnyStateMachine) =>
+    createMachine({
+      context: ({ spawn }) => ({ child: spawn(child) }),
+      after: { 1: { actions: ({ context }) => void ids.push(context.child.id) } },
+    })
+  run(createParent(createParent(createMachine({}))))
+  expect(ids).toEqual(['x:1', 'x:1'])
 })

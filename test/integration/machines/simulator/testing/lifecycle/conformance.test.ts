@@ -121,6 +121,11 @@ test("a child's transition hides its parent's, and onDone needs a final child", 
   expect([allows(machine, 'B', 'Done'), allows(machine, 'C', 'Done')]).toEqual([false, true])
 })
 
+test('a nested state may be named by its dotted path', () => {
+  const states = { Up: { initial: 'A', states: { A: { on: { next: 'B' } }, B: {} } } }
+  expect(allows(createMachine({ initial: 'Up', states }), 'Up.A', 'Up.B')).toBe(true)
+})
+
 test.each([
   [{ phase: 'Lit', conditions: [{ type: 'Ready', status: 'True' }] }, 'Lit'],
   [{ conditions: ['Synced', 'Ready'].map((type) => ({ type, status: 'True' })) }, 'Ready+Synced'],
@@ -186,6 +191,14 @@ describe('in a cluster', () => {
       apply(POD)
     })
     expect(verdict.status).toBe('passed')
+  })
+
+  test('a guarded transition is allowed, with a warning', () => {
+    const { status, warnings } = judge(({ conformsTo, apply }) => {
+      conformsTo('pods', phases({ start: { guard: () => false, target: 'Running' } }), { namespace: 'default' })
+      apply(POD)
+    })
+    expect([status, warnings.map(({ id }) => id)]).toEqual(['passed', [expect.stringContaining('unchecked-guards')]])
   })
 
   test('a built-in lifecycle rejects another kind', () => {

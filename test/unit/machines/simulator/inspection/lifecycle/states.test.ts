@@ -157,3 +157,24 @@ test.each([
     expect(nameState('v1', 'Pod', { nodeName: 'a' }, status)).toBe(`${names} ${phase}`)
   },
 )
+
+test.each(['SuccessCriteriaMet', 'FailureTarget'])('a Job with the condition %s also counts as Running', (type) => {
+  expect(nameState('batch/v1', 'Job', {}, { conditions: [{ type, status: 'True' }] })).toBe(`${type} Running`)
+})
+
+test.each([
+  ['Unschedulable', 'Pending (unschedulable) Unschedulable Unscheduled Pending'],
+  ['SchedulingGated', 'SchedulingGated Unscheduled Pending'],
+])('a pod that has no node for the reason %s is %s', (reason, names) => {
+  const conditions = [{ type: 'PodScheduled', status: 'False', reason }]
+  expect(nameState('v1', 'Pod', {}, { phase: 'Pending', conditions })).toBe(names)
+})
+
+test.each([
+  ['PersistentVolumeClaim', 'Bound'],
+  ['Pod', 'Running'],
+])('a terminating %s also counts as its phase', (kind, phase) => {
+  const metadata = { name: 'web', deletionTimestamp: '2026-01-01T00:00:00Z' }
+  const object = { apiVersion: 'v1', kind, metadata, spec: {}, status: { phase } }
+  expect(getStateNames(object as ApiObject)).toEqual(['Terminating', phase])
+})
