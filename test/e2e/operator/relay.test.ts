@@ -7,8 +7,13 @@ import { isAlive } from './fixtures.ts'
 test('a relay whose command has failed leaves no process or directory behind', { timeout: 120_000 }, async () => {
   const relay = Relay.shared
   const awaitLog = () => relay.awaitEvent('log', () => undefined)
-  relay.send({ type: 'start', command: 'echo $$ $TMPDIR $TMP $TEMP; exec sleep 100', webhookPort: undefined })
-  const [pid, ...directories] = awaitLog().lines.join().split(' ')
+  relay.send({
+    type: 'start',
+    command: 'echo $$ $PYTHONUNBUFFERED $TMPDIR $TMP $TEMP; exec sleep 100',
+    webhookPort: undefined,
+  })
+  const [pid, unbuffered, ...directories] = awaitLog().lines.join().split(' ')
+  expect(unbuffered).toBe('1')
   expect(isAlive(Number(pid))).toBe(true)
   relay.send({ type: 'start', command: 'no\0command', webhookPort: undefined })
   expect(awaitLog).toThrow('the operator cannot be run')

@@ -1,7 +1,9 @@
 import { once } from 'node:events'
 import { setImmediate } from 'node:timers/promises'
+import { Piscina } from 'piscina'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { ThreadPool } from '#cli/jobs/thread-pool'
+import type { Job, JobContext } from '#cli/jobs/types'
 
 test('a thread that ends after the pool was closed is not replaced', async () => {
   const pool = new ThreadPool(1)
@@ -16,4 +18,14 @@ test('a thread that ends after the pool was closed is not replaced', async () =>
   await setImmediate()
   process.off('worker', onNewThread)
   expect(onNewThread.mock.calls.length).toBe(0)
+})
+
+test('a job whose thread dies is retried once', async () => {
+  const run = vi.spyOn(Piscina.prototype, 'run').mockRejectedValue(new Error('worker exited'))
+  onTestFinished(() => run.mockRestore())
+  const pool = new ThreadPool(1, 0)
+  onTestFinished(() => pool.close())
+  const outcome = pool.execute({} as JobContext, { label: 'seed 1' } as Job, new AbortController().signal)
+  await expect(outcome).rejects.toThrow('seed 1: its thread ended twice: worker exited')
+  expect(run).toHaveBeenCalledTimes(2)
 })

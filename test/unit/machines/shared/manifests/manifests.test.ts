@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { withCustomResources } from '#api/schema/custom-resource'
+import { listHookEvents } from '#manifests/hooks'
 import { readManifests, readUnvalidatedManifests } from '#manifests/manifests'
 import { formatManifestProblem } from '#manifests/problems'
 import { profile as v132 } from '#test/support/profile'
@@ -161,4 +162,14 @@ test('a rendered text is not split inside a value, and an error names its own te
   )
   expect(objects).toMatchObject([{ object: { text: '---\n', more: 1 } }])
   expect(() => readUnvalidatedManifests(render(POD, 'a: [\n', POD), v132, 'default')).toThrow('app/1.yaml renders')
+})
+
+test.each([
+  ['PreSync', ['pre-install', 'pre-upgrade']],
+  ['Sync', ['post-install', 'post-upgrade']],
+  ['PostSync', ['post-install', 'post-upgrade']],
+  ['PreDelete', ['pre-delete']],
+])("Argo CD's hook %s runs at %j", (phase, events) => {
+  const text = POD.replace('metadata:', `metadata:\n  annotations: { argocd.argoproj.io/hook: ${phase} }`)
+  expect(read(text).objects.map(listHookEvents)).toEqual([events])
 })
