@@ -1,10 +1,12 @@
 import { existsSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { expect, test, vi } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { Relay } from '#cli/operator/relay'
 import { isAlive } from './fixtures.ts'
 
 test('a relay whose command has failed leaves no process or directory behind', { timeout: 120_000 }, async () => {
+  vi.stubEnv('PYTHONUNBUFFERED', undefined)
+  onTestFinished(() => void vi.unstubAllEnvs())
   const relay = Relay.shared
   const awaitLog = () => relay.awaitEvent('log', () => undefined)
   relay.send({
