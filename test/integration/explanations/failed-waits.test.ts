@@ -32,6 +32,15 @@ test('a typed wait that reaches "within" explains its object', () => {
   expect(failure?.message).not.toContain('other workloads')
 })
 
+test('a wait that gives up lists ten of the other workloads that are not ready', () => {
+  const cluster = booted.fork()
+  const spec = { nodeSelector: { no: 'node' }, containers: [{ name: 'c', image: 'nginx' }] }
+  for (let i = 0; i < 12; i++) cluster.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: `p${i}` }, spec })
+  const result = JSON.stringify(cluster.kubectl.attempt('wait pod/p0 --for=condition=Ready --timeout=2s'))
+  const others = result.split('other workloads may be unrelated')[1]?.match(/default\/p\d+/g)
+  expect(new Set(others).size).toBe(10)
+})
+
 test('a wait with a selector explains a pod, whose name does not identify the failure', () => {
   const failures = runWait((kubectl) => kubectl('wait pods -A -l app=web --for=condition=Ready'))
   expect(failures[0]?.explanation?.question).toMatch(/^Why does Pod shop\/web-\S+ have the status RunContainerError/)

@@ -337,6 +337,17 @@ describe('with several instances', () => {
     expect([...paused.keys()]).toEqual([])
   })
 
+  test('a controller that is stopped with a host is down only on that host', () => {
+    const cluster = large.fork()
+    const { host } = cluster.actor('deployment-controller')
+    cluster.faults.stop(`deployment-controller/${host}`)
+    cluster.kubectl('create deployment web --image=nginx')
+    cluster.run('2s')
+    expect(countReplicaSets(cluster)).toBe(0)
+    cluster.faults.stop(`controller-manager/${host}`)
+    cluster.runUntil((c) => countReplicaSets(c) === 1, { within: '40s' })
+  })
+
   test('a stopped controller stays down under a new leader, in a fork and in a replay, and then catches up', () => {
     const cluster = large.fork()
     const controller = cluster.actor('deployment-controller')

@@ -202,6 +202,14 @@ describe('the schedule', () => {
     expect(generateRandomFaults(cluster, profile).filter((fault) => 'aim' in resolveAim(cluster, fault))).toEqual([])
   })
 
+  test('aims at an actor on the workstation, but not at that host or its links', () => {
+    const cluster = createCluster({ nodes: 0 })
+    cluster.spawn(createMachine({ id: 'idle' }))
+    cluster.run('1s')
+    const kinds = ['crash', 'power', 'partition', 'delay', 'reset', 'skew']
+    expect(kinds.filter((kind) => 'aim' in resolveAim(cluster, { kind, aim: 1 } as Fault))).toEqual(['crash'])
+  })
+
   test.each(['program', 'controller'] as const)('every kind that can hit a %s starts', (type) => {
     const cluster = createCluster({
       ...(type === 'program' ? withProgram() : withController('name')),

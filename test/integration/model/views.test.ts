@@ -248,6 +248,13 @@ describe('the live inspector', () => {
     expect((await send(take('open'))).trace.modelSteps.at(-1)).toMatchObject({ state: 'open', status: 'passed' })
   })
 
+  test('a copied path has a placeholder for a function or a class instance', async () => {
+    const { send } = await open(
+      `{ ...door, traversal: { events: [{ type: 'open', a: () => 1, b: new (class {})() }] } }`,
+    )
+    expect((await send(take('open'))).pathSource).toMatch(/a: REPLACE_ME .*function.*b: REPLACE_ME .*class instance/)
+  })
+
   test('a copied path has its payloads', async () => {
     const event = `{ type: 'open', 'a-b': [1n, NaN, undefined, "it's\\n"], at: new Date(5), by: new Map([[/a/, new Set([{}])]]) }`
     const { send, model } = await open(`{ ...door, traversal: { events: [${event}] } }`)
@@ -347,6 +354,12 @@ describe('draw and why', () => {
     const { out, err } = await runCliCommand(drawCommand(), file, '--sequence', '--format=mermaid')
     expect(out).toMatch(/setup → absent.*lock .* → locked \(failed\).*Secret/s)
     expect(err).toContain('the model "web" failed')
+  })
+
+  test('prefer an inconclusive path to the longest', async () => {
+    const file = write('{ ...web, events: { ...web.events, lock() { throw inconclusiveError } } }')
+    const { err } = await runCliCommand(drawCommand(), file, '--timeline', '--format=json')
+    expect(err).toContain('Showing the path: lock')
   })
 
   test('the timeline has the states of the longest path', async () => {

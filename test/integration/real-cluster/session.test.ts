@@ -40,6 +40,12 @@ test('a promise that never settles ends its path, which is still cleaned up', as
   expect(server.status).toBe('broken')
 })
 
+test('a model whose setup creates no cluster is inconclusive', async () => {
+  const verdict = await confirm({ setup: () => ({}) as Cluster, states: { idle: () => true } })
+  expect(verdict.status).toBe('inconclusive')
+  expect(verdict.inconclusive[0]?.message).toContain('Its setup must call createCluster()')
+})
+
 test.each(['setup', 'teardown'])('realTimeout limits %s', async (name) => {
   expect((await confirm({ realTimeout: 1, [name]: hang })).inconclusive[0]?.message).toContain('within 1 ms')
 })

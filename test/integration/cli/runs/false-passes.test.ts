@@ -98,6 +98,19 @@ test('run names the workloads that it did not check', async () => {
   expect(out).toContain('DONE  nothing was checked')
 })
 
+test('the JSON of a run without a workload says that nothing was checked', async () => {
+  const { out } = await run([{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } }], '--json')
+  expect(JSON.parse(out)).toMatchObject({ checked: false, workloads: [] })
+})
+
+test('run names a standalone pod that was preempted', async () => {
+  const onPort = (name: string, spec = {}) =>
+    pod(name, { ...podSpec('sleep infinity', { ports: [{ containerPort: 80, hostPort: 80 }] }), ...spec })
+  const first = onPort('first', { nodeName: 'node-1', terminationGracePeriodSeconds: 1 })
+  const { out } = await run([first, onPort('urgent', { priorityClassName: 'system-node-critical' })], '--for=30s')
+  expect(out).toMatch(/Pod\/default\/first was not checked: it was .*preempt/i)
+})
+
 test('a scenario passes only if it checks something', async () => {
   const idle = writeScenario('idle', 's.run(1); ok(1)')
   for (const result of [await check(idle), await runCliCommand(runCommand(), idle)])

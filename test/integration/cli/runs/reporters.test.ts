@@ -23,6 +23,7 @@ function write(name: string, text: string): string {
 }
 
 function expectReports(heading: string, totals: string, content: RegExp): void {
+  expect(read(files.markdown).split('\n')[0]).toBe(`<!-- orrery ${heading.split(' ')[0]} -->`)
   expect(read(files.markdown)).toContain(`### orrery ${heading}\n`)
   expect(read(files.junit)).toContain(totals)
   for (const file of Object.values(files)) expect(read(file)).toMatch(content)

@@ -87,6 +87,20 @@ describe('the imports of a project', () => {
     expect(digest()).not.toEqual(before)
   })
 
+  test('take their aliases from a jsconfig.json too', async () => {
+    write('script/jsconfig.json', { compilerOptions: { allowJs: true, paths: { '~/*': ['./*'] } } })
+    write('script/limits.js', 'export const most = 3')
+    expect(await importModule(write('script/main.js', "export { most } from '~/limits'"))).toMatchObject({ most: 3 })
+  })
+
+  test('give no text for a style sheet, and the name of each class for a CSS module', async () => {
+    write('src/card.module.css', '.title {}')
+    const source = `import sheet from './view.css'
+    import classes from './card.module.css'
+    export const styles = [sheet, classes.title]`
+    expect(await importModule(write('src/styles.ts', source))).toMatchObject({ styles: ['', 'title'] })
+  })
+
   test('need a readable tsconfig only for aliases', async () => {
     write('broken/tsconfig.json', { extends: './absent.json' })
     await loadTestFile(write('broken/relative.ts', "import '../src/limits'"))

@@ -43,6 +43,23 @@ describe('the normalized cluster state', () => {
     expect(readC()).toContain(`"data":{"uid":"${uid}"}`)
   })
 
+  test('says only whether observedGeneration is the present generation', () => {
+    const cluster = base.fork()
+    const readBudget = () => normalizeClusterState(cluster).find((text) => text.includes('"PodDisruptionBudget"'))
+    const setMinimum = (minAvailable: number) => {
+      cluster.kubectl(`patch pdb a --type=merge -p '${JSON.stringify({ spec: { minAvailable } })}'`)
+      cluster.run('1s')
+    }
+    cluster.kubectl('create pdb a --selector=app=a --min-available=1')
+    cluster.run('1s')
+    const current = readBudget()
+    for (const minimum of [2, 1]) setMinimum(minimum)
+    expect(readBudget()).toBe(current)
+    cluster.faults.stop('controller-manager')
+    for (const minimum of [2, 1]) setMinimum(minimum)
+    expect(readBudget()).not.toBe(current)
+  })
+
   test('is compared object by object and field by field', () => {
     const object = 'ConfigMap/default/a'
     const other = makeConfigMap({ name: 'a' }, { at: '2026-01-01T00:00:00Z', colour: 'red' })

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import type { Fault } from '#faults/kinds'
 import { ApiError, type Cluster, createCluster, defineController, scenario } from '#machines/index'
 import { type ExploreFaultsOptions, exploreFaults, formatDiagnostics } from '#machines/testing'
 import type { ApiRequest } from '#protocol/api'
@@ -128,6 +129,17 @@ describe('fail-request', () => {
     ])
   })
 
+  test('is paired with a fault at an earlier write, but not at a later one, nor with a concurrent write', () => {
+    const cluster = booted.fork()
+    const observer = new WriteObserver(cluster, ['operator'], 'op')
+    send(cluster, write)
+    const countPairs = (kind: string, atMs: number) =>
+      listFaults(observer, { kinds: ['fail-request'], durationMs: 1, first: { fault: { kind } as Fault, atMs } }).length
+    expect(countPairs('lose-response', 0)).toBe(1)
+    expect(countPairs('lose-response', cluster.now)).toBe(0)
+    expect(countPairs('concurrent-write', 0)).toBe(0)
+  })
+
   test('exposes a swallowed error, and the report leads with the state of the resource', () => {
     const verdict = search(
       (task, context) => {
@@ -254,6 +266,19 @@ describe('the run without faults', () => {
     expect(formatDiagnostics(search(deployAfterProbe, ONE_FAULT))).toContain(
       'The run without faults may be the wrong one: Deployment/default/web is not ready',
     )
+  })
+
+  test('is questioned in a report if it leaves an object behind after the deletion', () => {
+    const reconcile: Reconcile = (task, context) => {
+      if (isDone(task)) return
+      attempt(() => context.client.apply(map('a')))
+      setPhase(task, context, 'Ready')
+    }
+    const verdict = search(reconcile, { faults: ['fail-request'], budget: 1 }, (context) => {
+      create(context)
+      context.kubectl.delete('task/t')
+    })
+    expect(formatDiagnostics(verdict)).toContain('may be the wrong one: it leaves ConfigMap/default/a behind')
   })
 
   test.runIf(IS_SOAK)('with a healthy workload causes no warning, and a report does not explain that workload', () => {
