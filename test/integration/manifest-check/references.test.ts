@@ -275,6 +275,18 @@ describe('a changed file', () => {
   )
 })
 
+test('the detail files suppresses the warning about a changed file, but not about a variable', () => {
+  const reading = mounting({ envFrom: [{ configMapRef: { name: 'web' } }] })
+  const { findings, suppressed } = checkManifests([reading, withData('size 2m')], {
+    ...SMALL,
+    experiments: ['upgrade'],
+    base: [reading, withData('size 1m')],
+    suppress: [{ cause: 'stale-configuration', detail: 'files' }],
+  })
+  expect(suppressed).toMatchObject([{ cause: 'stale-configuration', detail: 'files' }])
+  expect(findings.filter(({ cause }) => cause === 'stale-configuration')).toMatchObject([{ detail: 'env' }])
+})
+
 test('a changed custom resource is listed as not tested, and does not block', () => {
   const sized = (size: number) => [{ ...release, spec: { size } }]
   const { status, changes } = checkManifests(sized(2), { ...SMALL, experiments: ['deploy'], base: sized(1) })

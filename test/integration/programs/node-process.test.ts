@@ -97,6 +97,7 @@ describe('starting', () => {
     ['command: [sh, -c, "node server.js | cat"]', 'pid 2 args', false],
     ['command: [/sbin/tini, -g, -p, SIGTERM, --, node, server.js, -a]', 'pid 2 args -a', true],
     ['args: [dumb-init, node, server.js]', 'pid 2 args', true],
+    ['command: [catatonit, --, node, server.js, a]', 'pid 2 args a', true],
     ['command: [sh, -c, "node migrate.js && tini -- node server.js"]', 'pid 2 args', true],
     ['command: [sh, -c, "tini node server.js; echo done"]', 'pid 3 args', false],
   ])('%s logs "%s"', (fields, line, getsSigterm) => {

@@ -9,6 +9,8 @@ import dns from 'node:dns/promises'
 import http from 'node:http'
 import http2 from 'node:http2'
 import net from 'node:net'
+import { duplexPair } from 'node:stream'
+import { writeFileSync } from 'node:fs'
 const url = 'http://10.0.0.2/a?b'
 const cases = {
   serve: () => http.createServer((request, response) => request.pipe(response.setHeader('set-cookie', ['a', 'b']))).listen(80),
@@ -32,6 +34,12 @@ const cases = {
   lookup: () => dns.lookup('api'),
   resolveSrv: () => dns.resolveSrv('db'),
   http2: () => void http2.connect(url),
+  respondWithFile() {
+    writeFileSync('/tmp/page', 'text')
+    const [client, server] = duplexPair()
+    http2.createServer().on('stream', (stream) => stream.respondWithFile('/tmp/page')).emit('connection', server)
+    http2.connect(url, { createConnection: () => client }).request().resume()
+  },
 }
 const result = cases[process.argv[2]]()
 if (result instanceof Promise) result.then((value) => console.log(JSON.stringify(value)), (error) => console.log(error.cause?.code ?? error.message))
@@ -183,4 +191,8 @@ test('DNS answers have the shapes and errors of Node', () => {
   const records = [{ name: 'db.', record: 'SRV', ttlSeconds: 30, value: '0 100 5432 db-0.db.' }] as const
   const [line = ''] = run('resolveSrv', { ...answer, records }).log
   expect(JSON.parse(line)).toMatchObject([{ name: 'db-0.db', port: 5432, priority: 0, weight: 100 }])
+})
+
+test("HTTP/2's respondWithFile is reported as not simulated", () => {
+  expect(run('respondWithFile').listEffects('unsupported')).toMatchObject([{ call: 'fs (FileHandle)' }])
 })

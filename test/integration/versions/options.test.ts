@@ -1,4 +1,6 @@
 import { describe, expect, test } from 'vitest'
+import { resolveFeatures } from '#api/versions/features'
+import { getApiProfile } from '#api/versions/profile'
 import { createCluster } from '#cluster/create'
 import { type ClusterOptions, resolveClusterOptions } from '#cluster-core/options/options'
 import { makePod } from '#test/support/make-pod'
@@ -18,6 +20,15 @@ describe('options', () => {
     [{ featureGates: { OmitZeroCreationTimestamp: true } }, 'unknown feature gate'],
   ])('rejects %j', (options, message) => {
     expect(() => resolveClusterOptions(options as never)).toThrow(message)
+  })
+
+  test('turning a gate off removes no kind from discovery', () => {
+    const listKinds = (DynamicResourceAllocation: boolean) =>
+      getApiProfile(
+        resolveFeatures({ kubernetesVersion: '1.34', featureGates: { DynamicResourceAllocation } }),
+      ).resources.map(({ kind }) => kind)
+    expect(listKinds(false)).toContain('ResourceClaim')
+    expect(listKinds(false)).toEqual(listKinds(true))
   })
 
   test('nodes and system pods have the version', () => {

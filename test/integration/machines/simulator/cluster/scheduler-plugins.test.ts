@@ -79,6 +79,35 @@ test.each<[string, (cluster: Cluster) => void]>([
   expect(getNode(cluster, 'a')).toBeDefined()
 })
 
+test.each<[string, (cluster: Cluster) => void]>([
+  [
+    'a node condition',
+    ({ kubectl }) =>
+      kubectl([
+        'patch',
+        'node',
+        'node-1',
+        '--subresource=status',
+        '-p',
+        '{"status":{"conditions":[{"type":"Open","status":"True"}]}}',
+      ]),
+  ],
+  ['a deleted node', ({ kubectl }) => kubectl.delete('node/node-2')],
+  ['an added pod', (cluster) => addPod(cluster, 'new', { nodeName: 'node-1' })],
+  ['a deleted pod', ({ kubectl }) => kubectl.delete('pod/bound')],
+])('%s makes the scheduler try a rejected pod again', (_, change) => {
+  const cluster = fork({ filter: () => 'closed' })
+  addPod(cluster, 'bound', { nodeName: 'node-1' })
+  addPod(cluster, 'a')
+  // The scheduler does not notice that the plugin would now accept the pod.
+  chosen = {}
+  cluster.run('3s')
+  expect(getNode(cluster, 'a')).toBeUndefined()
+  change(cluster)
+  cluster.run('3s')
+  expect(getNode(cluster, 'a')).toBeDefined()
+})
+
 test('scores are normalized and weighted, and a profile can change or disable the plugin', () => {
   const cluster = fork({
     score: (_, { node }) => (node.metadata.name === 'node-2' ? 1_000 : 5),

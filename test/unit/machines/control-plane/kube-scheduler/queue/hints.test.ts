@@ -43,3 +43,7 @@ test('a plugin without a hint function always requeues', () => {
     true,
   )
 })
+test('an added node requeues a pod that a custom plugin rejected, before any update of that node', () => {
+  const change = { event: 'NodeAdd', current: makeNode('n') } as const
+  expect(isPodWorthRequeuing(queued('Custom'), change, EMPTY_SCHEDULER_CACHE)).toBe(true)
+})
