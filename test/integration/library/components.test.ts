@@ -99,6 +99,15 @@ function start(logic: AnyActorLogic, cluster = base.fork()) {
 }
 
 describe('fromWatch', () => {
+  test('reports a resync as MODIFIED', () => {
+    const { cluster, actor } = start(createWatcher())
+    cluster.apply(configMap('a'))
+    cluster.run('1s')
+    cluster.faults.inject({ kind: 'resync', address: `${actor.id}/objects-1` })
+    cluster.run('1s')
+    expect(listSeen(cluster)).toEqual(['', 'ADDED a', 'MODIFIED a'])
+  })
+
   test('reports an empty list once, then each change, until its state is left', () => {
     const { cluster, actor } = start(createWatcher())
     for (const value of [1, 2]) cluster.apply(configMap('a', value))

@@ -54,6 +54,14 @@ test('the output is stdout, and a failure reaches onError', () => {
   expect(isNotFound(call('get pod missing').error)).toBe(true)
 })
 
+test("the default namespace ignores the script's set-context", () => {
+  const cluster = createCluster({ nodes: 1 })
+  cluster.kubectl('config set-context --current --namespace=kube-public')
+  call(CREATE, cluster)
+  const exists = (namespace: string) => cluster.exists('configmaps', 'made', { namespace })
+  expect(['default', 'kube-public'].filter(exists)).toEqual(['default'])
+})
+
 test("faults hit the actor's requests, and spare the script's", () => {
   const cluster = createCluster({ nodes: 1 })
   cluster.faults.inject({

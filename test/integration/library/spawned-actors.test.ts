@@ -29,6 +29,20 @@ test.each([account, bank])('a condition sees a state that lasts 1 ms in $id', (m
   )
 })
 
+test('a reference to a child has no src', () => {
+  const seen: unknown[] = []
+  const cluster = base.fork()
+  cluster.spawn(
+    createMachine({
+      invoke: { id: 'account', src: account },
+      after: { 1: { actions: ({ self }) => void seen.push(self.getSnapshot().children['account']) } },
+    }),
+  )
+  cluster.run(10)
+  expect(seen).toMatchObject([{ id: 'account' }])
+  expect(seen[0]).not.toHaveProperty('src')
+})
+
 test('a failure names the stopped actors, whether or not the condition reads them', () => {
   const text = report(({ cluster, eventually }) => {
     const actor = cluster.spawn(account, { host: 'node-1' })

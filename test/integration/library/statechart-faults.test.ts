@@ -17,6 +17,8 @@ import { runScenario, scenario } from '#testing/scenario/scenario'
 import { observeSites, orderPoints } from '#testing/search/point-plan'
 import { checkScenario } from '#testing/search/seeds'
 import { exploreFaults } from '#testing/search/systematic/explore-faults'
+import { listFaults } from '#testing/search/systematic/fault-points'
+import { WriteObserver } from '#testing/search/systematic/writes'
 
 const base = createCluster({ nodes: 0 })
 const inDefault = { namespace: 'default' }
@@ -37,6 +39,59 @@ function listPoints(spawn: (cluster: Cluster) => unknown, kinds?: string[]): Fau
   cluster.run('5s')
   return orderPoints(observation.finish(), kinds)
 }
+
+/** Observes an actor for 4.5 s. After 2.5 s, the script writes. */
+function observeActor(machine: AnyStateMachine): WriteObserver {
+  const cluster = base.fork()
+  const observer = new WriteObserver(cluster, 'user code')
+  cluster.spawn(machine)
+  cluster.run(2_500)
+  cluster.apply(configMap('b'))
+  cluster.run('2s')
+  observer.stop()
+  observer.unsubscribe()
+  return observer
+}
+
+const createPoller = (waking: object) =>
+  createMachine({ initial: 'waiting', states: { waiting: { after: { 1000: 'waking' } }, waking } })
+
+test.each([
+  ['the script', { always: 'waiting' }, [1, 3]],
+  ['the actor', { invoke: { src: write, onDone: 'waiting' } }, [1, 2, 3, 4]],
+])('the systematic search tries a later firing of a timer only after a write by %s', (_, waking, firings) => {
+  const faults = listFaults(observeActor(createPoller(waking)), { kinds: ['crash'], durationMs: 1_000 })
+  expect(faults.flatMap((fault) => getTimerTrigger(fault)?.nth ?? [])).toEqual(firings)
+})
+
+describe('the second fault of a pair', () => {
+  const writer = createPoller({ invoke: [{ src: write, onDone: 'waiting' }] })
+  const watcher = createMachine({ invoke: [{ src: writer }, { src: fromWatch('configmaps') }] })
+
+  test('does not freeze another API server', () => {
+    const cluster = createCluster({ nodes: 0, controlPlanes: 3 })
+    const observer = new WriteObserver(cluster, ['deployment'])
+    cluster.kubectl('create deployment web --image=nginx')
+    cluster.run('1s')
+    observer.stop()
+    const list = (fault: Fault) =>
+      listFaults(observer, { kinds: ['stale-restart'], durationMs: 1_000, first: { fault, atMs: 0 } })
+    const process = 'kube-scheduler/cp-1'
+    expect(list({ kind: 'crash', process })).not.toEqual([])
+    expect(list({ kind: 'stale-restart', process, apiserver: 'kube-apiserver/cp-2', duration: 1 })).toEqual([])
+  })
+
+  test('does not hold an informer that is still held', () => {
+    const observer = observeActor(watcher)
+    const options = { kinds: ['stale-cache'], durationMs: 1_000 } as const
+    const [fault] = listFaults(observer, options)
+    if (fault === undefined) throw new Error('no informer can be held')
+    const list = (duration: number) =>
+      listFaults(observer, { ...options, first: { fault: { ...fault, duration }, atMs: 0 } })
+    expect(list(1)).not.toEqual([])
+    expect(list(3_600_000)).toEqual([])
+  })
+})
 
 describe('each invoked actor is a site', () => {
   const twoStates = setup({ actors: { write } }).createMachine({

@@ -75,6 +75,10 @@ test.each([
   [`${MANIFEST} --object deploy/web --pods-in default`, '--pods-in applies to a timeline, not to a sequence diagram'],
   [`${MANIFEST} --slide`, 'to draw its run, add --sequence'],
   ['--architecture --since 20s --until 10s', '--since must not be later than --until'],
+  ...['mermaid', 'dot', 'plantuml'].map((format): [string, string] => [
+    `--architecture --format ${format}`,
+    `cannot be drawn as ${format}`,
+  ]),
   ['unit --out unit.gif', 'cannot draw a .gif file'],
   ['unit --format png', 'a PNG needs --out'],
   ['etcd --since 1s', '--since applies to a run, not to a machine'],

@@ -36,6 +36,16 @@ test('faults start from now, and the last is cut short', () => {
   expect(generateRandomFaults(cluster, { ...profile, kinds: [] })).toEqual([])
 })
 
+test("a random stale-list spares the administrator's lists", () => {
+  const cluster = forkCluster()
+  const [fault] = generateRandomFaults(cluster, { kinds: ['stale-list'], every: '1ms', until: cluster.now + 2_000 })
+  if (fault === undefined) throw new Error('no fault was generated')
+  const handle = cluster.faults.inject({ ...fault, duration: '1m' })
+  cluster.runUntil(() => handle.status === 'active')
+  cluster.kubectl('create configmap fresh')
+  expect(cluster.kubectl('get configmaps')).toContain('fresh')
+})
+
 const AUTOSCALED = { cloud: 'aws', nodePools: [{ name: 'p', size: 1, maxSize: 2 }] } as const
 const RANDOM_KINDS = FAULT_KINDS.filter((kind) => getFaultDefinition(kind).pickRandom !== undefined)
 

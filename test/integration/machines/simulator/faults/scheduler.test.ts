@@ -178,6 +178,27 @@ test('a delayed watch that its client has closed does not reach the API server',
   expect(delivered).toBe(1)
 })
 
+test("an API server's requests to itself are spared", () => {
+  const { cluster, inject, create } = start()
+  cluster.kubectl('create quota maps --hard=configmaps=2 --namespace=shop')
+  cluster.run('1s')
+  const fault = inject({ kind: 'fail-request', resource: 'resourcequotas', user: undefined })
+  // Admission lists and updates the quota, which already counts kube-root-ca.crt.
+  expect([create('a'), create('b')]).toEqual([['201'], ['403 Forbidden']])
+  expect(fault.status).toBe('active')
+})
+
+test.each([
+  { kind: 'power', host: 'node-2' },
+  { kind: 'crash', process: 'kubelet/node-2' },
+  { kind: 'power', host: 'cp-4' },
+] as const)('outside a test, only a fault with a start may name the host that joins next: %j', (fault) => {
+  const { faults } = forkBalancedCluster()
+  expect(() => faults.inject(fault)).toThrow('there is no')
+  expect(faults.inject({ ...fault, start: '1h' }).status).toBe('pending')
+  expect(() => faults.inject({ kind: 'power', host: 'node-3', start: '1h' })).toThrow('node-3')
+})
+
 test('stale-list serves the past until its revision is compacted', () => {
   const { cluster, inject, create, list, send } = start()
   create('a')

@@ -57,6 +57,28 @@ describe('walks', () => {
     })
   })
 
+  it('draw a payload again if no guard accepts it', () => {
+    const { paths } = planModelTest({
+      machine: createMachine({
+        context: { count: 0 },
+        on: {
+          toss: {
+            guard: ({ event }) => event['isHeads'],
+            actions: assign({ count: ({ context }) => context['count'] + 1 }),
+          },
+        },
+      }),
+      paths: 'random',
+      count: 1,
+      length: 30,
+      payloads: { toss: fc.record({ isHeads: fc.boolean() }) },
+      setup: ignore,
+      events: { toss: ignore },
+      states: { '*': () => true },
+    })
+    expect(paths.map((path) => formatPath(path).split('→').length)).toEqual([30])
+  })
+
   it('depend on the seed alone', () => {
     const list = (seed: number) => planModelTest({ ...createTest(), seed }).paths.map(formatPath)
     expect(list(7)).toEqual(list(7))
