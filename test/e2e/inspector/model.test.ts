@@ -94,7 +94,9 @@ test('a report shows the failing path with its cause, and cannot run events', as
   const page = await openPage(context, pathToFileURL(report).href)
   await waitForState(page, 'serving')
   await expectText(getRegion(page, 'Why')).toContain('registry.invalid')
-  await expectText(page.locator('.failed-line')).toMatch(/^broken.test.ts:\d+ serving: \(c\) =>/)
+  // The failed line is the query in the condition of `serving`, which follows the condition's first line.
+  const queryLine = source.split('\n').findIndex((line) => line.includes('serving: (c) =>')) + 2
+  await expectText(page.locator('.failed-line')).toBe(`broken.test.ts:${queryLine} const web = c.deployment('web')`)
   expect(await getRegion(page, 'Failure').textContent()).not.toMatch(/Steps and|Statechart/)
   await click(page, 'Paths')
   await expectText(getRegion(page, 'Paths')).toContain('1 failed, 2 passed')
