@@ -17,7 +17,11 @@ test.for([
     'new A("/a.js")',
   ],
   ['Waiting for the clock in a synchronous loop', '', 'while (Date.now() > 0);'],
-  ['a file of more than 256 MiB', "import fs from 'node:fs'", "fs.writeSync(fs.openSync('/tmp/a', 'w'), 'a', 2 ** 28)"],
+  [
+    'a file of more than 256 MiB',
+    "import fs from 'node:fs'; import os from 'node:os'",
+    "fs.writeSync(fs.openSync(os.tmpdir() + '/a', 'w'), 'a', 2 ** 28)",
+  ],
 ] as const)('%s is reported, although the program catches the error', async ([call, prelude, statement]) => {
   const program = await run(`${prelude}\ntry { ${statement} } catch {}`)
   expect(program.listEffects('unsupported')).toMatchObject([{ call }])

@@ -11,6 +11,7 @@ import http2 from 'node:http2'
 import net from 'node:net'
 import { duplexPair } from 'node:stream'
 import { writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 const url = 'http://10.0.0.2/a?b'
 const cases = {
   serve: () => http.createServer((request, response) => request.pipe(response.setHeader('set-cookie', ['a', 'b']))).listen(80),
@@ -35,9 +36,9 @@ const cases = {
   resolveSrv: () => dns.resolveSrv('db'),
   http2: () => void http2.connect(url),
   respondWithFile() {
-    writeFileSync('/tmp/page', 'text')
+    writeFileSync(tmpdir() + '/page', 'text')
     const [client, server] = duplexPair()
-    http2.createServer().on('stream', (stream) => stream.respondWithFile('/tmp/page')).emit('connection', server)
+    http2.createServer().on('stream', (stream) => stream.respondWithFile(tmpdir() + '/page')).emit('connection', server)
     http2.connect(url, { createConnection: () => client }).request().resume()
   },
 }

@@ -3,7 +3,7 @@ import { startQueueWorker } from '#cli/jobs/queue-worker'
 import { connectToRedis, QUEUE_NAME, type RedisConnection } from '#cli/jobs/redis'
 
 vi.mock('#cli/jobs/redis', { spy: true })
-vi.mock('#cli/jobs/thread-pool', () => ({ ThreadPool: class {} }))
+vi.mock('#cli/jobs/thread-pool', () => ({ ThreadPool: vi.fn() }))
 
 test('BullMQ is told to retry a job that loses its worker at most three times', async () => {
   vi.useFakeTimers({ toFake: ['setInterval'] })
