@@ -196,7 +196,7 @@ test.each([
   const { faults } = forkBalancedCluster()
   expect(() => faults.inject(fault)).toThrow('there is no')
   expect(faults.inject({ ...fault, start: '1h' }).status).toBe('pending')
-  expect(() => faults.inject({ kind: 'power', host: 'node-3', start: '1h' })).toThrow('node-3')
+  expect(() => faults.inject({ kind: 'power', host: 'node-3', start: '1h' })).toThrow(/there is no .*"node-3"/)
 })
 
 test('stale-list serves the past until its revision is compacted', () => {
